@@ -1,6 +1,6 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
 import { type Clock, errorText, TimeoutError } from "@coterie/host";
-import { type Access, type ConsoleRequest, cookieOf, formToken, isOwnForm, localAccess } from "./access.ts";
+import { type Access, type ConsoleRequest, cookieOf, formToken, isOwnForm } from "./access.ts";
+import { type Answer, headers } from "./answer.ts";
 import { type Html, html } from "./html.ts";
 import type { Panel } from "./panel.ts";
 import {
@@ -12,32 +12,7 @@ import {
   renderOverview,
   renderQuestion,
 } from "./render.ts";
-import { fromFetch, fromNode } from "./requests.ts";
 import { script, style } from "./style.ts";
-
-export interface ConsoleOptions {
-  /** The title of the pages. Default: `Coterie`. */
-  readonly title?: string;
-  /** Lists of your own, after those of the cluster. */
-  readonly panels?: readonly Panel[];
-  /**
-   * Decides what the sender of a request may do. It gets the request as your server has it. Default: everything for requests
-   * that come directly from this machine, and nothing for others.
-   */
-  readonly authorize?: (request: IncomingMessage | Request) => Access | Promise<Access>;
-}
-
-/** Serves the console in node:http, Express and Fastify; `fetch` serves it in Hono and Next. Works below any path. */
-export interface Console {
-  (request: IncomingMessage, response: ServerResponse): Promise<void>;
-  readonly fetch: (request: Request) => Promise<Response>;
-}
-
-interface Answer {
-  readonly status: number;
-  readonly body: string;
-  readonly headers: Readonly<Record<string, string>>;
-}
 
 /** One thing that a user has done here. */
 interface Deed {
@@ -50,15 +25,6 @@ interface Deed {
 const deedsMax = 1_000;
 const rowsMax = 100;
 const answerMs = 10_000;
-
-const headers = {
-  "content-type": "text/html; charset=utf-8",
-  "cache-control": "no-store",
-  "content-security-policy":
-    "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
-  "referrer-policy": "same-origin",
-  "x-content-type-options": "nosniff",
-};
 
 /** Shows panels as web pages. `summary` returns the last line of the first page. */
 export class Pages {
@@ -210,28 +176,3 @@ const file = (type: string, body: string): Answer => ({
     "x-content-type-options": "nosniff",
   },
 });
-
-/** Serves the pages to any kind of server. */
-export function serve(pages: Pages, authorize: ConsoleOptions["authorize"]): Console {
-  const answer = async (own: ConsoleRequest, original: IncomingMessage | Request): Promise<Answer> => {
-    try {
-      return await pages.answer(own, authorize ? await authorize(original) : localAccess(own));
-    } catch (error) {
-      const status = error instanceof RangeError ? 413 : 500;
-      return {
-        status,
-        body: errorText(error),
-        headers: { ...headers, "content-type": "text/plain; charset=utf-8" },
-      };
-    }
-  };
-  const handler = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const { status, body, headers: all } = await answer(fromNode(request), request);
-    response.writeHead(status, all).end(body);
-  };
-  const fetch = async (request: Request): Promise<Response> => {
-    const { status, body, headers: all } = await answer(fromFetch(request), request);
-    return new Response(body, { status, headers: all });
-  };
-  return Object.assign(handler, { fetch });
-}

@@ -1,13 +1,16 @@
 import type { Cluster } from "@coterie/cluster";
-import { type Console, type ConsoleOptions, Pages, serve } from "./console.ts";
+import { Pages } from "./console.ts";
+import type { ConsoleOptions } from "./options.ts";
 import { keysPanel } from "./panels/keys.ts";
 import { locksPanel } from "./panels/locks.ts";
 import { groupsPanel, membersPanel } from "./panels/members.ts";
 import { failedPanel, queuesPanel } from "./panels/queues.ts";
+import { type Console, serve } from "./serve.ts";
 
 export type { Access } from "./access.ts";
-export type { Console, ConsoleOptions } from "./console.ts";
+export type { ConsoleOptions } from "./options.ts";
 export type { Action, Page, PageQuery, Panel, Row } from "./panel.ts";
+export type { Console } from "./serve.ts";
 
 /** Creates web pages that show a cluster, and let authorized users act on it. */
 export function createConsole(cluster: Cluster, options: ConsoleOptions = {}): Console {
