@@ -613,6 +613,9 @@ importers:
         specifier: workspace:^
         version: link:../transport
     devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../tools/bench
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../simulation
