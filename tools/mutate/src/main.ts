@@ -1,14 +1,15 @@
-// npm run mutate -- PACKAGE [--files "core/**"] [--sample N] [--record] [--json]
-import { globSync, mkdirSync, writeFileSync } from "node:fs";
+// npm run mutate -- PACKAGE [--files "core/**"] [--sample N] [--survivors] [--record] [--json]
+import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join, relative } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { SingleBar } from "cli-progress";
 import Table from "cli-table3";
-import { Command, InvalidArgumentError } from "commander";
-import { type Mutant, mutate } from "./mutants.ts";
-import { Worker } from "./pool.ts";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { type Mutant, mutate, sourcesWith } from "./mutants.ts";
+import { type Suite, Worker } from "./pool.ts";
 import { record } from "./scores.ts";
-import type { Coverage } from "./worker.ts";
+import { type Baseline, measure, search, searchLoaded } from "./search.ts";
+import type { Hits } from "./worker.ts";
 
 const root: string = join(import.meta.dirname, "../../..");
 
@@ -21,6 +22,7 @@ interface Options {
   readonly jobs: number;
   readonly json: boolean;
   readonly record: boolean;
+  readonly survivors: boolean;
 }
 
 interface Result {
@@ -55,6 +57,18 @@ function sample(mutants: readonly Mutant[], most: number, shift: number): readon
   );
 }
 
+/** Returns the mutants that survived the last run, unless their code has changed or moved. */
+function lastSurvivors(mutants: readonly Mutant[], source: string, reportFile: string): readonly Mutant[] {
+  if (!existsSync(reportFile)) throw new Error("--survivors needs an earlier run for this package");
+  const { survivors } = JSON.parse(readFileSync(reportFile, "utf8")) as {
+    readonly survivors: readonly Mutant[];
+  };
+  const keyOf = ({ file, line, original, replacement }: Mutant): string =>
+    JSON.stringify([resolve(source, file), line, original, replacement]);
+  const keys = new Set(survivors.map(keyOf));
+  return mutants.filter((mutant) => keys.has(keyOf(mutant)));
+}
+
 async function main(name: string, options: Options): Promise<void> {
   const folder = join(root, "packages", name);
   const files = find(join(folder, "src"), options.files);
@@ -64,23 +78,15 @@ async function main(name: string, options: Options): Promise<void> {
   const out = join(root, "out/mutate");
   mkdirSync(out, { recursive: true });
   const mutated = await mutate(files);
-  const mutatedFile = join(out, `${name}-sources.json`);
-  writeFileSync(mutatedFile, JSON.stringify(mutated));
-  using stack = new DisposableStack();
-  const workers = Array.from({ length: options.jobs }, () =>
-    stack.use(new Worker(folder, [mutatedFile, ...tests])),
-  );
-  const coverage = await workers[0]!.cover(options.testMs);
-  for (const { title, file, passed } of coverage)
-    if (!passed)
-      console.error(`left out: ${relative(folder, file)}: ${title} (fails here, or takes too long)`);
-  const results = await tryAll(
-    sample(mutated.mutants, options.sample, options.shift),
-    coverage,
-    workers,
-    options.json,
-  );
-  report(name, results, join(out, `${name}.json`), options.json);
+  const reportFile = join(out, `${name}.json`);
+  const mutants = options.survivors
+    ? lastSurvivors(mutated.mutants, join(folder, "src"), reportFile)
+    : sample(mutated.mutants, options.sample, options.shift);
+  const sources = join(out, `${name}-sources.json`);
+  writeFileSync(sources, JSON.stringify(sourcesWith(mutated, mutants)));
+  const suite = { folder, sources, tests: tests.map((file) => relative(folder, file)) };
+  const results = await tryAll(mutants, suite, options);
+  report(name, results, reportFile, options.json);
   const found = results.filter(({ failed }) => failed !== undefined).length;
   if (options.record)
     record(join(root, "docs/mutants.md"), {
@@ -91,38 +97,69 @@ async function main(name: string, options: Options): Promise<void> {
     });
 }
 
-async function tryAll(
-  mutants: readonly Mutant[],
-  coverage: readonly Coverage[],
+/** Calls `work` for each item, with the next worker that is free. */
+async function share<T>(
+  items: readonly T[],
   workers: readonly Worker[],
   isQuiet: boolean,
-): Promise<readonly Result[]> {
+  work: (item: T, worker: Worker) => Promise<void>,
+): Promise<void> {
   const bar = new SingleBar({ stream: process.stderr, clearOnComplete: true, hideCursor: true });
-  if (process.stderr.isTTY && !isQuiet) bar.start(mutants.length, 0);
-  const results: Result[] = [];
-  const rest = mutants.values();
-  const work = async (worker: Worker): Promise<void> => {
-    for (const mutant of rest) {
-      const reaching = coverage
-        .map((test, number) => ({ ...test, number }))
-        .filter(({ passed, hits }) => passed && hits[mutant.id] !== undefined)
-        .sort((a, b) => a.ms - b.ms);
-      const isReached = reaching.length > 0;
-      const failed = isReached
-        ? await worker.try({
-            mutant: mutant.id,
-            tests: reaching.map(({ number }) => number),
-            hitsMax: 10_000 + 100 * Math.max(...reaching.map(({ hits }) => hits[mutant.id]!)),
-            testMsMax: 1_000 + 10 * reaching.at(-1)!.ms,
-          })
-        : undefined;
-      results.push({ mutant, failed, isReached });
-      bar.increment();
-    }
-  };
-  await Promise.all(workers.map(work));
+  if (process.stderr.isTTY && !isQuiet) bar.start(items.length, 0);
+  const rest = items.values();
+  await Promise.all(
+    workers.map(async (worker) => {
+      for (const item of rest) {
+        await work(item, worker);
+        bar.increment();
+      }
+    }),
+  );
   bar.stop();
-  return results.sort((a, b) => Number(a.mutant.id) - Number(b.mutant.id));
+}
+
+async function tryAll(
+  mutants: readonly Mutant[],
+  suite: Suite,
+  options: Options,
+): Promise<readonly Result[]> {
+  using stack = new DisposableStack();
+  const workers = Array.from({ length: options.jobs }, () => stack.use(new Worker(suite)));
+  const loaded = await workers[0]!.load();
+  const baselines: Baseline[] = [];
+  await share(loaded.tests, workers, options.json, async (test, worker) => {
+    const baseline = await measure(worker, test, options.testMs);
+    if (baseline === undefined) console.error(`left out: ${test} (fails here, or takes too long)`);
+    else baselines.push(baseline);
+  });
+  baselines.sort((a, b) => a.ms - b.ms);
+
+  const failed = new Map<string, string>();
+  const survivorsIn = (hits: Hits): string[] => Object.keys(hits).filter((id) => !failed.has(id));
+  await share(baselines, workers, options.json, async (baseline, worker) => {
+    for (const id of await search(worker, baseline, survivorsIn(baseline.hits)))
+      failed.set(id, baseline.test);
+  });
+  await share(survivorsIn(loaded.hits), workers, options.json, async (id) => {
+    using worker = new Worker(suite, id);
+    // A constant can be a part of a title, so the process may have other tests.
+    const test = await worker.load().then(
+      ({ tests }) =>
+        searchLoaded(
+          worker,
+          baselines.filter(({ test }) => tests.includes(test)),
+          id,
+          options.testMs,
+        ),
+      () => "(the tests cannot be loaded)",
+    );
+    if (test !== undefined) failed.set(id, test);
+  });
+  return mutants.map((mutant) => ({
+    mutant,
+    failed: failed.get(mutant.id),
+    isReached: [loaded, ...baselines].some(({ hits }) => mutant.id in hits),
+  }));
 }
 
 const oneLine = (text: string): string => {
@@ -131,7 +168,10 @@ const oneLine = (text: string): string => {
 };
 
 function report(name: string, results: readonly Result[], file: string, isJson: boolean): void {
-  const table = new Table({ head: ["file", "mutants", "found", "%"], style: { head: [] } });
+  const table = new Table({
+    head: ["file", "mutants", "found", "%"],
+    style: { head: [], border: [], compact: true },
+  });
   const row = (title: string, part: readonly Result[]): void => {
     const found = part.filter(({ failed }) => failed !== undefined).length;
     table.push([title, part.length, found, ((100 * found) / part.length).toFixed(0)]);
@@ -145,7 +185,10 @@ function report(name: string, results: readonly Result[], file: string, isJson: 
     .map(({ mutant, isReached }) => ({ ...mutant, file: relative(source, mutant.file), isReached }));
   const found = results.length - survivors.length;
   const summary = { package: name, mutants: results.length, found, survivors };
-  writeFileSync(file, `${JSON.stringify(summary, undefined, 1)}\n`);
+  const foundBy = results
+    .filter(({ failed }) => failed !== undefined)
+    .map(({ mutant, failed }) => ({ ...mutant, file: relative(source, mutant.file), test: failed }));
+  writeFileSync(file, `${JSON.stringify({ ...summary, foundBy }, undefined, 1)}\n`);
   if (isJson) return console.log(JSON.stringify(summary));
   for (const { file, line, original, replacement, isReached } of survivors)
     console.log(
@@ -161,11 +204,14 @@ await new Command("mutate")
   .argument("<package>", "a folder in packages, such as queue")
   .option("--files <pattern>", "the source files to change, from src", "core/**/*.ts")
   .option("--tests <pattern>", "the test files to run, from test", "**/!(*.simulation).test.ts")
-  .option("--test-ms <n>", "leaves out tests that take longer", wholeNumber, 3_000)
+  .option("--test-ms <n>", "leaves out tests that compute and wait for longer", wholeNumber, 3_000)
   .option("--sample <n>", "tries at most so many changes, spread over all files", wholeNumber, 1_000_000)
   .option("--shift <percent>", "selects other changes for the sample", wholeNumber, 0)
   .option("--jobs <n>", "processes", wholeNumber, availableParallelism())
   .option("--record", "writes the result to the table in docs/mutants.md", false)
+  .addOption(
+    new Option("--survivors", "tries only the changes that survived the last run").conflicts("record"),
+  )
   .option("--json", "one JSON object instead of text", false)
   .action(main)
   .parseAsync()

@@ -13,7 +13,7 @@ export interface Mutant {
   readonly replacement: string;
 }
 
-/** Source files that contain all their mutants. At most one mutant is active at a time. */
+/** Source files that contain all their mutants, each behind a switch. */
 export interface Mutated {
   readonly mutants: readonly Mutant[];
   /** The instrumented texts by URL. */
@@ -81,4 +81,14 @@ function between(text: string, { start, end }: Location): string {
   lines[lines.length - 1] = lines.at(-1)!.slice(0, end.column);
   lines[0] = lines[0]!.slice(start.column);
   return lines.join("\n");
+}
+
+/** Returns the sources with only the given mutants. Without the switches of all others, the code runs almost at its usual speed. */
+export function sourcesWith({ sources }: Mutated, mutants: readonly Mutant[]): Record<string, string> {
+  const ids = new Set(mutants.map(({ id }) => id));
+  const reduce = (source: string): string =>
+    source
+      .replace(/stryMutAct_\w+\("(\d+)"\)/g, (_, id) => (ids.has(id) ? `isMutantActive(${id})` : "false"))
+      .replace(/stryCov_\w+\("[\d", ]+\)/g, "0");
+  return Object.fromEntries(Object.entries(sources).map(([url, source]) => [url, reduce(source)]));
 }

@@ -1,78 +1,67 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
-import type { Coverage, Trial, Verdict } from "./worker.ts";
+import type { Loaded, Trial, Verdict } from "./worker.ts";
 
-/** Starts a worker process, and replaces it whenever a mutant has made it unusable. */
+/** What a worker process loads. */
+export interface Suite {
+  /** The package's folder. */
+  readonly folder: string;
+  /** The file with the instrumented sources. */
+  readonly sources: string;
+  /** The test files, relative to `folder`. */
+  readonly tests: readonly string[];
+}
+
+/** Starts a worker process when it is needed, and again after it has ended. */
 export class Worker implements Disposable {
-  readonly #folder: string;
-  readonly #args: readonly string[];
-  #child: Promise<ChildProcess> | undefined;
+  readonly #suite: Suite;
+  readonly #mutant: string | undefined;
+  #process: { readonly child: ChildProcess; readonly loaded: Promise<Loaded> } | undefined;
 
-  /** `folder` is the package's folder. `args` are the file with the mutated sources and the test files. */
-  constructor(folder: string, args: readonly string[]) {
-    this.#folder = folder;
-    this.#args = args;
+  /** `mutant` is active while the process loads the tests. */
+  constructor(suite: Suite, mutant?: string) {
+    this.#suite = suite;
+    this.#mutant = mutant;
   }
 
-  /** Runs all tests without a mutant. A test that takes longer than `msMax` counts as failed. */
-  cover(msMax: number): Promise<readonly Coverage[]> {
-    return this.#ask({ coverMsMax: msMax }) as Promise<readonly Coverage[]>;
-  }
-
-  /** Resolves with the title of the test that finds the mutant; undefined if none does. */
-  async try(trial: Trial): Promise<string | undefined> {
-    const isFresh = this.#child === undefined;
-    const { failed, isClean } = await this.#try(trial);
-    if (isClean) return failed;
-    this[Symbol.dispose]();
-    // An earlier mutant may have caused the failure, so try again in a new process.
-    return isFresh ? failed : this.try(trial);
-  }
-
-  async #try(trial: Trial): Promise<Verdict> {
-    const endless: Verdict = { failed: "(the tests did not end)", isClean: false };
-    const msMax = 5_000 + trial.tests.length * trial.testMsMax;
-    const timer = Promise.withResolvers<Verdict>();
-    const timeout = setTimeout(() => timer.resolve(endless), msMax);
-    try {
-      return await Promise.race([this.#ask(trial) as Promise<Verdict>, timer.promise]);
-    } catch {
-      return { failed: "(the process ended)", isClean: false };
-    } finally {
-      clearTimeout(timeout);
+  /** Rejects if the tests cannot be loaded. */
+  load(): Promise<Loaded> {
+    if (this.#process === undefined) {
+      const { folder, sources, tests } = this.#suite;
+      const child = fork(join(import.meta.dirname, "worker.ts"), [sources, this.#mutant ?? "", ...tests], {
+        cwd: folder,
+        env: {
+          ...process.env,
+          NODE_COMPILE_CACHE: join(import.meta.dirname, "../../../node_modules/.cache/mutate"),
+        },
+        execArgv: ["--conditions=@coterie/source", "--no-warnings", "--max-old-space-size=2048"],
+        stdio: ["ignore", "ignore", this.#mutant === undefined ? "inherit" : "ignore", "ipc"],
+      });
+      // A message to a process that has just ended fails. `next` reports the end.
+      child.on("error", () => {});
+      this.#process = { child, loaded: next<Loaded>(child) };
     }
+    return this.#process.loaded;
   }
 
-  async #ask(task: object): Promise<unknown> {
-    this.#child ??= this.#start();
-    const child = await this.#child;
-    const reply = next(child);
-    child.send(task);
-    return reply;
+  async run(trial: Trial): Promise<Verdict> {
+    const last = this.#process?.child;
+    if (last !== undefined && (last.exitCode ?? last.signalCode) !== null) this[Symbol.dispose]();
+    await this.load();
+    const { child } = this.#process!;
+    const reply = next<Verdict>(child);
+    child.send(trial);
+    return reply.catch(() => ({ outcome: "unfinished", ms: trial.msMax, hits: {} }));
   }
 
-  async #start(): Promise<ChildProcess> {
-    const child = fork(join(import.meta.dirname, "worker.ts"), this.#args, {
-      cwd: this.#folder,
-      execArgv: ["--conditions=@coterie/source", "--no-warnings"],
-      serialization: "advanced",
-      stdio: ["ignore", "ignore", "inherit", "ipc"],
-    });
-    await next(child);
-    return child;
-  }
-
+  /** Ends the process. The next call starts a new one. */
   [Symbol.dispose](): void {
-    const child = this.#child;
-    this.#child = undefined;
-    void child?.then(
-      (started) => started.kill("SIGKILL"),
-      () => {},
-    );
+    this.#process?.child.kill("SIGKILL");
+    this.#process = undefined;
   }
 }
 
-function next(child: ChildProcess): Promise<unknown> {
+function next<T>(child: ChildProcess): Promise<T> {
   return new Promise((resolve, reject) => {
     const exited = (code: number | null): void => {
       child.off("message", heard);
@@ -80,7 +69,7 @@ function next(child: ChildProcess): Promise<unknown> {
     };
     const heard = (message: unknown): void => {
       child.off("exit", exited);
-      resolve(message);
+      resolve(message as T);
     };
     child.once("message", heard).once("exit", exited);
   });

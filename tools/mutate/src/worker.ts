@@ -1,49 +1,55 @@
-// Runs a package's tests in one process, with one mutant at a time.
+// Runs a package's tests in one process, with the mutants that each request selects.
 import { readFileSync } from "node:fs";
-import { registerHooks } from "node:module";
+import { flushCompileCache, registerHooks } from "node:module";
 import { pathToFileURL } from "node:url";
+import { Worker as Thread } from "node:worker_threads";
 import fc from "fast-check";
 import type { CollectedTest } from "./ava.ts";
-import type { Mutated } from "./mutants.ts";
 
-/** A test's result without mutants, and the mutants that the test reaches. */
-export interface Coverage {
-  readonly title: string;
-  readonly file: string;
-  readonly ms: number;
-  readonly passed: boolean;
-  /** How often the test reaches each mutant. */
-  readonly hits: Readonly<Record<string, number>>;
+/** How often the code of each mutant has run, by the mutant's id. */
+export type Hits = Readonly<Record<string, number>>;
+
+/** The first message of a worker: the names of its tests, and the mutants that it reached while it loaded them. */
+export interface Loaded {
+  readonly tests: readonly string[];
+  readonly hits: Hits;
 }
 
-/** A request to run tests with a mutant. `tests` has the numbers of the tests. */
+/** A request to run a test with some mutants. */
 export interface Trial {
-  readonly mutant: string;
-  readonly tests: readonly number[];
+  readonly test: string;
+  readonly mutants: readonly string[];
+  /** An active mutant that runs more often throws an error, which ends most endless loops. */
   readonly hitsMax: number;
-  readonly testMsMax: number;
+  readonly msMax: number;
 }
 
-/** The result of a trial. `isClean` is false when the process cannot run another trial. */
+/** The result of a trial. After `unfinished`, parts of the test may still be running. */
 export interface Verdict {
-  readonly failed: string | undefined;
-  readonly isClean: boolean;
+  readonly outcome: "passed" | "failed" | "unfinished";
+  readonly ms: number;
+  readonly hits: Hits;
 }
 
-/** The variables that the instrumented source reads. */
-interface Switches {
-  activeMutant?: string | undefined;
-  currentTestId?: string | undefined;
-  hitCount?: number | undefined;
-  hitLimit?: number | undefined;
-  mutantCoverage?: {
-    readonly static: Record<string, number>;
-    readonly perTest: Record<string, Record<string, number>>;
-  };
+// Simulations replace the global timers.
+const { setInterval, clearInterval } = globalThis;
+const { cpuUsage } = process;
+const { nodeTiming } = performance;
+
+function processorMs(): number {
+  const { user, system } = cpuUsage();
+  return (user + system) / 1000;
 }
 
-const [mutatedFile, ...testFiles] = process.argv.slice(2);
-const { sources } = JSON.parse(readFileSync(mutatedFile!, "utf8")) as Mutated;
+/** A clock that runs while this process computes or waits for events. Unlike wall time, it stops while other processes have the processor. */
+const ownMs = (): number => processorMs() + nodeTiming.idleTime;
+
+const deadline = new Int32Array(new SharedArrayBuffer(4));
+new Thread(new URL("watchdog.ts", import.meta.url), { workerData: deadline }).unref();
+const limitProcessor = (ms: number): number => Atomics.store(deadline, 0, processorMs() + ms);
+
+const [sourcesFile, activeFromStart, ...testFiles] = process.argv.slice(2);
+const sources = JSON.parse(readFileSync(sourcesFile!, "utf8")) as Readonly<Record<string, string>>;
 const ava = new URL("ava.ts", import.meta.url).href;
 registerHooks({
   resolve: (specifier, context, next) =>
@@ -54,63 +60,58 @@ registerHooks({
   },
 });
 
-const switches: Switches = {};
-Object.assign(globalThis, { __stryker__: switches });
+let active = new Set(activeFromStart === "" ? [] : [Number(activeFromStart)]);
+let hits: Record<number, number> = {};
+let hitsMax = Number.POSITIVE_INFINITY;
+Object.assign(globalThis, {
+  isMutantActive: (id: number): boolean => {
+    const count = (hits[id] ?? 0) + 1;
+    hits[id] = count;
+    if (!active.has(id)) return false;
+    if (count > hitsMax) throw new Error(`The mutant ${id} is in an endless loop.`);
+    return true;
+  },
+});
 // Do not shrink counterexamples: that takes time, and they are not shown.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
 
 const { begin, collected } = (await import(ava)) as typeof import("./ava.ts");
+limitProcessor(60_000);
 for (const file of testFiles) {
   begin(file);
   await import(pathToFileURL(file).href);
 }
+// A process that is killed does not write its compile cache.
+flushCompileCache();
+const tests = new Map(collected.map((test) => [`${test.file}: ${test.title}`, test]));
 
 /** Ends the current test. Called when code outside of the test throws an error. */
-let crash: (error: unknown) => void = () => {};
-process.on("uncaughtException", (error) => crash(error)).on("unhandledRejection", (error) => crash(error));
+let crash: () => void = () => {};
+process.on("uncaughtException", () => crash()).on("unhandledRejection", () => crash());
 
-/** Resolves with whether the test passed; undefined if the test did not end, or if code outside of the test threw an error. */
-async function outcome(test: CollectedTest, msMax: number): Promise<boolean | undefined> {
-  const ended = Promise.withResolvers<undefined>();
-  crash = () => ended.resolve(undefined);
-  const timer = setTimeout(() => ended.resolve(undefined), msMax);
+async function outcomeOf(test: CollectedTest, msMax: number): Promise<Verdict["outcome"]> {
+  const { promise, resolve } = Promise.withResolvers<"unfinished">();
+  crash = () => resolve("unfinished");
+  const end = ownMs() + msMax;
+  const timer = setInterval(() => ownMs() > end && resolve("unfinished"), 100);
   try {
-    return await Promise.race([test.run().then(({ passed }) => passed), ended.promise]);
+    return await Promise.race([test.run().then(({ passed }) => (passed ? "passed" : "failed")), promise]);
   } catch {
-    return false;
+    return "failed";
   } finally {
-    clearTimeout(timer);
+    clearInterval(timer);
   }
 }
 
-async function cover(msMax: number): Promise<Coverage[]> {
-  const coverage: Coverage[] = [];
-  for (const [number, test] of collected.entries()) {
-    switches.currentTestId = String(number);
-    const began = performance.now();
-    const passed = (await outcome(test, msMax)) === true;
-    const hits = switches.mutantCoverage?.perTest[number] ?? {};
-    coverage.push({ title: test.title, file: test.file, ms: performance.now() - began, passed, hits });
-  }
-  switches.currentTestId = undefined;
-  return coverage;
-}
-
-async function run({ mutant, tests, hitsMax, testMsMax }: Trial): Promise<Verdict> {
-  for (const number of tests) {
-    const test = collected[number]!;
-    Object.assign(switches, { activeMutant: mutant, hitCount: 0, hitLimit: hitsMax });
-    const passed = await outcome(test, testMsMax);
-    Object.assign(switches, { activeMutant: undefined, hitCount: undefined, hitLimit: undefined });
-    if (passed === true) continue;
-    // If the same test now fails without the mutant, the mutant has left something behind in this process.
-    const isClean = passed === false && (await outcome(test, testMsMax)) === true;
-    return { failed: test.title, isClean };
-  }
-  return { failed: undefined, isClean: true };
-}
-
-process.on("message", async (task: Trial | { readonly coverMsMax: number }) => {
-  process.send!("mutant" in task ? await run(task) : await cover(task.coverMsMax));
+process.on("disconnect", () => process.exit());
+process.on("message", async (trial: Trial) => {
+  active = new Set(trial.mutants.map(Number));
+  hits = {};
+  hitsMax = trial.hitsMax;
+  limitProcessor(trial.msMax + 500);
+  const began = ownMs();
+  const outcome = await outcomeOf(tests.get(trial.test)!, trial.msMax);
+  active = new Set();
+  process.send!({ outcome, ms: ownMs() - began, hits } satisfies Verdict);
 });
-process.send!("ready");
+process.send!({ tests: [...tests.keys()], hits } satisfies Loaded);
