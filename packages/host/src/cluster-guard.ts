@@ -99,6 +99,14 @@ export class ClusterGuard implements Greeting {
     this.#settle();
   }
 
+  /** Fixes the identity of a cluster that this node begins alone. Returns false if it is already fixed with other founders. */
+  begin(): boolean {
+    const { settled, founders, mark } = this.#identity;
+    if (settled) return founders.every((founder) => founder === mark);
+    this.#learn({ ...this.#identity, settled: true });
+    return true;
+  }
+
   #settle(): void {
     // A node that is the only elector may belong to a new cluster whose nodes have not met yet.
     if (this.#identity.settled || this.#electors.length < 2) return;

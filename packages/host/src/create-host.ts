@@ -132,7 +132,8 @@ class RealHost implements Host {
       met: () => this.#remembered.met(),
       // If the write fails, the node learns the identity again from its peers after the next start.
       learned: (lineage) => {
-        this.#storing = folder.learn(lineage).catch(() => {});
+        this.#storing = folder.learn(lineage);
+        this.#storing.catch(() => {});
       },
       announce: (peers, said) => {
         for (const peer of peers) this.#announcements?.send(peer, said);
@@ -166,6 +167,12 @@ class RealHost implements Host {
     this.#guard.settle(electors);
   }
 
+  async beginCluster(): Promise<boolean> {
+    const isFounder = this.#guard.begin();
+    await this.#storing;
+    return isFounder;
+  }
+
   recall(): Promise<void> {
     return this.#remembered.allowed;
   }
@@ -187,7 +194,7 @@ class RealHost implements Host {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#remembered[Symbol.dispose]();
     await this.#transport?.[Symbol.asyncDispose]();
-    await this.#storing;
+    await this.#storing.catch(() => {});
     await this.#lock[Symbol.asyncDispose]();
   }
 }

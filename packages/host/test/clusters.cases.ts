@@ -118,3 +118,23 @@ test("a copy of all nodes becomes a cluster of its own, and so does an adopted b
     t.true(await one[0].reaches(one[1]));
     await stop([...one, ...two, ...three]);
   }));
+
+test("two nodes that each began a cluster alone refuse each other, also after a restart, and admit new nodes", (t) =>
+  folder(async (directory) => {
+    const [a, first] = await Promise.all([start(directory, "a"), start(directory, "x")]);
+    t.deepEqual([await a.host.beginCluster!(), await first.host.beginCluster!()], [true, true]);
+    await first.stop();
+    const x = await start(directory, "x");
+    t.false(await x.reaches(a));
+    t.regex(
+      x.refused[0]!.reason,
+      /a belongs to cluster coterie of a, and x to another, cluster coterie of x/,
+    );
+    t.true(await x.host.beginCluster!());
+    const b = await start(directory, "b");
+    t.true(await b.reaches(a));
+    t.false(await b.host.beginCluster!());
+    t.false(await b.reaches(x));
+    t.deepEqual(x.heard, []);
+    await stop([a, b, x]);
+  }));

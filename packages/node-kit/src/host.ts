@@ -34,6 +34,12 @@ export interface Host extends AsyncDisposable {
    */
   settle?(electors: readonly NodeId[]): void;
   /**
+   * Call this on a node that begins a cluster alone. It fixes the cluster's identity at once, so that the node still admits new
+   * nodes but refuses every other cluster. Resolves with true once the identity is on disk, and with false if the node has
+   * already become part of a cluster with other founders. Throws the disk's errors. Simulated hosts do not have this method.
+   */
+  beginCluster?(): Promise<boolean>;
+  /**
    * Resolves when the addresses stored on this node's disk may be used. This happens at once, unless the folder is a copy. The
    * stored addresses may then belong to another cluster, so the configured addresses are tried first.
    */
