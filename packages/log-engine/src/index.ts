@@ -51,6 +51,7 @@ export {
 export { SharedJournal } from "./groups/shared-journal.ts";
 export { destroyLog } from "./journal/destroyed.ts";
 export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
+export type { Pause, StateCopy } from "./node/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
 export type { Session } from "./node/session.ts";

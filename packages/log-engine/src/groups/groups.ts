@@ -1,10 +1,13 @@
 import { type Channel, type Driver, drive, type Host, type NodeId } from "@coterie/host";
 import type { openJournal } from "@coterie/storage";
 import type { Codec } from "@coterie/transport";
+import { bootstrap } from "../core/bootstrap.ts";
 import { StateMachineError } from "../errors.ts";
 import { SnapshotMessage } from "../gen/log.ts";
 import { segmentBytesFor } from "../journal/group-journal.ts";
+import type { Pause, StateCopy } from "../node/apply-pause.ts";
 import type { Protocol } from "../protocol.ts";
+import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import { type Batch, batchesOf, weighSnapshot } from "./batch.ts";
 import { FailureDetector } from "./failure-detector.ts";
 import { GroupDisk, groupsFolder } from "./group-disk.ts";
@@ -21,6 +24,8 @@ export interface GroupMember extends AsyncDisposable {
   onPeers(listener: (peers: readonly NodeId[]) => void): void;
   /** Called when the host has lost or regained contact with a peer's process. */
   peerChanged(id: NodeId, isAlive: boolean): void;
+  /** Stops applying entries until the state was copied. */
+  pause?(): Pause;
 }
 
 /** The state of a host's groups. */
@@ -216,6 +221,52 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
   /** Whether the group is open. */
   isOpen(group: string): boolean {
     return this.#open.get(group)?.node != null;
+  }
+
+  /**
+   * Stops applying the entries of a group on this host, so that the caller can copy the state at an index of its choice. Throws
+   * `OptionError` if the group is not open, and `StoppedError`.
+   */
+  pause(group: string): Pause {
+    const pause = this.#open.get(group)?.node?.pause?.();
+    if (pause) return pause;
+    throw new this.#parts.protocol.errors.OptionError(`Group ${group} is not open on this host.`);
+  }
+
+  /**
+   * Stores a copy as the first state of a new group, whose only voter is this host. Then open the group with this voter, and
+   * add other members. Throws `GroupStateError` if this host has opened the group before, and the disk's errors.
+   */
+  async beginFrom(group: string, { index, term, time, version, chunks }: StateCopy): Promise<void> {
+    const { protocol } = this.#parts;
+    const { id } = this.#host;
+    if (this.#open.has(group) || this.stored.includes(group))
+      throw new protocol.errors.GroupStateError(
+        `Group ${group} exists on this host, so it cannot begin from a copy. Use an empty folder.`,
+      );
+    const { configuration } = bootstrap(id, { group, voters: [id] });
+    const snapshots = await GroupSnapshots.open(
+      groupHost(this.#shared(), group).host,
+      protocol,
+      group,
+      false,
+    );
+    await snapshots.clear();
+    const writer = await snapshots.begin({
+      index,
+      term,
+      time,
+      version,
+      configuration,
+      configurationIndex: 0,
+    });
+    try {
+      for await (const chunk of chunks) await writer.write(chunk);
+    } catch (error) {
+      await writer.abort();
+      throw error;
+    }
+    await writer.commit();
   }
 
   /** The groups that this host's journal has data for, open or not, in no particular order. */

@@ -9,6 +9,7 @@ import { Snapshots } from "../snapshots/exchange.ts";
 import { SnapshotPolicy } from "../snapshots/policy.ts";
 import { Agreement } from "./agreement.ts";
 import { Applier } from "./applier.ts";
+import { ApplyPause, type Pause } from "./apply-pause.ts";
 import type { Opened } from "./open.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
@@ -34,6 +35,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #ordering: Ordering<Message, Own>;
   readonly #checks: Checks;
   readonly #applier: Applier;
+  readonly #pausing: ApplyPause;
   readonly #proposer: Proposer<Result>;
   readonly #readers: Readers;
   readonly #snapshots: Snapshots;
@@ -69,6 +71,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
       durable.recovered.applied,
     );
+    this.#pausing = new ApplyPause(this.#applier, () => ({
+      version: replica.level,
+      chunks: replica.snapshot(),
+    }));
     this.#proposer = new Proposer(opened, core);
     this.#readers = new Readers(opened, { core, applier: this.#applier, touch });
     this.#snapshots = new Snapshots(opened, {
@@ -134,7 +140,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       case "fetch":
         return this.#fetch(effect);
       case "apply":
-        return this.#applier.apply(effect.entries);
+        return this.#pausing.apply(effect.entries);
       case "read-ready":
         return this.#applier.whenApplied(effect.index, () => this.#readers.answer(effect.ticket));
       case "transfer":
@@ -175,6 +181,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     };
     const thrown = (error: Error): Error =>
       new protocol.errors.StateMachineError(options.group, "restored a snapshot up to", snapshot.meta, error);
+    this.#pausing.restoring();
     this.#applier.restore(snapshot.meta, read).then(
       (done) => {
         if (!done) return;
@@ -197,6 +204,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#ordering.core.applied(index);
     this.touch();
     this.#policy.applied();
+    this.#pausing.done();
   };
 
   /** Stops the member. Also stops the host, unless the error only concerns the group and there is a listener for it. */
@@ -300,6 +308,12 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     });
   }
 
+  /** Stops applying entries, so that the caller can copy the state at an index of its choice. Throws `StoppedError`. */
+  pause(): Pause {
+    this.#demandState("copy its state");
+    return this.#pausing.pause();
+  }
+
   status(): LogStatus {
     const { leader, commitIndex, log } = this.#ordering.core.inspection;
     return {
@@ -341,6 +355,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
 
   readonly #stop = (): void => {
     this.#isClosed = true;
+    this.#pausing.stop();
     void this.#policy.close();
     this.#proposer.refuseAll(() => this.#stopped(true));
     this.#ordering.stopped?.((mayCommit) => this.#stopped(mayCommit));

@@ -21,7 +21,10 @@ import { type ConsensusNode, openConsensus } from "./member.ts";
 
 /** Many groups on one host. */
 export interface ConsensusGroups
-  extends Pick<AnyGroups, "isOpen" | "stored" | "close" | "destroy" | "status" | "metrics">,
+  extends Pick<
+      AnyGroups,
+      "isOpen" | "stored" | "close" | "destroy" | "status" | "metrics" | "pause" | "beginFrom"
+    >,
     AsyncDisposable {
   /**
    * Starts this host's member of a group, like `createRaft`. Calls that are made together share their disk writes. Disposing of

@@ -14,6 +14,7 @@ import {
   majority,
   type Opened,
   openLog,
+  type Pause,
   type ProposeOptions,
   type ReadOptions,
   type Session,
@@ -250,6 +251,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   inspect(): LeaderInspection {
     return this.#core.inspection;
+  }
+
+  pause(): Pause {
+    return this.#log.pause();
   }
 
   /** Calls `listener` with all members, now and after each change. */
