@@ -23,7 +23,7 @@ import { StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import type { Command, Entry, Outcome } from "../gen/store.ts";
 import { type BackupOrigin, writeBackup } from "../store/backup.ts";
 import { writeSnapshot } from "../store/snapshot.ts";
-import { entriesOf, entryOut, keyIn, outcomeOf, transactionOf } from "../store/store-codec.ts";
+import { entriesOf, entryOut, keyIn, keyOut, outcomeOf, transactionOf } from "../store/store-codec.ts";
 import { groupName, type StoreLog } from "./consensus.ts";
 import type { Keys } from "./keys.ts";
 import type { ProtocolMismatch } from "./protocol-mismatch.ts";
@@ -79,6 +79,11 @@ export interface ReplicatedStoreParts {
   readonly consensus: ConsensusName;
   readonly keys: Keys;
   readonly mismatch: Pick<ProtocolMismatch, "advice">;
+}
+
+/** A key that was written recently. `entry` copies the value, which may be large. */
+export interface LatestKey extends Pick<Entry, "key" | "revision"> {
+  entry(): Entry;
 }
 
 const latestMax = 50;
@@ -182,7 +187,7 @@ export class ReplicatedStore {
   }
 
   /** The latest entries that this node has applied, the newest first. */
-  latest(): Iterable<Entry> {
+  latest(): readonly LatestKey[] {
     const found = new Map<string, KeyValue>();
     for (const { machine } of this.#keys.groups) {
       const { keyspace, owned } = machine.state;
@@ -192,7 +197,9 @@ export class ReplicatedStore {
       }
     }
     const newest = [...found.values()].sort((a, b) => b.revision - a.revision);
-    return newest.slice(0, latestMax).map(entryOut);
+    return newest
+      .slice(0, latestMax)
+      .map((one) => ({ key: keyOut(one.key), revision: one.revision, entry: () => entryOut(one) }));
   }
 
   /** The group that owns a key, according to this node. Undefined while the key moves between groups. */

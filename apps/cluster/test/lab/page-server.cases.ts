@@ -1,6 +1,9 @@
 import { createHash } from "node:crypto";
+import { encodeCommand } from "@coterie/state-machine";
 import test from "ava";
+import { Command } from "../../src/gen/store.ts";
 import { createServer } from "../../src/http/server.ts";
+import { describe } from "../../src/lab/node/reports.ts";
 import { nodePage } from "../../src/lab/page-server/node-page.ts";
 import { LocalStore } from "../local-store.ts";
 
@@ -52,6 +55,19 @@ test("/overview lists the latest keys, the newest first, and shows values that a
   t.like(latest[0], { key: "long", text: `${"é".repeat(100)} ...` });
   t.deepEqual(latest[1], { key: "raw", revision: 62, group: "kv", bytes: 2 });
   t.like(latest[2], { key: "k20", text: "<b>é</b>" });
+});
+
+test("a report names small commands, and does not decode large ones", (t) => {
+  const command = (bytes: number) => {
+    const value = { key: "k", value: new Uint8Array(bytes), contentType: "", condition: undefined };
+    return encodeCommand({
+      kind: "plain",
+      command: Command.encode({ kind: { $case: "put", value } }).finish(),
+    });
+  };
+  const entry = (data: Uint8Array) => ({ kind: 0, data }) as Parameters<typeof describe>[0];
+  t.is(describe(entry(command(100))), "put k");
+  t.regex(describe(entry(command(50_000))), /^a command of 50,0\d\d bytes$/);
 });
 
 test("the packages' documentation is served, but no other files", async (t) => {

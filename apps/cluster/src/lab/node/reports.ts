@@ -28,6 +28,8 @@ const answerMs = 1_000;
 const logMax = 24;
 const electionsMax = 20;
 const whatMax = 80;
+/** Larger log entries are not decoded. Decoding them for each report would delay heartbeats, and cause elections. */
+const decodedBytesMax = 2_048;
 
 /** The response of another member to the latest request. */
 interface Response {
@@ -133,8 +135,10 @@ export class Reports implements Disposable {
 
 type Entry = NonNullable<ReturnType<ReturnType<StoreLog["inspect"]>["log"]["entry"]>>;
 
-function describe({ kind, data }: Entry): string {
+/** Describes a log entry in a few words. */
+export function describe({ kind, data }: Entry): string {
   if (kind !== 0) return kind === 1 ? "a new leader's first entry" : "members";
+  if (data.length > decodedBytesMax) return `a command of ${data.length.toLocaleString("en")} bytes`;
   const logged = decodeCommand(data);
   if (logged.kind !== "plain" && logged.kind !== "once") return `${logged.kind} a session`;
   return describeCommand(Command.decode(logged.command)).slice(0, whatMax);

@@ -58,17 +58,26 @@ function viewRoutes(
     const { key, revision, value } = entry;
     return { key, revision, group: store.groupOf(key), bytes: value.length, text: textOf(entry) };
   };
-  const keys = (): KeysView => ({
-    count: store.size(),
-    latest: [...store.latest()].slice(0, keysMax).map(shown),
-  });
+  // The page asks twice a second, so each value is decoded only once.
+  let known = new Map<string, KeyView>();
+  const keys = (): KeysView => {
+    const latest = store
+      .latest()
+      .slice(0, keysMax)
+      .map(({ key, revision, entry }) => {
+        const before = known.get(key);
+        return before?.revision === revision ? { ...before, group: store.groupOf(key) } : shown(entry());
+      });
+    known = new Map(latest.map((view) => [view.key, view]));
+    return { count: store.size(), latest };
+  };
 
   server.get("/overview", async () => ({
     cluster,
     ...store.status(),
     keys: store.size(),
     members: (await members?.list(listMs)) ?? [],
-    latest: Array.from(store.latest(), shown),
+    latest: store.latest().map(({ entry }) => shown(entry())),
   }));
 
   // Like `GET /kv/KEY`, but for the page, where a missing key is not an error.
