@@ -6,7 +6,7 @@ import { forgetJoined, joinNext } from "./supervisor/joined.ts";
 import type { Member } from "./supervisor/member.ts";
 import type { Pair, Supervisor } from "./supervisor/supervisor.ts";
 import { LatestResponses } from "./view/latest-responses.ts";
-import type { Fault, LabView, OwnView, View } from "./view/view.ts";
+import type { Fault, LabView, OwnView, ProcessState, View } from "./view/view.ts";
 
 const answerMs = 1_000;
 const faultsMax = 100;
@@ -70,9 +70,10 @@ export class Lab implements AsyncDisposable {
   }
 
   #labView(): LabView {
-    const stateOf = ({ running, paused }: Member): "running" | "paused" | "down" => {
+    const stateOf = ({ running, paused, listening }: Member): ProcessState => {
       if (!running) return "down";
-      return paused ? "paused" : "running";
+      if (paused) return "paused";
+      return listening ? "running" : "starting";
     };
     return {
       processes: Object.fromEntries(this.members.map((member) => [member.id, stateOf(member)])),
@@ -92,6 +93,8 @@ export class Lab implements AsyncDisposable {
 
   /** Injects or removes a fault of a process. `restart` throws `NodeStartError`. */
   async change(how: ProcessFault, member: Member): Promise<void> {
+    // Stopping a process that is still starting would make both requests fail, and leave the node down.
+    if (how === "restart" && member.running && !member.listening && !member.paused) return member.start();
     this.note(`${how === "restart" && !member.running ? "start" : how} ${member.id}`);
     if (how === "pause" || how === "resume") member[how]();
     else await this.#supervisor[how](member);

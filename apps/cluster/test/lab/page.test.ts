@@ -64,28 +64,13 @@ inBrowser("the page injects faults by its buttons, and no written key is lost", 
   await page.locator(".keys").getByText("<b>kept</b>").waitFor();
   await press("Watch");
 
-  await press(`Kill ${first}`);
-  const second = await leader(page, first, 2);
-  t.not(second, first);
-  await press("Look up");
-  await page.locator(".outcome").getByText("a key is <b>kept</b>, at revision").waitFor();
-  await page.getByRole("button", { name: "Stop watching a key" }).waitFor();
-  const led = page.locator(".elections > g").filter({ hasText: second });
-  await led
-    .locator(".phase.leader text")
-    .getByText(/^leads, (term|ballot) /)
-    .first()
-    .waitFor();
-  await press(`Start ${first}`);
-  await leader(page, first, 3);
-
   const texts = page.locator(".pad .cm-content");
   await texts.first().fill("written here");
   await texts.nth(1).getByText("written here").waitFor();
 
   // Dragging a node out of the ring disconnects it from the others.
   await page.locator(".map").scrollIntoViewIfNeeded();
-  const node = (await page.locator(".map .node", { hasText: second }).boundingBox())!;
+  const node = (await page.locator(".map .node", { hasText: first }).boundingBox())!;
   const ring = (await page.locator(".map").boundingBox())!;
   const [x, y] = [node.x + node.width / 2, node.y + node.height / 2];
   const [middleX, middleY] = [ring.x + ring.width / 2, ring.y + ring.height / 2];
@@ -94,7 +79,9 @@ inBrowser("the page injects faults by its buttons, and no written key is lost", 
   await page.mouse.move(middleX + (x - middleX) * 1.4, middleY + (y - middleY) * 1.4, { steps: 4 });
   await page.mouse.up();
   await page.locator(".link.broken").nth(1).waitFor();
-  t.not(await leader(page, second, 3), second);
+  const second = await leader(page, first, 3);
+  const led = page.locator(".elections > g").filter({ hasText: second });
+  await led.locator(".phase.leader").first().waitFor();
   const link = [first, second].sort().join("–");
   await page.getByRole("button", { name: `heal the link ${link}` }).press("Enter");
   await page.getByRole("button", { name: `cut the link ${link}` }).waitFor();
@@ -102,7 +89,11 @@ inBrowser("the page injects faults by its buttons, and no written key is lost", 
   await page.locator(".link.broken").first().waitFor({ state: "detached" });
   await page.waitForFunction(() => document.querySelectorAll(".map .leader").length === 1);
 
-  await press("The last election");
+  await press("Show me");
+  await page
+    .locator(".story")
+    .getByText(/These messages have elected/)
+    .waitFor();
   await page
     .locator(".said")
     .getByText("my vote is yours")
@@ -112,8 +103,20 @@ inBrowser("the page injects faults by its buttons, and no written key is lost", 
   await press("Add n4");
   await page.getByText(/\d+ % of all keys move/).waitFor();
 
-  await press("Stop the load");
-  await page.locator(".verdict.linearizable").getByText("at the end").waitFor();
-  t.regex((await page.locator(".verdict").textContent()) ?? "", /[1-9][\d,]* calls, linearizable/);
+  await page.locator(".story .linearizable").waitFor();
+  t.regex(
+    (await page.locator(".verdict").textContent()) ?? "",
+    /[1-9][\d,]* calls, linearizable, at the end/,
+  );
+  await leader(page, "none", 3);
+  await press("Look up");
+  await page.locator(".outcome").getByText("a key is <b>kept</b>, at revision").waitFor();
   t.deepEqual(errors, []);
+
+  // Without nodes, the page shows that it knows nothing.
+  for (const id of ["n1", "n2", "n3"]) await press(`Kill ${id}`);
+  await page.getByRole("heading", { name: "Keys: no node answers" }).waitFor();
+  await page.locator(".keys").getByText("no answer yet").waitFor();
+  await press("Write");
+  await page.locator(".outcome .trouble").getByText("No node is running").waitFor();
 });

@@ -70,7 +70,7 @@ export class Load implements AsyncDisposable {
   on(): void {
     if (this.#running) return;
     [this.#calls, this.#unknown, this.#verdict, this.#proof] = [0, 0, undefined, undefined];
-    this.#samples ??= new Samples();
+    this.#samples = new Samples();
     this.#switch = new AbortController();
     this.#running = this.#run(this.#switch.signal);
   }
@@ -80,8 +80,8 @@ export class Load implements AsyncDisposable {
     this.#switch.abort();
     await this.#running;
     this.#running = undefined;
+    // The samples stay, so that the page still shows its charts next to the verdict.
     this.#samples?.[Symbol.dispose]();
-    this.#samples = undefined;
   }
 
   async #run(signal: AbortSignal): Promise<void> {

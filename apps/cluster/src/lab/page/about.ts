@@ -1,6 +1,6 @@
 import { html, type TemplateResult } from "lit-html";
 import type { View } from "../view/view.ts";
-import { consensusOf } from "./words.ts";
+import { consensusOf, terms } from "./words.ts";
 
 /** A link to a page of the documentation. */
 function link(words: string, page: string): TemplateResult {
@@ -18,6 +18,9 @@ function consensus(view: View): TemplateResult {
 export const about = {
   members: (view: View): TemplateResult =>
     html`${consensus(view)} elects the leader; ${link("SWIM gossip", "gossip/INTERNALS.md")} detects failed nodes.`,
+  words: (view: View): TemplateResult =>
+    html`Each election begins a new <dfn>${terms[consensusOf(view)]}</dfn>. In a <dfn>pre-vote</dfn>, a node first asks
+    whether it could win. A log entry is <dfn>committed</dfn> once a majority has stored it.`,
   load: (): TemplateResult =>
     html`Checked by the algorithm of Wing, Gong and Lowe, which searches for a ${link("linearization", "checker/docs/linearizability.md")}.`,
   elections: (view: View): TemplateResult =>

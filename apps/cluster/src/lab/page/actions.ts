@@ -37,7 +37,11 @@ export async function attempt(action: () => Promise<void>): Promise<void> {
 
 /** Sends a request. Throws the server's error message. */
 export async function ask(url: string, init: RequestInit = {}): Promise<Response> {
-  const answer = await fetch(url, init);
+  const answer = await fetch(url, init).catch((cause: unknown) => {
+    const isChange = init.method !== undefined;
+    const doubt = isChange ? " The change may have happened or not." : "";
+    throw new Error(`The server does not answer.${doubt}`, { cause });
+  });
   if (answer.ok) return answer;
   const body = (await answer.json().catch(() => undefined)) as { error?: { message?: string } } | undefined;
   throw new Error(body?.error?.message ?? `The server returned the status ${answer.status}.`);
@@ -51,25 +55,26 @@ export function act(what: string): Promise<void> {
 }
 
 /** The last click on a fault. */
-let last = { what: "", at: Number.NEGATIVE_INFINITY, x: 0, y: 0 };
+let last = { at: Number.NEGATIVE_INFINITY, x: 0, y: 0 };
 const doubleClickMs = 500;
 
 /**
- * Whether a click belongs to a double click on another button. The buttons may move after the first click, and the second one
- * would then act on another node.
+ * Whether a click is the second one of a double click. After the first click, the button may have another meaning, or another
+ * button may be in its place.
  */
-function isStray(what: string, { clientX: x, clientY: y, timeStamp: at, detail }: MouseEvent): boolean {
+function isStray({ clientX: x, clientY: y, timeStamp: at, detail }: MouseEvent): boolean {
   const isSamePlace = Math.hypot(x - last.x, y - last.y) < 5;
-  const isStrayNow = detail > 0 && what !== last.what && isSamePlace && at - last.at < doubleClickMs;
-  last = { what, at, x, y };
+  const isStrayNow = detail > 0 && isSamePlace && at - last.at < doubleClickMs;
+  last = { at, x, y };
   return isStrayNow;
 }
 
-export function button(words: string, what: string, label: string = words): TemplateResult {
+/** A button for a fault. Without `what`, the button has no effect, but keeps its place and the focus. */
+export function button(words: string, what: string | undefined, label: string = words): TemplateResult {
   const onClick = (event: MouseEvent): void => {
-    if (!isStray(what, event)) void act(what);
+    if (what !== undefined && !isStray(event)) void act(what);
   };
-  return html`<button type="button" aria-label=${label} @click=${onClick}>${words}</button>`;
+  return html`<button type="button" aria-label=${label} aria-disabled=${what === undefined} @click=${onClick}>${words}</button>`;
 }
 
 /** Returns the head of a table. An empty name makes a column without a heading. */

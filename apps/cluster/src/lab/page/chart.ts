@@ -109,15 +109,20 @@ export class Chart {
     ctx.textAlign = "left";
     ctx.textBaseline = "alphabetic";
     ctx.setLineDash([3 * ratio, 3 * ratio]);
-    this.#faults.forEach(({ at, what }, i) => {
+    /** Where the last label of each row ends. A fault gets no label if no row has room for it. */
+    const ends = [0, 0, 0];
+    for (const { at, what } of this.#faults) {
       const x = Math.round(this.#plot.valToPos(at / 1_000, "x", true));
+      if (x < bbox.left) continue;
       ctx.beginPath();
       ctx.moveTo(x, bbox.top);
       ctx.lineTo(x, bbox.top + bbox.height);
       ctx.stroke();
-      // Alternates between three rows, so that neighbouring labels do not overlap.
-      ctx.fillText(what, x + 4 * ratio, bbox.top + (12 + (i % 3) * 13) * ratio);
-    });
+      const row = ends.findIndex((end) => end <= x);
+      if (row < 0) continue;
+      ctx.fillText(what, x + 4 * ratio, bbox.top + (12 + row * 13) * ratio);
+      ends[row] = x + 8 * ratio + ctx.measureText(what).width;
+    }
     ctx.restore();
   }
 }

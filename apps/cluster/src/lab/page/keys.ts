@@ -1,7 +1,7 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { KeysView, KeyView } from "../view/view.ts";
-import { ask, attempt, headings } from "./actions.ts";
-import { allWatched, leave, watch } from "./watched.ts";
+import { ask, changed, headings } from "./actions.ts";
+import { allWatched, leave, type Watched, watch } from "./watched.ts";
 import { count } from "./words.ts";
 
 /** The load's keys are not listed, because they change too fast to be read. */
@@ -48,20 +48,24 @@ const actions: Readonly<Record<string, (key: string, value: string) => void | Pr
   },
 };
 
+/** Runs an action. Its result or its error replaces that of the action before, next to the form. */
+async function run(action: () => void | Promise<void>): Promise<void> {
+  outcome = html`<span class="quiet">Waiting for the cluster…</span>`;
+  changed();
+  try {
+    await action();
+  } catch (error) {
+    outcome = html`<span class="trouble">${(error as Error).message}</span>`;
+  }
+  changed();
+}
+
 function onSubmit(event: SubmitEvent): void {
   event.preventDefault();
   const form = new FormData(event.target as HTMLFormElement);
   const [key, value] = ["key", "value"].map((name) => String(form.get(name)));
   const wanted = (event.submitter as HTMLButtonElement | null)?.value ?? "write";
-  void attempt(async () => {
-    outcome = "";
-    try {
-      await actions[wanted]!(key!, value!);
-    } catch (error) {
-      outcome = html`<span class="trouble">${(error as Error).message}</span>`;
-      throw error;
-    }
-  });
+  void run(() => actions[wanted]!(key!, value!));
 }
 
 function contentOf({ text, bytes }: KeyView): string {
@@ -78,12 +82,15 @@ function isFresh({ key, revision }: KeyView): boolean {
   return before !== undefined;
 }
 
-function row(key: string, entry: KeyView | undefined, isWatched: boolean): TemplateResult {
-  const onRemove = (): Promise<void> => attempt(() => remove(key));
-  const onLeave = (): Promise<void> => attempt(async () => leave(key));
+function row({ key, entry }: Watched, isWatched: boolean): TemplateResult {
+  const onRemove = (): Promise<void> => run(() => remove(key));
+  const onLeave = (): void => {
+    leave(key);
+    changed();
+  };
   return html`<tr class=${entry && isFresh(entry) ? "fresh" : ""}>
-    <th scope="row">${key}</th>
-    <td class="value">${entry ? contentOf(entry) : html`<span class="quiet">does not exist</span>`}</td>
+    <th scope="row" title=${key}><span>${key}</span></th>
+    <td class="value">${entry ? contentOf(entry) : html`<span class="quiet">${entry === null ? "does not exist" : "no answer yet"}</span>`}</td>
     <td class="number quiet">${entry?.revision.toLocaleString("en")}</td>
     <td class="buttons">
       ${isWatched ? html`<button type="button" aria-label="Stop watching ${key}" @click=${onLeave}>Watching</button>` : nothing}
@@ -114,8 +121,8 @@ export function keys({ latest }: KeysView): TemplateResult {
         : html`<table class="keys">
             ${headings("key", "value", "revision", "")}
             <tbody>
-              ${watched.map(({ key, entry }) => row(key, entry, true))}
-              ${others.map((entry) => row(entry.key, entry, false))}
+              ${watched.map((one) => row(one, true))}
+              ${others.map((entry) => row({ key: entry.key, entry }, false))}
             </tbody>
           </table>`
     }`;

@@ -1,8 +1,8 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { LabView, LoadView } from "../view/view.ts";
-import { button } from "./actions.ts";
+import { act, button } from "./actions.ts";
 import { Chart } from "./chart.ts";
-import { count } from "./words.ts";
+import { count, verdictWords } from "./words.ts";
 
 const rate = new Chart("calls per second", [{ label: "calls/s", colour: "--lead" }]);
 const latency = new Chart("latency in milliseconds", [
@@ -10,14 +10,27 @@ const latency = new Chart("latency in milliseconds", [
   { label: "p99", colour: "--warn" },
 ]);
 
+/** Whether this page has started the load that runs. */
+let isOwn = false;
+let wasOn = false;
+
+/** Starts the load. It stops when this page is closed, at the latest. */
+export function startLoad(): Promise<void> {
+  isOwn = true;
+  return act("load/on");
+}
+
+addEventListener("pagehide", () => {
+  if (isOwn) void fetch("lab/load/off", { method: "POST", keepalive: true }).catch(() => {});
+});
+
 function verdict({ isOn, verdict: judged, calls, unknown, proof }: LoadView): TemplateResult {
   if (judged === undefined)
     return html`<p class="verdict quiet">
       Clients write and read through all nodes while you inject faults, and their history is checked.
     </p>`;
-  const words = { linearizable: "linearizable", illegal: "NOT linearizable", unknown: "undecided" }[judged];
   return html`<p class="verdict ${judged}">
-      <strong class="number">${count(calls, "call")},</strong> <strong>${words}</strong>${isOn ? "" : ", at the end"}
+      <strong class="number">${count(calls, "call")},</strong> <strong>${verdictWords[judged]}</strong>${isOn ? "" : ", at the end"}
     </p>
     <p class="quiet">
       ${unknown > 0 ? `${count(unknown, "write")} without a response, which may have happened or not. ` : ""}
@@ -28,6 +41,8 @@ function verdict({ isOn, verdict: judged, calls, unknown, proof }: LoadView): Te
 /** Shows the load's throughput and latency, with marks for faults, and the checker's verdict. */
 export function load({ load: seen, faults }: LabView): TemplateResult {
   const { samples } = seen;
+  if (wasOn && !seen.isOn) isOwn = false;
+  wasOn = seen.isOn;
   rate.show(
     samples.map(({ at }) => at),
     [samples.map(({ callsPerSecond }) => callsPerSecond)],
@@ -40,7 +55,7 @@ export function load({ load: seen, faults }: LabView): TemplateResult {
   );
   return html`<div class="load">
       <div>${verdict(seen)}</div>
-      ${seen.isOn ? button("Stop the load", "load/off") : button("Start a load", "load/on")}
+      ${seen.isOn ? button("Stop the load", "load/off") : html`<button type="button" @click=${startLoad}>Start a load</button>`}
     </div>
     <div class="charts" ?hidden=${samples.length < 2}>${rate.element} ${latency.element}</div>`;
 }

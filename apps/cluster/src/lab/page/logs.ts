@@ -23,7 +23,8 @@ export function logs(view: View): TemplateResult {
   const last = lastOf(view);
   const first = Math.max(1, last - shown + 1);
   const indexes = Array.from({ length: shown }, (_, i) => first + i);
-  return html`<div class="scroll">
+  if (last === 0) return html`<p class="quiet">No node reports its log.</p>`;
+  return html`<div class="scroll" role="group" aria-label="The last entries of the logs" tabindex="0">
     <table class="logs">
       <caption>
         Entries ${first.toLocaleString("en")} to ${last.toLocaleString("en")}, each with its ${terms[consensusOf(view)]}

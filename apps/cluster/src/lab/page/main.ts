@@ -1,7 +1,7 @@
 import { html, nothing, render, type TemplateResult } from "lit-html";
 import type { View } from "../view/view.ts";
 import { about } from "./about.ts";
-import { button, onActed, troubleNow } from "./actions.ts";
+import { button, fail, onActed, troubleNow } from "./actions.ts";
 import { elections } from "./elections.ts";
 import { history } from "./events.ts";
 import { groups } from "./groups.ts";
@@ -14,6 +14,7 @@ import { members } from "./members.ts";
 import { pads } from "./pads.ts";
 import { placement } from "./placement.ts";
 import { replay } from "./replay.ts";
+import { story } from "./story.ts";
 import { transactions } from "./transactions.ts";
 import { lookAgain } from "./watched.ts";
 import { count, lastOf, leaderOf, terms, termWords } from "./words.ts";
@@ -28,18 +29,25 @@ let heardAt = performance.now();
 let reached = 0;
 let isBusy = false;
 
+const isSilent = (): boolean => performance.now() - heardAt > silenceMs;
+
 function summary(seen: View): string {
   const leader = leaderOf(seen);
   const answering = seen.nodes.filter(({ report }) => report).length;
+  if (isSilent())
+    return "The state of the cluster is unknown. This page shows the last state that it has received.";
+  if (answering === 0) return `None of the ${count(seen.nodes.length, "node")} answers`;
   const leads = leader
     ? `${leader.id} leads in ${terms[leader.consensus]} ${termWords(leader.term, leader.consensus)}`
     : "No leader: writes are not possible now";
   return `${leads} · ${answering} of ${seen.nodes.length} nodes answer`;
 }
 
-function trouble(): string {
-  if (performance.now() - heardAt > silenceMs) return "The server does not answer. Trying to reconnect.";
-  return troubleNow();
+function trouble({ lab }: View): TemplateResult | typeof nothing {
+  if (isSilent())
+    return html`<span>The server does not answer. If it was stopped, run <code>coterie ${lab ? "start" : "node"}</code> again: this page then reconnects.</span>`;
+  if (troubleNow() === "") return nothing;
+  return html`<span>${troubleNow()}</span> <button type="button" @click=${() => fail("")}>Close</button>`;
 }
 
 /** A section of the page. */
@@ -55,7 +63,6 @@ function overview(seen: View): TemplateResult {
   const { lab } = seen;
   const isBroken = lab !== undefined && lab.cuts.length + lab.slowed.length > 0;
   return html`<section class="overview" id="members">
-    <div>${map(seen, isBusy)} ${lab ? faultChoice() : nothing}</div>
     <div>
       <div class="title">
         <h2>Members</h2>
@@ -65,7 +72,9 @@ function overview(seen: View): TemplateResult {
       </div>
       <p class="about">${about.members(seen)}</p>
       ${members(seen, reached)}
+      <p class="words quiet">${about.words(seen)}</p>
     </div>
+    <div class="drawing">${map(seen, isBusy)} ${lab ? faultChoice() : nothing}</div>
   </section>`;
 }
 
@@ -101,12 +110,13 @@ function page(seen: View): TemplateResult {
   return html`<header>
       <h1>${seen.cluster}</h1>
       <p class="summary" role="status">${summary(seen)}</p>
-      <p class="trouble" role="alert">${trouble()}</p>
+      <p class="trouble" role="alert">${trouble(seen)}</p>
       <nav aria-label="Parts of this page">
         ${["members", ...parts.map(({ id }) => id)].map((id) => html`<a href="#${id}">${id}</a>`)}
       </nav>
     </header>
-    <main>
+    <main class=${isSilent() ? "outdated" : ""}>
+      ${seen.lab ? story(seen) : nothing}
       ${overview(seen)}
       ${parts.map(
         ({ id, title, about: words, body }) =>

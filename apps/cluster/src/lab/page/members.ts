@@ -21,33 +21,32 @@ function health(view: View, { id }: NodeView): { readonly state: string; readonl
   };
 }
 
-function position({ report }: NodeView, reached: number): TemplateResult {
-  if (report === undefined) return html`<span class="quiet">no answer</span>`;
+function position({ report }: NodeView, reached: number, role: string): TemplateResult {
+  if (report === undefined) return html`<span class="quiet">${role === "starting" ? "" : "no answer"}</span>`;
   const behind = reached - report.appliedIndex;
   return html`<span class="unit">committed </span><span class="number">${report.commitIndex.toLocaleString("en")}</span>
     ${behind > 0 ? html`<small class="quiet">${behind.toLocaleString("en")} behind</small>` : nothing}`;
 }
 
+/** Each button has the same place in every state, so that "Kill" never appears under a pointer that aims at "Start". */
 function buttons({ lab }: View, { id }: NodeView): TemplateResult {
   const process = lab!.processes[id];
-  if (process === "down")
-    return html`${button("Start", `restart/${id}`, `Start ${id}`)}
-    ${button("Remove", `remove/${id}`, `Remove ${id}`)}`;
+  const one = (words: string, verb: string, isPossible = true): TemplateResult =>
+    button(words, isPossible ? `${verb}/${id}` : undefined, `${words} ${id}`);
+  const isDown = process === "down";
   const isOff = lab!.cuts.filter(([from]) => from === id).length === Object.keys(lab!.processes).length - 1;
-  return html`${button("Kill", `kill/${id}`, `Kill ${id}`)}
-  ${
-    process === "paused"
-      ? button("Resume", `resume/${id}`, `Resume ${id}`)
-      : button("Pause", `pause/${id}`, `Pause ${id}`)
-  }
-  ${button("Restart", `restart/${id}`, `Restart ${id}`)}
-  ${isOff ? button("Heal", `heal/${id}`, `Heal the links of ${id}`) : button("Cut off", `cut/${id}`, `Cut ${id} off`)}`;
+  const links = isOff ? button("Heal", `heal/${id}`, `Heal the links of ${id}`) : one("Cut off", "cut");
+  return html`${one("Kill", "kill", !isDown)}
+  ${process === "paused" ? one("Resume", "resume") : one("Pause", "pause", process === "running")}
+  ${one(isDown ? "Start" : "Restart", "restart", process !== "starting")}
+  ${isDown ? one("Remove", "remove") : links}`;
 }
 
 function row(view: View, node: NodeView, reached: number, leader: string | undefined): TemplateResult {
   const role = roleOf(view, node);
   const { report } = node;
-  const { state, words } = health(view, node);
+  // The other nodes still report the failure of a node's previous process.
+  const { state, words } = role === "starting" ? { state: "unknown", words: "" } : health(view, node);
   return html`<tr class=${node.id === leader ? "leads" : ""}>
     <th scope="row">${node.id}</th>
     <td><span class="badge ${role}">${role}</span></td>
@@ -56,7 +55,7 @@ function row(view: View, node: NodeView, reached: number, leader: string | undef
         ? html`<span class="unit">${terms[report.consensus]} </span>${termWords(report.term, report.consensus)}`
         : nothing
     }</td>
-    <td>${position(node, reached)}</td>
+    <td>${position(node, reached, role)}</td>
     <td class="health ${state}">${words}</td>
     ${view.lab ? html`<td class="buttons">${buttons(view, node)}</td>` : nothing}
   </tr>`;

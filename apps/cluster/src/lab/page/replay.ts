@@ -3,13 +3,16 @@ import type { View } from "../view/view.ts";
 import { attempt } from "./actions.ts";
 import { diagram } from "./diagram.ts";
 import type { Message } from "./messages.ts";
-import { lastElection, lastMoment, rumor, type Scene } from "./scenes.ts";
+import { lastElection, lastMoment, lastWonAt, rumor, type Scene } from "./scenes.ts";
 import { stage } from "./stage.ts";
 import { count } from "./words.ts";
 
 /** The duration of a replay. */
-const playMs = 9_000;
+export const playMs = 9_000;
 const linesShown = 7;
+
+/** Whether the user wants no animations. */
+export const isStill = (): boolean => matchMedia("(prefers-reduced-motion: reduce)").matches;
 
 /** Replays the messages of a short time in slow motion. Draws its own frames, without redrawing the whole page. */
 class Replay {
@@ -19,31 +22,43 @@ class Replay {
   #share = 1;
   #lastFrame: number | undefined;
   #chosen: Message | undefined;
+  /** How the scene was found. */
+  #find: (view: View) => Promise<Scene> = lastElection;
+  #wonAt = -1;
 
   show(view: View): HTMLElement {
     const isFirst = this.#view === undefined;
     this.#view = view;
-    if (isFirst) {
-      this.#draw();
-      void this.#begin(view);
+    if (isFirst) this.#draw();
+    const wonAt = lastWonAt(view);
+    if (wonAt > this.#wonAt) {
+      this.#wonAt = wonAt;
+      void this.#followElection(view);
     }
     return this.element;
   }
 
-  /** Starts with the last election. If there was no election, shows only the buttons. */
-  async #begin(view: View): Promise<void> {
+  /** Plays the last election. */
+  playElection(): Promise<void> {
+    return this.#open(lastElection)();
+  }
+
+  /** Shows a new election, unless the user has chosen another kind of scene. */
+  async #followElection(view: View): Promise<void> {
     const scene = await lastElection(view).catch(() => undefined);
-    this.#scene ??= scene;
+    if (scene === undefined || this.#find !== lastElection) return;
+    this.#scene = scene;
+    this.#chosen = undefined;
     this.#draw();
   }
 
   readonly #open = (find: (view: View) => Promise<Scene>) => () =>
     attempt(async () => {
       this.#scene = await find(this.#view!);
+      this.#find = find;
       this.#chosen = undefined;
-      const isStill = matchMedia("(prefers-reduced-motion: reduce)").matches;
-      this.#share = isStill ? 1 : 0;
-      if (isStill) this.#draw();
+      this.#share = isStill() ? 1 : 0;
+      if (isStill()) this.#draw();
       else this.#play();
     });
 

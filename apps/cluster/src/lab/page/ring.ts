@@ -9,6 +9,7 @@ const [inner, outer] = [92, 116];
 /** Real hash rings have thousands of virtual nodes per node. Here there are only a few, so that each part is visible. */
 const options = { virtualNodes: 3, arcs: 1_024 } as const;
 const labelMax = 14;
+const labelHeight = 13;
 const hashes = 2 ** 32;
 
 interface Part {
@@ -48,10 +49,26 @@ function drawPart(part: Part, ids: readonly string[]): TemplateResult {
   </g>`;
 }
 
-function drawKey(ring: HashRing, key: string, isMoving: boolean): TemplateResult {
-  const share = ring.hash(key) / hashes;
-  const [near, { x, y }] = [onCircle(middle, outer, share), onCircle(middle, outer + 12, share)];
-  const isRight = share < 0.5;
+/** Draws the keys from top to bottom, and moves a label down if it would cover the label above it on the same side. */
+function drawKeys(ring: HashRing, keys: readonly KeyView[], moving: readonly string[]): TemplateResult[] {
+  const placed = keys.map(({ key }) => ({ key, ...onCircle(middle, outer + 12, ring.hash(key) / hashes) }));
+  const lowest = [0, 0];
+  return placed
+    .sort((a, b) => a.y - b.y)
+    .map(({ key, x, y: wanted }) => {
+      const side = Number(x >= middle.x);
+      const y = Math.max(wanted, lowest[side]! + labelHeight);
+      lowest[side] = y;
+      // A label in the upper half also moves outwards, so that it stays outside the ring.
+      const reach = Math.sqrt(Math.max(0, (outer + 12) ** 2 - (y - middle.y) ** 2));
+      const away = Math.max(reach, Math.abs(x - middle.x));
+      return drawKey(ring, key, { x: middle.x + (side ? away : -away), y }, moving.includes(key));
+    });
+}
+
+function drawKey(ring: HashRing, key: string, { x, y }: Place, isMoving: boolean): TemplateResult {
+  const near = onCircle(middle, outer, ring.hash(key) / hashes);
+  const isRight = x >= middle.x;
   const words = key.length > labelMax ? `${key.slice(0, labelMax - 1)}…` : key;
   return svg`<g class="key ${isMoving ? "moves" : ""}">
     <title>${key} belongs to ${ring.owner(key)}</title>
@@ -75,7 +92,7 @@ export function drawRing(
   return html`<div class="ring">
     <svg viewBox="-60 0 ${size + 120} ${size}" role="img" aria-label="The nodes' parts of the circle">
       ${partsOf(after).map((part) => drawPart(part, all))}
-      ${keys.map(({ key }) => drawKey(after, key, moving.includes(key)))}
+      ${drawKeys(after, keys, moving)}
     </svg>
     <div>
       ${

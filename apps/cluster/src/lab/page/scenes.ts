@@ -1,5 +1,5 @@
 import type { TraceEvent } from "../trace/event.ts";
-import type { View } from "../view/view.ts";
+import type { NodeView, View } from "../view/view.ts";
 import { ask } from "./actions.ts";
 import { burstAround, type Message, messagesOf } from "./messages.ts";
 import { leaderOf } from "./words.ts";
@@ -47,19 +47,22 @@ function scene(
   const ends = shown.map(({ sentAt, arrivedAt }) => arrivedAt ?? sentAt);
   const [from, to] = [shown[0]!.sentAt, Math.max(until, ...ends)];
   const margin = Math.max(0.5, (to - from) * 0.04);
-  const roles = new Map(
-    nodes.map(({ id, report }) => [id, (report?.elections ?? []).map(({ at, role }) => ({ at, role }))]),
-  );
+  const rolesOf = ({ id, report }: NodeView): readonly RoleChange[] =>
+    report?.elections ?? (shown.some((one) => one.from === id) ? [] : [{ at: 0, role: "silent" }]);
+  const roles = new Map(nodes.map((node) => [node.id, rolesOf(node)]));
   const ids = nodes.map(({ id }) => id);
   return { title, nodes: ids, messages: shown, from: from - margin, to: to + margin, roles, knew };
 }
 
+/** When a node last won an election; 0 if no node reports one. */
+export function lastWonAt({ nodes }: View): number {
+  const won = nodes.flatMap(({ report }) => report?.elections ?? []).filter(({ role }) => role === "leader");
+  return Math.max(0, ...won.map(({ at }) => at));
+}
+
 /** Returns a scene with the messages of the last election. */
 export async function lastElection(view: View): Promise<Scene> {
-  const won = view.nodes
-    .flatMap(({ report }) => report?.elections ?? [])
-    .filter(({ role }) => role === "leader");
-  const at = Math.max(0, ...won.map((election) => election.at));
+  const at = lastWonAt(view);
   const bounds = { pauseMs: electionPauseMs, countMax: messagesMax };
   const burst = burstAround(await messages("kind=election&last=300"), at || Number.POSITIVE_INFINITY, bounds);
   return scene("The last election", view, burst, { until: at });

@@ -47,9 +47,10 @@ export function transactions({ bank }: LabView): TemplateResult {
     bank.missingCents === 0
       ? `The sum of all balances was checked ${count(bank.sums, "time")}, and was always 0.00.`
       : `MONEY IS MISSING: the sum of all balances was ${(bank.missingCents / 100).toFixed(2)}, not 0.00.`;
+  const none = bank.isOn ? "The first transfers are under way." : "There are no transfers yet.";
   return html`<div class="load">
       <p>
-        ${bank.moved > 0 ? html`<strong>${count(bank.moved, "transfer")}.</strong> ${bank.sums > 0 ? total : nothing}` : "There are no transfers yet."}
+        ${bank.moved > 0 ? html`<strong>${count(bank.moved, "transfer")}.</strong> ${bank.sums > 0 ? total : nothing}` : none}
       </p>
       ${bank.isOn ? button("Stop the transfers", "bank/off") : button("Start transfers", "bank/on")}
     </div>

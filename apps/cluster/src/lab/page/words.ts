@@ -1,5 +1,5 @@
 import type { ConsensusName } from "../../consensus.ts";
-import type { NodeView, Report, View } from "../view/view.ts";
+import type { LoadView, NodeView, Report, View } from "../view/view.ts";
 
 /** Returns a number with its noun: `1 key`, `2 keys`. */
 export function count(number: number, what: string): string {
@@ -49,6 +49,12 @@ export function roleOf({ lab }: View, { id, report }: NodeView): string {
   if (process !== "running") return process;
   return report === undefined ? "silent" : report.role.replace("pre-candidate", "pre-vote");
 }
+
+export const verdictWords: Readonly<Record<NonNullable<LoadView["verdict"]>, string>> = {
+  linearizable: "linearizable",
+  illegal: "NOT linearizable",
+  unknown: "undecided",
+};
 
 export function timeOf(at: number): string {
   return new Date(at).toLocaleTimeString("en-GB");

@@ -93,8 +93,10 @@ export interface OwnView {
   readonly keys: KeysView;
 }
 
+export type ProcessState = "starting" | "running" | "paused" | "down";
+
 export interface LabView {
-  readonly processes: Readonly<Record<string, "running" | "paused" | "down">>;
+  readonly processes: Readonly<Record<string, ProcessState>>;
   /** The links that are cut, each in one direction. */
   readonly cuts: readonly (readonly [from: string, to: string])[];
   /** The links with an added delay, each in one direction. */
