@@ -74,10 +74,14 @@ inBrowser("two people write through cuts and a killed server, and nothing typed 
   await add(ann, "salt");
   // The tab is closed before the edit can be sent: the browser stores it.
   await ann.getByText("kept in this browser").waitFor();
+  await ann.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
   await ann.close();
   await add(bob, "soap");
+  // The page and its list open without the server.
+  const again = await anns.newPage();
+  await again.goto(annsConnection.address);
+  await bothShow([again], ["milk", "bread", "tea", "salt"]);
   await server(t, folder, port);
-  const again = await opened(anns, annsConnection.address);
   await bothShow([again, bob], ["milk", "bread", "tea", "salt", "soap"]);
   await bob.locator("ol > li").first().getByRole("checkbox").check();
   await again.locator("li.done").waitFor();
@@ -85,12 +89,12 @@ inBrowser("two people write through cuts and a killed server, and nothing typed 
   t.deepEqual(errors, []);
 });
 
-inBrowser("Enter begins the next item, and a pasted list becomes items", async (t) => {
+inBrowser("Enter, Backspace and pasted lists change items, and a silent server is noticed", async (t) => {
   t.timeout(300_000);
   const folder = await mkdtemp(join(tmpdir(), "notes-"));
   t.teardown(() => rm(folder, { recursive: true, force: true }));
   const errors: string[] = [];
-  const { port } = await server(t, folder, 0);
+  const { port, child } = await server(t, folder, 0);
   const page = await opened(await person(errors), `http://127.0.0.1:${port}/`);
   await add(page, "milk");
   await page.keyboard.press("Enter");
@@ -103,5 +107,19 @@ inBrowser("Enter begins the next item, and a pasted list becomes items", async (
     document.activeElement!.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
   });
   await bothShow([page], ["milk and honey", "tea", "salt", "bread"]);
+  await page.locator("ol > li").nth(2).locator(".cm-focused").waitFor();
+  await page.keyboard.press("Enter");
+  await page.locator("ol > li").nth(3).locator(".cm-focused").waitFor();
+  await page.getByText("saved · 4 left").waitFor();
+  await page.keyboard.press("Backspace");
+  await page.locator("ol > li").nth(2).locator(".cm-focused").waitFor();
+
+  // A frozen server keeps its connections open.
+  child.kill("SIGSTOP");
+  await page.keyboard.type("s");
+  await page.getByText("offline, kept in this browser").waitFor();
+  child.kill("SIGCONT");
+  await page.getByText("saved · 4 left").waitFor();
+  await bothShow([page], ["milk and honey", "tea", "salts", "bread"]);
   t.deepEqual(errors, []);
 });
