@@ -964,6 +964,9 @@ importers:
       '@coterie/storage':
         specifier: workspace:^
         version: link:../storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
       ws:
         specifier: 'catalog:'
         version: 8.23.4

@@ -1,6 +1,7 @@
 import { createText, encodeVersion, type Text } from "@coterie/crdt";
 import type { Host } from "@coterie/node-kit";
 import { Connection } from "../src/server/connection.ts";
+import { Copier } from "../src/server/copier.ts";
 import { DocumentStore } from "../src/server/document-store.ts";
 import { Documents } from "../src/server/documents.ts";
 import { pageMessages, serverMessages, type ToPage, type ToServer } from "../src/wire/messages.ts";
@@ -24,6 +25,7 @@ export async function startServer(host: Host, nodes: readonly string[]): Promise
     forgetAfter: 0,
     peers: nodes,
   });
+  if (documents.servers) new Copier(host, documents, documents.servers, true);
   const settings = {
     later,
     documents,

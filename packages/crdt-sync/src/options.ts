@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Schema } from "@coterie/crdt";
-import { type Chosen, chooseOptions, OptionError, type OptionTable } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, OptionError, type OptionTable, type Wait } from "@coterie/node-kit";
 
 /** A page's request to open a document, as passed to `authorize`. */
 export interface Visit {
@@ -34,8 +34,10 @@ export interface ServeOptions {
    * own address may always connect, as may programs that are not browsers. Default: none.
    */
   readonly origins?: readonly string[];
-  /** Host ids of the servers that share these documents. Default: none. */
-  readonly peers?: readonly string[];
+  /** Host ids of the servers that share these documents, or a function that returns the current ids. Default: none. */
+  readonly peers?: readonly string[] | (() => readonly string[]);
+  /** Whether this server copies all documents of its peers in the background, also those that no page opens. Default: false. */
+  readonly keepAll?: boolean;
   /** How long a document stays open after its last page has left. Default: 10,000. */
   readonly idleMs?: number;
   /**
@@ -67,7 +69,14 @@ export const serveTable: OptionTable<ServeOptions> = {
   },
   authorize: { default: () => "write" },
   origins: { default: [] },
-  peers: { default: [] },
+  peers: {
+    default: [],
+    is: [
+      (value) => Array.isArray(value) || typeof value === "function",
+      "be a list of host ids, or a function that returns such a list",
+    ],
+  },
+  keepAll: { default: false },
   idleMs: { default: 10_000 },
   forgetAfter: { default: 0, min: 0, whole: true },
   openMax: { default: 10_000, whole: true },
@@ -79,9 +88,27 @@ export const serveTable: OptionTable<ServeOptions> = {
 
 export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> {
   const chosen = chooseOptions("serveDocuments", options, serveTable);
-  if (chosen.forgetAfter > 0 && chosen.peers.length > 0)
+  if (chosen.forgetAfter > 0 && (typeof chosen.peers === "function" || chosen.peers.length > 0))
     throw new OptionError(
       "forgetAfter cannot be used with peers: servers that discard history at the same time can never be merged again. Remove one of the two options.",
     );
   return chosen;
 }
+
+/** Options of `list`. */
+export interface ListOptions extends Wait {
+  /** Lists the documents after this name: `next` of the previous page. Default: from the first document. */
+  readonly after?: string | undefined;
+  /** Lists only documents whose names begin with this text. Default: all. */
+  readonly prefix?: string | undefined;
+  /** Maximum number of documents in the page, up to 1,000. Default: 100. */
+  readonly limit?: number | undefined;
+}
+
+const isText = [(value: unknown): boolean => typeof value === "string", "be a string"] as const;
+
+export const listTable: OptionTable<Omit<ListOptions, keyof Wait>> = {
+  after: { default: "", is: isText },
+  prefix: { default: "", is: isText },
+  limit: { default: 100, min: 1, max: 1_000, whole: true },
+};

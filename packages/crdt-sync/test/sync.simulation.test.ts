@@ -1,6 +1,7 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/crdt-sync.suite.ts";
+import "./servers.simulation.cases.ts";
 
 for (const seed of [1])
   test(`stored changes are not lost under any fault: seed ${seed}`, async (t) => {

@@ -2,6 +2,7 @@ import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
 import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
 import type { Documents } from "./documents.ts";
+import { NAME_BYTES_MAX } from "./inventory.ts";
 import type { Member, SharedDocument } from "./shared-document.ts";
 
 /** A page's rights to a document, and its user. */
@@ -24,8 +25,6 @@ export interface ConnectionSettings {
   readonly timeoutMs: number;
 }
 
-/** Maximum length of a document's name in bytes. The name becomes a folder name. */
-const NAME_BYTES_MAX = 120;
 /** WebSocket close codes: the page has violated the protocol, or the server restarts. */
 const POLICY = 1008;
 const RESTART = 1012;

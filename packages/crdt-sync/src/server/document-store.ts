@@ -1,6 +1,7 @@
 import { Reader, Writer } from "@coterie/crdt";
 import type { Disk } from "@coterie/node-kit";
 import { type Journal, openJournal, openSnapshots } from "@coterie/storage";
+import { Catalog } from "./catalog.ts";
 
 const FOLDER = "crdt-sync";
 
@@ -8,6 +9,13 @@ const FOLDER = "crdt-sync";
 export interface SavedDocument {
   readonly whole: Uint8Array | undefined;
   readonly updates: readonly Uint8Array[];
+}
+
+/** The metadata of a saved document, stored as JSON. */
+export interface Summary {
+  readonly bytes: number;
+  /** The digest of the document's version. Earlier releases stored no metadata. */
+  readonly digest?: string;
 }
 
 interface JournalEntry {
@@ -21,7 +29,12 @@ interface JournalEntry {
  * many updates is saved as a whole in its own folder, after which the journal can be truncated.
  */
 export class DocumentStore implements AsyncDisposable {
+  readonly catalog: Catalog;
   readonly #disk: Disk;
+  /** The folders of the documents that were saved as a whole. */
+  readonly #folders: Set<string>;
+  /** The summaries that have been read or written so far, by document name. */
+  readonly #summaries = new Map<string, Promise<Summary>>();
   readonly #journal: Journal;
   /** Updates since the last save, by document name. */
   readonly #unsaved: Map<string, JournalEntry[]>;
@@ -32,13 +45,21 @@ export class DocumentStore implements AsyncDisposable {
     readonly written: Promise<void>;
   }>();
 
-  private constructor(disk: Disk, journal: Journal, unsaved: Map<string, JournalEntry[]>) {
+  private constructor(
+    disk: Disk,
+    journal: Journal,
+    unsaved: Map<string, JournalEntry[]>,
+    folders: readonly string[],
+  ) {
+    this.catalog = new Catalog([...folders.filter(isDocumentFolder).map(nameOf), ...unsaved.keys()]);
+    this.#folders = new Set(folders);
     this.#disk = disk;
     this.#journal = journal;
     this.#unsaved = unsaved;
   }
 
   static async open(disk: Disk): Promise<DocumentStore> {
+    const folders = await disk.list(`${FOLDER}/documents`);
     const unsaved = new Map<string, JournalEntry[]>();
     const journal = await openJournal(disk, {
       folder: `${FOLDER}/journal`,
@@ -49,7 +70,7 @@ export class DocumentStore implements AsyncDisposable {
         addEntry(unsaved, name, { position, update: reader.raw(reader.left).slice() });
       },
     });
-    return new DocumentStore(disk, journal, unsaved);
+    return new DocumentStore(disk, journal, unsaved, folders);
   }
 
   /** Names of documents with unsaved updates, in the order of their oldest updates. */
@@ -71,13 +92,33 @@ export class DocumentStore implements AsyncDisposable {
     await Promise.allSettled(writes.map(({ written }) => written));
     // A save during this read may cover some of these updates. Applying an update twice is harmless.
     const updates = (this.#unsaved.get(name) ?? []).map(({ update }) => update);
-    const isSaved = (await this.#listFolder("documents")).includes(folderOf(name));
-    return { whole: isSaved ? await this.#read(pathOf(name)) : undefined, updates };
+    if (!this.#folders.has(folderOf(name))) return { whole: undefined, updates };
+    // Opening a folder removes its drafts, so the summary must not be read later, while the document is being saved.
+    await this.summary(name);
+    return { whole: await this.#read(pathOf(name)), updates };
+  }
+
+  /** Describes the last saved state of a document, usually without reading the document. */
+  summary(name: string): Promise<Summary> {
+    if (!this.#folders.has(folderOf(name))) return Promise.resolve({ bytes: 0 });
+    let summary = this.#summaries.get(name);
+    if (summary === undefined) {
+      summary = this.#readSummary(pathOf(name));
+      this.#summaries.set(name, summary);
+      summary.catch(() => this.#summaries.delete(name));
+    }
+    return summary;
+  }
+
+  async #readSummary(folder: string): Promise<Summary> {
+    const latest = await (await openSnapshots(this.#disk, { folder, keep: 1 })).latest();
+    if (latest?.metadata.length) return JSON.parse(Buffer.from(latest.metadata).toString()) as Summary;
+    return { bytes: (await this.#read(folder))?.length ?? 0 };
   }
 
   /** Returns the number of changes that a document had each time its history was discarded. */
   async historyLengths(name: string): Promise<readonly number[]> {
-    const names = (await this.#listFolder("past")).map((folder) => folder.split("."));
+    const names = (await this.#listPast()).map((folder) => folder.split("."));
     return names
       .filter(([folder]) => folder === folderOf(name))
       .map(([, changes]) => Number(changes))
@@ -95,7 +136,7 @@ export class DocumentStore implements AsyncDisposable {
   }
 
   async saveHistory(name: string, changes: number, bytes: Uint8Array): Promise<void> {
-    await this.#listFolder("past");
+    await this.#listPast();
     await this.#writeFile(historyPathOf(name, changes), bytes);
   }
 
@@ -119,9 +160,12 @@ export class DocumentStore implements AsyncDisposable {
   }
 
   /** Saves a whole document. `bytes` must include all updates appended before. */
-  async save(name: string, bytes: Uint8Array): Promise<void> {
+  async save(name: string, bytes: Uint8Array, digest: string): Promise<void> {
     const covered = this.#unsaved.get(name)?.length ?? 0;
-    await this.#writeFile(pathOf(name), bytes);
+    const summary: Summary = { bytes: bytes.length, digest };
+    await this.#writeFile(pathOf(name), bytes, Buffer.from(JSON.stringify(summary)));
+    this.#folders.add(folderOf(name));
+    this.#summaries.set(name, Promise.resolve(summary));
     await this.#trimJournal(name, covered);
   }
 
@@ -138,9 +182,9 @@ export class DocumentStore implements AsyncDisposable {
     await this.#journal.trim(Math.min(...unsavedFrom, ...inFlight, this.#journal.end));
   }
 
-  async #listFolder(folder: "documents" | "past"): Promise<readonly string[]> {
-    await this.#disk.createFolder(`${FOLDER}/${folder}`);
-    return this.#disk.list(`${FOLDER}/${folder}`);
+  async #listPast(): Promise<readonly string[]> {
+    await this.#disk.createFolder(`${FOLDER}/past`);
+    return this.#disk.list(`${FOLDER}/past`);
   }
 
   async #read(folder: string): Promise<Uint8Array | undefined> {
@@ -152,9 +196,13 @@ export class DocumentStore implements AsyncDisposable {
     return Buffer.concat(pieces);
   }
 
-  async #writeFile(folder: string, bytes: Uint8Array): Promise<void> {
+  async #writeFile(
+    folder: string,
+    bytes: Uint8Array,
+    metadata: Uint8Array = new Uint8Array(),
+  ): Promise<void> {
     const snapshots = await openSnapshots(this.#disk, { folder, keep: 1 });
-    const writer = await snapshots.begin(new Uint8Array());
+    const writer = await snapshots.begin(metadata);
     await writer.write(bytes);
     await writer.commit();
   }
@@ -168,6 +216,8 @@ function addEntry(unsaved: Map<string, JournalEntry[]>, name: string, record: Jo
 
 /** Encodes any name as a folder name, also for file systems that ignore case. */
 const folderOf = (name: string): string => Buffer.from(name).toString("hex");
+const nameOf = (folder: string): string => Buffer.from(folder, "hex").toString();
+const isDocumentFolder = (folder: string): boolean => /^([0-9a-f]{2})+$/.test(folder);
 const pathOf = (name: string): string => `${FOLDER}/documents/${folderOf(name)}`;
 const historyPathOf = (name: string, changes: number): string =>
   `${FOLDER}/past/${folderOf(name)}.${changes}`;

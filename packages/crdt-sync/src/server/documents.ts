@@ -1,9 +1,11 @@
+import { createHash } from "node:crypto";
 import { createDocument, createText, decodeDocument, decodeText, type Schema } from "@coterie/crdt";
 import type { Chosen, Host } from "@coterie/node-kit";
 import { JournalFailedError } from "@coterie/storage";
 import type { Content } from "../content.ts";
 import { DocumentsFullError } from "../errors.ts";
 import type { ServeOptions } from "../options.ts";
+import type { Catalog } from "./catalog.ts";
 import type { DocumentStore } from "./document-store.ts";
 import { Peers } from "./peers.ts";
 import { SharedDocument } from "./shared-document.ts";
@@ -25,6 +27,8 @@ interface Open {
   saving: Promise<void>;
   savedBytes: number;
   cancelIdle: (() => void) | undefined;
+  /** Set by the first call of `use`. Resolves once the peers were asked for the document, if this server lacked it. */
+  fetched?: Promise<void>;
 }
 
 /** The open documents. Each is closed when it has not been used for a while. */
@@ -34,6 +38,10 @@ export class Documents {
   readonly #settings: Settings;
   readonly #open = new Map<string, Open>();
   readonly #peers: Peers;
+  /** Lists the other servers; undefined if there will never be any. */
+  readonly servers: (() => readonly string[]) | undefined;
+  /** Asks the other servers for a document that this server lacks. Must not throw. */
+  fetch: (name: string) => Promise<void> = async () => {};
   #openings = 0;
   #isClosed = false;
 
@@ -41,7 +49,12 @@ export class Documents {
     this.#host = host;
     this.#store = store;
     this.#settings = settings;
-    this.#peers = new Peers(host, settings.peers, (name) => this.use(name, async (shared) => shared));
+    this.servers = otherServers(host.id, settings.peers);
+    this.#peers = new Peers(host, this.servers, (name) => this.use(name, async (shared) => shared));
+  }
+
+  get catalog(): Catalog {
+    return this.#store.catalog;
   }
 
   get count(): number {
@@ -50,16 +63,63 @@ export class Documents {
 
   /** Opens a document and passes it to `act`. The document stays open while `act` runs or pages use it. */
   async use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>): Promise<T> {
-    const open = this.#open.get(name) ?? this.#openDocument(name);
-    open.holders++;
-    open.cancelIdle?.();
-    open.cancelIdle = undefined;
+    const open = this.#hold(name);
     try {
-      return await act(await open.shared);
+      open.fetched ??= this.catalog.has(name) ? Promise.resolve() : this.fetch(name);
+      await open.fetched;
+      // The server may have stopped, or a write may have failed, while the peers were asked.
+      if (this.#isClosed) throw new DocumentsFullError();
+      const shared = await open.shared;
+      return await (this.#open.get(name) === open ? act(shared) : this.use(name, act));
     } finally {
       open.holders--;
       this.#scheduleUnload(name, open);
     }
+  }
+
+  /** Like `use`, for work on many documents: asks no peers, and closes the document at once unless it is used otherwise. */
+  async visit<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>): Promise<T> {
+    const open = this.#hold(name);
+    try {
+      return await act(await open.shared);
+    } finally {
+      open.holders--;
+      if (open.fetched === undefined && open.holders === 0) await this.#unload(name, open);
+      else this.#scheduleUnload(name, open);
+    }
+  }
+
+  #hold(name: string): Open {
+    const open = this.#open.get(name) ?? this.#openDocument(name);
+    open.holders++;
+    open.cancelIdle?.();
+    open.cancelIdle = undefined;
+    return open;
+  }
+
+  /** Applies an update from another server or from a backup. Resolves once it is on disk. */
+  merge(name: string, update: Uint8Array): Promise<void> {
+    return this.visit(name, (shared) => {
+      shared.applyFromServer(update);
+      return shared.whenStored();
+    });
+  }
+
+  /** Returns a text that is equal on servers that have stored the same changes to a document. */
+  async digestOf(name: string): Promise<string> {
+    const { digest } = await this.#store.summary(name);
+    if (digest !== undefined && !this.#open.has(name) && this.#store.unsavedBytes(name) === 0) return digest;
+    return this.visit(name, async (shared) => {
+      const current = versionDigest(shared);
+      await shared.whenStored();
+      return current;
+    });
+  }
+
+  async describe(name: string): Promise<{ name: string; bytes: number; clients: number }> {
+    const { bytes } = await this.#store.summary(name);
+    const shared = await this.#open.get(name)?.shared.catch(() => undefined);
+    return { name, bytes: bytes + this.#store.unsavedBytes(name), clients: shared?.members ?? 0 };
   }
 
   /** Logs a warning for the server's operator. */
@@ -123,6 +183,7 @@ export class Documents {
 
   async #append(shared: SharedDocument, open: Open, update: Uint8Array): Promise<void> {
     const { name } = shared;
+    this.catalog.changed(name);
     try {
       if (update.length <= UPDATE_BYTES_MAX) await this.#store.append(name, update);
       else if (!(await this.#save(shared, open)))
@@ -145,7 +206,7 @@ export class Documents {
       if (shared.source.pendingBytes > 0) return false;
       const bytes = shared.content.encode();
       open.savedBytes = bytes.length;
-      await this.#store.save(shared.name, bytes);
+      await this.#store.save(shared.name, bytes, versionDigest(shared));
       return true;
     });
     open.saving = saving.then(
@@ -227,6 +288,18 @@ export class Documents {
     this.#peers.remove(shared);
     shared.close(false, "closed", "The document was closed.");
   }
+}
+
+/** Returns a function that lists the other servers; undefined if there will never be any. */
+function otherServers(id: string, peers: Settings["peers"]): (() => readonly string[]) | undefined {
+  const others = (servers: readonly string[]): string[] => servers.filter((server) => server !== id);
+  if (typeof peers === "function") return () => others(peers());
+  const fixed = others(peers);
+  return fixed.length === 0 ? undefined : () => fixed;
+}
+
+function versionDigest({ source }: SharedDocument): string {
+  return createHash("sha256").update(source.version()).digest().toString("base64", 0, 15);
 }
 
 function createContent(kind: "text" | Schema, whole: Uint8Array | undefined, replica: string): Content {

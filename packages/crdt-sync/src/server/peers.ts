@@ -23,18 +23,22 @@ interface SyncedDocument {
  */
 export class Peers {
   readonly #host: Host;
-  readonly #servers: readonly string[];
+  readonly #servers: () => readonly string[];
   readonly #channel: Channel<Uint8Array> | undefined;
   readonly #open: (name: string) => Promise<SharedDocument>;
   readonly #documents = new Map<string, SyncedDocument>();
   #cancel: (() => void) | undefined;
 
-  /** `open` opens a document that another server has announced. */
-  constructor(host: Host, servers: readonly string[], open: (name: string) => Promise<SharedDocument>) {
+  /** `servers` returns the other servers; undefined if there will never be any. `open` opens a document that one has announced. */
+  constructor(
+    host: Host,
+    servers: (() => readonly string[]) | undefined,
+    open: (name: string) => Promise<SharedDocument>,
+  ) {
     this.#host = host;
-    this.#servers = servers.filter((server) => server !== host.id);
+    this.#servers = servers ?? (() => []);
     this.#open = open;
-    if (this.#servers.length === 0) return;
+    if (servers === undefined) return;
     this.#channel = host.transport.open("crdt-sync", bytesCodec, { lane: "bulk" });
     this.#channel.receive((from, message) => this.#receive(from, message));
     this.#scheduleAnnouncement();
@@ -91,7 +95,7 @@ export class Peers {
   }
 
   #updatePeers({ shared, exchange, remotePages }: SyncedDocument): void {
-    exchange.peers = shared.members > 0 || remotePages.size > 0 ? this.#servers : [];
+    exchange.peers = shared.members > 0 || remotePages.size > 0 ? this.#servers() : [];
   }
 
   #scheduleAnnouncement(): void {
@@ -112,7 +116,7 @@ export class Peers {
   }
 
   #sendPresence(name: string, replica: string, { state, user }: Presence): void {
-    for (const server of this.#servers)
+    for (const server of this.#servers())
       this.#send(server, PRESENT, name, (writer) => {
         writer.text(replica);
         writer.text(state);

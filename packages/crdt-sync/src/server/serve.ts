@@ -1,13 +1,15 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { bytesCodec, type Host } from "@coterie/node-kit";
+import { bytesCodec, type Host, type Wait } from "@coterie/node-kit";
 import { type WebSocket, WebSocketServer } from "ws";
 import type { Content } from "../content.ts";
-import { chooseServeOptions, type ServeOptions } from "../options.ts";
+import { chooseServeOptions, type ListOptions, type ServeOptions } from "../options.ts";
 import type { Socket } from "../wire/outbox.ts";
 import { type AccessRights, Connection } from "./connection.ts";
+import { Copier } from "./copier.ts";
 import { DocumentStore } from "./document-store.ts";
 import { Documents } from "./documents.ts";
+import { type DocumentsPage, type ExportedDocument, Inventory } from "./inventory.ts";
 
 /** A connection is closed if no message arrives for this long. Pages send a ping every 20 s. */
 const TIMEOUT_MS = 60_000;
@@ -21,6 +23,20 @@ export interface DocumentServer extends AsyncDisposable {
    * result of `act` once the changes are on their way to the disk and to the pages.
    */
   use<T>(document: string, act: (content: Content) => T | Promise<T>): Promise<T>;
+  /** Lists the documents that this server holds, in pages, without opening them. Throws `OptionError` and disk errors. */
+  list(options?: ListOptions): Promise<DocumentsPage>;
+  /** Yields each document that this server holds, as it is at that moment. `timeoutMs` applies to each document. */
+  export(wait?: Wait): AsyncIterable<ExportedDocument>;
+  /**
+   * Merges an exported document into the document with its name, and resolves once the result is on disk. Throws `OptionError`,
+   * disk errors, and a `CrdtError` if the bytes are damaged or do not match the option `content`.
+   */
+  import(document: ExportedDocument, wait?: Wait): Promise<void>;
+  /**
+   * Resolves once this server has stored all documents of its peers, and they have stored all documents of this server. Throws
+   * `TimeoutError`, by default after 60 s. The next call continues with the documents that are still missing.
+   */
+  synchronize(wait?: Wait): Promise<void>;
   /** The numbers of `connections` and of open `documents`. */
   metrics(): Readonly<Record<string, number>>;
 }
@@ -40,6 +56,8 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     throw error;
   });
   const documents = new Documents(host, store, chosen);
+  const copier = documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll);
+  const inventory = new Inventory(host.clock, documents);
   const connections = new Set<Connection>();
   const sockets = new WebSocketServer({
     noServer: true,
@@ -90,11 +108,16 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
       sockets.handleUpgrade(request, socket, head, (opened) => open(opened, request));
     },
     use: (document, act) => documents.use(document, ({ content }) => act(content)),
+    list: (options) => inventory.list(options),
+    export: (wait) => inventory.export(wait),
+    import: (document, wait) => inventory.import(document, wait),
+    synchronize: async (wait) => copier?.synchronize(wait),
     metrics: () => ({ connections: connections.size, documents: documents.count }),
     async [Symbol.asyncDispose]() {
       isStopped = true;
       stop?.();
       for (const connection of connections) connection.restart();
+      copier?.close();
       await documents.close().finally(() => claim[Symbol.dispose]());
       sockets.close();
     },

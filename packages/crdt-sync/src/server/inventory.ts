@@ -1,0 +1,82 @@
+import { type Clock, chooseOptions, OptionError, type Wait } from "@coterie/node-kit";
+import { type ListOptions, listTable } from "../options.ts";
+import type { Documents } from "./documents.ts";
+import { within } from "./within.ts";
+
+export interface DocumentInfo {
+  readonly name: string;
+  /** The size on this server's disk: the last saved state, and the changes in the journal. */
+  readonly bytes: number;
+  /** The number of pages that have the document open on this server. */
+  readonly clients: number;
+}
+
+/** A part of the documents, sorted by name. */
+export interface DocumentsPage {
+  readonly documents: readonly DocumentInfo[];
+  /** Pass this name as `after` to get the next page. Undefined on the last page. */
+  readonly next: string | undefined;
+  /** The number of all documents on this server. */
+  readonly total: number;
+}
+
+/** A document in a backup. */
+export interface ExportedDocument {
+  readonly name: string;
+  /** An update of `@coterie/crdt` with the whole document: pass it to `import`, or to `apply` of a text or document. */
+  readonly bytes: Uint8Array;
+}
+
+/** Maximum length of a document's name in bytes. The name becomes a folder name. */
+export const NAME_BYTES_MAX = 120;
+
+/** Lists, exports and imports documents. */
+export class Inventory {
+  readonly #clock: Clock;
+  readonly #documents: Documents;
+
+  constructor(clock: Clock, documents: Documents) {
+    this.#clock = clock;
+    this.#documents = documents;
+  }
+
+  async list({ signal, timeoutMs, ...options }: ListOptions = {}): Promise<DocumentsPage> {
+    const { after, limit, prefix } = chooseOptions("list", options, listTable);
+    const { catalog } = this.#documents;
+    const { names, next } = catalog.page({ after: after || undefined, limit, prefix });
+    return within(this.#clock, { signal, timeoutMs }, "The list of documents", async () => {
+      const documents: DocumentInfo[] = [];
+      // In small groups, so that few files are open at a time.
+      for (let i = 0; i < names.length && !signal?.aborted; i += 16) {
+        const group = names.slice(i, i + 16);
+        documents.push(...(await Promise.all(group.map((name) => this.#documents.describe(name)))));
+      }
+      return { documents, next, total: catalog.size };
+    });
+  }
+
+  async *export(wait: Wait = {}): AsyncGenerator<ExportedDocument, void, void> {
+    for (let after: string | undefined; ; ) {
+      const [name] = this.#documents.catalog.page({ after, limit: 1 }).names;
+      if (name === undefined) return;
+      const bytes = await within(this.#clock, wait, `The export of ${name}`, () =>
+        this.#documents.visit(name, ({ content }) =>
+          "root" in content ? content.encode({ lengths: true }) : content.updateSince(new Map()),
+        ),
+      );
+      yield { name, bytes };
+      after = name;
+    }
+  }
+
+  async import(document: ExportedDocument, wait: Wait = {}): Promise<void> {
+    const { name, bytes } = document ?? {};
+    if (typeof name !== "string" || name === "" || Buffer.byteLength(name) > NAME_BYTES_MAX)
+      throw new OptionError(`A document's name must have 1 to ${NAME_BYTES_MAX} bytes.`);
+    if (!(bytes instanceof Uint8Array))
+      throw new OptionError("import takes an entry of export: { name, bytes }, with a Uint8Array as bytes.");
+    // The caller may reuse its buffer.
+    const update = new Uint8Array(bytes);
+    await within(this.#clock, wait, `The import of ${name}`, () => this.#documents.merge(name, update));
+  }
+}

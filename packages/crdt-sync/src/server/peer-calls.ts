@@ -1,0 +1,164 @@
+import type { Host } from "@coterie/node-kit";
+import {
+  CallTimeoutError,
+  createRpc,
+  createStreams,
+  jsonCodec,
+  type Method,
+  type Rpc,
+  type Streams,
+  UnreachableError,
+} from "@coterie/transport";
+import type { Documents } from "./documents.ts";
+
+// The field names of requests and responses are part of the protocol. Bytes are written in base64.
+
+interface ChangesRequest extends Pick<ChangesResponse, "process" | "lastChange"> {
+  readonly after: string | undefined;
+}
+
+/** The documents that have changed after the change in the request. All documents, if the request names another process. */
+export interface ChangesResponse {
+  /** Identifies the server's process, in which the changes are numbered. */
+  readonly process: string;
+  readonly lastChange: number;
+  readonly documents: readonly (readonly [name: string, digest: string])[];
+  readonly next?: string | undefined;
+}
+
+/** A short update, or the name of a stream with a long update. Empty if the caller lacks nothing. */
+interface UpdateResponse {
+  readonly update?: string;
+  readonly stream?: string;
+}
+
+function method<Request, Response>(name: string): Method<Request, Response> {
+  return { name, request: jsonCodec(), response: jsonCodec() };
+}
+
+const methods = {
+  changes: method<ChangesRequest, ChangesResponse>("Changes"),
+  update: method<{ readonly name: string; readonly version: string }, UpdateResponse>("Update"),
+  /** Asks a server to copy the caller's documents. */
+  copy: method<object, object>("Copy"),
+};
+
+const PAGE_MAX = 100;
+/** Longer updates are sent as streams, which do not delay other messages. */
+const SHORT_BYTES_MAX = 16_384;
+/** A stream can be started and resumed for this long. */
+const OFFER_MS = 30_000;
+const OFFERS_MAX = 64;
+const callOptions = { timeoutMs: 30_000, retryMs: 500 };
+
+/** The requests by which servers copy documents from each other. Only peers get an answer. */
+export class PeerCalls {
+  readonly #host: Host;
+  readonly #documents: Documents;
+  readonly #rpc: Rpc;
+  readonly #streams: Streams;
+  readonly #process: string;
+  /** Functions that withdraw the offered streams, oldest first. */
+  readonly #offers = new Set<() => void>();
+  #lastOffer = 0;
+
+  constructor(
+    host: Host,
+    documents: Documents,
+    peers: () => readonly string[],
+    copyFrom: (peer: string) => Promise<void>,
+  ) {
+    this.#host = host;
+    this.#documents = documents;
+    // The epoch alone is not unique: it begins again on an empty disk.
+    this.#process = `${host.epoch}.${host.clock.wall()}.${host.random.fork("crdt-sync").float()}`;
+    this.#rpc = createRpc(host, { channel: "crdt-sync/calls", answersMax: 64 });
+    this.#streams = createStreams(host, { channel: "crdt-sync/copies" });
+    const serve = <Request, Response>(
+      served: Method<Request, Response>,
+      handle: (request: Request, from: string) => Promise<Response>,
+    ): void => {
+      const handleIfPeer = (request: Request, { from }: { readonly from: string }): Promise<Response> => {
+        if (!peers().includes(from)) throw new Error(`${from} is not one of the peers of ${host.id}.`);
+        return handle(request, from);
+      };
+      this.#rpc.serve(served, handleIfPeer, { once: true });
+    };
+    serve(methods.changes, (request) => this.#listChanges(request));
+    serve(methods.update, ({ name, version }, from) => this.#readUpdate(from, name, version));
+    serve(methods.copy, (_, from) => copyFrom(from).then(() => ({})));
+  }
+
+  changes(peer: string, request: ChangesRequest): Promise<ChangesResponse> {
+    return this.#rpc.call(peer, methods.changes, request, callOptions);
+  }
+
+  /** Returns the peer's changes to a document that a version lacks; undefined if there are none. */
+  async updateSince(peer: string, name: string, version: Uint8Array): Promise<Uint8Array | undefined> {
+    const request = { name, version: base64(version) };
+    const { update, stream } = await this.#rpc.call(peer, methods.update, request, callOptions);
+    if (stream === undefined) return update === undefined ? undefined : bytesOf(update);
+    const pieces: Uint8Array[] = [];
+    for await (const piece of this.#streams.fetch(peer, stream)) pieces.push(piece);
+    return new Uint8Array(Buffer.concat(pieces));
+  }
+
+  /** Resolves once the peer has this server's documents. */
+  async askToCopy(peer: string): Promise<void> {
+    await this.#rpc.call(peer, methods.copy, {}, callOptions);
+  }
+
+  /** Whether an error of these calls means that the peer does not answer. */
+  isSilence(error: unknown): boolean {
+    return error instanceof CallTimeoutError || error instanceof UnreachableError;
+  }
+
+  close(): void {
+    for (const withdraw of this.#offers) withdraw();
+    this.#rpc[Symbol.dispose]();
+    this.#streams[Symbol.dispose]();
+  }
+
+  async #listChanges({ process, lastChange: known, after }: ChangesRequest): Promise<ChangesResponse> {
+    const { catalog } = this.#documents;
+    const { lastChange } = catalog;
+    const since = process === this.#process ? known : 0;
+    const { names, next } = catalog.page({ after, limit: PAGE_MAX, since });
+    const documents: [string, string][] = [];
+    // If a document cannot be read, the caller gets the error when it asks for that document.
+    for (const name of names) documents.push([name, await this.#documents.digestOf(name).catch(() => "")]);
+    return { process: this.#process, lastChange, documents, next };
+  }
+
+  async #readUpdate(peer: string, name: string, version: string): Promise<UpdateResponse> {
+    if (!this.#documents.catalog.has(name)) return {};
+    const update = await this.#documents.visit(name, ({ source }) => source.since(bytesOf(version)));
+    if (update === undefined) return {};
+    return update.length <= SHORT_BYTES_MAX
+      ? { update: base64(update) }
+      : { stream: this.#offer(peer, update) };
+  }
+
+  /** Returns the name of a new stream, which only this peer may read. */
+  #offer(peer: string, bytes: Uint8Array): string {
+    const { clock } = this.#host;
+    const name = `${this.#process}.${++this.#lastOffer}`;
+    const offer = this.#streams.offer(name, (offset, { from }) => {
+      if (from !== peer) throw new Error(`This stream is not for ${from}.`);
+      return [bytes.subarray(offset)];
+    });
+    const withdraw = (): void => {
+      cancel();
+      offer[Symbol.dispose]();
+      this.#offers.delete(withdraw);
+    };
+    const cancel = clock.wake(clock.now() + OFFER_MS, withdraw);
+    this.#offers.add(withdraw);
+    const [oldest] = this.#offers;
+    if (this.#offers.size > OFFERS_MAX) oldest!();
+    return name;
+  }
+}
+
+const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "base64"));
