@@ -1,4 +1,5 @@
-export type { Counts, Found } from "./core/commands.ts";
+export type { Found } from "./core/commands.ts";
+export type { MessageState } from "./core/inspection.ts";
 export type { Death } from "./core/message.ts";
 export {
   DeliveryLostError,
@@ -9,11 +10,14 @@ export {
   QueueInUseError,
 } from "./errors.ts";
 export type { Delivery } from "./node/delivery.ts";
+export type { Counts, MessageInfo, MessagesPage, QueueInfo, QueuesPage } from "./node/inspector.ts";
 export type { Queue, WaitingMessage } from "./node/named-queue.ts";
 export { createQueues, type Queues } from "./node/queues.ts";
 export { reasonOf } from "./node/reason.ts";
 export type { Consumer, Handler } from "./node/worker.ts";
 export type {
+  ListMessagesOptions,
+  ListQueuesOptions,
   NotifyOptions,
   OpenLog,
   OtherCluster,

@@ -8,9 +8,10 @@ import {
   type Wait,
   warnOfUnknown,
 } from "@coterie/host";
-import type { FollowedLog } from "@coterie/log-engine";
+import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
 import type * as kit from "@coterie/service-kit";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
+import type { MessageState } from "./core/inspection.ts";
 import { limits } from "./core/limits.ts";
 
 /** The replicated log of the queues. */
@@ -183,8 +184,7 @@ export function checkPut(options: PutOptions): void {
   if (id !== undefined && !isName(id)) throw new OptionError(`id must be ${name}, not ${String(id)}.`);
   if (!Number.isSafeInteger(priority))
     throw new OptionError(`priority must be a whole number, not ${String(priority)}.`);
-  if (!(Number.isFinite(delayMs) && delayMs >= 0))
-    throw new OptionError(`delayMs must be a number from 0 on, not ${String(delayMs)}.`);
+  checkDelay(delayMs);
   if (ttlMs !== undefined && !(typeof ttlMs === "number" && ttlMs > 0))
     throw new OptionError(`ttlMs must be a number above 0, not ${String(ttlMs)}.`);
   if (!["wait", "refuse"].includes(whenFull))
@@ -193,6 +193,24 @@ export function checkPut(options: PutOptions): void {
 
 export function checkName(queue: unknown): void {
   if (!isName(queue)) throw new OptionError(`A queue's name must be ${name}, not ${String(queue)}.`);
+}
+
+export function checkId(id: number): void {
+  if (!(Number.isSafeInteger(id) && id >= 1))
+    throw new OptionError(`id must be a message's number, a whole number from 1, not ${String(id)}.`);
+}
+
+export function checkDelay(delayMs: number): void {
+  if (!(Number.isFinite(delayMs) && delayMs >= 0))
+    throw new OptionError(`delayMs must be a number from 0 on, not ${String(delayMs)}.`);
+}
+
+/** Checks the options of a call that closes something, which must not fail halfway. */
+export function checkClose(wait: Wait): void {
+  checkWait("close", wait);
+  const { timeoutMs = 0 } = wait;
+  if (!(typeof timeoutMs === "number" && timeoutMs >= 0))
+    throw new OptionError(`timeoutMs must be a number from 0 on, not ${String(timeoutMs)}.`);
 }
 
 export function checkSubject(subject: unknown): void {
@@ -236,4 +254,29 @@ export interface NotifyOptions<Message> {
 export const notifyTable: OptionTable<Omit<NotifyOptions<never>, "onError">> = {
   concurrency: { default: 1, min: 1, max: limits.prefetchMax, whole: true },
   prefetch: { default: 1, min: 1, max: limits.prefetchMax, whole: true },
+};
+
+interface PageOptions {
+  /** `next` of the previous page. Default: the first page. */
+  readonly after?: string | undefined;
+  /** The maximum number of entries, up to 1,000. Default: 100. */
+  readonly limit?: number | undefined;
+}
+
+export interface ListQueuesOptions extends PageOptions, ReadOptions {
+  /** Lists only queues whose names contain this text. Default: all. */
+  readonly search?: string | undefined;
+}
+
+export interface ListMessagesOptions extends PageOptions, ReadOptions {
+  /** Lists only messages in these states, in the order of delivery. Default: all messages, by id. */
+  readonly state?: MessageState | readonly MessageState[] | undefined;
+}
+
+const isText = [(value: unknown): boolean => typeof value === "string", "be a string"] as const;
+
+export const pageTable: OptionTable<Omit<ListQueuesOptions, keyof ReadOptions>> = {
+  after: { default: "", is: isText },
+  limit: { default: 100, min: 1, max: limits.peekMax, whole: true },
+  search: { default: "", is: isText },
 };

@@ -84,6 +84,19 @@ const others = {
   requeue: { prepare: hold, call: (_, wait, message) => message.requeue(wait) },
   purge: ({ queue }, wait) => queue.purge(wait),
   moveTo: ({ queue }, wait) => queue.moveTo("other", wait),
+  "pause and resume": async ({ queue }, wait) => {
+    await queue.pause(wait);
+    await queue.resume(wait);
+  },
+  delete: { prepare: ({ queue }) => queue.put("x"), call: ({ queue }, wait, id) => queue.delete([id], wait) },
+  move: {
+    prepare: ({ queue }) => queue.put("x"),
+    call: ({ queue }, wait, id) => queue.move([id], "other", wait),
+  },
+  reschedule: ({ queue }, wait) => queue.reschedule(1, 10, wait),
+  "list of messages": ({ queue }, wait) => queue.list(wait),
+  "list of queues": ({ queues }, wait) => queues.list(wait),
+  inspect: ({ queues }, wait) => queues.inspect(1, wait),
   peek: ({ queue }, wait) => queue.peek(wait),
   counts: ({ queue }, wait) => queue.counts(wait),
   find: ({ queues }, wait) => queues.find(1, wait),

@@ -100,7 +100,19 @@ function drawCommand(random, machine, { index, time }) {
     ]),
     mayWait: isLikely(0.8),
   });
-  const puts = () => ({ type: "put", queue, messages: several(put, 3) });
+  const puts = () => ({ type: "put", queue, messages: several(put, 3), at: 1_000 + time });
+  const operation = () => {
+    const own = [...state.messages.values()].filter((one) => one.queue === queue || isLikely(0.1));
+    const ids = several(() => pick(own)?.id ?? 1, 3);
+    const drawn = pick([
+      { type: "pause", isPaused: isLikely(0.4) },
+      { type: "pause", isPaused: false },
+      { type: "delete-messages", ids },
+      { type: "move-messages", ids, to: pick(names) },
+      { type: "reschedule", ids, delayMs: pick([0, 0, 70, 300]) },
+    ]);
+    return { ...drawn, queue, version: 2 };
+  };
   const openSession = () => ({
     type: "open",
     client: pick(["x", "y", "z"]),
@@ -138,7 +150,7 @@ function drawCommand(random, machine, { index, time }) {
       return { type: "forwarded", queue: outgoing.name, upTo: random.between(0, state.lastId) };
     },
   ];
-  const usual = [puts, puts, settle, settle, settle, consume, consume, renew];
+  const usual = [puts, puts, settle, settle, settle, consume, consume, renew, operation];
   return pick(isLikely(0.25) ? rare : usual)();
 }
 

@@ -120,6 +120,8 @@ export class QueuesModel {
       holder: undefined,
       death: null,
       hops: 0,
+      putAt: 0,
+      reason: "",
       ...more,
     };
     this.messages.set(number, message);
@@ -144,6 +146,7 @@ export class QueuesModel {
       isSuspect: false,
       holder: undefined,
       expiresAt: never,
+      reason: "",
     });
     message.availableAt = wasOutgoing ? availableAt : 0;
     this.nextTurn(from, message.key);
@@ -172,6 +175,7 @@ export class QueuesModel {
     if (message.failures >= settings.attemptsMax || delayMs === never) return this.die(message, reason);
     const availableAt = delayMs > 0 ? this.time + delayMs : 0;
     Object.assign(message, { holder: undefined, isSuspect: false, availableAt });
+    message.reason = reason.slice(0, limits.reasonLengthMax);
   }
 
   /** When a message changes by itself. It does not expire while a consumer holds it. */
@@ -236,6 +240,7 @@ export class QueuesModel {
     const message = this.messages.get(id);
     ok(message && this.isReady(message), `${id} was delivered, but does not wait`);
     const { queue, isSuspect } = message;
+    ok(!this.queues.get(queue).isPaused, `${id} was delivered although its queue is paused`);
     const consumer = this.takers(queue).find((one) => one.session === session && one.number === number);
     ok(consumer, `${id} was delivered to a consumer that did not want it`);
     const held = this.heldBy(session);
@@ -286,7 +291,7 @@ export class QueuesModel {
 
   openQueue(name, settings) {
     const totals = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0 };
-    this.queues.set(name, { settings, totals, ids: new Map(), turns: new Map() });
+    this.queues.set(name, { settings, totals, ids: new Map(), turns: new Map(), isPaused: false });
   }
 
   consumersOf(queue) {
@@ -340,9 +345,13 @@ export class QueuesModel {
       : undefined;
   }
 
-  put({ queue, messages }) {
+  put({ queue, messages, at = 0 }) {
     if (!this.queues.has(queue)) return { refused: "no-queue", queue };
-    return this.fullness([queue], messages) ?? { values: messages.map((put) => this.add(queue, put)) };
+    return (
+      this.fullness([queue], messages) ?? {
+        values: messages.map((put) => this.add(queue, put, { putAt: at })),
+      }
+    );
   }
 
   publish({ message }) {
@@ -480,11 +489,68 @@ export class QueuesModel {
     return { values: [done.length] };
   }
 
+  pause({ queue, isPaused }) {
+    if (!this.queues.has(queue)) return { refused: "no-queue", queue };
+    if (isPaused && this.isOutgoing(queue)) return { refused: "elsewhere", queue };
+    this.queues.get(queue).isPaused = isPaused;
+    return { values: [] };
+  }
+
+  /** Changes the messages with these ids that wait in the queue, the oldest first. */
+  each(queue, ids, change) {
+    const values = this.waiting(queue)
+      .map(({ id }) => id)
+      .filter((id) => ids.includes(id))
+      .sort((a, b) => a - b);
+    for (const id of values) change(this.messages.get(id));
+    return { values };
+  }
+
+  "delete-messages"({ queue, ids }) {
+    if (!this.queues.has(queue)) return { refused: "no-queue", queue };
+    return this.each(queue, ids, (message) => this.remove(message));
+  }
+
+  "move-messages"({ queue, ids, to }) {
+    for (const name of [queue, to]) if (!this.queues.has(name)) return { refused: "no-queue", queue: name };
+    return this.each(queue, queue === to ? [] : ids, (message) => this.moveTo(message, to, null));
+  }
+
+  reschedule({ queue, ids, delayMs }) {
+    if (!this.queues.has(queue)) return { refused: "no-queue", queue };
+    if (this.isOutgoing(queue)) return { refused: "elsewhere", queue };
+    return this.each(queue, ids, (message) =>
+      this.change(message, { availableAt: delayMs && this.time + delayMs }),
+    );
+  }
+
   tick() {
     return { values: [] };
   }
 
   // Comparison
+
+  /** Reads a queue's messages in pages of three. */
+  compareLists(machine, queue) {
+    const list = (wanted, after) => {
+      const { messages, next } = machine.query({ type: "list-messages", queue, wanted, after, limit: 3 });
+      return [...messages.map(({ message }) => message), ...(next ? list(wanted, next) : [])];
+    };
+    const about = (all) => all.map(({ id, failures, putAt, reason }) => [id, failures, putAt, reason].join());
+    const all = this.in(queue).sort((a, b) => a.id - b.id);
+    const left = this.waiting(queue);
+    const delayed = left.filter((one) => this.isDelayed(one) && !this.isBehind(one));
+    deepStrictEqual(about(list()), about(all), `all messages of ${queue}`);
+    deepStrictEqual(about(list(["ready", "delayed", "blocked"])), about(left), `waiting in ${queue}`);
+    deepStrictEqual(about(list(["delayed"])), about(delayed), `delayed in ${queue}`);
+    deepStrictEqual(about(list(["held"])).sort(), about(all.filter(({ holder }) => holder)).sort(), "held");
+    const { counts, oldestPutAt } = machine.query({ type: "describe", queue });
+    deepStrictEqual(
+      [counts.delayed, counts.isPaused, oldestPutAt, machine.state.queues.get(queue).numbers.size],
+      [delayed.length, this.queues.get(queue).isPaused, all[0]?.putAt ?? 0, all.length],
+      `the description of ${queue}`,
+    );
+  }
 
   compare(machine, command) {
     const names = [...this.queues.keys()];
@@ -518,7 +584,8 @@ export class QueuesModel {
         `what waits in ${name}`,
       );
       const takers = this.takers(name).filter(({ session }) => !this.isReserved(session, machine));
-      if (takers.length === 0) continue;
+      if (name === command.queue || name === command.to) this.compareLists(machine, name);
+      if (takers.length === 0 || this.queues.get(name).isPaused) continue;
       ok(!ready.some(({ isSuspect }) => !isSuspect), `a consumer waits, and so does a message in ${name}`);
       const isTried = [...machine.state.sessions.values()].some(({ judges }) => judges === name);
       ok(isTried || ready.length === 0, `no session tries the suspects in ${name}`);

@@ -65,3 +65,22 @@ for (const [what, open] of Object.entries(openings))
     t.deepEqual(seen, [first, "k1", "k2", "later", "k3"]);
     t.is(state.messages.size, 1);
   });
+
+test("messages in a stored snapshot can be listed and retried, and a pause survives the next snapshot", async (t) => {
+  const stored = JSON.parse(readFileSync(new URL("stored/d41c6f2.json", import.meta.url), "utf8")) as Stored;
+  const machine = await openings.snapshot!(stored);
+  t.like(machine.query({ type: "describe", queue: "q" }), { counts: { isPaused: false }, oldestPutAt: 0 });
+  const commands = [
+    { type: "pause", queue: "q", isPaused: true, version: 2 },
+    { type: "move-messages", queue: "q.dead", ids: [5], to: "q", version: 2 },
+  ] as const;
+  for (const [i, command] of commands.entries()) {
+    t.is(machine.versionOf(command), 2);
+    machine.apply(command, { index: 100 + i, time: 30 });
+  }
+  const snapshot = Buffer.concat([...machine.snapshot()]).toString("base64");
+  const restored = await openings.snapshot!({ ...stored, snapshot });
+  t.like(restored.query({ type: "describe", queue: "q" }), { counts: { isPaused: true } });
+  const query = { type: "list-messages", queue: "q", wanted: undefined, after: undefined, limit: 9 } as const;
+  t.like(restored.query(query), { messages: [1, 2, 3, 4, 5, 6].map((id) => ({ message: { id } })) });
+});

@@ -1,5 +1,6 @@
 export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
 export { ChangeWaiter } from "./change-waiter.ts";
+export { endsWithin } from "./ends-within.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
 export { LeaseDeadline } from "./lease-deadline.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";

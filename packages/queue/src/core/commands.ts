@@ -53,9 +53,10 @@ export type Command =
       readonly defaults: QueueSettings;
     }
   | { readonly type: "remove-queue"; readonly queue: string }
-  | { readonly type: "put"; readonly queue: string; readonly messages: readonly Put[] }
+  /** `at` is the wall-clock time of the node that sends the command. Earlier releases ignore it. */
+  | { readonly type: "put"; readonly queue: string; readonly messages: readonly Put[]; readonly at?: number }
   /** Puts a copy into every queue that subscribes to the message's subject. */
-  | { readonly type: "publish"; readonly message: Put & { readonly subject: string } }
+  | { readonly type: "publish"; readonly message: Put & { readonly subject: string }; readonly at?: number }
   /** Without `version`, messages with a key may stay in an index and be delivered again, as in earlier releases. */
   | { readonly type: "purge"; readonly queue: string; readonly version?: 1 }
   | { readonly type: "move"; readonly queue: string; readonly to: string; readonly version?: 1 }
@@ -71,6 +72,7 @@ export type Command =
       readonly defaults: QueueSettings;
       readonly origin: string;
       readonly messages: readonly Passed[];
+      readonly at?: number;
     }
   /** The other cluster has all messages up to this number. */
   | { readonly type: "forwarded"; readonly queue: string; readonly upTo: number }
@@ -99,7 +101,7 @@ export type Query =
   | { readonly type: "peek"; readonly queue: string; readonly limit: number };
 
 /** The number of a queue's messages in each state. */
-export interface Counts extends Readonly<Totals> {
+export interface BasicCounts extends Readonly<Totals> {
   /** Messages that can be delivered now. */
   readonly ready: number;
   /** Messages that wait for a delay, or for an earlier message with the same key. */
@@ -129,7 +131,7 @@ export interface Found {
 
 export type Answer =
   | Found
-  | { readonly counts: Counts; readonly settings: QueueSettings }
+  | { readonly counts: BasicCounts; readonly settings: QueueSettings }
   | readonly string[]
   | readonly Peeked[]
   | null;

@@ -52,7 +52,8 @@ function refuse(state: State, message: Message, reason: string, retryAfterMs: nu
     return state.bury(message, reason);
   const availableAt = delayMs > 0 ? state.time + delayMs : 0;
   // The consumer was able to reject the message, so the message did not crash the consumer.
-  state.change(message, { ...message, ...unheld, isSuspect: false, failures, availableAt });
+  const failed = { ...message, ...unheld, isSuspect: false, failures, availableAt };
+  state.change(message, { ...failed, reason: reason.slice(0, limits.reasonLengthMax) });
 }
 
 /** Handles ended delays, expired messages and overdue deliveries, up to a limit per command. Later commands handle the rest. */

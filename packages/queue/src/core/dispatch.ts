@@ -43,6 +43,7 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
 export function dispatch(state: State): void {
   for (const queue of state.touched) {
     state.touched.delete(queue);
+    if (queue.isPaused) continue;
     trySuspect(state, queue);
     deliverReady(state, queue);
   }
@@ -104,7 +105,7 @@ export function endJudging(state: State, session: Session): void {
   // The queue may have been purged and removed while the session still held messages of other queues.
   if (queue === undefined) return;
   queue.judge = 0;
-  trySuspect(state, queue);
+  if (!queue.isPaused) trySuspect(state, queue);
 }
 
 export function addConsumer(state: State, session: Session, consumer: Consumer): void {

@@ -11,7 +11,7 @@ import type { State } from "./state.ts";
  */
 export function receive(
   state: State,
-  { queue: name, defaults, origin, messages }: CommandOf<"receive">,
+  { queue: name, defaults, origin, messages, at }: CommandOf<"receive">,
 ): Result {
   const known = state.received.get(origin);
   if (known === undefined && state.received.size >= limits.originsMax)
@@ -26,7 +26,7 @@ export function receive(
     if (number <= upTo) continue;
     const bytes = put.body.length + limits.messageBytes;
     if (queue.bytes + bytes > queue.settings.bytesMax || state.bytes + bytes > limits.bytesMax) break;
-    const message = state.messages.get(add(state, queue, put))!;
+    const message = state.messages.get(add(state, queue, put, at))!;
     if (message.onward !== null || death !== undefined) complete(state, message, { hops: hops + 1, death });
     upTo = number;
   }

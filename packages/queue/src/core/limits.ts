@@ -23,8 +23,10 @@ export const limits = {
   originsMax: 100_000,
   /** How many clusters may forward a message. Beyond this number, the route is considered a loop. */
   hopsMax: 16,
-  /** Messages of one `peek`. */
+  /** Messages of one `peek`, and entries of one page. */
   peekMax: 1_000,
+  /** A page ends early once its bodies have this size. */
+  pageBytes: 4_194_304,
   /** Characters of the reason for a rejection. */
   reasonLengthMax: 1_000,
 } as const;

@@ -4,9 +4,11 @@ import type { Answer, Command, CommandOf, Peeked, Query, Result } from "./comman
 import { consume, endTimers, settle } from "./deliveries.ts";
 import { dispatch, removeConsumer } from "./dispatch.ts";
 import { endForwarded, receive } from "./forwarding.ts";
+import { countsOf, type Inspection, inspect, isInspection } from "./inspection.ts";
 import { closeSession, endSessions, openSession, renew } from "./leases.ts";
 import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
+import { isOperation, type Operation, operate } from "./operations.ts";
 import { move, openQueue, publish, purge, put, removeQueue } from "./puts.ts";
 import type { Queue } from "./queue.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
@@ -17,7 +19,8 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
   readonly restoresInPieces = true;
-  readonly version = 1;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. */
+  readonly version = 2;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
   #reported = 0;
@@ -26,25 +29,25 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   /** Called after each command, and when the state was replaced. */
   onChange: () => void = () => {};
 
-  versionOf(command: Command): number {
+  versionOf(command: Command | Operation): number {
     return "version" in command ? command.version! : 0;
   }
 
-  apply(command: Command, { index, time }: LogPosition): Result {
+  apply(command: Command | Operation, { index, time }: LogPosition): Result {
     const state = this.state;
     state.time = time;
     state.delivered = [];
     endSessions(state);
     endTimers(state);
-    const result = perform(state, command, index);
+    const result = isOperation(command) ? operate(state, command) : perform(state, command, index);
     dispatch(state);
     this.#report(state.delivered);
     this.onChange();
     return result;
   }
 
-  query(query: Query): Answer {
-    return ask(this.state, query);
+  query(query: Query | Inspection): Answer {
+    return isInspection(query) ? (inspect(this.state, query) as Answer) : ask(this.state, query);
   }
 
   digest(): string {
@@ -96,7 +99,7 @@ function performOnQueue(
 ): Result {
   switch (command.type) {
     case "put":
-      return put(state, queue, command.messages);
+      return put(state, queue, command);
     case "remove-queue":
       return removeQueue(state, queue);
     case "purge":
@@ -147,16 +150,7 @@ function ask(state: State, query: Query): Answer {
   const queue = state.queues.get(query.queue);
   if (queue === undefined) return null;
   if (query.type === "peek") return queue.waiting(query.limit).map(peeked);
-  const { places, consumers, bytes, totals, settings } = queue;
-  const counts = {
-    ready: places.ready.size + places.suspect.size,
-    waiting: places.delayed.size + places.behind.size,
-    held: places.held.size,
-    consumers,
-    bytes,
-    ...totals,
-  };
-  return { counts, settings };
+  return { counts: countsOf(queue), settings: queue.settings };
 }
 
 function peeked({ id, body, priority, key, subject, attempt, death }: Message): Peeked {

@@ -46,6 +46,11 @@ export interface Message {
   readonly subject: string;
   /** The fields for the other cluster; null if the message is in a queue of this cluster. */
   readonly onward: Onward | null;
+  // Earlier releases do not record the following fields, so no command may depend on them.
+  /** The wall-clock time of the put; 0: unknown. */
+  readonly putAt: number;
+  /** The reason for the latest rejection in this queue; "": none. */
+  readonly reason: string;
 }
 
 /** Fields of a message that no consumer holds. */

@@ -6,14 +6,16 @@ import type { Queue } from "./queue.ts";
 import { fresh, type State } from "./state.ts";
 
 /** Puts all messages or none. Returns their numbers. If an id was used before, returns the number of the earlier message. */
-export function put(state: State, queue: Queue, messages: readonly Put[]): Result {
-  return refusalOf(state, [queue], messages) ?? { values: messages.map((put) => add(state, queue, put)) };
+export function put(state: State, queue: Queue, { messages, at }: CommandOf<"put">): Result {
+  return refusalOf(state, [queue], messages) ?? { values: messages.map((put) => add(state, queue, put, at)) };
 }
 
 /** Puts a copy into each subscribed queue. If one of these queues is full, puts no copies. Returns the copies' numbers. */
-export function publish(state: State, { message }: CommandOf<"publish">): Result {
+export function publish(state: State, { message, at }: CommandOf<"publish">): Result {
   const queues = state.queuesFor(message.subject);
-  return refusalOf(state, queues, [message]) ?? { values: queues.map((queue) => add(state, queue, message)) };
+  return (
+    refusalOf(state, queues, [message]) ?? { values: queues.map((queue) => add(state, queue, message, at)) }
+  );
 }
 
 /** Checks that there is room for all messages in each of the queues. */
@@ -32,7 +34,7 @@ function refusalOf(state: State, queues: readonly Queue[], messages: readonly Pu
 }
 
 /** Adds a message to a queue. Returns its number. */
-export function add(state: State, queue: Queue, put: Put): number {
+export function add(state: State, queue: Queue, put: Put, putAt = 0): number {
   const { body, priority, key, delayMs, ttlMs, id, subject = "" } = put;
   // Two messages of one command may have the same id.
   const known = id === undefined ? undefined : queue.ids.get(id);
@@ -54,6 +56,7 @@ export function add(state: State, queue: Queue, put: Put): number {
     death: null,
     subject,
     onward: null,
+    putAt,
   });
   return number;
 }

@@ -39,6 +39,8 @@ export class Queue {
     behind: tree(byKey),
     held: tree(byTurn),
   };
+  /** The ids of all messages, oldest first. `State` updates them, because they do not change with a message's place. */
+  readonly numbers: Tree<number> = tree((a, b) => a - b);
   /** Consumers that can get a message. The consumer that has waited longest comes first. */
   readonly takers: Tree<Consumer> = tree((a, b) => a.turn - b.turn);
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
@@ -46,6 +48,8 @@ export class Queue {
   readonly ids: PutIds = new PutIds();
   /** The session that tries the suspects one by one; 0: none. */
   judge = 0;
+  /** Whether deliveries are suspended. */
+  isPaused = false;
   consumers = 0;
   bytes = 0;
   totals: Totals = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0 };

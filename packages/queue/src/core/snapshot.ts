@@ -24,6 +24,7 @@ interface StoredQueue {
   readonly totals: Totals;
   readonly judge: number;
   readonly idsSince: number;
+  readonly isPaused?: true;
 }
 
 interface StoredSession extends Omit<Session, "consumers" | "held"> {
@@ -75,6 +76,8 @@ const usual: Omit<Message, "id" | "queue" | "body"> = {
   death: null,
   subject: "",
   onward: null,
+  putAt: 0,
+  reason: "",
 };
 
 const fields = Object.keys(usual) as (keyof typeof usual)[];
@@ -84,8 +87,9 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const { time, lastId, turn, nextExpiry } = state;
   const heads: StoredRecord[] = [{ format: 1, time, lastId, turn, nextExpiry }];
   const ids: [string, StoredIds["generation"], Tree<string, number>][] = [];
-  for (const { name, settings, totals, judge, ids: remembered } of state.queues.values()) {
-    heads.push({ queue: name, settings, totals: { ...totals }, judge, idsSince: remembered.since });
+  for (const { name, settings, totals, judge, ids: remembered, isPaused } of state.queues.values()) {
+    const stored = { queue: name, settings, totals: { ...totals }, judge, idsSince: remembered.since };
+    heads.push(isPaused ? { ...stored, isPaused } : stored);
     for (const generation of ["older", "recent"] as const)
       if (remembered[generation].size > 0) ids.push([name, generation, remembered[generation].clone()]);
   }
@@ -178,6 +182,7 @@ function take(state: State, record: Exclude<StoredRecord, Head>): void {
   else {
     const queue = state.queue(record.queue, record.settings);
     queue.judge = record.judge;
+    queue.isPaused = record.isPaused ?? false;
     queue.ids.since = record.idsSince;
     Object.assign(queue.totals, record.totals);
   }

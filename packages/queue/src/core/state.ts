@@ -55,6 +55,8 @@ export class State {
   /** Replaces a message record, and updates all indexes. `before` is undefined for a new message, `after` for a deleted one. */
   change(before: Message | undefined, after: Message | undefined): void {
     if (before !== undefined) this.#leave(before);
+    if (before !== undefined && before.queue !== after?.queue)
+      this.queues.get(before.queue)!.numbers.delete(before.id);
     if (after !== undefined) this.enter(after);
     else if (before !== undefined) this.messages.delete(before.id);
     if (before !== undefined && before.key !== "") this.#advance(this.queues.get(before.queue)!, before.key);
@@ -69,6 +71,7 @@ export class State {
   enter(message: Message): void {
     const queue = this.queues.get(message.queue)!;
     this.messages.set(message.id, message);
+    queue.numbers.set(message.id, undefined);
     queue.enter(message);
     const place = placeOf(message);
     if (place === "ready" || place === "suspect") this.touched.add(queue);
@@ -154,11 +157,12 @@ export class State {
 }
 
 /** Fields that are reset when a message enters another queue. */
-export const fresh: Pick<Message, keyof typeof unheld | "failures" | "isSuspect" | "expiresAt"> = {
+export const fresh: Pick<Message, keyof typeof unheld | "failures" | "isSuspect" | "expiresAt" | "reason"> = {
   ...unheld,
   failures: 0,
   isSuspect: false,
   expiresAt: 0,
+  reason: "",
 };
 
 /** The settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */

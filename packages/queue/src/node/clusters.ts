@@ -87,7 +87,8 @@ export class Clusters implements Disposable {
         `${this.#own} does not know the cluster ${clusterOf(queue)}: add it to the option clusters there.`,
       );
     const defaults = { ...chooseQueueOptions(queue, {}).defaults, ...this.forwardingOf(queue) };
-    const result = await this.#log.propose({ type: "receive", queue, defaults, origin, messages }, wait);
+    const at = Math.round(this.#host.clock.wall());
+    const result = await this.#log.propose({ type: "receive", queue, defaults, origin, messages, at }, wait);
     return valuesOf(result, queue)[0]!;
   }
 

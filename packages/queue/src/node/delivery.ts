@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/host";
+import { StoppedError, type Wait } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
@@ -25,7 +25,7 @@ export interface Delivery<Body = unknown> {
   readonly subject: string | undefined;
   /** For a dead letter: why the message failed, and in which queue. */
   readonly death: Death | undefined;
-  /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others. */
+  /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, or by `interrupt`. */
   readonly signal: AbortSignal;
   /** Removes the message, and resolves once a majority has confirmed this. Throws `DeliveryLostError` or `TimeoutError`. */
   acknowledge(wait?: Wait): Promise<void>;
@@ -36,6 +36,8 @@ export interface Delivery<Body = unknown> {
   reject(options?: RejectOptions & Wait): Promise<void>;
   /** Returns an unprocessed message, which is redelivered at once. Throws the same errors as `acknowledge`. */
   requeue(wait?: Wait): Promise<void>;
+  /** Aborts `signal` with a `StoppedError`, and requeues the message. Does nothing if the message is already settled. */
+  interrupt(wait?: Wait): Promise<void>;
   /** @deprecated Use `reject`. */
   refuse(options?: RejectOptions & Wait): Promise<void>;
   /** @deprecated Use `requeue`. */
@@ -103,6 +105,15 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   readonly refuse: Delivery["reject"] = this.reject;
   readonly release: Delivery["requeue"] = this.requeue;
+
+  readonly interrupt = async (wait?: Wait): Promise<void> => {
+    if (this.isSettled) return;
+    // First, so that a listener of the signal cannot reject the message.
+    const requeued = this.requeue(wait);
+    this.#lost ??= new AbortController();
+    this.#lost.abort(new StoppedError(`The work on message ${this.id} of ${this.queue} was interrupted.`));
+    return requeued;
+  };
 
   /** Whether the message may have been redelivered, because its session has ended or may have ended. */
   get isLost(): boolean {

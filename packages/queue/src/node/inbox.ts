@@ -1,4 +1,4 @@
-import { type Chosen, type Host, StoppedError } from "@coterie/host";
+import { type Chosen, type Clock, type Host, StoppedError } from "@coterie/host";
 import { SessionKeeper, SessionRequests } from "@coterie/service-kit";
 import type { Wanted } from "../core/commands.ts";
 import type { Machine } from "../core/machine.ts";
@@ -97,6 +97,10 @@ export class Inbox {
   /** Whether this node's lease is valid, so that its messages cannot have been redelivered to others. */
   get isAlive(): boolean {
     return this.#sessions.isAlive;
+  }
+
+  get clock(): Clock {
+    return this.#host.clock;
   }
 
   get holds(): number {

@@ -1,12 +1,24 @@
 import { OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { values } from "@coterie/state-machine";
-import type { Command, Counts, Peeked } from "../core/commands.ts";
+import type { Command, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
+import type { Operation } from "../core/operations.ts";
 import { NoQueueError, valuesOf } from "../errors.ts";
-import { checkName, checkWait, type NotifyOptions, type PutOptions, type QueuesLog } from "../options.ts";
+import {
+  checkDelay,
+  checkId,
+  checkName,
+  checkWait,
+  type ListMessagesOptions,
+  type NotifyOptions,
+  type PutOptions,
+  type QueueOptions,
+  type QueuesLog,
+} from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
+import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
 import type { Producer } from "./producer.ts";
 import { type Consumer, type Handler, Worker } from "./worker.ts";
 
@@ -36,7 +48,20 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
   notify(handler: Handler<Body>, options?: NotifyOptions<Delivery<Body>>): Consumer;
   /** Lists waiting messages in the order of delivery, and leaves them in the queue. */
   peek(options?: { readonly limit?: number } & ReadOptions): Promise<WaitingMessage<Body>[]>;
+  /** Lists messages in pages, and leaves them in the queue. Throws `OptionError` and `NoQueueError`. */
+  list(options?: ListMessagesOptions): Promise<MessagesPage<Body>>;
   counts(options?: ReadOptions): Promise<Counts>;
+  /** The queue's current options. */
+  options(options?: ReadOptions): Promise<Required<QueueOptions>>;
+  /** Stops deliveries to all consumers. Puts continue, and held messages can be settled. Throws `QueueElsewhereError`. */
+  pause(wait?: Wait): Promise<void>;
+  resume(wait?: Wait): Promise<void>;
+  /** Deletes up to 1,000 messages, and returns their ids. Skips messages that are held or not in this queue. */
+  delete(ids: readonly number[], wait?: Wait): Promise<readonly number[]>;
+  /** Moves up to 1,000 messages to another queue, where they have no failures. Skips and returns ids like `delete`. */
+  move(ids: readonly number[], to: string, wait?: Wait): Promise<readonly number[]>;
+  /** Makes a message due after `delayMs` from now. Returns false if the message is held or not in this queue. */
+  reschedule(id: number, delayMs: number, wait?: Wait): Promise<boolean>;
   /** Deletes all waiting messages, and returns their number. Messages that consumers hold are not affected. */
   purge(wait?: Wait): Promise<number>;
   /** Moves all waiting messages to another queue, for instance to retry dead letters, and returns their number. */
@@ -51,6 +76,7 @@ export interface QueueParts {
   readonly gets: Waiting<Delivery | null>;
   readonly inbox: Inbox;
   readonly producer: Producer;
+  readonly inspector: Inspector;
   readonly timeoutMs: number;
 }
 
@@ -149,10 +175,49 @@ export class NamedQueue<Body> implements Queue<Body> {
     }));
   }
 
-  async counts(read: ReadOptions = {}): Promise<Counts> {
-    const found = await this.#parts.log.read({ type: "queue", queue: this.name }, read);
-    if (found === null) throw new NoQueueError(this.name);
-    return (found as { readonly counts: Counts }).counts;
+  list(options: ListMessagesOptions = {}): Promise<MessagesPage<Body>> {
+    return this.#parts.inspector.messages(this.name, options) as Promise<MessagesPage<Body>>;
+  }
+
+  counts(read: ReadOptions = {}): Promise<Counts> {
+    return this.#parts.inspector.counts(this.name, read);
+  }
+
+  options(read: ReadOptions = {}): Promise<Required<QueueOptions>> {
+    return this.#parts.inspector.options(this.name, read);
+  }
+
+  async pause(wait: Wait = {}): Promise<void> {
+    await this.#operate({ type: "pause", queue: this.name, version: 2, isPaused: true }, wait);
+  }
+
+  async resume(wait: Wait = {}): Promise<void> {
+    await this.#operate({ type: "pause", queue: this.name, version: 2, isPaused: false }, wait);
+  }
+
+  delete(ids: readonly number[], wait: Wait = {}): Promise<readonly number[]> {
+    return this.#operate({ type: "delete-messages", queue: this.name, version: 2, ids }, wait);
+  }
+
+  async move(ids: readonly number[], to: string, wait: Wait = {}): Promise<readonly number[]> {
+    checkName(to);
+    return this.#operate({ type: "move-messages", queue: this.name, version: 2, ids, to }, wait);
+  }
+
+  async reschedule(id: number, delayMs: number, wait: Wait = {}): Promise<boolean> {
+    checkDelay(delayMs);
+    const operation: Operation = { type: "reschedule", queue: this.name, version: 2, ids: [id], delayMs };
+    return (await this.#operate(operation, wait)).length > 0;
+  }
+
+  async #operate(operation: Operation, wait: Wait): Promise<readonly number[]> {
+    if (operation.type !== "pause") {
+      const { ids } = operation;
+      if (!Array.isArray(ids) || ids.length > limits.stepMax)
+        throw new OptionError(`ids must be a list of at most ${limits.stepMax} numbers of messages.`);
+      for (const id of ids) checkId(id);
+    }
+    return valuesOf(await this.#parts.log.propose(operation as unknown as Command, wait), this.name);
   }
 
   purge(wait: Wait = {}): Promise<number> {

@@ -60,14 +60,23 @@ export class Producer {
   /** Resolves with the messages' numbers once a majority has them on disk. */
   put(queue: string, all: readonly unknown[], options: PutOptions): Promise<readonly number[]> {
     const messages = putsOf(all, options);
-    return this.#whenThereIsRoom({ type: "put", queue, messages }, messages, queue, options);
+    return this.#whenThereIsRoom(
+      { type: "put", queue, messages, at: this.#wall() },
+      messages,
+      queue,
+      options,
+    );
   }
 
   /** Puts one message into all queues that subscribe to its subject. */
   publish(subject: string, body: unknown, options: PutOptions): Promise<readonly number[]> {
     const [put] = putsOf([body], options);
     const message = { ...put!, subject };
-    return this.#whenThereIsRoom({ type: "publish", message }, [message], subject, options);
+    return this.#whenThereIsRoom({ type: "publish", message, at: this.#wall() }, [message], subject, options);
+  }
+
+  #wall(): number {
+    return Math.round(this.#clock.wall());
   }
 
   async #whenThereIsRoom(

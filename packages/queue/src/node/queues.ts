@@ -1,21 +1,15 @@
-import {
-  type Chosen,
-  chooseOptions,
-  Events,
-  type Host,
-  OptionError,
-  StoppedError,
-  Waiting,
-} from "@coterie/host";
+import { type Chosen, chooseOptions, Events, type Host, StoppedError, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { LogClock, openGroup } from "@coterie/service-kit";
 import type { Found } from "../core/commands.ts";
 import { Machine } from "../core/machine.ts";
 import { valuesOf } from "../errors.ts";
 import {
+  checkId,
   checkName,
   checkSubject,
   chooseQueueOptions,
+  type ListQueuesOptions,
   type PutOptions,
   type QueueOptions,
   type QueuesLog,
@@ -25,6 +19,7 @@ import {
 import { Clusters } from "./clusters.ts";
 import { Forwarder } from "./forwarder.ts";
 import { Inbox } from "./inbox.ts";
+import { Inspector, type MessageInfo, type QueuesPage } from "./inspector.ts";
 import { NamedQueue, type Queue, type QueueParts } from "./named-queue.ts";
 import { Producer } from "./producer.ts";
 
@@ -37,6 +32,8 @@ export interface Queues extends AsyncDisposable {
    * `OptionError`, `GroupLimitError`, and the log's errors.
    */
   open<Body = unknown>(name: string, options?: QueueOptions): Promise<Queue<Body>>;
+  /** Returns the queue with this name without creating it. If it does not exist, its calls throw `NoQueueError`. */
+  existing<Body = unknown>(name: string): Queue<Body>;
   /**
    * Puts a copy of the message into every queue whose `subjects` match, or into no queue if one of them is full. Resolves with
    * the numbers of the copies once a majority has them on disk; the list is empty if no queue matches. Throws like `put`.
@@ -44,6 +41,10 @@ export interface Queues extends AsyncDisposable {
   publish(subject: string, body: unknown, options?: PutOptions): Promise<readonly number[]>;
   /** Finds a message; null if it was acknowledged or deleted. */
   find(id: number, options?: ReadOptions): Promise<Found | null>;
+  /** Returns a message with its body and state; null if it was acknowledged or deleted. */
+  inspect(id: number, options?: ReadOptions): Promise<MessageInfo | null>;
+  /** Lists the queues with their counts, in pages sorted by name. */
+  list(options?: ListQueuesOptions): Promise<QueuesPage>;
   /** The names of all queues. */
   names(options?: ReadOptions): Promise<readonly string[]>;
   /** Calls the listener whenever this node has applied a change to the queues. Returns a function that removes the listener. */
@@ -96,13 +97,15 @@ export class QueuesNode implements Queues {
     this.#followers = followers;
     const inbox = new Inbox(host, machine, log, options);
     const producer = new Producer(log, machine, clock, timeoutMs);
-    this.#parts = { log, gets: new Waiting(clock), inbox, producer, timeoutMs };
+    const inspector = new Inspector(log, clock, machine.state.time);
+    this.#parts = { log, gets: new Waiting(clock), inbox, producer, inspector, timeoutMs };
     this.#logClock = new LogClock(host, log, { type: "tick" }, () => machine.state);
     this.#clusters = new Clusters(host, log, options);
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => inbox.onDelivered(message);
     machine.onChange = () => {
       producer.onChange();
+      inspector.onChange(machine.state.time);
       this.#logClock.onChange();
       this.#forwarder.onChange();
       this.#events.emit("change", undefined);
@@ -124,6 +127,11 @@ export class QueuesNode implements Queues {
     return new NamedQueue<Body>(name, this.#parts);
   }
 
+  existing<Body>(name: string): Queue<Body> {
+    checkName(name);
+    return new NamedQueue<Body>(this.#clusters.nameHere(name), this.#parts);
+  }
+
   async publish(subject: string, body: unknown, options: PutOptions = {}): Promise<readonly number[]> {
     checkSubject(subject);
     return this.#parts.producer.publish(subject, body, options);
@@ -140,9 +148,16 @@ export class QueuesNode implements Queues {
   }
 
   async find(id: number, options: ReadOptions = {}): Promise<Found | null> {
-    if (!(Number.isSafeInteger(id) && id >= 1))
-      throw new OptionError(`id must be a message's number, a whole number from 1, not ${String(id)}.`);
+    checkId(id);
     return (await this.log.read({ type: "find", id }, options)) as Found | null;
+  }
+
+  inspect(id: number, options: ReadOptions = {}): Promise<MessageInfo | null> {
+    return this.#parts.inspector.message(id, options);
+  }
+
+  list(options: ListQueuesOptions = {}): Promise<QueuesPage> {
+    return this.#parts.inspector.queues(options);
   }
 
   async names(options: ReadOptions = {}): Promise<readonly string[]> {

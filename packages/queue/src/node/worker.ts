@@ -1,5 +1,6 @@
-import { chooseOptions, guarded, OptionError, StoppedError } from "@coterie/host";
-import { type NotifyOptions, notifyTable } from "../options.ts";
+import { chooseOptions, guarded, OptionError, StoppedError, type Wait } from "@coterie/host";
+import { endsWithin } from "@coterie/service-kit";
+import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
 import { reasonOf, warningOf } from "./reason.ts";
@@ -16,6 +17,11 @@ export interface Consumer extends AsyncDisposable {
    * does not exist. An unhandled rejection ends the process.
    */
   readonly closed: Promise<void>;
+  /**
+   * Takes no more messages, and waits for the running handlers, like disposing. After `timeoutMs`, or when the signal is
+   * aborted, it interrupts them and resolves: their signals are aborted, and their messages are requeued without a failure.
+   */
+  close(wait?: Wait): Promise<void>;
 }
 
 /**
@@ -28,11 +34,13 @@ export class Worker<Body> implements Consumer {
   readonly #concurrency: number;
   readonly #onError: NotifyOptions<Delivery<Body>>["onError"];
   readonly #number: number;
-  readonly #running: Set<Promise<void>> = new Set();
+  readonly #running: Map<Promise<void>, HeldMessage<Body>> = new Map();
   #waiting: HeldMessage<Body>[] = [];
   readonly #ended = Promise.withResolvers<void>();
   readonly closed: Promise<void> = this.#ended.promise;
-  #isClosed = false;
+  #cancelled: Promise<void> | undefined;
+  #isInterrupted = false;
+  readonly #interrupted = Promise.withResolvers<void>();
   #warned = "";
 
   constructor(inbox: Inbox, queue: string, handler: Handler<Body>, options: NotifyOptions<Delivery<Body>>) {
@@ -68,7 +76,7 @@ export class Worker<Body> implements Consumer {
         this.#running.delete(handled);
         this.#next();
       });
-      this.#running.add(handled);
+      this.#running.set(handled, message);
     }
   }
 
@@ -83,6 +91,7 @@ export class Worker<Body> implements Consumer {
       await this.#handler(message);
       if (!message.isSettled) message.acknowledge().catch(() => {});
     } catch (error) {
+      if (this.#isInterrupted) return;
       if (this.#onError === undefined) this.#warn(error, message);
       else guarded("onError", () => this.#onError?.(error, message));
       if (!message.isSettled) message.reject({ reason: reasonOf(error) }).catch(() => {});
@@ -100,14 +109,21 @@ export class Worker<Body> implements Consumer {
   }
 
   /** Stops receiving messages, requeues messages that have not been started, and waits for the running handlers. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.#isClosed) {
-      this.#isClosed = true;
-      const cancelled = this.#inbox.cancel(this.#number);
-      for (const message of this.#waiting.splice(0)) message.requeue().catch(() => {});
-      await cancelled;
+  async close(wait: Wait = {}): Promise<void> {
+    checkClose(wait);
+    this.#cancelled ??= this.#inbox.cancel(this.#number);
+    for (const message of this.#waiting.splice(0)) message.requeue().catch(() => {});
+    const done = Promise.all([this.#cancelled, ...this.#running.keys()]);
+    // Another call may interrupt the handlers first.
+    if (!(await endsWithin(this.#inbox.clock, Promise.race([done, this.#interrupted.promise]), wait))) {
+      this.#isInterrupted = true;
+      for (const message of this.#running.values()) message.interrupt().catch(() => {});
+      this.#interrupted.resolve();
     }
-    await Promise.all(this.#running);
     this.#ended.resolve();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

@@ -1,0 +1,146 @@
+import { sortedPage } from "@coterie/state-machine";
+import type { BasicCounts } from "./commands.ts";
+import { limits } from "./limits.ts";
+import { type Message, type Place, placeOf } from "./message.ts";
+import type { Queue, QueueSettings } from "./queue.ts";
+import type { State } from "./state.ts";
+
+/** `delayed`: waits for its delay or for a retry. `blocked`: waits for an earlier message with the same key. */
+export type MessageState = "ready" | "delayed" | "blocked" | "held";
+
+export const states: Readonly<Record<Place, MessageState>> = {
+  held: "held",
+  suspect: "ready",
+  ready: "ready",
+  delayed: "delayed",
+  behind: "blocked",
+};
+
+/** The order in which the places are listed. */
+export const places = Object.keys(states) as Place[];
+
+/** The position of a message in a list. The position stays valid when the message has left. */
+export interface Cursor extends Pick<Message, "id" | "priority" | "key"> {
+  readonly place: Place;
+}
+
+/** Queries of operators. Like `Operation`, they are not part of the public type `Query`. */
+export type Inspection =
+  | { readonly type: "describe"; readonly queue: string }
+  | { readonly type: "list-queues"; readonly after: string; readonly limit: number; readonly search: string }
+  | { readonly type: "inspect"; readonly id: number }
+  | {
+      readonly type: "list-messages";
+      readonly queue: string;
+      /** Undefined: all messages, by id. */
+      readonly wanted: readonly MessageState[] | undefined;
+      readonly after: Cursor | undefined;
+      readonly limit: number;
+    };
+
+export interface Description {
+  readonly name: string;
+  readonly settings: QueueSettings;
+  readonly counts: BasicCounts & { readonly delayed: number; readonly isPaused: boolean };
+  /** `putAt` of the message with the lowest id; 0 if there is none. */
+  readonly oldestPutAt: number;
+}
+
+export interface Inspected {
+  readonly message: Message;
+  /** The node that holds the message. */
+  readonly heldBy: string | undefined;
+}
+
+/** The answer to each query; null if the queue or message does not exist. */
+export interface Findings {
+  describe: Description | null;
+  "list-queues": { readonly queues: readonly Description[]; readonly next: string | undefined };
+  inspect: Inspected | null;
+  "list-messages": { readonly messages: readonly Inspected[]; readonly next: Cursor | undefined } | null;
+}
+
+export function isInspection(query: { readonly type: string }): query is Inspection {
+  return ["describe", "list-queues", "inspect", "list-messages"].includes(query.type);
+}
+
+export function inspect(state: State, query: Inspection): Findings[keyof Findings] {
+  if (query.type === "list-queues") {
+    const { after, limit, search } = query;
+    const { keys, next } = sortedPage(
+      state.queues.keys(),
+      limit,
+      (name) => name > after && name.includes(search),
+    );
+    return { queues: keys.map((name) => describe(state, state.queues.get(name)!)), next };
+  }
+  if (query.type === "inspect") {
+    const message = state.messages.get(query.id);
+    return message === undefined ? null : inspected(state, message);
+  }
+  const queue = state.queues.get(query.queue);
+  if (queue === undefined) return null;
+  if (query.type === "describe") return describe(state, queue);
+  const { wanted, after, limit } = query;
+  return pageOf(state, wanted ? inStates(queue, wanted, after) : byId(state, queue, after), limit);
+}
+
+export function countsOf({ places, consumers, bytes, totals }: Queue): BasicCounts {
+  return {
+    ready: places.ready.size + places.suspect.size,
+    waiting: places.delayed.size + places.behind.size,
+    held: places.held.size,
+    consumers,
+    bytes,
+    ...totals,
+  };
+}
+
+function describe(state: State, queue: Queue): Description {
+  const { name, settings, isPaused } = queue;
+  const [oldest] = byId(state, queue, undefined);
+  const counts = { ...countsOf(queue), delayed: queue.places.delayed.size, isPaused };
+  return { name, settings, counts, oldestPutAt: oldest?.putAt ?? 0 };
+}
+
+function inspected(state: State, message: Message): Inspected {
+  return { message, heldBy: state.sessions.get(message.session)?.client };
+}
+
+function* byId(state: State, queue: Queue, after: Cursor | undefined): Iterable<Message> {
+  for (const id of queue.numbers.keys(after && after.id + 1)) {
+    const message = state.messages.get(id);
+    // Version 0 of `move` can leave the ids of messages that have left the queue.
+    if (message?.queue === queue.name) yield message;
+  }
+}
+
+function* inStates(
+  queue: Queue,
+  wanted: readonly MessageState[],
+  after: Cursor | undefined,
+): Iterable<Message> {
+  for (const place of places.slice(after ? places.indexOf(after.place) : 0)) {
+    if (!wanted.includes(states[place])) continue;
+    // Each tree is sorted by fields of the cursor, and last by id.
+    const from = place === after?.place ? ({ ...after, id: after.id + 1 } as Partial<Message>) : undefined;
+    yield* queue.places[place].keys(from as Message | undefined);
+  }
+}
+
+function pageOf(state: State, all: Iterable<Message>, limit: number): Findings["list-messages"] {
+  const messages: Inspected[] = [];
+  let bytes = 0;
+  for (const message of all) {
+    if (messages.length === limit || bytes >= limits.pageBytes) {
+      const last = messages.at(-1)!.message;
+      return {
+        messages,
+        next: { place: placeOf(last), id: last.id, priority: last.priority, key: last.key },
+      };
+    }
+    messages.push(inspected(state, message));
+    bytes += message.body.length;
+  }
+  return { messages, next: undefined };
+}

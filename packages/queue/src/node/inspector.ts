@@ -1,0 +1,198 @@
+import { type Clock, chooseOptions, OptionError } from "@coterie/host";
+import type { ReadOptions } from "@coterie/log-engine";
+import { values } from "@coterie/state-machine";
+import { bytesOf } from "../core/body.ts";
+import type { BasicCounts, Query } from "../core/commands.ts";
+import {
+  type Cursor,
+  type Description,
+  type Findings,
+  type Inspected,
+  type Inspection,
+  type MessageState,
+  places,
+  states,
+} from "../core/inspection.ts";
+import { type Death, placeOf } from "../core/message.ts";
+import { NoQueueError } from "../errors.ts";
+import {
+  checkId,
+  type ListMessagesOptions,
+  type ListQueuesOptions,
+  pageTable,
+  type QueueOptions,
+  type QueuesLog,
+} from "../options.ts";
+
+/** The number of a queue's messages in each state. */
+export interface Counts extends BasicCounts {
+  /** The part of `waiting` that waits for a delay or for a retry. */
+  readonly delayed: number;
+  readonly isPaused: boolean;
+  /** The time since the oldest message in any state was put. Undefined without messages, or if `putAt` is unknown. */
+  readonly oldestAgeMs: number | undefined;
+}
+
+/** A message in any state. */
+export interface MessageInfo<Body = unknown> {
+  readonly id: number;
+  /** The queue that contains the message now: for a dead letter, the dead-letter queue. */
+  readonly queue: string;
+  readonly state: MessageState;
+  readonly body: Body;
+  /** The size of the encoded body. */
+  readonly bytes: number;
+  readonly priority: number;
+  readonly key: string | undefined;
+  readonly subject: string | undefined;
+  /** How often the message was delivered, in all queues. */
+  readonly attempt: number;
+  /** How many deliveries in this queue have failed. */
+  readonly failures: number;
+  /** The reason for the latest rejection. */
+  readonly reason: string | undefined;
+  /** For a dead letter: why the message failed, and in which queue. */
+  readonly death: Death | undefined;
+  /** When the message was put, by the clock of the node that put it. Undefined for messages from earlier releases. */
+  readonly putAt: Date | undefined;
+  /** The remaining delay. */
+  readonly dueInMs: number | undefined;
+  /** The node that holds the message. */
+  readonly heldBy: string | undefined;
+}
+
+export interface MessagesPage<Body = unknown> {
+  readonly messages: readonly MessageInfo<Body>[];
+  /** Pass this cursor as `after` to get the next page. Undefined on the last page. */
+  readonly next: string | undefined;
+}
+
+export interface QueueInfo {
+  readonly name: string;
+  readonly counts: Counts;
+  /** The name of the queue's dead-letter queue; null if it keeps no dead letters. */
+  readonly deadLetters: string | null;
+}
+
+export interface QueuesPage {
+  readonly queues: readonly QueueInfo[];
+  /** Pass this name as `after` to get the next page. Undefined on the last page. */
+  readonly next: string | undefined;
+}
+
+const bodies = values<unknown>();
+
+/** Reads queues and messages without changing them. */
+export class Inspector {
+  readonly #log: QueuesLog;
+  readonly #clock: Clock;
+  /** Log time minus the time of this node's clock, at the latest command. */
+  #offsetMs = 0;
+
+  constructor(log: QueuesLog, clock: Clock, logTime: number) {
+    this.#log = log;
+    this.#clock = clock;
+    this.onChange(logTime);
+  }
+
+  /** Must be called whenever the state has changed. */
+  onChange(logTime: number): void {
+    this.#offsetMs = logTime - this.#clock.now();
+  }
+
+  async counts(queue: string, read: ReadOptions): Promise<Counts> {
+    return this.#countsOf(await this.#describe(queue, read));
+  }
+
+  async options(queue: string, read: ReadOptions): Promise<Required<QueueOptions>> {
+    const { subjects = [], forwards: _, ...settings } = (await this.#describe(queue, read)).settings;
+    return { ...settings, subjects: [...subjects] };
+  }
+
+  async queues({ after, limit, search, ...read }: ListQueuesOptions): Promise<QueuesPage> {
+    const page = chooseOptions("list", { after, limit, search }, pageTable);
+    const { queues, next } = await this.#read({ type: "list-queues", ...page }, read);
+    const infos = queues.map((queue) => {
+      return { name: queue.name, counts: this.#countsOf(queue), deadLetters: queue.settings.deadLetters };
+    });
+    return { queues: infos, next };
+  }
+
+  async message(id: number, read: ReadOptions): Promise<MessageInfo | null> {
+    checkId(id);
+    const found = await this.#read({ type: "inspect", id }, read);
+    return found && this.#infoOf(found);
+  }
+
+  async messages(
+    queue: string,
+    { state, after, limit, ...read }: ListMessagesOptions,
+  ): Promise<MessagesPage> {
+    const page = chooseOptions("list", { after, limit }, pageTable);
+    const query = { queue, wanted: statesOf(state), after: cursorOf(page.after), limit: page.limit };
+    const found = await this.#read({ type: "list-messages", ...query }, read);
+    if (found === null) throw new NoQueueError(queue);
+    const { messages, next } = found;
+    return {
+      messages: messages.map((message) => this.#infoOf(message)),
+      next: next && [next.place, next.id, next.priority, next.key].join(":"),
+    };
+  }
+
+  async #describe(queue: string, read: ReadOptions): Promise<Description> {
+    const found = await this.#read({ type: "describe", queue }, read);
+    if (found === null) throw new NoQueueError(queue);
+    return found;
+  }
+
+  #read<Asked extends Inspection>(query: Asked, read: ReadOptions): Promise<Findings[Asked["type"]]> {
+    return this.#log.read(query as unknown as Query, read) as Promise<never>;
+  }
+
+  #countsOf({ counts, oldestPutAt }: Description): Counts {
+    const oldestAgeMs =
+      oldestPutAt === 0 ? undefined : Math.max(0, Math.round(this.#clock.wall() - oldestPutAt));
+    return { ...counts, oldestAgeMs };
+  }
+
+  #infoOf({ message, heldBy }: Inspected): MessageInfo {
+    const { id, queue, body, attempt, failures, death, putAt } = message;
+    const { priority, key, availableAt } = message.onward ?? message;
+    const state = states[placeOf(message)];
+    const leftMs = Math.max(0, Math.round(availableAt - this.#offsetMs - this.#clock.now()));
+    return {
+      id,
+      queue,
+      state,
+      body: bodies.decode(bytesOf(body)),
+      bytes: body.length,
+      priority,
+      key: key || undefined,
+      subject: message.subject || undefined,
+      attempt,
+      failures,
+      reason: message.reason || death?.reason,
+      death: death ? { ...death } : undefined,
+      putAt: putAt === 0 ? undefined : new Date(putAt),
+      dueInMs: state === "held" || availableAt === 0 ? undefined : leftMs,
+      heldBy,
+    };
+  }
+}
+
+function statesOf(state: ListMessagesOptions["state"]): readonly MessageState[] | undefined {
+  if (state === undefined) return undefined;
+  const wanted = [state].flat();
+  if (wanted.every((one) => Object.values(states).includes(one))) return wanted;
+  throw new OptionError(
+    `state must be "ready", "delayed", "blocked", "held" or a list of these, not ${String(state)}.`,
+  );
+}
+
+function cursorOf(text: string): Cursor | undefined {
+  if (text === "") return undefined;
+  const [, name, id, priority, key = ""] = /^(\w+):(\d+):(-?\d+):(.*)$/s.exec(text) ?? [];
+  const place = places.find((one) => one === name);
+  if (place === undefined) throw new OptionError("after must be the `next` of an earlier page of messages.");
+  return { place, id: Number(id), priority: Number(priority), key };
+}
