@@ -1,8 +1,8 @@
-import { type Clock, chooseOptions, guarded, StoppedError } from "@coterie/host";
+import { type Clock, chooseOptions, guarded, StoppedError, type Wait } from "@coterie/host";
 import { type Consumer, type Delivery, NoQueueError, type Queue, reasonOf } from "@coterie/queue";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import type { Report } from "./assignment/controller.ts";
-import { type WorkOptions, workerTable } from "./options.ts";
+import { checkOptions, type WorkOptions, workerTable } from "./options.ts";
 
 /** How long a worker pauses after a turn in which it got no task. The pause doubles with each such turn. */
 const pauseMs = 50;
@@ -19,6 +19,9 @@ export class AssignedWorker<Body> implements Consumer {
   readonly #send: (report: Report) => void;
   readonly #closing: AbortController = new AbortController();
   readonly #working: Set<Promise<void>> = new Set();
+  readonly #started: Set<Delivery<Body>> = new Set();
+  readonly #interrupted = Promise.withResolvers<void>();
+  #isInterrupted = false;
   readonly #ended = Promise.withResolvers<void>();
   readonly closed: Promise<void> = this.#ended.promise;
   running = 0;
@@ -131,20 +134,36 @@ export class AssignedWorker<Body> implements Consumer {
 
   /** Handles a task like a queue's `notify` method. The queue repeats acknowledgements until the group has applied them. */
   async #handle(message: Delivery<Body>): Promise<void> {
+    if (this.#isInterrupted) return void message.requeue().catch(() => {});
+    this.#started.add(message);
     try {
       await this.#handler(message);
       message.acknowledge().catch(() => {});
     } catch (error) {
+      if (this.#isInterrupted) return;
       guarded("onError", () => this.#onError?.(error, message));
       message.reject({ reason: reasonOf(error) }).catch(() => {});
+    } finally {
+      this.#started.delete(message);
     }
   }
 
   /** Takes no more tasks, and waits for the running tasks. */
-  async [Symbol.asyncDispose](): Promise<void> {
+  async close(wait: Wait = {}): Promise<void> {
+    checkOptions("close", wait, "{ timeoutMs: 8_000 }");
     this.#closing.abort();
     this.report();
-    await Promise.all(this.#working);
+    // Another call may interrupt the tasks first.
+    const done = Promise.race([Promise.all(this.#working), this.#interrupted.promise]);
+    if (!(await endsWithin(this.#clock, done, wait))) {
+      this.#isInterrupted = true;
+      for (const message of this.#started) message.interrupt().catch(() => {});
+      this.#interrupted.resolve();
+    }
     this.#ended.resolve();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

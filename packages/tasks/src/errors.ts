@@ -23,3 +23,15 @@ export class TaskFailedError extends Error {
     this.isDone = outcome === "done";
   }
 }
+
+/** The task was cancelled before it was done. */
+export class TaskCancelledError extends Error {
+  readonly code = "TASK_CANCELLED";
+  override readonly name = "TaskCancelledError";
+  /** Whether some of the task's work may have been done in an earlier attempt. */
+  readonly mayCommit: boolean;
+  constructor(task: string, id: number, attempts: number) {
+    super(`Task ${id} of ${task} was cancelled.`);
+    this.mayCommit = attempts > 0;
+  }
+}

@@ -1,5 +1,5 @@
 import { type Clock, TimeoutError, type Wait } from "@coterie/host";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { endsWithin } from "@coterie/service-kit";
 
 /** The remaining time of a call that consists of several steps. */
 export class RemainingTime {
@@ -28,15 +28,7 @@ export class RemainingTime {
   /** Waits for work that accepts no options. If the caller gives up, the work continues. */
   async wait<Value>(work: Promise<Value>): Promise<Value> {
     const { signal } = this.#wait;
-    const change = new ChangeWaiter(this.#clock);
-    let isSettled = false;
-    const settle = (): void => {
-      isSettled = true;
-      change.onChange();
-    };
-    work.then(settle, settle);
-    await change.next([signal], this.#deadline);
-    if (isSettled) return work;
+    if (await endsWithin(this.#clock, work, this.left)) return work;
     signal?.throwIfAborted();
     throw new TimeoutError(`The queues have not responded within ${this.timeoutMs} ms. No task was added.`);
   }

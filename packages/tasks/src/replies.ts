@@ -1,7 +1,7 @@
 import { BusyError, guarded, type Host, TimeoutError, Waiting } from "@coterie/host";
 import { type Consumer, type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { ChangeWaiter } from "@coterie/service-kit";
-import { TaskFailedError } from "./errors.ts";
+import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
+import { TaskCancelledError, TaskFailedError } from "./errors.ts";
 import type { RemainingTime } from "./remaining-time.ts";
 
 /** Where to send replies: a queue, and the number of the call. */
@@ -21,6 +21,7 @@ export interface Done {
 type Content =
   | { readonly progress: unknown }
   | { readonly output: unknown }
+  | { readonly cancelled: Done }
   /** Sent in place of an output that cannot be sent. */
   | { readonly unsent: Done & { readonly reason: string } };
 
@@ -114,7 +115,10 @@ export class Replies {
     // The reply is for an earlier process on this node.
     if (reply.epoch !== this.#host.epoch) return;
     if ("output" in reply) this.#outputs.answer(reply.call, reply.output);
-    else if ("unsent" in reply) {
+    else if ("cancelled" in reply) {
+      const { task, id, attempts } = reply.cancelled;
+      this.#outputs.refuse(reply.call, new TaskCancelledError(task, id, attempts));
+    } else if ("unsent" in reply) {
       const { task, id, reason, attempts } = reply.unsent;
       this.#outputs.refuse(reply.call, new TaskFailedError(task, id, reason, attempts, "done"));
     } else guarded("onProgress", () => this.#listeners.get(reply.call)?.(reply.progress));
@@ -154,6 +158,11 @@ export class Replies {
       }
   }
 
+  /** If this reply is lost, the caller notices later that its task is missing. */
+  sendCancelled(to: ReplyTo, cancelled: Done): Promise<void> {
+    return this.#send(to, { cancelled }, `output ${cancelled.id}`);
+  }
+
   /** Drops progress that cannot be sent. */
   async sendProgress(to: ReplyTo, progress: unknown): Promise<void> {
     await this.#send(to, { progress }).catch(() => {});
@@ -170,10 +179,11 @@ export class Replies {
     this.#giveUpAt = Math.min(this.#giveUpAt, this.#host.clock.now() + closingMsMax);
   }
 
-  async dispose(error: () => Error): Promise<void> {
+  async dispose(error: () => Error, time: RemainingTime): Promise<void> {
     this.#closed = error;
     this.#outputs.refuseAll(error);
-    await (await this.#consumer?.catch(() => undefined))?.[Symbol.asyncDispose]();
+    const closed = this.#consumer?.then((consumer) => consumer.close(time.left));
+    if (closed !== undefined) await endsWithin(this.#host.clock, closed, time.left);
   }
 }
 

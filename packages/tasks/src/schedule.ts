@@ -31,7 +31,7 @@ export function schedule(
 }
 
 /** Returns a function that finds the next time of a pattern after a date. `Cron` itself would read the process's clock. */
-function timesOf(pattern: string, timeZone: string | undefined): (date: Date) => Date | null {
+export function timesOf(pattern: string, timeZone: string | undefined): (date: Date) => Date | null {
   const options = timeZone === undefined ? {} : { timezone: timeZone };
   try {
     const times = new CronPattern(pattern, timeZone);

@@ -1,4 +1,4 @@
-import { type Cancel, chooseOptions, type Host, StoppedError } from "@coterie/host";
+import { type Cancel, chooseOptions, type Host, StoppedError, type Wait } from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, Queues } from "@coterie/queue";
 import { Batcher } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
@@ -14,15 +14,18 @@ import {
 } from "./options.ts";
 import { RemainingTime } from "./remaining-time.ts";
 import { Replies, type ReplyTo } from "./replies.ts";
-import { schedule } from "./schedule.ts";
+import { schedule, timesOf } from "./schedule.ts";
+import {
+  type ListTasksOptions,
+  StoredTasks,
+  type TaskCounts,
+  type TaskInfo,
+  type TaskMessage,
+  type TaskReadOptions,
+  type TasksPage,
+} from "./stored-tasks.ts";
 
 const inputs = values<unknown>();
-
-/** The message for a task in its queue. */
-interface TaskMessage<Input> {
-  readonly input: Input;
-  readonly replyTo?: ReplyTo;
-}
 
 /** A task, as passed to its handler. */
 export interface Task<Input = unknown> {
@@ -31,7 +34,7 @@ export interface Task<Input = unknown> {
   readonly id: number;
   /** The number of the attempt, starting at 1. */
   readonly attempt: number;
-  /** Aborted when the task may have been redelivered to another worker. */
+  /** Aborted when the task may have been redelivered to another worker, or when `close` interrupts it. */
   readonly signal: AbortSignal;
   /** Reports progress to the caller of `run`. If there are many reports, only the latest are sent. */
   readonly progress: (progress: unknown) => void;
@@ -47,6 +50,16 @@ export interface ScheduleOptions {
   readonly timeZone?: string;
 }
 
+/** A schedule that this process has declared with `every`. */
+export interface ScheduleInfo {
+  readonly name: string;
+  readonly pattern: string;
+  readonly timeZone: string;
+  readonly input: unknown;
+  /** Undefined if the pattern has no further time. */
+  readonly nextRun: Date | undefined;
+}
+
 /** Background jobs: any process can add a task, and any process can work on it. */
 export interface Tasks extends AsyncDisposable {
   /**
@@ -60,7 +73,7 @@ export interface Tasks extends AsyncDisposable {
   ): Promise<Consumer>;
   /** Adds a task, and resolves with its number once the task is stored. Throws the same errors as a queue's `put`. */
   add(name: string, input: unknown, options?: PutOptions): Promise<number>;
-  /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TimeoutError`, and the errors of `add`. */
+  /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
   run<Output, Progress = unknown>(
     name: string,
     input: unknown,
@@ -71,6 +84,29 @@ export interface Tasks extends AsyncDisposable {
    * once. Throws `OptionError`, and `NotKeptError` if the input cannot be encoded.
    */
   every(name: string, pattern: string, input: unknown, options?: ScheduleOptions): Disposable;
+  /** The schedules of this process, in the order of their declaration. */
+  schedules(): readonly ScheduleInfo[];
+  /** Lists the tasks of all processes with this name and state, in pages. Throws `OptionError`, and the log's errors. */
+  list<Input = unknown>(name: string, options: ListTasksOptions): Promise<TasksPage<Input>>;
+  counts(name: string, options?: TaskReadOptions): Promise<TaskCounts>;
+  /** Returns a task; null if it is done, was cancelled, or has expired. */
+  inspect(id: number, options?: TaskReadOptions): Promise<TaskInfo | null>;
+  /** Deletes a task that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. */
+  cancel(id: number, wait?: Wait): Promise<boolean>;
+  /** Makes a waiting or delayed task due after `delayMs` from now, and returns whether it did. */
+  reschedule(id: number, delayMs: number, wait?: Wait): Promise<boolean>;
+  /** Gives a failed task all its attempts again, and returns whether it did. */
+  retry(id: number, wait?: Wait): Promise<boolean>;
+  /** Retries all failed tasks with this name, and returns their number. */
+  retryAll(name: string, wait?: Wait): Promise<number>;
+  /** No process gets further tasks with this name until `resume`. Running tasks continue, and tasks can be added. */
+  pause(name: string, wait?: Wait): Promise<void>;
+  resume(name: string, wait?: Wait): Promise<void>;
+  /**
+   * Stops schedules and workers, and waits for the running tasks, like disposing. After `timeoutMs`, or when the signal is
+   * aborted, it interrupts them and resolves: their signals are aborted, and they go back to the queue without a failure.
+   */
+  close(wait?: Wait): Promise<void>;
 }
 
 /** Creates tasks on the queues of this host. Tasks with the same name share a queue with that name. Throws `OptionError`. */
@@ -85,7 +121,8 @@ class QueuedTasks implements Tasks {
   readonly #queues: Queues;
   readonly #replies: Replies;
   readonly #consumers: Set<Consumer> = new Set();
-  readonly #schedules: Set<Cancel> = new Set();
+  readonly #stored: StoredTasks;
+  readonly #schedules: Map<Cancel, () => ScheduleInfo> = new Map();
   readonly #assigner: Assigner | null;
   /** While closing, no more workers start, but running handlers may still add tasks. */
   #isClosing = false;
@@ -96,6 +133,7 @@ class QueuedTasks implements Tasks {
     this.#assigner = assigner;
     this.#queues = queues;
     this.#replies = new Replies(host, queues);
+    this.#stored = new StoredTasks(host.clock, queues, this.#replies);
   }
 
   async work<Input, Output>(
@@ -115,6 +153,8 @@ class QueuedTasks implements Tasks {
         replyTo && new Batcher({ send: (all) => this.#replies.sendProgress(replyTo, all.at(-1)) });
       const progress = (latest: unknown): void => reports?.add(latest);
       const output = await handler({ input, id, attempt, signal, progress });
+      // An interrupted task is done again, and its handler may have returned early.
+      if (signal.reason instanceof StoppedError) return;
       // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
       if (replyTo !== undefined)
         await this.#replies.sendOutput(replyTo, output, { task: name, id, attempts: attempt });
@@ -130,10 +170,11 @@ class QueuedTasks implements Tasks {
         return consumer.running;
       },
       closed: consumer.closed,
-      [Symbol.asyncDispose]: async () => {
-        await consumer[Symbol.asyncDispose]();
+      close: async (wait) => {
+        await consumer.close(wait);
         this.#consumers.delete(kept);
       },
+      [Symbol.asyncDispose]: () => kept.close(),
     };
     this.#consumers.add(kept);
     return kept;
@@ -175,7 +216,13 @@ class QueuedTasks implements Tasks {
       const id = `every ${pattern} ${at.toISOString()}`;
       this.add(name, input, { id, timeoutMs: 60_000 }).catch(() => {});
     });
-    this.#schedules.add(cancel);
+    this.#schedules.set(cancel, () => ({
+      name,
+      pattern,
+      timeZone: timeZone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone,
+      input,
+      nextRun: timesOf(pattern, timeZone)(new Date(this.#host.clock.wall())) ?? undefined,
+    }));
     return {
       [Symbol.dispose]: () => {
         this.#schedules.delete(cancel);
@@ -184,14 +231,61 @@ class QueuedTasks implements Tasks {
     };
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  schedules(): readonly ScheduleInfo[] {
+    return [...this.#schedules.values()].map((describe) => describe());
+  }
+
+  list<Input>(name: string, options: ListTasksOptions): Promise<TasksPage<Input>> {
+    return this.#stored.list(name, options) as Promise<TasksPage<Input>>;
+  }
+
+  counts(name: string, options: TaskReadOptions = {}): Promise<TaskCounts> {
+    return this.#stored.counts(name, options);
+  }
+
+  inspect(id: number, options: TaskReadOptions = {}): Promise<TaskInfo | null> {
+    return this.#stored.inspect(id, options);
+  }
+
+  cancel(id: number, wait: Wait = {}): Promise<boolean> {
+    return this.#stored.cancel(id, wait);
+  }
+
+  reschedule(id: number, delayMs: number, wait: Wait = {}): Promise<boolean> {
+    return this.#stored.reschedule(id, delayMs, wait);
+  }
+
+  retry(id: number, wait: Wait = {}): Promise<boolean> {
+    return this.#stored.retry(id, wait);
+  }
+
+  retryAll(name: string, wait: Wait = {}): Promise<number> {
+    return this.#stored.retryAll(name, wait);
+  }
+
+  pause(name: string, wait: Wait = {}): Promise<void> {
+    return this.#stored.pause(name, wait);
+  }
+
+  resume(name: string, wait: Wait = {}): Promise<void> {
+    return this.#stored.resume(name, wait);
+  }
+
+  async close(wait: Wait = {}): Promise<void> {
+    checkOptions("close", wait, "{ timeoutMs: 8_000 }");
+    const time = new RemainingTime(this.#host.clock, wait);
     this.#isClosing = true;
     this.#replies.limitRetries();
-    for (const cancel of this.#schedules) cancel();
-    await Promise.all([...this.#consumers].map((consumer) => consumer[Symbol.asyncDispose]()));
+    for (const cancel of this.#schedules.keys()) cancel();
+    this.#schedules.clear();
+    await Promise.all([...this.#consumers].map((consumer) => consumer.close(time.left)));
     this.#isClosed = true;
     this.#assigner?.[Symbol.dispose]();
-    await this.#replies.dispose(stopped);
+    await this.#replies.dispose(stopped, time);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }
 

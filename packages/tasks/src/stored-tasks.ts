@@ -1,0 +1,212 @@
+import { type Clock, OptionError, type Wait } from "@coterie/host";
+import {
+  type Counts,
+  type ListMessagesOptions,
+  type MessageInfo,
+  type MessageState,
+  NoQueueError,
+  type Queue,
+  type Queues,
+} from "@coterie/queue";
+import { checkOptions } from "./options.ts";
+import { RemainingTime } from "./remaining-time.ts";
+import type { Replies, ReplyTo } from "./replies.ts";
+
+/** The message for a task in its queue. */
+export interface TaskMessage<Input> {
+  readonly input: Input;
+  readonly replyTo?: ReplyTo;
+}
+
+/** `delayed`: waits for its delay or for a retry. `failed`: has used all its attempts. */
+export type TaskState = "waiting" | "delayed" | "running" | "failed";
+
+export type TaskReadOptions = Omit<ListMessagesOptions, "state" | "after" | "limit">;
+
+export interface ListTasksOptions extends Omit<ListMessagesOptions, "state"> {
+  readonly state: TaskState;
+}
+
+/** A task that is not done yet, or has failed. */
+export interface TaskInfo<Input = unknown> {
+  readonly id: number;
+  readonly name: string;
+  readonly state: TaskState;
+  readonly input: Input;
+  /** How often the task was started. */
+  readonly attempts: number;
+  /** Why the latest attempt has failed. */
+  readonly error: string | undefined;
+  readonly priority: number;
+  readonly key: string | undefined;
+  /** Undefined for tasks that an earlier release has stored. */
+  readonly addedAt: Date | undefined;
+  /** The remaining delay. */
+  readonly dueInMs: number | undefined;
+  /** The node that works on the task. */
+  readonly worker: string | undefined;
+}
+
+export interface TasksPage<Input = unknown> {
+  readonly tasks: readonly TaskInfo<Input>[];
+  /** Pass this cursor as `after` to get the next page. Undefined on the last page. */
+  readonly next: string | undefined;
+}
+
+export interface TaskCounts extends Readonly<Record<TaskState, number>> {
+  readonly isPaused: boolean;
+}
+
+const messageStates: Readonly<Record<Exclude<TaskState, "failed">, readonly MessageState[]>> = {
+  waiting: ["ready", "blocked"],
+  delayed: ["delayed"],
+  running: ["held"],
+};
+
+const taskStates: Readonly<Record<MessageState, TaskState>> = {
+  ready: "waiting",
+  blocked: "waiting",
+  delayed: "delayed",
+  held: "running",
+};
+
+const noTasks: TasksPage = { tasks: [], next: undefined };
+const retriesMax = 1_000;
+
+/** Reads and changes the tasks in the queues. A name without a queue has no tasks. */
+export class StoredTasks {
+  readonly #clock: Clock;
+  readonly #queues: Queues;
+  readonly #replies: Replies;
+
+  constructor(clock: Clock, queues: Queues, replies: Replies) {
+    this.#clock = clock;
+    this.#queues = queues;
+    this.#replies = replies;
+  }
+
+  async list(name: string, options: ListTasksOptions): Promise<TasksPage> {
+    checkOptions("list", options, '{ state: "failed" }');
+    const { state, after, limit, ...read } = options;
+    if (state !== "failed" && !Object.hasOwn(messageStates, state))
+      throw new OptionError(
+        `state must be "waiting", "delayed", "running" or "failed", not ${String(state)}.`,
+      );
+    const time = new RemainingTime(this.#clock, read);
+    const queue = state === "failed" ? await this.#deadLettersOf(name, read) : this.#queues.existing(name);
+    const wanted = state === "failed" ? undefined : messageStates[state];
+    const page = await queue
+      ?.list({ ...read, ...time.left, state: wanted, after, limit })
+      .catch(ignoreMissing);
+    if (page === undefined) return noTasks;
+    // Several names may share a dead-letter queue.
+    const own = page.messages.filter((message) => wanted !== undefined || message.death?.queue === name);
+    return { tasks: own.map(taskOf), next: page.next };
+  }
+
+  async counts(name: string, read: TaskReadOptions): Promise<TaskCounts> {
+    const countsOf = async (queue: Queue | undefined): Promise<Partial<Counts>> =>
+      (await queue?.counts(read).catch(ignoreMissing)) ?? {};
+    const [own, dead] = await Promise.all([
+      countsOf(this.#queues.existing(name)),
+      this.#deadLettersOf(name, read).then(countsOf),
+    ]);
+    const { ready = 0, waiting = 0, delayed = 0, held = 0, isPaused = false } = own;
+    const failed = (dead.ready ?? 0) + (dead.waiting ?? 0) + (dead.held ?? 0);
+    return { waiting: ready + waiting - delayed, delayed, running: held, failed, isPaused };
+  }
+
+  async inspect(id: number, read: TaskReadOptions): Promise<TaskInfo | null> {
+    const message = await this.#find(id, read);
+    return message && taskOf(message);
+  }
+
+  async cancel(id: number, wait: Wait): Promise<boolean> {
+    const time = new RemainingTime(this.#clock, wait);
+    for (;;) {
+      const message = await this.#find(id, time.left);
+      if (message === null || message.state === "held") return false;
+      // If nothing was deleted, the task has started or moved in the meantime.
+      if ((await this.#queues.existing(message.queue).delete([id], time.left)).length === 0) continue;
+      const { replyTo } = message.body;
+      const done = { task: taskOf(message).name, id, attempts: message.attempt };
+      if (replyTo !== undefined) await time.wait(this.#replies.sendCancelled(replyTo, done)).catch(() => {});
+      return true;
+    }
+  }
+
+  async reschedule(id: number, delayMs: number, wait: Wait): Promise<boolean> {
+    const time = new RemainingTime(this.#clock, wait);
+    const message = await this.#find(id, time.left);
+    if (message === null || message.death !== undefined) return false;
+    return this.#queues.existing(message.queue).reschedule(id, delayMs, time.left);
+  }
+
+  async retry(id: number, wait: Wait): Promise<boolean> {
+    const time = new RemainingTime(this.#clock, wait);
+    const message = await this.#find(id, time.left);
+    if (message?.death === undefined) return false;
+    return (await this.#queues.existing(message.queue).move([id], message.death.queue, time.left)).length > 0;
+  }
+
+  /** Goes through the failed tasks once, by id. So it ends even if the tasks fail again at once. */
+  async retryAll(name: string, wait: Wait): Promise<number> {
+    const time = new RemainingTime(this.#clock, wait);
+    const dead = await this.#deadLettersOf(name, time.left);
+    let count = 0;
+    for (let after: string | undefined = ""; dead !== undefined && after !== undefined; ) {
+      const page: TasksPage = await this.list(name, {
+        state: "failed",
+        after,
+        limit: retriesMax,
+        ...time.left,
+      });
+      const ids = page.tasks.map(({ id }) => id);
+      if (ids.length > 0) count += (await dead.move(ids, name, time.left)).length;
+      after = page.next;
+    }
+    return count;
+  }
+
+  /** Creates the queue, so that a name can be paused before its first task. */
+  async pause(name: string, wait: Wait): Promise<void> {
+    const time = new RemainingTime(this.#clock, wait);
+    await (await time.wait(this.#queues.open(name))).pause(time.left);
+  }
+
+  async resume(name: string, wait: Wait): Promise<void> {
+    await this.#queues.existing(name).resume(wait).catch(ignoreMissing);
+  }
+
+  /** Null for messages that are not tasks, such as replies. */
+  async #find(id: number, read: TaskReadOptions): Promise<MessageInfo<TaskMessage<unknown>> | null> {
+    const message = await this.#queues.inspect(id, read);
+    const isTask = message !== null && Object.hasOwn(message.body ?? {}, "input");
+    return isTask ? (message as MessageInfo<TaskMessage<unknown>>) : null;
+  }
+
+  async #deadLettersOf(name: string, read: TaskReadOptions): Promise<Queue | undefined> {
+    const options = await this.#queues.existing(name).options(read).catch(ignoreMissing);
+    return options?.deadLetters ? this.#queues.existing(options.deadLetters) : undefined;
+  }
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (!(error instanceof NoQueueError)) throw error;
+}
+
+function taskOf({ id, queue, state, body, attempt, reason, death, ...message }: MessageInfo): TaskInfo {
+  return {
+    id,
+    name: death?.queue ?? queue,
+    state: death === undefined ? taskStates[state] : "failed",
+    input: (body as Partial<TaskMessage<unknown>> | null | undefined)?.input,
+    attempts: death?.attempts ?? attempt,
+    error: death?.reason ?? reason,
+    priority: message.priority,
+    key: message.key,
+    addedAt: message.putAt,
+    dueInMs: message.dueInMs,
+    worker: message.heldBy,
+  };
+}
