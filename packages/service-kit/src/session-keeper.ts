@@ -1,4 +1,5 @@
 import { type Cancel, type Clock, TimeoutError, type Wait, Waiting } from "@coterie/host";
+import { nextInstant } from "@coterie/log-engine";
 import { LeaseDeadline } from "./lease-deadline.ts";
 
 /** The commands by which a service opens, renews and closes sessions, and what their results mean. */
@@ -110,11 +111,14 @@ export class SessionKeeper<Command, Result, Renewal> {
     return this.#waiting.wait(++this.#waits, wait, wait.timeoutMs, { timedOut });
   }
 
-  /** Sends renewals at a fixed interval, without waiting for earlier results. A slow disk delays all renewals equally. */
+  /**
+   * Sends renewals at a fixed interval, without waiting for earlier results. A slow disk delays all renewals equally. All
+   * services of a process renew at the same instants, so that their renewals share messages and disk writes.
+   */
   #keep(): void {
     const { clock, leaseMs } = this.#options;
     this.#isStarted = true;
-    this.#cancelRenewal = clock.wake(clock.now() + leaseMs / renewals, () => this.#keep());
+    this.#cancelRenewal = clock.wake(nextInstant(clock.now(), leaseMs / renewals), () => this.#keep());
     void (this.#session === undefined ? this.#open() : this.#renew(this.#session));
   }
 

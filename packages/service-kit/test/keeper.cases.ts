@@ -146,3 +146,16 @@ test("a session that is opened while the keeper closes is closed too", async (t)
   t.is(group.clock.alarms, 0);
   t.deepEqual(events, []);
 });
+
+test("keepers that have started at different times renew at the same instants", async (t) => {
+  const clock = new TestClock();
+  const renewals = [];
+  const commands = { open() {}, opened: () => 1, renew: () => "renew", renewed: () => true };
+  const propose = async (command) => command && renewals.push(clock.now());
+  for (const _ of [1, 2]) {
+    await clock.pass(70);
+    new SessionKeeper({ log: { propose }, clock, leaseMs, commands, events: { extended() {} } }).start();
+  }
+  await clock.pass(500);
+  t.deepEqual(renewals, [300, 300, 600, 600]);
+});

@@ -51,7 +51,7 @@ export class OutgoingLink {
   /** Returns what the driver must do now, if anything. */
   advance(now: number): Task | undefined {
     if (now < this.deadline) return undefined;
-    const { askEveryMs, silenceMs, openingMs } = this.#settings;
+    const { silenceMs, openingMs } = this.#settings;
     if (this.phase === "pause") {
       this.phase = "opening";
       this.#begunAt = now;
@@ -62,7 +62,7 @@ export class OutgoingLink {
     if (this.phase === "opening") return "break";
     const { askedAt } = this.window;
     if (askedAt !== undefined && now - askedAt >= silenceMs) return "break";
-    this.deadline = now + askEveryMs;
+    this.deadline = this.#nextQuestion(now);
     return "ask";
   }
 
@@ -71,7 +71,16 @@ export class OutgoingLink {
     if (this.phase !== "opening") return;
     this.phase = "up";
     this.#pauseMs = this.#settings.pauseMs;
-    this.deadline = now + this.#settings.askEveryMs;
+    this.deadline = this.#nextQuestion(now);
+  }
+
+  /**
+   * Rounds the time down to a quarter of the interval. Links then ask together, and often together with other timers, so an idle
+   * process wakes up less often. Whole intervals would make all links of a large cluster ask at once.
+   */
+  #nextQuestion(now: number): number {
+    const { askEveryMs } = this.#settings;
+    return now + askEveryMs - (now % (askEveryMs / 4));
   }
 
   /**

@@ -46,6 +46,17 @@ test("a peer that answers keeps its connection, and one that falls silent gets a
   t.is(link.phase, "pause");
 });
 
+test("links that were admitted at about the same time ask together, and never later than the interval", (t) => {
+  const times = [10, 240, 260].map((admittedAt) => {
+    const { link, done, until } = driven();
+    until(0, true);
+    link.admitted(admittedAt);
+    until(2_500, true);
+    return done.slice(1).map(([at]) => at);
+  });
+  t.deepEqual(times.map(String), ["1000,2000", "1000,2000", "1250,2250"]);
+});
+
 test("a connection that the peer refuses is closed, and the next one follows soon", (t) => {
   const { done, until } = driven();
   until(20_000, true);
