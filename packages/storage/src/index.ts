@@ -31,6 +31,7 @@ export {
 } from "./journal/compacting-journal.ts";
 export { type Journal, openJournal } from "./journal/journal.ts";
 export type { JournalOptions } from "./journal/options.ts";
+export { peekJournal } from "./journal/peek.ts";
 export type { Excerpt } from "./journal/read.ts";
 export * from "./journal/records.ts";
 export type { Replay } from "./journal/scan.ts";

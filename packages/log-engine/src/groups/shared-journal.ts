@@ -1,8 +1,8 @@
 import type { Host } from "@coterie/host";
-import { type Journal, openJournal } from "@coterie/storage";
+import { type Disk, type Journal, openJournal } from "@coterie/storage";
 import { FastWriter } from "@coterie/transport";
 import { SharedRecord } from "../gen/log.ts";
-import { refuseOtherProtocols } from "../journal/other-protocols.ts";
+import { protocolNames, refuseOtherProtocols } from "../journal/other-protocols.ts";
 import type { Protocol } from "../protocol.ts";
 import { groupsFolder } from "./group-disk.ts";
 import { JournalShare } from "./journal-share.ts";
@@ -16,6 +16,12 @@ export interface SharedJournalOptions {
   /** Above this size, records in the older half that are still needed are moved to the end. */
   readonly bytesMax: number;
 }
+
+/**
+ * The host's epoch when a shared journal was last opened on each disk. If a process opens the journal again, its groups may have
+ * used ids of this epoch already.
+ */
+const openedIn: WeakMap<Disk, number> = new WeakMap();
 
 /** The part of a host that the journal needs. */
 export type JournalHost = Pick<Host, "disk" | "epoch" | "reach" | "fail">;
@@ -39,6 +45,8 @@ export class SharedJournal implements AsyncDisposable {
   readonly #options: SharedJournalOptions;
   readonly #journal: Journal;
   readonly #parts: Map<string, Part>;
+  /** Groups that had their own folder of any protocol when this journal was opened. */
+  readonly #elsewhere: ReadonlySet<string>;
   #tidyAt: number;
   /** How large the journal may become before it is compacted. */
   #limit: number;
@@ -52,7 +60,9 @@ export class SharedJournal implements AsyncDisposable {
     options: SharedJournalOptions,
     journal: Journal,
     parts: Map<string, Part>,
+    elsewhere: ReadonlySet<string>,
   ) {
+    this.#elsewhere = elsewhere;
     this.#host = host;
     this.#options = options;
     this.#journal = journal;
@@ -72,6 +82,7 @@ export class SharedJournal implements AsyncDisposable {
       "A journal of many groups",
       (name) => `${groupsFolder({ name })}/journal`,
     );
+    const elsewhere = await Promise.all(protocolNames.map((name) => host.disk.list(name)));
     const journal = await openJournal(host.disk, {
       folder,
       identity: folder,
@@ -85,8 +96,13 @@ export class SharedJournal implements AsyncDisposable {
         partOf(parts, record.group).found(record, position, held <= foundBytesMax);
       },
     });
-    for (const part of parts.values()) part.settle();
-    return new SharedJournal(host, options, journal, parts);
+    const isReopened = openedIn.get(host.disk) === host.epoch;
+    openedIn.set(host.disk, host.epoch);
+    for (const part of parts.values()) {
+      part.settle();
+      part.wasOpen = isReopened;
+    }
+    return new SharedJournal(host, options, journal, parts, new Set(elsewhere.flat()));
   }
 
   /** Groups that have records in this journal. */
@@ -110,6 +126,13 @@ export class SharedJournal implements AsyncDisposable {
   opener(group: string, closed: () => void): typeof openJournal {
     return async (_disk, { replay }) => {
       const part = partOf(this.#parts, group);
+      if (part.isEmpty && this.#elsewhere.has(group))
+        await refuseOtherProtocols(
+          this.#host.disk,
+          this.#options.protocol,
+          `Group ${group}`,
+          (name) => `${name}/${group}/journal`,
+        );
       const write = (sequence: number, records: readonly Uint8Array[]): Promise<number> =>
         this.#append(part, sequence, records, false);
       if (part.wasOpen) {

@@ -10,6 +10,7 @@ import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import { epochBefore, removeEpoch } from "./destroyed.ts";
 import { GroupJournal } from "./group-journal.ts";
 import { refuseOtherProtocols } from "./other-protocols.ts";
+import { refuseSharedJournal } from "./shared-elsewhere.ts";
 
 /** A member's data on disk. */
 export interface Durable {
@@ -27,13 +28,15 @@ export async function openDurable<Command, Result, Query, Answer>(
   replica: Replica<Command, Result, Query, Answer>,
   open?: typeof openJournal,
 ): Promise<Durable> {
-  if (open === undefined)
+  if (open === undefined) {
     await refuseOtherProtocols(
       host.disk,
       protocol,
       `Group ${bootstrap.group}`,
       (name) => `${name}/${bootstrap.group}/journal`,
     );
+    await refuseSharedJournal(host.disk, protocol, bootstrap.group);
+  }
   const folder = `${protocol.name}/${bootstrap.group}`;
   // A shared journal knows which groups were destroyed.
   const destroyedEpoch = open ? 0 : await epochBefore(host.disk, folder);

@@ -67,8 +67,7 @@ export async function findSegments(disk: Disk, folder: string, identity: string)
   // A segment that was created just before the last crash may not have a durable name yet.
   await disk.syncFolder(folder);
   const segments: Segment[] = [];
-  for (const name of names.filter((name) => name.endsWith(suffix)))
-    segments.push(await inspectSegment(disk, inside(folder, name), identity));
+  for (const path of segmentPaths(folder, names)) segments.push(await inspectSegment(disk, path, identity));
   for (const [i, segment] of segments.entries()) {
     const before = segments[i - 1];
     if (before && endOf(before) !== segment.base)
@@ -77,7 +76,12 @@ export async function findSegments(disk: Disk, folder: string, identity: string)
   return segments;
 }
 
-async function inspectSegment(disk: Disk, path: string, identity: string): Promise<Segment> {
+/** The paths of the complete segments among the names of a folder. */
+export function segmentPaths(folder: string, names: readonly string[]): string[] {
+  return names.filter((name) => name.endsWith(suffix)).map((name) => inside(folder, name));
+}
+
+export async function inspectSegment(disk: Disk, path: string, identity: string): Promise<Segment> {
   await using file = await disk.open(path);
   const header = decodeSegmentHeader(await file.read(0, segmentHeaderBytes), path);
   if (!header) throw new JournalCorruptError(path, 0, "the header is damaged");
