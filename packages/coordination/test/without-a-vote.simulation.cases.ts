@@ -1,5 +1,8 @@
+// @ts-nocheck
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
 import test from "ava";
-import type { Holding } from "../src/index.ts";
+import { createCoordination, type Holding } from "../src/index.ts";
 import { Group } from "./group.ts";
 
 test("a node without a vote can lock, write, read and watch like any other", async (t) => {
@@ -52,3 +55,53 @@ test("it continues when a member dies, when the leader changes, and after it was
   heal();
   t.truthy(await group.ask("n4", (node) => node.files.read("/meanwhile")));
 });
+
+for (const rights of [false, true])
+  test(`it finds the group after all first voters were replaced, also after its own restart (rights: ${rights})`, async (t) => {
+    const world = new World({
+      seed: "replaced",
+      nodes: 4,
+      start: (host) =>
+        createCoordination(host, {
+          log: createRaft,
+          voters: host.id === "n1" || host.id === "n4" ? ["n1"] : [],
+          votes: host.id !== "n4",
+          rights: rights && new Set(["n1", "n2", "n3"]),
+        }),
+    });
+    const ask = async (id, act) => {
+      let outcome: unknown;
+      await world.until(() => world.node(id) !== undefined, 5_000);
+      world.on(
+        id,
+        (node) =>
+          void act(node).then(
+            (value) => (outcome = value ?? "done"),
+            (error) => (outcome = error),
+          ),
+      );
+      await world.until(() => outcome !== undefined, 30_000);
+      return outcome;
+    };
+    const read = async () => (await ask("n4", (node) => node.files.read("/x"))).content;
+    if (rights) await ask("n1", (node) => node.files.write("/acl/readers", "n4"));
+    await ask("n1", (node) => node.files.write("/x", "kept"));
+    if (rights) await ask("n1", (node) => node.rights.set("/x", { read: "readers" }));
+    t.is(await read(), "kept");
+    for (const [leaving, joining] of [
+      ["n1", "n2"],
+      ["n2", "n3"],
+    ]) {
+      t.is(await ask(leaving, ({ log }) => log.addLearner(joining)), "done");
+      t.is(await ask(leaving, ({ log }) => log.promote(joining)), "done");
+      await world.runFor(1_000);
+      t.is(await ask(leaving, ({ log }) => log.remove(leaving)), "done");
+      world.crash(leaving);
+      await world.runFor(3_000);
+      t.is(await read(), "kept");
+    }
+    world.crash("n4");
+    world.start("n4");
+    t.is(await read(), "kept");
+    t.deepEqual(world.failures, []);
+  });

@@ -1,3 +1,4 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./groups.simulation.cases.ts";
+import "./growth.simulation.cases.ts";
 import "./store.simulation.cases.ts";

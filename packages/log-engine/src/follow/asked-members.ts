@@ -1,10 +1,11 @@
 import type { Host, NodeId, Wait } from "@coterie/host";
 import { type Method, RemoteError, type Rpc, UnreachableError } from "@coterie/transport";
 import { MemberRefusedError, StoppedError, TimeoutError } from "../errors.ts";
-import type { ForwardResponse } from "../gen/follow.ts";
+import type { CurrentMembers, ForwardResponse } from "../gen/follow.ts";
 import { refusalIn } from "../outsiders.ts";
 import { sleepUntil } from "../sleep-until.ts";
 import { silenceMs } from "./channels.ts";
+import { KnownMembers } from "./known-members.ts";
 
 /** A member without a leader for this long counts as partitioned. If it is the only member, it may be silent for this long. */
 const leaderlessMs = 5_000;
@@ -24,7 +25,10 @@ export interface Errand<Request> {
 /** Sends the requests of a node without a vote to one member, and to the next member if there is no response. */
 export class AskedMembers implements Disposable {
   readonly #host: Host;
-  readonly #members: readonly NodeId[];
+  readonly #given: readonly NodeId[];
+  readonly #known: KnownMembers | undefined;
+  /** The members in the order in which they are asked. */
+  #members: readonly NodeId[];
   readonly #calls: Rpc;
   readonly #question: Errand<unknown>;
   readonly #closed = new AbortController();
@@ -39,9 +43,12 @@ export class AskedMembers implements Disposable {
   #silentSince: number | undefined;
   #moves = 0;
 
-  /** `question`: a request that any member can answer. */
-  constructor(host: Host, members: readonly NodeId[], calls: Rpc, question: Errand<unknown>) {
+  /** `question`: a request that any member can answer. With `group`, this node also asks voters that join the group later. */
+  constructor(host: Host, members: readonly NodeId[], calls: Rpc, question: Errand<unknown>, group?: string) {
     this.#host = host;
+    this.#given = members;
+    this.#known =
+      group === undefined ? undefined : new KnownMembers(host, group, members, () => this.#reorder());
     this.#members = members;
     this.#calls = calls;
     this.#question = question;
@@ -66,16 +73,43 @@ export class AskedMembers implements Disposable {
     return this.#closed.signal;
   }
 
+  /** The version of the members that this node knows, for requests. */
+  get membersVersion(): number | undefined {
+    return this.#known?.version;
+  }
+
+  /** Resolves when the members that this node knows are stored. */
+  async stored(): Promise<void> {
+    await this.#known?.idle;
+  }
+
   /**
-   * Called with the leader that the member has reported, or with an empty string. Throws if there has been no leader for longer
-   * than an election takes.
+   * Called with the leader that the member has reported, or with an empty string, and with the members if they have changed.
+   * Throws if there has been no leader for longer than an election takes.
    */
-  heardOf(leader: string): void {
+  heardOf(leader: string, members?: CurrentMembers): void {
+    // A member without a leader may have an outdated list.
+    const isNews = leader !== "" && members !== undefined && members.voters.length > 0;
+    if (isNews && !this.closed.aborted) this.#known?.learn(members);
+    if (isNews || (leader !== "" && this.#asked > 0)) this.#reorder();
     this.#silentSince = undefined;
     this.#leader = leader || null;
     const now = this.#host.clock.now();
     if (leader !== "") this.#ledAt = now;
     else if (now - this.#ledAt > leaderlessMs) throw new Error(`${this.current} knows no leader`);
+  }
+
+  /** Puts the current members before given nodes that have left the group, and switches away from a node that has left. */
+  #reorder(): void {
+    const members = this.#known?.current ?? [];
+    if (members.length === 0) return;
+    const { current } = this;
+    const at = members.indexOf(current);
+    const first = at >= 0 ? at : Math.floor(this.#host.random.float() * members.length);
+    if (at < 0) this.moveOn(current, false);
+    const gone = this.#given.filter((id) => !members.includes(id));
+    this.#members = [...members.slice(first), ...members.slice(0, first), ...gone];
+    this.#asked = 0;
   }
 
   /** Switches to the next member. `isSilent`: also aborts pending requests. Otherwise the member may still complete them. */

@@ -25,7 +25,7 @@ export class LogClient implements Disposable {
 
   constructor(host: Host, group: string, members: readonly NodeId[]) {
     this.#calls = createRpc(host, { channel: channelsOf(group).calls });
-    this.#members = new AskedMembers(host, members, this.#calls, question);
+    this.#members = new AskedMembers(host, members, this.#calls, question, group);
   }
 
   get leader(): NodeId | null {
@@ -72,13 +72,19 @@ export class LogClient implements Disposable {
     while (!members.closed.aborted) {
       const member = members.current;
       try {
-        const { result, index, leader } = await members.hear(methods.ask, {
+        const {
+          result,
+          index,
+          leader,
+          members: current,
+        } = await members.hear(methods.ask, {
           question: next(),
           since: this.#seen,
+          membersVersion: members.membersVersion,
         });
         this.#seen = Math.max(this.#seen, index);
         heard(result);
-        members.heardOf(leader);
+        members.heardOf(leader, current);
       } catch {
         if (members.closed.aborted) return;
         members.moveOn(member);

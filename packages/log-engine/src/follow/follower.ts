@@ -29,6 +29,8 @@ export interface FollowOptions<Command, Result, Query, Answer> {
   readonly group: string;
   /** Some of the group's members. Any member serves followers. */
   readonly members: readonly NodeId[];
+  /** Whether this node learns of new voters, and stores their ids. `false`: it asks only `members`. Default: true. */
+  readonly learnsMembers?: boolean;
   /** The members' state machine. */
   readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
   /** The default timeout of a call. Default: 10,000. */
@@ -43,6 +45,7 @@ const table: OptionTable<FollowOptions<never, never, never, never>> = {
       "be a list of node ids",
     ],
   },
+  learnsMembers: { default: true },
   stateMachine: {},
   timeoutMs: { default: 10_000 },
 };
@@ -58,7 +61,7 @@ const question: Errand<unknown> = { what: "A read", method: methods.forward, req
 
 /**
  * Follows a group without being a member. The node has a copy of the state, reads it locally, and sends its commands to
- * members. It takes no part in elections and stores nothing on disk. Returns without waiting for a member, but later calls wait
+ * members. It takes no part in elections and stores no state on disk. Returns without waiting for a member, but later calls wait
  * until a member is reached. `channels` that are passed in stay open.
  */
 export function followLog<Command, Result, Query, Answer>(
@@ -89,14 +92,20 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   #waits = 0;
 
   constructor(host: Host, options: FollowOptions<Command, Result, Query, Answer>, channels?: FollowChannels) {
-    const { group, members, stateMachine, timeoutMs = 10_000 } = options;
+    const { group, members, learnsMembers = true, stateMachine, timeoutMs = 10_000 } = options;
     this.#host = host;
     this.#group = group;
     this.#machine = stateMachine.fresh?.() ?? stateMachine;
     this.#timeoutMs = timeoutMs;
     this.#ownsChannels = channels === undefined;
     this.#channels = channels ?? openFollowChannels(host, group);
-    this.#members = new AskedMembers(host, members, this.#channels.calls, question);
+    this.#members = new AskedMembers(
+      host,
+      members,
+      this.#channels.calls,
+      question,
+      learnsMembers ? group : undefined,
+    );
     this.#behind = new Waiting(host.clock);
     void this.#follow();
   }
@@ -152,10 +161,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const news = await this.#channels.calls.call(
       member,
       methods.follow,
-      { after },
+      { after, membersVersion: this.#members.membersVersion },
       { timeoutMs: silenceMs, signal: this.#members.closed },
     );
-    this.#members.heardOf(news.leader);
+    this.#members.heardOf(news.leader, news.members);
     if (news.forgotten) this.#applied = undefined;
     else {
       for (const command of news.commands) this.#apply(command);
@@ -266,6 +275,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#members[Symbol.dispose]();
     this.#behind.refuseAll(() => new StoppedError(false));
     if (this.#ownsChannels) this.#channels[Symbol.dispose]();
+    await this.#members.stored();
   }
 }
 

@@ -1,8 +1,16 @@
 import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import type { StateMachine } from "@coterie/state-machine";
 import type { IncomingCall } from "@coterie/transport";
+import type { Members } from "../core/members.ts";
 import { WitnessError } from "../errors.ts";
-import type { AskRequest, FollowResponse, ForwardRequest, ForwardResponse, Refusal } from "../gen/follow.ts";
+import type {
+  AskRequest,
+  CurrentMembers,
+  FollowResponse,
+  ForwardRequest,
+  ForwardResponse,
+  Refusal,
+} from "../gen/follow.ts";
 import type { LogOptions } from "../options.ts";
 import { OutsiderError } from "../outsiders.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
@@ -158,9 +166,9 @@ function serveFollowers<Command, Result, Query, Answer>(
   };
 
   const served = [
-    calls.serve(methods.follow, ({ after }, { from }) => {
+    calls.serve(methods.follow, async ({ after, membersVersion }, { from }) => {
       demandMember(from);
-      return follow(after);
+      return { ...(await follow(after)), members: changedMembers(log, membersVersion) };
     }),
     // A command that arrives twice is proposed only once.
     calls.serve(methods.forward, forward, { once: true }),
@@ -180,13 +188,14 @@ function serveFollowers<Command, Result, Query, Answer>(
         answer(call, (wait) => desk.order(question, call.from, wait)),
       { once: true },
     );
-    const ask = calls.serve(methods.ask, ({ question, since }: AskRequest, call) =>
-      answer(call, async (wait) => {
+    const ask = calls.serve(methods.ask, async ({ question, since, membersVersion }: AskRequest, call) => {
+      const response = await answer(call, async (wait) => {
         if (question === undefined) return barrier(wait);
         await caughtUp(since, call.deadline);
         return desk.ask(question, call.from, wait);
-      }),
-    );
+      });
+      return { ...response, members: changedMembers(log, membersVersion) };
+    });
     served.push(order, ask);
   }
   return {
@@ -200,6 +209,20 @@ function serveFollowers<Command, Result, Query, Answer>(
 const nothing = new Uint8Array();
 /** A receiver may be busy restoring a large state. */
 const copyPatienceMs = 5_000;
+
+/** The members of the group, if the caller knows another version and the log reports its members. */
+function changedMembers(log: object, known: number | undefined): CurrentMembers | undefined {
+  if (known === undefined) return undefined;
+  const members = (log as { inspect?(): { readonly members?: Members } }).inspect?.().members;
+  if (members === undefined || members.index + 1 === known) return undefined;
+  const { voters, outgoing } = members.configuration;
+  const all = [...voters, ...outgoing.filter(({ id }) => !members.voters.includes(id))];
+  return {
+    version: members.index + 1,
+    voters: all.flatMap(({ id, address, witness }) => (witness ? [] : [{ id, address }])),
+    learners: [...members.learners],
+  };
+}
 
 function refusalOf(error: Error & { readonly code?: unknown; readonly mayCommit?: unknown }): Refusal {
   const { code, message, mayCommit } = error;

@@ -57,8 +57,9 @@ export async function createStore(host: Host, options: StoreOptions): Promise<St
     throw new StoreOptionError(`voters must be a list of the initial members, not ${rest.voters}.`);
   const { groups = 1, voters = [], replicas = voters.length } = rest;
   demandCount("groups", groups, groupsMax);
-  // A node that joins later starts without voters.
-  if (rest.replicas !== undefined) demandCount("replicas", replicas, voters.length || groupsMax);
+  // A node that joins later starts without voters. With `members`, the store grows to `replicas` once there are enough nodes.
+  const replicasMax = rest.members === undefined ? voters.length || groupsMax : groupsMax;
+  if (rest.replicas !== undefined) demandCount("replicas", replicas, replicasMax);
   if (rest.folder !== undefined && (typeof rest.folder !== "string" || rest.folder === ""))
     throw new StoreOptionError(`folder must be the path of a folder, not ${String(rest.folder)}.`);
   if (rest.members !== undefined && typeof rest.members !== "function")

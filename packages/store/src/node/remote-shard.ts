@@ -137,6 +137,7 @@ export async function serveRemoteShards(
   const asked = {
     // A node that has not joined yet, or has left, does not know the current state.
     status: () => (isMember() ? log.status() : { ...log.status(), appliedIndex: undefined }),
+    inspect: () => (isChangeable(log) && log.inspect?.()) || {},
     barrier: (wait: Wait) => log.barrier(wait),
     propose: async (message: Message, wait: Wait): Promise<Reply> => {
       if (!isMember()) throw new BusyError("This node is not a member of the group.");
@@ -206,6 +207,8 @@ export interface RemoteShardParts {
   readonly timeoutMs: number;
   readonly links: FollowChannels;
   readonly onChange: () => void;
+  /** See `followLog`. */
+  readonly learnsMembers: boolean;
 }
 
 /** A shard without a replica on this node. */
@@ -221,13 +224,13 @@ export class RemoteShard implements AsyncDisposable {
     host: Host,
     group: string,
     members: readonly NodeId[],
-    { timeoutMs, links, onChange }: RemoteShardParts,
+    { timeoutMs, links, onChange, learnsMembers }: RemoteShardParts,
   ) {
     this.#host = host;
     this.#timeoutMs = timeoutMs;
     const stateMachine = new SummaryMachine({ onChange });
     this.summary = stateMachine;
-    const options = { group: named(group), members, stateMachine, timeoutMs };
+    const options = { group: named(group), members, learnsMembers, stateMachine, timeoutMs };
     this.#log = followLog<Message, Reply, never, never>(host, options, links);
   }
 

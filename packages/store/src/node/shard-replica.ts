@@ -135,9 +135,10 @@ export class ShardReplica implements AsyncDisposable {
   }
 
   #openRemote(): void {
-    const { host, name, timeoutMs } = this.#parts;
+    const { host, name, timeoutMs, open } = this.#parts;
     if (this.#remote || this.#members.length === 0) return;
-    const parts = { timeoutMs, links: this.#openLinks(), onChange: this.#onChange };
+    // A node that can hold replicas knows the members from the placement.
+    const parts = { timeoutMs, links: this.#openLinks(), onChange: this.#onChange, learnsMembers: !open };
     this.#remote = new RemoteShard(host, name, this.#members, parts);
   }
 

@@ -1,0 +1,41 @@
+// @ts-nocheck
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { createStore } from "../src/index.ts";
+import { run } from "./support/run.ts";
+
+test("a store grows from one first voter to three replicas, and nodes without a vote follow it to other nodes", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "coterie-growth-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  let members = ["n1"];
+  const options = { log: createRaft, voters: ["n1"], groups: 2 };
+  const voting = { replicas: 3, members: () => members.map((id) => ({ id })) };
+  // n5 keeps a copy of the store, and n6 asks members for each key.
+  const own = { n5: { votes: false }, n6: { votes: false, folder } };
+  const start = (host) => createStore(host, { ...options, ...(own[host.id] ?? voting) });
+  const world = new World({ seed: 3, nodes: 6, start });
+  const held = (id) => world.node(id).metrics().store_groups_held;
+  const moveTo = async (ids) => {
+    members = ids;
+    for (let i = 0; i < 60 && !ids.every((id) => held(id) === 2); i++) await world.runFor(500);
+    t.deepEqual(ids.map(held), [2, 2, 2]);
+    await world.runFor(3_000);
+  };
+  await world.runFor(1_000);
+  await run(world, (store) => store.put("key", "kept"));
+  await moveTo(["n1", "n2", "n3"]);
+  await moveTo(["n2", "n3", "n4"]);
+  world.crash("n1");
+  for (const id of ["n5", "n6"]) {
+    t.is((await run(world, (store) => store.get("key"), id)).value, "kept");
+    world.crash(id);
+    world.start(id);
+    await world.until(() => world.node(id) !== undefined, 5_000);
+    t.is((await run(world, (store) => store.get("key"), id)).value, "kept");
+  }
+  t.deepEqual(world.failures, []);
+});
