@@ -50,6 +50,7 @@ export class FixedLeaderCore implements OrderingCore<FixedMessage> {
   readonly #inherited: number;
   /** On a follower: the leader's latest known epoch. Only that process accepts the proposals, so none is accepted twice. */
   #life = 0;
+  readonly #unsent: { readonly id: number; readonly data: string }[] = [];
   readonly #asked: Set<number> = new Set();
   /** On the leader: each member's progress, the members that are receiving a snapshot, and each member's last proposal. */
   readonly #stored: Map<NodeId, number> = new Map();
@@ -103,14 +104,18 @@ export class FixedLeaderCore implements OrderingCore<FixedMessage> {
     this.#now = now;
     const id = this.#nextId++;
     if (this.#leads) this.#append(this.#id, id, data);
-    else
-      this.#send(this.#leader, {
-        type: "propose",
-        life: this.#life,
-        id,
-        data: Buffer.from(data).toString("base64"),
-      });
+    else {
+      this.#unsent.push({ id, data: Buffer.from(data).toString("base64") });
+      this.#forward();
+    }
     return id;
+  }
+
+  /** Proposals wait for the leader's first message, because the leader drops proposals without its epoch. */
+  #forward(): void {
+    if (this.#life === 0) return;
+    for (const proposal of this.#unsent.splice(0))
+      this.#send(this.#leader, { type: "propose", life: this.#life, ...proposal });
   }
 
   /** Whether the entry was already sent. */
@@ -155,6 +160,7 @@ export class FixedLeaderCore implements OrderingCore<FixedMessage> {
   #follow({ life, prev, entries, commit }: Extract<FixedMessage, { type: "append" }>): void {
     if (life < this.#life) return;
     this.#life = life;
+    this.#forward();
     for (const [i, text] of entries.entries())
       if (prev + i === this.#log.lastIndex) this.#log.append(Entry.decode(Buffer.from(text, "base64")));
     this.#commit = Math.max(this.#commit, Math.min(commit, this.#log.lastIndex));
