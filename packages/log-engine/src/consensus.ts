@@ -36,6 +36,8 @@ export interface LeaderInspection {
   readonly strangerTo: readonly NodeId[];
   /** True while this member is not part of any quorum, because its folder was restored from a copy. */
   readonly isRestoring?: boolean;
+  /** True until the voters have confirmed that this member has forgotten no vote. Until then, it is not part of any quorum. */
+  readonly isUnconfirmed?: boolean;
   /**
    * On a leader: the index up to which a member's log is known to be durable and equal to the leader's log (matchIndex). On
    * other members: 0.

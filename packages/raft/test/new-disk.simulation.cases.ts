@@ -9,11 +9,11 @@ class Group {
   readonly told: string[] = [];
   readonly world: World<Member>;
 
-  /** With `first`, there is another node, which waits to be added. */
-  constructor(first?: readonly string[]) {
+  /** With `first`, there are `more` other nodes, which wait to be added. */
+  constructor(first?: readonly string[], more = 1) {
     this.world = new World<Member>({
       seed: 4,
-      nodes: (first?.length ?? 2) + 1,
+      nodes: (first?.length ?? 2) + more,
       start: async (host, all) => {
         const voters = first === undefined ? all : first.includes(host.id) ? first : [];
         const options = { group: "registers", voters, stateMachine: new Registers() };
@@ -161,4 +161,58 @@ test("a removed voter with a new disk is accepted by a member that applies the r
   heal();
   await world.runFor(2_000);
   t.is(group.status("n5")!.lostDiskSeenBy, undefined);
+});
+
+/** A group that one node has begun, with two learners. */
+async function withLearners(): Promise<Group> {
+  const group = new Group(["n1"], 2);
+  await group.put(await group.lead(), "first");
+  for (const id of ["n2", "n3"]) {
+    await group.ask(group.world.node("n1")!.addLearner(id));
+    await group.world.runFor(1_000);
+  }
+  await group.put("n1", "begin");
+  return group;
+}
+
+async function restartEmpty({ world }: Group, id: string, forMs: number): Promise<void> {
+  world.crash(id);
+  world.wipe(id);
+  world.start(id);
+  await world.runFor(forMs);
+}
+
+for (const isRestarted of [false, true])
+  test(`all voters notice the lost disk of a voter that was added later${isRestarted ? ", also after a restart" : ""}`, async (t) => {
+    const group = await withLearners();
+    const { world } = group;
+    await group.ask(world.node("n1")!.changeMembers({ voters: ["n1", "n2", "n3"] }));
+    await world.runFor(1_000);
+    if (isRestarted) {
+      for (const id of world.ids) world.crash(id);
+      for (const id of ["n1", "n3"]) world.start(id);
+      await world.runFor(5_000);
+    }
+    await restartEmpty(group, "n2", 10_000);
+    t.deepEqual(group.status("n2")!.lostDiskSeenBy?.toSorted(), ["n1", "n3"]);
+  });
+
+test("a learner that loses its disk again and again catches up, and its vote counts after a promotion", async (t) => {
+  const group = await withLearners();
+  const { world } = group;
+  // The learner cannot be confirmed while one of the voters is silent and another has known its earlier disk.
+  await group.ask(world.node("n1")!.promote("n2"));
+  world.crash("n3");
+  const heal = world.partition(["n2"], ["n3"]);
+  for (let i = 0; i < 3; i++) {
+    await restartEmpty(group, "n3", 1_000);
+    t.is(group.status("n3")!.appliedIndex, group.status("n1")!.commitIndex);
+  }
+  heal();
+  await world.runFor(1_000);
+  await restartEmpty(group, "n3", 5_000);
+  t.deepEqual(group.told, []);
+  await group.ask(world.node("n1")!.promote("n3"));
+  world.crash("n2");
+  await t.notThrowsAsync(group.put("n1", "with two of three"));
 });

@@ -20,6 +20,8 @@ export interface KnownIdentity {
   readonly isIntroduced: boolean;
   /** The marks of the other members. */
   readonly met: ReadonlyMap<NodeId, number>;
+  /** The index of the configuration that `met` was last compared with. */
+  readonly metIndex?: number | undefined;
   /** Which restored copies of the folder the other members have confirmed. */
   readonly copies: KnownFolderCopies;
 }
@@ -58,11 +60,13 @@ export class DiskIdentity {
   readonly patientUntil: number;
   /** When to greet again. */
   deadline: number;
-  /** The index of the configuration that `met` was last compared with. */
-  compared = 0;
+  /** The index of the configuration that `met` was last compared with. A restarted member applies earlier ones again. */
+  compared: number;
+  /** When to ask voters for the marks that this member lacks. */
+  askAt = 0;
 
   constructor(
-    { mark, isGrown, isIntroduced, met, copies }: KnownIdentity,
+    { mark, isGrown, isIntroduced, met, metIndex = 0, copies }: KnownIdentity,
     now: number,
     options: Pick<LeaderOptions, "heartbeatIntervalMs" | "electionTimeoutMs" | "restoredAt">,
   ) {
@@ -70,6 +74,7 @@ export class DiskIdentity {
     this.mark = mark;
     this.isIntroduced = isIntroduced;
     this.met = new Map(met);
+    this.compared = metIndex;
     this.patientUntil = now + waitsForAllTimeouts * electionTimeoutMs;
     this.copies = new FolderCopies(copies, now, options);
     const isRestored = this.copies.restored !== null;
@@ -93,7 +98,8 @@ export class DiskIdentity {
    * folder. Returns whether there were any.
    */
   dropRemoved(members: Members): boolean {
-    if (this.compared === members.index) return false;
+    if (members.index <= this.compared) return false;
+    this.askAt = 0;
     this.compared = members.index;
     const removed = [...this.met.keys()].filter((id) => !members.isVoter(id));
     for (const id of removed) this.met.delete(id);
@@ -108,6 +114,7 @@ export class DiskIdentity {
       grown,
       introduced,
       met: [...this.met].map(([id, one]) => ({ id, mark: one })),
+      ...(this.compared > 0 && { metIndex: this.compared }),
       ...(copies && copies.confirmed > 0 && { restored: copies.confirmed }),
       ...(copies?.isCompared && { compared: true }),
     };

@@ -50,6 +50,19 @@ export function greetAgain(s: ReplicationState): void {
 }
 
 /**
+ * Greets the voters whose marks this voter lacks, because their replies contain the marks. This is needed for voters that were
+ * added later, and it is repeated only while the group is active.
+ */
+export function askForMarks(s: ReplicationState): void {
+  const { identity, members } = s;
+  if (identity === null || s.now < identity.askAt || !identity.isConfirmed) return;
+  identity.askAt = s.now + s.options.electionTimeoutMs;
+  if (members.index === 0 || !members.isVoter(s.id)) return;
+  const value = { mark: identity.mark, firstMembers: members.configuration.firstMembers };
+  for (const id of votersExcept(members, s.id)) if (!identity.met.has(id)) s.send(id, { $case: "greeting", value });
+}
+
+/**
  * Handles greetings and the replies to them. Any message shows that its sender is up, so this also greets the sender if a
  * greeting is due. Returns false for other kinds of messages.
  */
@@ -81,7 +94,9 @@ function onGreeting(s: ReplicationState, from: NodeId, greeting: Greeting): void
   const { identity } = s;
   if (identity === null) return;
   noteMark(s, from, mark);
-  const known = identity.met.get(from);
+  // No member relies on what a learner has promised, once the configuration that makes it a learner is applied.
+  const isLearner = s.members.index === identity.compared && s.members.learners.includes(from) && !s.members.isVoter(from);
+  const known = isLearner && identity.met.get(from) !== mark ? undefined : identity.met.get(from);
   if (known === undefined) storeMark(s, from, mark);
   const own = identity.isConfirmed ? { own: identity.mark } : {};
   const stranger = known !== undefined && known !== mark;

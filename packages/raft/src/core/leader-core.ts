@@ -13,7 +13,7 @@ import type { Greeting, GreetingAnswer } from "../gen/leader.ts";
 import { applyCommitted } from "./applying.ts";
 import { restartElectionTimer } from "./election-timeout.ts";
 import { hasOtherFirstMembers, mustStop } from "./first-members.ts";
-import { greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
+import { askForMarks, greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
 import { advanceTransfer, beginTransfer, onTransferRefused } from "./leadership-transfer.ts";
 import type { MemberState } from "./member-state.ts";
@@ -116,6 +116,7 @@ export abstract class LeaderCore<
       stableIndex: persistence.stable,
       hardStateIsDurable: persistence.stateIsDurable,
       isQuiet: quiescence.quiet,
+      isUnconfirmed: identity !== null && !identity.isConfirmed,
       isRestoring: Boolean(identity?.copies?.restored),
       strangerTo: identity === null || identity.isConfirmed ? [] : identity.strangerTo,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
@@ -368,6 +369,7 @@ export abstract class LeaderCore<
   drain(): readonly LogCoreEffect<LeaderMessage<Body>, LeaderEffect | Own>[] {
     const { s } = this;
     tryToConfirm(s);
+    askForMarks(s);
     if (s.role === "leader") advanceTransfer(s);
     flushProposals(s);
     flushReads(s);

@@ -53,6 +53,8 @@ export interface QuiescenceOptions {
   readonly afterMs: number;
   /** The group's name, from which members compute who campaigns first when there is no leader. */
   readonly group: string;
+  /** Whether all followers learn of each commit at once. */
+  readonly announcesCommits?: boolean;
 }
 
 export const defaultTuning: Required<TuningOptions> = {

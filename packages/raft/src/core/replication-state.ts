@@ -131,6 +131,7 @@ export function storedVoteIn({ state, log }: RecoveredLog): StoredVote {
     isGrown: birth.grown,
     isIntroduced: birth.introduced,
     met: new Map(birth.met.map(({ id, mark }) => [id, mark])),
+    metIndex: birth.metIndex,
     copies: { confirmed: birth.restored ?? 0, isCompared: birth.compared === true },
   };
   return { term: entered, vote: entered === term ? vote || null : null, born };

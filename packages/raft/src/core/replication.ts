@@ -53,7 +53,8 @@ export function replicate(s: ReplicationState): void {
  * much as the write itself. So a follower without pending proposals learns the commit index from the next request or heartbeat.
  */
 function commitToTell({ commit, options }: ReplicationState, { match, awaited }: Progress): number {
-  return Math.min(commit, match, options.quiescence === null ? match : awaited);
+  const isAnnounced = options.quiescence === null || options.quiescence.announcesCommits;
+  return Math.min(commit, match, isAnnounced ? match : awaited);
 }
 
 /** Sends one append request that begins at `next`. Returns false if the follower needs a snapshot instead. */
@@ -108,6 +109,9 @@ export function onAppendResponse(s: ReplicationState, from: NodeId, response: Ap
   const progress = s.progress.get(from);
   if (s.role !== "leader" || progress === undefined) return;
   noteContact(s, progress, response.round);
+  // An unconfirmed member has lost entries that it had acknowledged, so it has lost its disk once more.
+  if (response.rejected && progress.isUnconfirmed && response.hintIndex < progress.match && response.index > 0)
+    return resetProgress(s, from);
   if (response.rejected) return onRejected(s, progress, response);
 
   s.log.demand(
@@ -264,6 +268,10 @@ export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartb
   // The leader may rely on entries that this member had before its folder was restored. Only append requests show how far the
   // logs agree.
   if (!isUnconfirmed(s)) s.commitTo(Math.min(leaderCommit, s.log.lastIndex));
+  else if (leaderCommit > s.log.lastIndex) {
+    const { index: hintIndex, term: hintTerm } = s.log.last;
+    s.send(from, { $case: "appendResponse", value: { rejected: true, index: leaderCommit, hintIndex, hintTerm, round } });
+  }
   s.freshness.returned(heartbeat);
   // A heartbeat that only delivers a new commit index repeats its round, and needs no response.
   if (round <= s.answered.round && s.answered.term === s.term && rest !== true) return;

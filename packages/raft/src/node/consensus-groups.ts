@@ -52,6 +52,11 @@ export interface ConsensusGroupsOptions {
   readonly clockDriftMax?: number;
   /** A group stops sending heartbeats after being idle for this long. Infinity: never. Default: twice `heartbeatIntervalMs`. */
   readonly quiesceAfterMs?: number;
+  /**
+   * Tells all followers of each commit at once, and not with the next write or heartbeat. Their watchers and consumers then react
+   * sooner, but a lone write needs one more message for each follower. Default: false.
+   */
+  readonly announcesCommits?: boolean;
   /** The largest encoded command in any group. Default: 1 MiB. */
   readonly commandBytesMax?: number;
   /** The size of a journal segment file. Disk space is freed in whole segments. Default: 16 MiB. */
@@ -70,6 +75,7 @@ const groupsTable: OptionTable<ConsensusGroupsOptions> = {
   heartbeatIntervalMs: { default: 100 },
   clockDriftMax: { default: 0.1 },
   quiesceAfterMs: { default: 200, max: Number.POSITIVE_INFINITY },
+  announcesCommits: { default: false },
   commandBytesMax: { default: 1_048_576 },
   journalSegmentBytes: { default: 16_777_216 },
   journalBytesMax: { default: 268_435_456 },
@@ -122,7 +128,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
     start: async (groupHost, group, groupOptions, open) => {
       warnOfUnknown("groups.open", groupOptions, consensusOptionNames);
       if (!groups.stored.includes(group)) await refuseOwnJournal(host, protocol, group);
-      const quiescence = { afterMs: quiesceAfterMs, group };
+      const quiescence = { afterMs: quiesceAfterMs, group, announcesCommits: settings.announcesCommits };
       const shared = { open, destroy: (): Promise<void> => groups.destroy(group) };
       return openConsensus(groupHost, protocol, { ...groupOptions, ...common, quiescence, group }, shared);
     },
