@@ -208,6 +208,8 @@ const known: Readonly<Record<string, readonly string[]>> = {
   "rights.set": [...wait, "ifRevision"],
   lead: ["signal"],
   locks: [...reading, "after", "limit"],
+  sessions: [...reading, "after", "limit"],
+  endSession: wait,
   barrier: wait,
 };
 

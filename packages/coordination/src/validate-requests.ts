@@ -68,6 +68,7 @@ const commands: Readonly<Record<string, Fields>> = {
     seen: (name, value?: number) => (value === undefined ? value : whole(name, value)),
   },
   close: { session: whole },
+  revoke: { session: whole },
   release: { session: whole, request: whole },
   cache: { folder: path, session: whole, request: whole },
   write: { path, content, expected: checkRevision, session, holding },
@@ -86,6 +87,7 @@ const questions: Readonly<Record<string, Fields>> = {
   },
   changes: { path, after: whole },
   locks: { after: (_, value: unknown) => String(value), limit: (_, value: number) => checkLimit(value) },
+  sessions: { after: whole, limit: (_, value: number) => checkLimit(value) },
   revision: {},
   settled: {
     paths: (_, paths: readonly string[]) => paths.slice(0, limits.togetherMax + 1).map(checkPath),

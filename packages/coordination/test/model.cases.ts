@@ -73,7 +73,7 @@ function drawCommand(random, machine, { index }) {
       upTo: random.between(0, 10),
       seen: random.between(0, revision),
     }),
-    () => ({ type: "close", session: isLikely(0.3) ? session : 0 }),
+    () => ({ type: pick(["close", "close", "revoke"]), session: isLikely(0.3) ? session : 0 }),
     () => ({ type: "release", session, request }),
     () => ({ type: "cache", session, request: request + 5, folder: pick(["/", ...paths]) }),
     () => ({ type: "remove", path, expected, holding }),

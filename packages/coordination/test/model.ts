@@ -40,6 +40,8 @@ export class CoordinationModel {
   perform(command, index) {
     const { type, session, as, holding } = command;
     if (session !== undefined && session !== null && !this.isOpen(session, as)) return refused("session");
+    if (this.sessions.get(session)?.isRevoked && type !== "close" && type !== "revoke")
+      return refused("session");
     const denial = this.denial(command);
     if (denial) return denial;
     if (holding) {
@@ -81,7 +83,12 @@ export class CoordinationModel {
   }
 
   close({ session }) {
-    this.end(session, false);
+    this.end(session, this.sessions.get(session).isRevoked === true);
+    return { done: true };
+  }
+
+  revoke({ session }) {
+    this.sessions.get(session).isRevoked = true;
     return { done: true };
   }
 

@@ -18,3 +18,4 @@ export {
   type SessionKeeperOptions,
 } from "./session-keeper.ts";
 export { SessionRequests } from "./session-requests.ts";
+export { waitForGroup } from "./wait-for-group.ts";

@@ -89,6 +89,11 @@ export class SessionKeeper<Command, Result, Renewal> {
     return this.#options.leaseMs * (1 + 1 / renewals);
   }
 
+  /** The longest time for which `close` waits. */
+  get closesWithinMs(): number {
+    return this.#options.leaseMs / renewals;
+  }
+
   /** Opens a session, and keeps it from now on. */
   start(): void {
     if (!this.#isStarted && !this.#isClosed) this.#keep();
@@ -221,8 +226,8 @@ export class SessionKeeper<Command, Result, Renewal> {
   }
 
   async #closeSession(session: number, timeoutMsMax: number = Number.POSITIVE_INFINITY): Promise<void> {
-    const { log, leaseMs, commands } = this.#options;
-    const timeoutMs = Math.min(timeoutMsMax, leaseMs / renewals);
+    const { log, commands } = this.#options;
+    const timeoutMs = Math.min(timeoutMsMax, this.closesWithinMs);
     await log.propose(commands.close(session), { timeoutMs }).catch(() => {});
   }
 }

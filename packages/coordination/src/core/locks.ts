@@ -1,6 +1,5 @@
 import { limits } from "./limits.ts";
 import type { Claim, LockState, Request, State } from "./state.ts";
-import type { Page } from "./tree.ts";
 
 /** A lock was granted to a request. */
 export interface Grant extends Request {
@@ -15,43 +14,6 @@ export type Acquired =
   /** Another client holds the lock. The request waits if `mayWait` is true. */
   | { readonly heldBy: string }
   | { readonly refused: "full" };
-
-/** A lock that is held, or that is not free yet because its last holder was lost. */
-export interface LockInfo {
-  readonly name: string;
-  /** The nodes that hold the lock. */
-  readonly holders: readonly string[];
-  /** The fencing token of the holders. */
-  readonly token: number;
-  /** The nodes that wait for the lock, the next holder first. */
-  readonly waiting: readonly string[];
-}
-
-/** A part of the locks, with their names, sorted by name. */
-export interface LocksPage extends Page {
-  readonly locks: readonly LockInfo[];
-}
-
-/** Lists the locks that `isSeen` selects. */
-export function listLocks(
-  { locks, sessions }: State,
-  after: string,
-  limit: number,
-  isSeen: (name: string) => boolean,
-): LocksPage {
-  const all = [...locks.keys()].filter((name) => name > after && isSeen(name)).sort();
-  const names = all.slice(0, limit);
-  const clients = (claims: readonly Claim[]): string[] =>
-    claims.map(({ session }) => sessions.get(session)!.client);
-  return {
-    names,
-    locks: names.map((name) => {
-      const { holders, token, waiting } = locks.get(name)!;
-      return { name, holders: clients(holders), token, waiting: clients(waiting) };
-    }),
-    next: all.length > limit ? names.at(-1) : undefined,
-  };
-}
 
 function placeOf(claims: readonly Claim[], { session, request }: Request): number {
   return claims.findIndex((claim) => claim.session === session && claim.request === request);
@@ -78,7 +40,7 @@ export function pass(state: State, name: string, time: number, granted: Granted)
   while (waiting.length > 0 && hasPlaceFor(lock, waiting[0]!)) {
     const next = waiting.shift()!;
     if (holders.length === 0) lock.token = ++state.revision;
-    holders.push(next);
+    holders.push({ ...next, since: time });
     lock.client = state.sessions.get(next.session)!.client;
     granted({ session: next.session, request: next.request, token: lock.token });
   }

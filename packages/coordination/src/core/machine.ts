@@ -1,8 +1,9 @@
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import { type Awaited, awaitCopies, cache, guardCopy, isSettled } from "./caches.ts";
 import { type Changes, changesAfter, forgetOld } from "./history.ts";
-import { type Acquired, acquire, type Granted, listLocks, release } from "./locks.ts";
+import { type Acquired, acquire, type Granted, release } from "./locks.ts";
 import { type News, newsOf } from "./news.ts";
+import { type OverviewQuery, overview } from "./overview.ts";
 import { aclOf, type Caller, type Denied, denied, locksFolder, removalDenied } from "./rights.ts";
 import { type Claims, close, expire, keepAlive, open, type Renewal } from "./sessions.ts";
 import { type Acl, type Claim, type Content, emptyState, type Request, type State } from "./state.ts";
@@ -94,14 +95,10 @@ export type Question =
     }
   | { readonly type: "settled"; readonly paths: readonly string[]; readonly revision: number };
 
-/**
- * Lists locks. This is not part of `Query`, because that type is public: programs may pass logs with the types of an earlier
- * release.
- */
-export interface LocksQuery {
-  readonly type: "locks";
-  readonly after: string;
-  readonly limit: number;
+/** Lets a session end when its node closes it, or when its lease expires. Like `OverviewQuery`, it is not in the public types. */
+export interface Revocation {
+  readonly type: "revoke";
+  readonly session: number;
   readonly as?: string;
 }
 
@@ -127,22 +124,27 @@ export interface Listener {
   readonly changed: (revision: number) => void;
   /** A writer waits for a session's caches. */
   readonly awaited: Awaited;
+  /** A session can no longer be renewed. */
+  readonly revoked?: (session: number) => void;
 }
 
 export type Machine = StateMachine<Command, Result, Query, Answer>;
 
-/** The state machine: files, sessions and locks. */
-export function coordinationMachine({ granted, changed, awaited }: Listener): Machine {
+/** The state machine: files, sessions and locks. Only queries use `now`, a monotonic clock, to report durations. */
+export function coordinationMachine(listener: Listener, now: () => number = () => 0): Machine {
+  const { granted, changed, awaited } = listener;
   let known = -1;
+  /** Log time minus `now()`, at the latest command. */
+  let offsetMs = Number.NEGATIVE_INFINITY;
   return stateMachine<State, Command, Result, Query, Answer>({
     initial: emptyState,
-    // Caches need version 1, rights version 2.
-    version: 2,
-    versionOf: ({ type, as }) => (as !== undefined || type === "acl" ? 2 : type === "cache" ? 1 : 0),
+    version: 3,
+    versionOf,
     apply(state, command, { index, time }) {
+      offsetMs = time - now();
       expire(state, time, granted);
       const before = state.revision;
-      const result = apply(state, command, index, time, granted);
+      const result = apply(state, command, index, time, listener);
       const { revision, settled } = state;
       if (revision + settled !== known) changed(revision);
       known = revision + settled;
@@ -150,16 +152,37 @@ export function coordinationMachine({ granted, changed, awaited }: Listener): Ma
       forgetOld(state);
       return isAwaited ? { ...result, unseen: revision } : result;
     },
-    query: ask,
+    query: (state, query: Query | OverviewQuery) =>
+      query.type === "locks" || query.type === "sessions"
+        ? (overview(state, query, Math.round(offsetMs + now())) as Answer)
+        : ask(state, query),
     digest: ({ revision, bytes, files, sessions, locks }) =>
       [revision, bytes, files.size, sessions.size, locks.size].join(),
   });
 }
 
-function apply(state: State, command: Command, index: number, time: number, granted: Granted): Outcome {
+/** Caches need version 1, rights version 2, and revocations version 3. */
+function versionOf({ type, as }: Command | Revocation): number {
+  if (type === "revoke") return 3;
+  return as !== undefined || type === "acl" ? 2 : type === "cache" ? 1 : 0;
+}
+
+function apply(
+  state: State,
+  command: Command | Revocation,
+  index: number,
+  time: number,
+  listener: Listener,
+): Outcome {
   const { as: caller } = command;
-  if ("session" in command && command.session !== null && !isOpen(state, command.session, caller))
+  const { granted } = listener;
+  if ("session" in command && command.session !== null && !mayUse(state, command.session, command))
     return { refused: "session" };
+  if (command.type === "revoke") {
+    state.sessions.get(command.session)!.isRevoked = true;
+    listener.revoked?.(command.session);
+    return { done: true };
+  }
   const lacks = commandDenied(state, caller, command);
   if (lacks !== undefined) return lacks;
   if ("holding" in command && command.holding !== undefined) {
@@ -175,7 +198,8 @@ function apply(state: State, command: Command, index: number, time: number, gran
       if (caller !== undefined) guardCopy(state, command.session);
       return { claims: keepAlive(state, command.session, command, time, granted) };
     case "close":
-      close(state, command.session, time, granted);
+      // The work of a revoked session may not have stopped yet, so the delays of its locks apply.
+      close(state, command.session, time, granted, state.sessions.get(command.session)!.isRevoked);
       return { done: true };
     case "acquire": {
       const { name, mayWait, session, request, places, delayMs } = command;
@@ -198,6 +222,11 @@ function apply(state: State, command: Command, index: number, time: number, gran
     case "acl":
       return changeAcl(state, command.path, command.acl, command.expected);
   }
+}
+
+function mayUse(state: State, session: number, { type, as }: Command | Revocation): boolean {
+  if (!isOpen(state, session, as)) return false;
+  return !state.sessions.get(session)!.isRevoked || type === "close" || type === "revoke";
 }
 
 /** Whether the session exists and belongs to the caller. Checks the owner, because clients can guess session numbers. */
@@ -229,7 +258,7 @@ function commandDenied(state: State, caller: Caller, command: Command): Denied |
   }
 }
 
-function ask(state: State, query: Query | LocksQuery): Answer {
+function ask(state: State, query: Query): Answer {
   const { as: caller } = query;
   if ("path" in query) {
     const lacks = denied(state, caller, "read", query.path);
@@ -251,11 +280,6 @@ function ask(state: State, query: Query | LocksQuery): Answer {
     }
     case "changes":
       return changesAfter(state, query.path, query.after, caller);
-    case "locks": {
-      const isSeen = (name: string): boolean =>
-        denied(state, caller, "read", `${locksFolder}/${name}`) === undefined;
-      return listLocks(state, query.after, query.limit, isSeen);
-    }
     case "acl": {
       const revision = state.files.get(query.path)?.aclRevision ?? 0;
       return { ...aclOf(state, query.path), revision };

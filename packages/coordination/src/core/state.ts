@@ -50,6 +50,8 @@ export interface SessionState {
   readonly files: Set<string>;
   /** The lock name of each request, held or waiting, by request number. The client numbers its requests. */
   readonly requests: Map<number, string>;
+  /** Whether the session can only be closed, and no longer renewed or used. */
+  isRevoked?: true;
 }
 
 /** Identifies a request for a lock. The client numbers its requests. */
@@ -64,6 +66,8 @@ export interface Claim extends Request {
   readonly places: number;
   /** How long other clients must wait for the lock if this holder's session is lost. */
   readonly delayMs: number;
+  /** The log time of the grant. Earlier releases do not record it, so no command may depend on it. */
+  readonly since?: number;
 }
 
 /** A lock that is held, or that waits for a delay to end. Free locks are not stored. */

@@ -9,17 +9,15 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
-import { ChangeWaiter, SessionKeeper } from "@coterie/service-kit";
-import { limits } from "../core/limits.ts";
-import type { LocksPage } from "../core/locks.ts";
-import type { Listener, LocksQuery, Query } from "../core/machine.ts";
+import { ChangeWaiter, SessionKeeper, waitForGroup } from "@coterie/service-kit";
+import type { Listener } from "../core/machine.ts";
+import type { LocksPage, SessionsPage } from "../core/overview.ts";
 import type { Renewal } from "../core/sessions.ts";
 import { FullError, LockLostError } from "../errors.ts";
 import type { Files, ListOptions } from "../files.ts";
 import {
   type CoordinationLog,
   type CoordinationOptions,
-  checkLimit,
   checkLock,
   type LockOptions,
   type Sessions,
@@ -32,6 +30,7 @@ import { FileTree } from "./files.ts";
 import { type HeldLock, Locker } from "./locker.ts";
 import type { LongPoll } from "./long-poll.ts";
 import { type Names, ServiceNames } from "./names.ts";
+import { Overview, type SessionsOptions } from "./overview.ts";
 import { FileRights, type Rights } from "./rights.ts";
 
 /** The lock that protects the work. */
@@ -76,6 +75,14 @@ export interface Coordination extends AsyncDisposable {
   lead<Result>(name: string, work: Work<Result>, options?: Pick<Wait, "signal">): Promise<Result>;
   /** Lists the locks that are held or not free yet, in pages of at most 1,000. */
   locks(options?: ListOptions): Promise<LocksPage>;
+  /** Lists the sessions of all nodes, oldest first, in pages of at most 1,000. */
+  sessions(options?: SessionsOptions): Promise<SessionsPage>;
+  /**
+   * Ends a session. Its node aborts the work of its locks first. If the node does not respond, the session ends with its lease.
+   * Resolves once the locks are released and the ephemeral files are removed; with false if there was no such session. Throws
+   * `OptionError`, `TimeoutError`, and the log's errors.
+   */
+  endSession(id: number, wait?: Wait): Promise<boolean>;
   /** Waits until `count` nodes have called `barrier` with this name. Each name can be used only once. */
   barrier(name: string, count: number, wait?: Wait): Promise<void>;
   /** Returns a function that removes the listener. */
@@ -91,7 +98,8 @@ export class CoordinationNode implements Coordination {
   readonly names: ServiceNames;
   readonly rights: FileRights;
   readonly #id: NodeId;
-  readonly #timeoutMs: number;
+  readonly #host: Host;
+  readonly #overview: Overview;
   readonly #clock: Clock;
   readonly #sessions: Sessions;
   readonly #locker: Locker;
@@ -116,7 +124,8 @@ export class CoordinationNode implements Coordination {
     const { timeoutMs, leaseMs, clockDriftMax } = options;
     this.log = log;
     this.#id = host.id;
-    this.#timeoutMs = timeoutMs;
+    this.#host = host;
+    this.#overview = new Overview(log, clock, timeoutMs);
     this.#clock = clock;
     this.#sessions = new SessionKeeper({
       log,
@@ -137,6 +146,8 @@ export class CoordinationNode implements Coordination {
         },
         lapsed: () => this.#locker.onLapsed(),
         ended: (session) => {
+          // A revoked session keeps its locks until this node confirms that it has aborted their work.
+          log.propose({ type: "close", session }, { timeoutMs }).catch(() => {});
           this.names.onExpired();
           this.#events.emit("expired", { session });
         },
@@ -172,6 +183,10 @@ export class CoordinationNode implements Coordination {
       this.#longPoll.onChange();
     },
     awaited: (session) => this.#caches.onAwaited(session),
+    revoked: (session) => {
+      // The group refuses the renewal, which ends the session on this node.
+      if (session === this.session) this.#sessions.renewNow();
+    },
   };
 
   #renewal(): Renewal {
@@ -231,14 +246,16 @@ export class CoordinationNode implements Coordination {
     }
   }
 
-  async locks(options: ListOptions = {}): Promise<LocksPage> {
-    warnOfUnknownOptions("locks", options);
-    const { after = "", limit = limits.pageMax, ...reading } = options;
-    const query: LocksQuery = { type: "locks", after, limit: checkLimit(limit) };
-    return (await this.log.read(query as unknown as Query, {
-      timeoutMs: this.#timeoutMs,
-      ...reading,
-    })) as LocksPage;
+  locks(options: ListOptions = {}): Promise<LocksPage> {
+    return this.#overview.locks(options);
+  }
+
+  sessions(options: SessionsOptions = {}): Promise<SessionsPage> {
+    return this.#overview.sessions(options);
+  }
+
+  endSession(id: number, wait: Wait = {}): Promise<boolean> {
+    return this.#overview.endSession(id, wait);
   }
 
   async barrier(name: string, count: number, wait: Wait = {}): Promise<void> {
@@ -279,7 +296,7 @@ export class CoordinationNode implements Coordination {
     const ended = new ChangeWaiter(this.#clock);
     void Promise.allSettled(this.#works).then(() => ended.onChange());
     await ended.next([], this.#sessions.until);
-    await this.#sessions.close();
+    await waitForGroup(this.#host, this.log, this.#sessions.closesWithinMs, () => this.#sessions.close());
     this.#followers?.[Symbol.dispose]();
     await this.log[Symbol.asyncDispose]();
   }

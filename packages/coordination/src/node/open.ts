@@ -27,11 +27,15 @@ export async function createCoordination(host: Host, options: CoordinationOption
     );
   let node: CoordinationNode | undefined;
   // When the log starts, it applies old entries again. They only concern ended sessions, so `node` is not needed yet.
-  const stateMachine = coordinationMachine({
-    granted: (grant) => node?.listener.granted(grant),
-    changed: (revision) => node?.listener.changed(revision),
-    awaited: (session) => node?.listener.awaited(session),
-  });
+  const stateMachine = coordinationMachine(
+    {
+      granted: (grant) => node?.listener.granted(grant),
+      changed: (revision) => node?.listener.changed(revision),
+      awaited: (session) => node?.listener.awaited(session),
+      revoked: (session) => node?.listener.revoked?.(session),
+    },
+    () => host.clock.now(),
+  );
   let longPoll: LongPoll | undefined;
   const { log, followers } = await openGroup(
     host,
