@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./assigned.simulation.cases.ts";
+import "./closing.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
 import "./tasks.simulation.cases.ts";

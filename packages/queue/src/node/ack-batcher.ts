@@ -1,5 +1,5 @@
 import { type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
-import { Batcher, ChangeWaiter } from "@coterie/service-kit";
+import { Batcher } from "@coterie/service-kit";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { DeliveryLostError } from "../errors.ts";
@@ -113,11 +113,12 @@ export class AckBatcher {
     this.#callers.refuse(number, new DeliveryLostError(queue, id, attempt, wasSent));
   }
 
-  /** Tries to settle the remaining deliveries, for as long as an election may take. */
-  async close(error: () => Error): Promise<void> {
-    const sent = new ChangeWaiter(this.#clock);
-    void this.#batcher.sent().then(() => sent.onChange());
-    await sent.next([], this.#clock.now() + Math.min(2 * closingMs, this.#timeoutMs));
+  /** Resolves once the group has confirmed all endings so far. */
+  sent(): Promise<void> {
+    return this.#batcher.sent();
+  }
+
+  close(error: () => Error): void {
     this.#closed = error;
     this.#batcher.close();
     this.#callers.refuseAll(error);

@@ -1,5 +1,5 @@
 import { type Chosen, type Clock, type Host, StoppedError } from "@coterie/host";
-import { SessionKeeper, SessionRequests } from "@coterie/service-kit";
+import { SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
 import type { Wanted } from "../core/commands.ts";
 import type { Machine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
@@ -184,15 +184,19 @@ export class Inbox {
     const { session } = this.#sessions;
     if (session === undefined) return;
     // If this command is lost, the next message for the consumer triggers another `cancel` command.
-    await this.#log
-      .propose({ type: "cancel", session, consumer }, { timeoutMs: Math.min(closingMs, this.#timeoutMs) })
-      .catch(() => {});
+    const timeoutMs = Math.min(closingMs, this.#timeoutMs);
+    await waitForGroup(this.#host, this.#log, timeoutMs, () =>
+      this.#log.propose({ type: "cancel", session, consumer }, { timeoutMs }),
+    );
   }
 
   async close(error: () => Error): Promise<void> {
     this.#failure = error();
     this.#failAll(this.#failure);
-    await this.acks.close(error);
-    await this.#sessions.close(closingMs);
+    // Tries to settle the remaining deliveries, for as long as an election may take.
+    const settlingMs = Math.min(2 * closingMs, this.#timeoutMs);
+    await waitForGroup(this.#host, this.#log, settlingMs, () => this.acks.sent(), settlingMs);
+    this.acks.close(error);
+    await waitForGroup(this.#host, this.#log, closingMs, () => this.#sessions.close(closingMs));
   }
 }
