@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./balance.cases.ts";
+import "./bounds.cases.ts";
 import "./disk.cases.ts";
 import "./etcd.cases.ts";
 import "./model.cases.ts";
@@ -9,3 +10,4 @@ import "./planted.cases.ts";
 import "./rebalancing.cases.ts";
 import "./state.cases.ts";
 import "./stored.cases.ts";
+import "./templates.cases.ts";
