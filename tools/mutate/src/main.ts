@@ -1,11 +1,11 @@
-// npm run mutate -- PACKAGE [--files "core/**"] [--sample N] [--survivors] [--record] [--json]
+// npm run mutate -- PACKAGE [--files "core/**"] [--sample N] [--omit] [--survivors] [--record] [--json]
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { SingleBar } from "cli-progress";
 import Table from "cli-table3";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { type Mutant, mutate, sourcesWith } from "./mutants.ts";
+import { cleanup, type Mutant, mutate, omit, sourcesWith } from "./mutants.ts";
 import { type Suite, Worker } from "./pool.ts";
 import { record } from "./scores.ts";
 import { type Baseline, measure, search, searchLoaded } from "./search.ts";
@@ -23,6 +23,7 @@ interface Options {
   readonly json: boolean;
   readonly record: boolean;
   readonly survivors: boolean;
+  readonly omit?: RegExp | true;
 }
 
 interface Result {
@@ -77,7 +78,10 @@ async function main(name: string, options: Options): Promise<void> {
   if (tests.length === 0) throw new Error(`no file in packages/${name}/test matches ${options.tests}`);
   const out = join(root, "out/mutate");
   mkdirSync(out, { recursive: true });
-  const mutated = await mutate(files);
+  const mutated =
+    options.omit === undefined
+      ? await mutate(files)
+      : await omit(files, options.omit === true ? cleanup : options.omit);
   const reportFile = join(out, `${name}.json`);
   const mutants = options.survivors
     ? lastSurvivors(mutated.mutants, join(folder, "src"), reportFile)
@@ -211,6 +215,11 @@ await new Command("mutate")
   .option("--record", "writes the result to the table in docs/mutants.md", false)
   .addOption(
     new Option("--survivors", "tries only the changes that survived the last run").conflicts("record"),
+  )
+  .addOption(
+    new Option("--omit [regex]", "omits one statement at a time instead; by default those that clean up")
+      .argParser((text) => new RegExp(text))
+      .conflicts("record"),
   )
   .option("--json", "one JSON object instead of text", false)
   .action(main)

@@ -39,6 +39,8 @@ type Options = Parameters<Instrumenter["instrument"]>[1];
 
 interface SyntaxNode {
   readonly type: string;
+  readonly start: number;
+  readonly end: number;
   readonly callee?: { readonly name?: string };
 }
 
@@ -69,6 +71,43 @@ export async function mutate(files: readonly string[]): Promise<Mutated> {
       })),
     sources: Object.fromEntries(result.files.map(({ name, content }) => [pathToFileURL(name).href, content])),
   };
+}
+
+/** Matches statements that remove, release or count down something. */
+export const cleanup: RegExp =
+  /\b(?:delete|clear|remove|off|cancel|dispose|release|abort|close|stop|forget|drop|destroy|un[a-z]+)\w*\]?(?:\?\.)?\(|--|-=| = (?:undefined|0|\[\]);/;
+
+/** Finds the statements whose first line matches the pattern. Each mutant omits one of them. */
+export async function omit(files: readonly string[], pattern: RegExp): Promise<Mutated> {
+  const mutants: Mutant[] = [];
+  const sources: Record<string, string> = {};
+  for (const file of files) {
+    const text = readFileSync(file, "utf8");
+    const insertions: (readonly [number, string])[] = [];
+    for (const { start, end } of await statementsOf(file, text)) {
+      const original = text.slice(start, end);
+      if (original.startsWith("super(") || !pattern.test(original.split("\n")[0]!)) continue;
+      const id = String(mutants.length);
+      mutants.push({ id, file, line: text.slice(0, start).split("\n").length, original, replacement: ";" });
+      insertions.push([start, `stryMutAct_omit("${id}") || (`], [end - 1, ")"]);
+    }
+    sources[pathToFileURL(file).href] = insertions
+      .sort(([a], [b]) => b - a)
+      .reduce((source, [at, part]) => source.slice(0, at) + part + source.slice(at), text);
+  }
+  return { mutants, sources };
+}
+
+/** The expression statements of a file. The instrumenter shows each node of the syntax tree to its ignorers. */
+async function statementsOf(name: string, content: string): Promise<SyntaxNode[]> {
+  const statements: SyntaxNode[] = [];
+  const shouldIgnore = (path: unknown): undefined => {
+    const { node } = path as { readonly node: SyntaxNode };
+    if (node.type === "ExpressionStatement" && content[node.end - 1] === ";") statements.push(node);
+  };
+  const options = { plugins: null, excludedMutations: [], ignorers: [{ shouldIgnore }] };
+  await new Instrumenter(silent).instrument([{ name, content, mutate: true }], options);
+  return statements;
 }
 
 interface Location {
