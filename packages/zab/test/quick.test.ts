@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./core-contract.cases.ts";
+import "./elections.cases.ts";
 import "./phases.cases.ts";
 import "./planted.cases.ts";
 import "./wire.cases.ts";
