@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./configuration.cases.ts";
+import "./connections.cases.ts";
 import "./digest-md5.cases.ts";
 import "./known-bugs.cases.ts";
 import "./model.cases.ts";

@@ -38,7 +38,8 @@ export async function* readTree(source: Source): AsyncIterable<TreeBatch> {
       else nodes.push([path, node]);
       const below = children[i]!.record.vector(() => children[i]!.record.text());
       const all = below.map((name) => (path === "/" ? `/${name}` : `${path}/${name}`));
-      waiting.push(...all.filter((one) => !skipped.has(one)));
+      // A node can have more children than a call can have arguments.
+      for (const one of all) if (!skipped.has(one)) waiting.push(one);
     }
     yield { nodes, ephemerals, zxid: Math.max(...children.map(({ zxid }) => zxid)) };
   }

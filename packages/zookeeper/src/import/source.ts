@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { addAbortSignal } from "node:stream";
 import { op } from "../core/codes.ts";
 import { ZooKeeperImportError } from "../errors.ts";
 import { Frames, frameOf } from "../jute/frames.ts";
@@ -54,7 +55,7 @@ export class Source implements Disposable {
       });
     }
     const source = new Source(address, socket);
-    signal?.addEventListener("abort", () => socket.destroy(), { once: true });
+    if (signal) addAbortSignal(signal, socket);
     const password = new Uint8Array(passwordBytes);
     source.#write(new JuteWriter().int(0).long(0).int(sessionMs).long(0).buffer(password).bool(false));
     await source.#next();

@@ -1,0 +1,96 @@
+import { getEventListeners, once } from "node:events";
+import { createServer } from "node:net";
+import test from "ava";
+import { op } from "../src/core/codes.ts";
+import { importTree } from "../src/import/import-tree.ts";
+import { readTree } from "../src/import/read-tree.ts";
+import { Frames, frameOf } from "../src/jute/frames.ts";
+import { JuteReader } from "../src/jute/reader.ts";
+import { JuteWriter } from "../src/jute/writer.ts";
+
+const statBytes = 68;
+
+/** The reply of a server whose root has `count` children of 10,000 bytes. */
+function recordOf(type, path, count) {
+  const record = new JuteWriter();
+  if (type === op.getData) return record.buffer(new Uint8Array(10_000)).raw(new Uint8Array(statBytes));
+  if (type === op.getAcl) return record.int(0);
+  record.int(path === "/" ? count : 0);
+  for (let i = 0; path === "/" && i < count; i++) record.text(`${i}`);
+  return record;
+}
+
+/** Starts such a server on loopback. `closed` resolves when the last client has left. */
+async function source(t, count) {
+  const started = { address: "", closed: undefined };
+  const server = createServer({ noDelay: true }, (socket) => {
+    const frames = new Frames(1_000);
+    let isGreeted = false;
+    started.closed = new Promise((resolve) => socket.on("error", () => {}).on("close", resolve));
+    socket.on("data", (chunk) => {
+      frames.add(chunk);
+      for (let frame = frames.next(); frame; frame = frames.next()) {
+        const request = new JuteReader(frame);
+        const reply = new JuteWriter().int(request.int()).long(7).int(0);
+        if (isGreeted) reply.raw(recordOf(request.int(), request.text(), count).finish());
+        isGreeted = true;
+        socket.write(frameOf(reply.finish()));
+      }
+    });
+  });
+  t.teardown(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return Object.assign(started, { address: `127.0.0.1:${server.address().port}` });
+}
+
+test.serial(
+  "a large tree is imported in full entries, each node once, and nothing is left behind",
+  async (t) => {
+    const server = await source(t, 70);
+    const { signal } = new AbortController();
+    const entries = [];
+    const imported = await importTree(server.address, { signal }, async (entry) => entries.push(entry));
+    t.deepEqual(imported, { nodes: 71, ephemerals: 0, hasChanged: false });
+    t.deepEqual(
+      entries.map(({ nodes, isLast }) => [nodes.length, isLast]),
+      [
+        [25, false],
+        [25, false],
+        [21, true],
+      ],
+    );
+    t.is(new Set(entries.flatMap(({ nodes }) => nodes.map(([path]) => path))).size, 71);
+    await server.closed;
+    await new Promise(setImmediate);
+    t.is(getEventListeners(signal, "abort").length, 0);
+  },
+);
+
+test.serial(
+  "an import that is aborted or refused closes its connection, and proposes no last entry",
+  async (t) => {
+    const server = await source(t, 70);
+    for (const refused of [undefined, "exists"]) {
+      const controller = new AbortController();
+      const propose = async ({ isLast }) => {
+        t.false(isLast);
+        if (!refused) controller.abort();
+        return { refused };
+      };
+      await t.throwsAsync(importTree(server.address, { signal: controller.signal }, propose));
+      await server.closed;
+    }
+  },
+);
+
+test("a node with more children than a call has arguments can be imported", async (t) => {
+  const request = async (type, paths) =>
+    paths.map((path) => ({
+      zxid: 7,
+      error: 0,
+      record: new JuteReader(recordOf(type, path, 150_000).finish()),
+    }));
+  const batches = readTree({ request });
+  await batches.next();
+  t.is((await batches.next()).value.nodes[63][0], "/63");
+});
