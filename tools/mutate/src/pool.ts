@@ -35,11 +35,19 @@ export class Worker implements Disposable {
           NODE_COMPILE_CACHE: join(import.meta.dirname, "../../../node_modules/.cache/mutate"),
         },
         execArgv: ["--conditions=@coterie/source", "--no-warnings", "--max-old-space-size=2048"],
-        stdio: ["ignore", "ignore", this.#mutant === undefined ? "inherit" : "ignore", "ipc"],
+        stdio: ["ignore", "ignore", "pipe", "ipc"],
       });
       // A message to a process that has just ended fails. `next` reports the end.
       child.on("error", () => {});
-      this.#process = { child, loaded: next<Loaded>(child) };
+      // Mutants make tests print many errors. Only the errors while the tests are loaded matter.
+      let printed = "";
+      child.stderr!.on("data", (chunk) => {
+        printed = `${printed}${chunk}`.slice(-4_000);
+      });
+      const loaded = next<Loaded>(child).catch((cause) => {
+        throw new Error(`the tests cannot be loaded:\n${printed}`, { cause });
+      });
+      this.#process = { child, loaded };
     }
     return this.#process.loaded;
   }
