@@ -1,10 +1,12 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./connections.cases.ts";
 import "./deliveries.cases.ts";
 import "./delivery-limit.cases.ts";
 import "./disk-machine.cases.ts";
 import "./links.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";
+import "./removing.cases.ts";
 import "./replicas.cases.ts";
 import "./requests.cases.ts";
 import "./stored.cases.ts";

@@ -53,6 +53,11 @@ export function operationBytes({ method, properties, body, versions = [] }: Oper
   return size;
 }
 
+/** The exact length of an entry of this node with these operations. */
+export function entryBytes(node: string, operations: readonly Operation[]): number {
+  return entries.encode({ node, life: 0, number: 0, wall: 0, operations }).length;
+}
+
 const none = new Uint8Array();
 
 /** The kinds of data that can follow a method in an entry. */

@@ -46,6 +46,7 @@ export class ChannelInput {
   readonly #channel: number;
   #partial: PartialMessage | undefined;
   #transaction: Operation[] | undefined;
+  #transactionBytes = 0;
   /** Whether the broker has closed the channel. Frames are ignored until the client confirms the closing. */
   isClosing = false;
 
@@ -110,11 +111,18 @@ export class ChannelInput {
       if (kind === id.select) this.#transaction = [];
       return this.#server.submit([operation]);
     }
-    if (inTransaction.has(kind)) return void this.#transaction.push(operation);
+    if (inTransaction.has(kind)) {
+      this.#transactionBytes +=
+        what.method.length + (what.properties?.length ?? 0) + (what.body?.length ?? 0);
+      this.#server.checkTransaction(this.#transactionBytes);
+      return void this.#transaction.push(operation);
+    }
     // Submits the operations of a transaction together with the commit. A rollback drops them.
-    const transaction = kind === id.commit ? this.#transaction : [];
-    if (kind === id.commit || kind === id.rollback) this.#transaction = [];
-    this.#server.submit([...transaction, operation]);
+    if (kind === id.commit) this.#server.submitTransaction([...this.#transaction, operation]);
+    else this.#server.submit([operation]);
+    if (kind !== id.commit && kind !== id.rollback) return;
+    this.#transaction = [];
+    this.#transactionBytes = 0;
   }
 
   /** Submits a protocol error to the log, which closes the channel or the connection after all earlier requests. */

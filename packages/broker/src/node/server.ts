@@ -4,7 +4,7 @@ import type { Cancel, Chosen, Clock, Host, Wait } from "@coterie/host";
 import { LogClock } from "@coterie/service-kit";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
-import { type Operation, rulesEntry } from "../core/entries.ts";
+import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
 import { leaseMs, MemoryMachine } from "../core/machine.ts";
 import type { Channel, ClientOutput, Connection as ConnectionState, Content, Node } from "../core/model.ts";
 import { stepMax } from "../core/moving.ts";
@@ -170,10 +170,26 @@ export class Server implements Broker, ClientOutput {
   }
 
   submit(operations: readonly Operation[]): void {
+    this.#proposer!.add(this.#converted(operations));
+  }
+
+  /** Submits operations that must be in one entry. Throws `AmqpError` if the log would refuse that entry. */
+  submitTransaction(operations: readonly Operation[]): void {
+    const converted = this.#converted(operations);
+    this.checkTransaction(entryBytes(this.#host.id, converted));
+    this.#proposer!.add(converted);
+  }
+
+  /** Throws `AmqpError` if a transaction of this size does not fit into an entry. */
+  checkTransaction(bytes: number): void {
+    const most = this.settings.messageBytesMax + overheadBytes;
+    if (bytes > most)
+      throw new AmqpError(406, `the transaction is larger than ${most} bytes: commit fewer messages at once`);
+  }
+
+  #converted(operations: readonly Operation[]): readonly Operation[] {
     const isConverted = this.machine.state.queuesWithFormat.size > 0;
-    this.#proposer!.add(
-      isConverted ? operations.map((operation) => this.#converter.convert(operation)) : operations,
-    );
+    return isConverted ? operations.map((operation) => this.#converter.convert(operation)) : operations;
   }
 
   /** Whether clients send faster than the log accepts entries. */
