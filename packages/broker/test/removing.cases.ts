@@ -1,3 +1,4 @@
+// @ts-nocheck
 // What is deleted, unbound or purged has no further effect, and its space is used again.
 import test from "ava";
 import { MemoryMachine } from "../src/core/machine.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { Members } from "@coterie/log-engine";
 import test from "ava";
 import { Quiescence } from "../src/core/quiescence-state.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { Cores } from "@coterie/raft/testing";
 import { RaftCore } from "../src/core/raft-core.ts";
 

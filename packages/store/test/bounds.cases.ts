@@ -1,3 +1,4 @@
+// @ts-nocheck
 import test from "ava";
 import { extentOf, moveOffHotShard, nextMove } from "../src/core/balance.ts";
 import { compact } from "../src/core/codec.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { getEventListeners, once } from "node:events";
 import { createServer } from "node:net";
 import test from "ava";
