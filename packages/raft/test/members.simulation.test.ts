@@ -10,5 +10,6 @@ import "./interrupted.simulation.cases.ts";
 import "./leaders.simulation.cases.ts";
 import "./new-disk.simulation.cases.ts";
 import "./on-disk.simulation.cases.ts";
+import "./removed.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
 import "./restored-folder.simulation.cases.ts";

@@ -28,6 +28,7 @@ import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } f
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { Membership } from "./member-changes.ts";
 import { NoLeaderWarning, restoredFolderWarning } from "./operator-warnings.ts";
+import { RemovalNotice } from "./removal-notice.ts";
 
 /** A journal that several groups share, and the function that deletes a member's records from the journal. */
 export interface SharedParts {
@@ -71,6 +72,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #membership: Membership;
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
+  readonly #removal: RemovalNotice;
   readonly #removeMetrics: (() => void) | undefined;
   readonly #destroy: () => Promise<void>;
   #elections = 0;
@@ -113,6 +115,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       electionTimeoutMs,
       timeoutMs: limits.timeoutMs,
     });
+    this.#removal = new RemovalNotice(group, () => this.inspect());
     // A host with many groups would repeat the warning for each group.
     if (host.warn && coreOptions.quiescence === null)
       this.#noLeaderWarning = new NoLeaderWarning(
@@ -120,8 +123,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         group,
         electionTimeoutMs,
         () => this.inspect().members.voters,
+        () => this.#removal.text,
       );
-    const channel = this.#noLeaderWarning?.overhear(opened.channel) ?? opened.channel;
+    const channel = this.#removal.overhear(this.#noLeaderWarning?.overhear(opened.channel) ?? opened.channel);
     this.#log = new LogNode(
       { ...opened, channel },
       {
@@ -140,15 +144,15 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   propose(command: Command, options?: ProposeOptions): Promise<Result> {
-    return this.#log.propose(command, options);
+    return this.#log.propose(command, options).catch(this.#removal.explain);
   }
 
   read(query: Query, options?: ReadOptions): Promise<Answer> {
-    return this.#log.read(query, options);
+    return this.#log.read(query, options).catch(this.#removal.explain);
   }
 
   barrier(wait?: Wait): Promise<void> {
-    return this.#log.barrier(wait);
+    return this.#log.barrier(wait).catch(this.#removal.explain);
   }
 
   openSession(options?: ProposeOptions): Promise<Session<Command, Result>> {
@@ -319,6 +323,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       if (id !== this.#host.id && address !== "") this.#connect(id, address);
     const ids = (members: readonly Member[]): NodeId[] => members.map(({ id }) => id);
     const isJoint = outgoing.length > 0;
+    // A cluster that has grown from one voter may not have another election for a long time.
+    if (this.inspect().leader !== null) this.#host.settle?.(ids(voters));
     this.#events.emit("members", { voters: ids(voters), learners: ids(learners), isJoint });
   }
 

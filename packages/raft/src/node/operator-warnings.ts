@@ -10,17 +10,21 @@ export class NoLeaderWarning {
   readonly #group: string;
   readonly #patienceMs: number;
   readonly #voters: () => readonly NodeId[];
+  readonly #reason: () => string | undefined;
   readonly #heard: Set<NodeId> = new Set();
   /** Set while there is no leader. */
   #cancel: Cancel | undefined;
   #isStopped = false;
 
+  /** `reason` returns the warning if the cause is known. */
   constructor(
     host: Omit<Host, "epoch">,
     group: string,
     electionTimeoutMs: number,
     voters: () => readonly NodeId[],
+    reason: () => string | undefined = () => undefined,
   ) {
+    this.#reason = reason;
     this.#host = host;
     this.#group = group;
     this.#patienceMs = Math.max(patienceMsMin, timeoutsMax * electionTimeoutMs);
@@ -55,7 +59,8 @@ export class NoLeaderWarning {
     const silent = voters.filter((voter) => voter !== id && !this.#heard.has(voter));
     const who = silent.length > 0 ? `hears nothing from ${silent.join(", ")}` : "hears all others";
     this.#host.warn?.(
-      `Group "${this.#group}" has had no leader for ${this.#patienceMs / 1_000} s. Most of ${voters.join(", ")} must agree on one, and ${id} ${who}. Are they up, with this group open, and are their addresses right?`,
+      this.#reason() ??
+        `Group "${this.#group}" has had no leader for ${this.#patienceMs / 1_000} s. Most of ${voters.join(", ")} must agree on one, and ${id} ${who}. Are they up, with this group open, and are their addresses right?`,
     );
   }
 
