@@ -61,7 +61,12 @@ export class Worker<Body> implements Consumer {
         this.#waiting.push(message as HeldMessage<Body>);
         this.#next();
       },
-      fail: (error) => (error instanceof StoppedError ? this.#ended.resolve() : this.#ended.reject(error)),
+      fail: (error) => {
+        if (!(error instanceof StoppedError)) return this.#ended.reject(error);
+        // Other nodes get the messages now, so the handlers must be told to stop.
+        this.#interrupt();
+        this.#ended.resolve();
+      },
     });
   }
 
@@ -115,12 +120,15 @@ export class Worker<Body> implements Consumer {
     for (const message of this.#waiting.splice(0)) message.requeue().catch(() => {});
     const done = Promise.all([this.#cancelled, ...this.#running.keys()]);
     // Another call may interrupt the handlers first.
-    if (!(await endsWithin(this.#inbox.clock, Promise.race([done, this.#interrupted.promise]), wait))) {
-      this.#isInterrupted = true;
-      for (const message of this.#running.values()) message.interrupt().catch(() => {});
-      this.#interrupted.resolve();
-    }
+    if (!(await endsWithin(this.#inbox.clock, Promise.race([done, this.#interrupted.promise]), wait)))
+      this.#interrupt();
     this.#ended.resolve();
+  }
+
+  #interrupt(): void {
+    this.#isInterrupted = true;
+    for (const message of this.#running.values()) message.interrupt().catch(() => {});
+    this.#interrupted.resolve();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
