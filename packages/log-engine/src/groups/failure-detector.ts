@@ -23,6 +23,8 @@ export interface FailureDetectorOptions {
 interface Peer {
   /** The latest known epoch of the peer. */
   epoch: number;
+  /** Since when all messages of the peer have had a lower epoch. */
+  lowerSince?: number | undefined;
   heardAt: number;
   isAlive: boolean;
 }
@@ -79,8 +81,14 @@ export class FailureDetector implements Core<HostHeartbeat, never, PeerChange> {
 
   receive(from: NodeId, { epoch }: HostHeartbeat, now: number): void {
     const peer = this.#peers.get(from);
-    // A late message from an earlier process proves nothing about the current process.
-    if (peer === undefined || epoch < peer.epoch) return;
+    if (peer === undefined) return;
+    // A late message from an earlier process proves nothing about the current process. But if only such messages keep arriving,
+    // the peer has an empty disk and counts from 1 again.
+    if (epoch < peer.epoch) {
+      peer.lowerSince ??= now;
+      if (now < peer.lowerSince + this.#options.timeoutMs) return;
+    }
+    peer.lowerSince = undefined;
     const restarted = peer.epoch > 0 && epoch > peer.epoch;
     peer.epoch = epoch;
     peer.heardAt = now;

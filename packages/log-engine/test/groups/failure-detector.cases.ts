@@ -53,6 +53,18 @@ test("a restarted peer is reported lost and found, and late messages of its earl
   t.deepEqual(wants(detector), []);
 });
 
+test("a peer that counts its starts from 1 again, because its disk is empty, is found after a timeout", (t) => {
+  const detector = new FailureDetector(options);
+  detector.watch("b", 0);
+  detector.receive("b", { epoch: 3 }, 100);
+  detector.advance(1_100);
+  detector.receive("b", { epoch: 1 }, 2_000);
+  detector.receive("b", { epoch: 1 }, 2_999);
+  t.false(detector.isAlive("b"));
+  detector.receive("b", { epoch: 1 }, 3_000);
+  t.true(detector.isAlive("b"));
+});
+
 test("peers that are not watched are not reported", (t) => {
   const detector = new FailureDetector(options);
   detector.receive("x", { epoch: 1 }, 5);
