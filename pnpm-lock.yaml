@@ -579,6 +579,9 @@ importers:
       '@coterie/coordination':
         specifier: workspace:^
         version: link:../coordination
+      '@coterie/crdt-sync':
+        specifier: workspace:^
+        version: link:../crdt-sync
       '@coterie/gossip':
         specifier: workspace:^
         version: link:../gossip

@@ -1,15 +1,12 @@
+export { type BackupHeader, checkBackup } from "./backup/backup-file.ts";
+export type { BackupSource } from "./backup/restore.ts";
+export type * from "./cluster.ts";
 export type { Change } from "./core/next-change.ts";
 export * from "./errors.ts";
-export {
-  type Cluster,
-  type ClusterEvents,
-  type ClusterMember,
-  type ClusterStatus,
-  type ServicesOptions,
-  type StartOptions,
-  startCluster,
-} from "./node/cluster-node.ts";
-export { type Decision, describeDecision } from "./node/member-keeper.ts";
+export { describeDecision } from "./node/decision-log.ts";
+export type { ServicesOptions } from "./node/services.ts";
+export { type StartOptions, startCluster } from "./node/start-cluster.ts";
 export { type ClusterOptions, openCluster } from "./open-cluster.ts";
-export type { VotingOptions } from "./options.ts";
+export type { ReportingOptions, VotingOptions } from "./options.ts";
+export { type RecoverOptions, recoverCluster } from "./recover-cluster.ts";
 export type { NodeOptions } from "./settings.ts";

@@ -1,16 +1,20 @@
+import { createReadStream } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
-import { createHost, folderOwner, type Host, warnOfUnknown } from "@coterie/host";
+import { createHost, errorText, folderOwner, type Host, warnOfUnknown } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { keysFromSecret } from "@coterie/transport";
-import { type Cluster, type ServicesOptions, startCluster } from "./node/cluster-node.ts";
-import type { VotingOptions } from "./options.ts";
+import type { Cluster } from "./cluster.ts";
+import { ClusterBackupError } from "./errors.ts";
+import type { ServicesOptions } from "./node/services.ts";
+import { startCluster } from "./node/start-cluster.ts";
+import type { ReportingOptions, VotingOptions } from "./options.ts";
 import { idOfMachine, type NodeOptions, settingsOf } from "./settings.ts";
 
 /** Options of `openCluster`. */
-export interface ClusterOptions extends NodeOptions, VotingOptions, ServicesOptions {
+export interface ClusterOptions extends NodeOptions, VotingOptions, ReportingOptions, ServicesOptions {
   /** Keeps all data in memory, for tests. Default: false. */
   readonly inMemory?: boolean;
   /** Ends the wait for the cluster. */
@@ -26,6 +30,10 @@ const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   seeds: true,
   founders: true,
   secret: true,
+  restore: true,
+  version: true,
+  log: true,
+  documents: true,
   voters: true,
   steadyMs: true,
   replaceAfterMs: true,
@@ -41,12 +49,12 @@ const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
  * Starts this process as a node of a cluster. Without options, it is a cluster of one node, with its data in `data/coterie`.
  * Resolves once the node is a member and has caught up. Until then, it waits for the other nodes without a time limit.
  *
- * Throws `ClusterOptionError`, what `createHost` throws, or the signal's reason. If it throws, nothing stays open.
+ * Throws `ClusterOptionError`, `ClusterBackupError`, what `createHost` throws, or the signal's reason. If it throws, nothing stays open.
  */
 export async function openCluster(options: ClusterOptions = {}): Promise<Cluster> {
   warnOfUnknown("openCluster", options, optionNames);
   const settings = settingsOf(options);
-  const { cluster, listen, advertise, secret, seeds } = settings;
+  const { cluster, listen, advertise, secret, seeds, restore: backup } = settings;
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
   const directory = scratch ?? settings.directory;
   const closing: (() => PromiseLike<void>)[] = [];
@@ -62,16 +70,31 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
       listen,
       directory,
       ...(scratch && { disk: memoryDisk }),
-      transport: { ...(advertise && { advertise }), ...(secret && { security: keysFromSecret(secret) }) },
+      transport: {
+        // Raft and gossip detect failures. These heartbeats only find stuck connections.
+        heartbeatIntervalMs: 4_000,
+        ...(advertise && { advertise }),
+        ...(secret && { security: keysFromSecret(secret) }),
+      },
     });
     closing.push(() => host[Symbol.asyncDispose]());
     const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
     const membership = createMembership(seeded, { cluster, seeds });
     closing.push(() => membership[Symbol.asyncDispose]());
-    const founders = settings.founders ?? (seeds.length > 0 ? [] : [id]);
-    return await startCluster(host, membership, { ...options, founders }, close);
+    const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
+    const restore = backup === undefined ? undefined : () => readFile(backup);
+    const { log = (line: string): void => console.error(`coterie: ${line}`) } = options;
+    return await startCluster(host, membership, { ...options, cluster, founders, restore, log }, close);
   } catch (error) {
     await close();
     throw error;
+  }
+}
+
+async function* readFile(path: string): AsyncIterable<Uint8Array> {
+  try {
+    yield* createReadStream(path, { highWaterMark: 1_048_576 });
+  } catch (cause) {
+    throw new ClusterBackupError(`The backup ${path} cannot be read: ${errorText(cause)}`, { cause });
   }
 }

@@ -11,6 +11,22 @@ export interface VotingOptions {
   readonly replaceAfterMs?: number;
 }
 
+/** What a node tells its operators. */
+export interface ReportingOptions {
+  /** The version of your program, for the console and `status()`. At most 64 characters. Default: none. */
+  readonly version?: string;
+  /** Gets a line for each decision about the members, with its reason. Default: `openCluster` prints it to standard error. */
+  readonly log?: (line: string) => void;
+}
+
+export const reportingTable: OptionTable<ReportingOptions> = {
+  version: {
+    default: "",
+    is: [(value) => typeof value === "string" && value.length <= 64, "be a text of at most 64 characters"],
+  },
+  log: { default: () => {} },
+};
+
 const isOddUpTo = (max: number) => (value: unknown) =>
   typeof value === "number" && value % 2 === 1 && value >= 1 && value <= max;
 

@@ -25,12 +25,14 @@ export interface NodeOptions {
    */
   readonly seeds?: readonly string[];
   /**
-   * The nodes that begin the cluster together: the same one, three or five on all of them, and none on nodes that join later.
+   * The nodes that begin the cluster together, once all of them are up: the same one, three or five on each of them.
    * Only used at a node's first start. `COTERIE_FOUNDERS`. Default: none with seeds, otherwise this node.
    */
   readonly founders?: readonly NodeId[];
   /** Encrypts the connections, and admits only nodes with the same secret, of at least 16 characters. `COTERIE_SECRET`. */
   readonly secret?: string;
+  /** The file of a backup from which this node begins a new cluster. Only used at a node's first start. `COTERIE_RESTORE`. */
+  readonly restore?: string;
 }
 
 export interface NodeSettings {
@@ -42,6 +44,7 @@ export interface NodeSettings {
   readonly seeds: readonly string[];
   readonly founders: readonly NodeId[] | undefined;
   readonly secret: string | undefined;
+  readonly restore: string | undefined;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -76,6 +79,7 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     seeds,
     founders: founders && checkIds("founders", founders),
     secret,
+    restore: options.restore ?? text("RESTORE"),
   };
 }
 

@@ -1,64 +1,14 @@
 // @ts-nocheck
-import { createMembership } from "@coterie/gossip";
-import { simulate, World } from "@coterie/simulation";
+import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/cluster.suite.ts";
-import { startCluster } from "../src/index.ts";
+import { runLifetime } from "../simulation/lifetime.ts";
+import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
+import "./backup.cases.ts";
+import "./first-start.cases.ts";
 import "./next-change.cases.ts";
-
-const addressOf = (id) => `sim://${id}`;
-
-/** A world whose nodes start with the settings in `settings`, which a test may change between starts. */
-class Nodes {
-  settings = new Map();
-  decisions = [];
-
-  constructor(seed, ids) {
-    this.world = new World({
-      seed,
-      nodes: ids,
-      start: async (host) => {
-        const settings = this.settings.get(host.id);
-        const membership = createMembership(host, { seeds: settings.seeds ?? [], preset: "local" });
-        const cluster = await startCluster(host, membership, settings);
-        cluster.on("decision", ({ group, change, error }) =>
-          this.decisions.push(error ? `${group} could not: ${error}` : `${group}: ${change.reason}`),
-        );
-        return cluster;
-      },
-    });
-    for (const id of ids) this.world.crash(id);
-  }
-
-  async start(id, settings) {
-    if (settings) this.settings.set(id, settings);
-    this.world.start(id);
-  }
-
-  async up(...ids) {
-    return this.world.until(() => ids.every((id) => this.world.node(id)), 60_000);
-  }
-
-  /** Does something on a node, and lets time pass until it is done. */
-  async ask(id, act) {
-    let ending = null;
-    this.world.on(id, (node) => {
-      Promise.resolve(act(node)).then(
-        (value) => (ending = { value }),
-        (error) => (ending = { error }),
-      );
-    });
-    await this.world.until(() => ending, 300_000);
-    if (!ending) throw new Error("no answer");
-    if (ending.error) throw ending.error;
-    return ending.value;
-  }
-
-  votersOf(id, group = "cluster") {
-    return [...this.world.node(id).status().groups[group].voters].sort();
-  }
-}
+import "./operations.cases.ts";
 
 test("one process with data becomes three, and then any of them may fail", async (t) => {
   const nodes = new Nodes("growth", ["a", "b", "c"]);
@@ -79,24 +29,6 @@ test("one process with data becomes three, and then any of them may fail", async
   );
   t.is(value, "hello", JSON.stringify(nodes.decisions));
 });
-
-const founders = ["a", "b", "c"];
-const together = { founders, seeds: founders.map(addressOf) };
-
-/** Three nodes that have begun a cluster together, with a stored value. */
-async function began(seed, ids = founders) {
-  const nodes = new Nodes(seed, ids);
-  for (const id of founders) await nodes.start(id, together);
-  demandUp(await nodes.up(...founders));
-  await nodes.ask("b", async (cluster) => (await cluster.store()).put("greeting", "hello"));
-  return nodes;
-}
-
-function demandUp(isUp) {
-  if (!isUp) throw new Error("the nodes did not start");
-}
-
-const greeting = async (cluster) => (await (await cluster.store()).get("greeting"))?.value;
 
 test("three processes that start at the same moment form one cluster", async (t) => {
   const nodes = await began("first start");
@@ -154,3 +86,10 @@ test("clusters begin in any order, and lose no write while nodes fail, lose thei
   const report = await simulate({ ...suite, seed: 1 });
   t.true(report.ok, report.story);
 });
+
+for (const seed of [5, 8, 15])
+  test(`a cluster heals while nodes join, leave, fail and lose their disks (seed ${seed})`, async (t) => {
+    const { violation, story, counts } = await runLifetime(seed);
+    t.is(violation, undefined, story.join("\n"));
+    t.true(counts["answered calls"] > 0);
+  });

@@ -10,6 +10,7 @@ const alive = (id, more = {}) => ({
   forMs: 20_000,
   isLeaving: false,
   hasLostVote: false,
+  hasCaughtUp: true,
   ...more,
 });
 const failed = (id, forMs) => alive(id, { isAlive: false, forMs });

@@ -1,9 +1,10 @@
 // @ts-nocheck
 import { mkdtempSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { openCluster } from "../src/index.ts";
+import { openCluster, recoverCluster } from "../src/index.ts";
 import { settingsOf } from "../src/settings.ts";
 
 test("without settings it is one process, whose data and id survive a restart", async (t) => {
@@ -31,7 +32,7 @@ test("without settings it is one process, whose data and id survive a restart", 
 
 test("nodes with the same secret find each other and form one cluster, others are not admitted", async (t) => {
   const secret = "correct horse battery staple";
-  const options = { inMemory: true, secret, listen: "tcp://127.0.0.1:*" };
+  const options = { inMemory: true, secret, listen: "tcp://127.0.0.1:*", log: () => {} };
   await using first = await openCluster({ ...options, id: "a" });
   const seeds = [first.host.transport.address];
   await using second = await openCluster({ ...options, id: "b", seeds });
@@ -71,4 +72,42 @@ test("containers are configured by environment variables", (t) => {
     { COTERIE_FOUNDERS: "a b" },
   ])
     t.throws(() => settingsOf({}, wrong), { code: "CLUSTER_OPTION" });
+});
+
+test("a backup in a file begins a new cluster, also with the store on disk", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "cluster-"));
+  const at = (name) => ({
+    directory: join(folder, name),
+    store: { folder: join(folder, name, "store") },
+    log: () => {},
+  });
+  const restore = join(folder, "backup");
+  await t.throwsAsync(openCluster({ ...at("new"), restore }), {
+    code: "CLUSTER_BACKUP",
+    message: /cannot be read/,
+  });
+  {
+    await using cluster = await openCluster(at("old"));
+    await (await cluster.store()).put("greeting", "hello");
+    for await (const _ of cluster.backup()) break;
+    await writeFile(restore, cluster.backup());
+  }
+  await using cluster = await openCluster({ ...at("new"), restore });
+  t.is((await (await cluster.store()).get("greeting")).value, "hello");
+});
+
+test("a node whose voters are lost for good goes on alone after a recovery", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+  await t.throwsAsync(recoverCluster({ directory }), { code: "CLUSTER_OPTION" });
+  {
+    await using first = await openCluster({ id: "a", inMemory: true, log: () => {} });
+    await (await first.store()).put("greeting", "hello");
+    await using second = await openCluster({ id: "b", directory, seeds: [first.host.transport.address] });
+    await second.ready();
+    await t.throwsAsync(recoverCluster({ directory, acceptLoss: true }), { name: "FolderInUseError" });
+  }
+  const { lost } = await recoverCluster({ directory, acceptLoss: true });
+  t.deepEqual([...lost.keys()].sort(), ["cluster", "store"]);
+  await using cluster = await openCluster({ directory, log: () => {} });
+  t.is((await (await cluster.store()).get("greeting")).value, "hello");
 });

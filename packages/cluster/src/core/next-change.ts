@@ -10,6 +10,8 @@ export interface KnownNode {
   readonly isLeaving: boolean;
   /** Whether the node has started with an empty disk, so that its vote in the group does not count. */
   readonly hasLostVote: boolean;
+  /** Whether the node has almost all of the group's log. A voter that is far behind would delay writes. */
+  readonly hasCaughtUp: boolean;
 }
 
 /** The members of a group. Learners have all data and no vote. */
@@ -41,7 +43,8 @@ export type Change = { readonly reason: string } & (
  * one as long as there are fewer than three nodes, because a group of two stops when either of them fails. A failed voter is
  * replaced, never only removed, so that the number of failures which the group survives does not decrease.
  *
- * If several nodes could get a vote, `preferred` nodes are first, and then nodes by their names.
+ * If several nodes could get a vote, `preferred` nodes are first, and then nodes by their names. If nothing else is to be done,
+ * the votes move to the `preferred` nodes, so that all groups need the same nodes.
  */
 export function nextChange(
   { voters, learners }: GroupMembers,
@@ -50,13 +53,15 @@ export function nextChange(
   preferred: readonly NodeId[] = [],
 ): Change | undefined {
   const known = new Map(nodes.map((node) => [node.id, node]));
-  const isSteady = ({ isAlive, forMs, isLeaving, hasLostVote }: KnownNode): boolean =>
-    isAlive && forMs >= settings.steadyMs && !isLeaving && !hasLostVote;
-  const candidates = (isSuitable: (node: KnownNode) => boolean): NodeId[] =>
-    learners
-      .filter((id) => known.has(id) && isSuitable(known.get(id)!))
-      .sort((a, b) => Number(preferred.includes(b)) - Number(preferred.includes(a)) || (a < b ? -1 : 1));
-  const spares = candidates(isSteady);
+  const mayVote = ({ isAlive, isLeaving, hasLostVote }: KnownNode): boolean =>
+    isAlive && !isLeaving && !hasLostVote;
+  const byPreference = (a: NodeId, b: NodeId): number =>
+    Number(preferred.includes(b)) - Number(preferred.includes(a)) || (a < b ? -1 : 1);
+  const candidates = nodes.filter((node) => learners.includes(node.id) && mayVote(node));
+  const idsOf = (some: readonly KnownNode[]): NodeId[] => some.map(({ id }) => id).sort(byPreference);
+  const spares = idsOf(
+    candidates.filter(({ forMs, hasCaughtUp }) => forMs >= settings.steadyMs && hasCaughtUp),
+  );
 
   const lost = nodes.find(({ id, isAlive, hasLostVote }) => voters.includes(id) && isAlive && hasLostVote);
   if (lost) return { type: "restore", node: lost.id, reason: `${lost.id} has started with an empty disk` };
@@ -69,11 +74,13 @@ export function nextChange(
   if (leaving !== undefined) {
     const reason = `${leaving} leaves the cluster`;
     // The leaving node waits, so its vote may go to a node that has just started.
-    const [joining] = candidates((node) => isSteady({ ...node, forMs: settings.steadyMs }));
+    const [joining] = [...spares, ...idsOf(candidates)];
     if (joining !== undefined) return { type: "replace", leaving, joining, reason };
-    const staying = voters.filter((id) => !known.get(id)?.isLeaving && known.get(id)?.isAlive);
-    if (staying.length > 0)
-      return { type: "voters", voters: staying.slice(0, oddUpTo(staying.length)), reason };
+    const staying = voters.filter((id) => !known.get(id)?.isLeaving).sort(byPreference);
+    // A voter that is down keeps its vote, unless the number of voters must be made odd.
+    const alive = staying.filter((id) => known.get(id)?.isAlive);
+    const next = [...new Set([...alive, ...staying])].slice(0, oddUpTo(staying.length));
+    if (alive.length > 0) return { type: "voters", voters: next, reason };
   }
 
   const silent = voters.find((id) => {
@@ -98,9 +105,18 @@ export function nextChange(
     const node = known.get(id);
     return node === undefined || node.isLeaving || (!node.isAlive && node.forMs >= settings.forgetAfterMs);
   });
-  if (gone === undefined) return undefined;
-  const reason = known.get(gone)?.isLeaving ? `${gone} leaves the cluster` : `${gone} has been away for long`;
-  return { type: "remove", node: gone, reason };
+  if (gone !== undefined) {
+    const reason = known.get(gone)?.isLeaving
+      ? `${gone} leaves the cluster`
+      : `${gone} has been down for long`;
+    return { type: "remove", node: gone, reason };
+  }
+
+  const other = voters.find((id) => !preferred.includes(id));
+  const joining = spares.find((id) => preferred.includes(id));
+  if (other === undefined || joining === undefined) return undefined;
+  const next = voters.map((id) => (id === other ? joining : id));
+  return { type: "voters", voters: next, reason: `${joining} votes in the other groups` };
 }
 
 /** The largest odd number up to `count`. */

@@ -5,13 +5,14 @@ import { type StateMachine, stateMachine } from "@coterie/state-machine";
 export interface ClusterRecord {
   /** The first voters of each service that was ever opened, by the service's name. */
   readonly services: Readonly<Record<string, readonly NodeId[]>>;
-  /** Nodes that were told to leave, with their epoch at that time. A node that starts again joins again. */
+  /** Nodes that were told to leave, each with the number of its process. A node that starts again joins again. */
   readonly leaving: Readonly<Record<NodeId, number>>;
 }
 
 export type RecordCommand =
   /** Opens a service on all nodes. If it is open already, its first voters stay the same. */
   | { readonly type: "found"; readonly service: string; readonly voters: readonly NodeId[] }
+  /** A negative `epoch` removes the node from `leaving`. */
   | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number };
 
 type Writable = { services: Record<string, readonly NodeId[]>; leaving: Record<NodeId, number> };
@@ -22,6 +23,7 @@ export function clusterRecord(onChange: () => void): StateMachine<RecordCommand,
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {
       if (command.type === "found") record.services[command.service] ??= command.voters;
+      else if (command.epoch < 0) delete record.leaving[command.node];
       else record.leaving[command.node] = command.epoch;
       onChange();
       return null;

@@ -1,8 +1,8 @@
-import { type Coordination, type CoordinationOptions, createCoordination } from "@coterie/coordination";
+import type { Coordination } from "@coterie/coordination";
+import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import {
   type Chosen,
-  chooseOptions,
   Events,
   type Host,
   type NodeId,
@@ -10,204 +10,115 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
-import { type Consensus, sleepUntil } from "@coterie/log-engine";
-import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
-import { createRaftGroups, type RaftGroups } from "@coterie/raft";
-import type { GroupOptions } from "@coterie/service-kit";
-import { createStore, type Store, type StoreOptions } from "@coterie/store";
-import { createTasks, type Tasks, type TasksOptions } from "@coterie/tasks";
-import { type ClusterRecord, clusterRecord, type RecordCommand } from "../core/record.ts";
-import { ClusterOptionError } from "../errors.ts";
-import { checkIds, type VotingOptions, votingTable } from "../options.ts";
-import { firstVoters } from "./first-voters.ts";
-import { type Decision, MemberKeeper } from "./member-keeper.ts";
+import type { Consensus, StateCopy } from "@coterie/log-engine";
+import type { Queues } from "@coterie/queue";
+import type { RaftGroups } from "@coterie/raft";
+import type { Store } from "@coterie/store";
+import { createTasks, type Tasks } from "@coterie/tasks";
+import type { Rpc } from "@coterie/transport";
+import { type BackupPart, writeBackup } from "../backup/backup-file.ts";
+import { copyGroups, discard } from "../backup/consistent-cut.ts";
+import type {
+  Cluster,
+  ClusterEvents,
+  ClusterMember,
+  ClusterStatus,
+  NodeReport,
+  ServiceName,
+  TransferOptions,
+} from "../cluster.ts";
+import type { ClusterRecord, RecordCommand } from "../core/record.ts";
+import { ClusterMemberError } from "../errors.ts";
+import type { VotingOptions } from "../options.ts";
+import { Deadline } from "./deadline.ts";
+import type { DecisionLog } from "./decision-log.ts";
+import { patienceMs, warnOfWait } from "./first-start.ts";
+import { awaitsVote, type Group, recordGroup, statusOfAll } from "./groups.ts";
+import { collectReports, moveLeader, serveGroups } from "./leaders.ts";
+import { MemberKeeper, processOf } from "./member-keeper.ts";
+import type { Origin } from "./origin.ts";
+import { prometheusText } from "./prometheus.ts";
+import { addGroup, Services, type ServicesOptions, type ServiceTypes } from "./services.ts";
 
-/** Options that are passed on to the services, for all nodes alike. */
-export interface ServicesOptions {
-  readonly coordination?: Omit<CoordinationOptions, "log" | "voters" | "votes" | "group" | "rights">;
-  readonly store?: Omit<
-    StoreOptions,
-    "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas"
-  >;
-  readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group">;
-  readonly tasks?: TasksOptions;
-}
-
-/** Options of `startCluster`. */
-export interface StartOptions extends VotingOptions, ServicesOptions {
-  /**
-   * The nodes that begin the cluster together; the first start of most of them creates it. Empty: this node joins an existing
-   * cluster. Only used at the node's first start.
-   */
-  readonly founders: readonly NodeId[];
-  /** Ends the wait for the cluster. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-/** One node, as the others see it. */
-export interface ClusterMember {
-  readonly id: NodeId;
-  readonly address: string;
-  readonly state: "alive" | "suspect" | "failed" | "left";
-  /** Whether the node votes, so that the cluster needs most of these nodes. */
-  readonly votes: boolean;
-}
-
-export interface ClusterStatus {
-  readonly id: NodeId;
-  readonly members: readonly ClusterMember[];
-  /** The replicated groups on this node, by name. `leader` is null while there is none. */
-  readonly groups: Readonly<
-    Record<string, { readonly leader: NodeId | null; readonly voters: readonly NodeId[] }>
-  >;
-}
-
-export interface ClusterEvents {
-  /** As the leader of a group, this node has changed its members, or could not. */
-  readonly decision: Decision;
-}
-
-/** A node of a cluster that serves locks, data, queues and jobs. Each service opens on all nodes when any node first uses it. */
-export interface Cluster extends AsyncDisposable {
-  readonly host: Host;
-  /** The other nodes and their health. */
-  readonly membership: Membership;
-  /** Locks, leader election, small files. */
-  coordination(wait?: Wait): Promise<Coordination>;
-  /** The replicated key-value store. */
-  store(wait?: Wait): Promise<Store>;
-  queues(wait?: Wait): Promise<Queues>;
-  /** Background jobs, on the queues. */
-  tasks(wait?: Wait): Promise<Tasks>;
-  status(): ClusterStatus;
-  /** Resolves once this node has caught up with all services. For readiness probes, use a short `timeoutMs`. */
-  ready(wait?: Wait): Promise<void>;
-  /**
-   * Takes this node out of the cluster for good. Resolves once other nodes have its votes and data, so that it can be stopped. A
-   * node that is only restarted must not leave.
-   */
-  leave(wait?: Wait): Promise<void>;
-  metrics(): Readonly<Record<string, number>>;
-  /** Returns a function that removes the listener. */
-  on<Name extends keyof ClusterEvents>(
-    name: Name,
-    listener: (event: ClusterEvents[Name]) => void,
-  ): () => void;
-}
-
-interface Services {
-  readonly coordination: Coordination;
-  readonly store: Store;
-  readonly queues: Queues;
-}
-
-/** The group whose state is the cluster's record. */
-const recordGroup = "cluster";
-/** How long a node waits for the cluster before it warns. */
-const patienceMs = 10_000;
 const defaultWaitMs = 30_000;
-const forgetAfterMs = 24 * 3_600_000;
+const leaveMs = 120_000;
+/** Container platforms kill a process 10 s after they have asked it to stop. */
+const closeMs = 8_000;
+/** The part of the time for closing that is not given to running jobs. */
+const afterJobsMs = 3_000;
 
-type AnyGroup = Consensus<never, never, never, never>;
-type RecordLog = Consensus<RecordCommand, null, null, ClusterRecord>;
-
-/**
- * Starts this node of a cluster on a host. Resolves once the node is a member and has caught up, however long that takes.
- * `closed` is called when the node has been disposed of.
- *
- * Throws `OptionError`, the signal's reason, and errors of the disk.
- */
-export async function startCluster(
-  host: Host,
-  membership: Membership,
-  options: StartOptions,
-  closed: () => Promise<void> = async () => {},
-): Promise<Cluster> {
-  const { voters, steadyMs, replaceAfterMs } = options;
-  const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
-  const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);
-  const founders = await firstVoters(host, checkIds("founders", options.founders));
-  const groups = await createRaftGroups(host);
-  let node: ClusterNode | undefined;
-  const stateMachine = clusterRecord(() => node?.onRecord());
-  try {
-    const first = founders.includes(host.id) ? founders : [];
-    const record = await groups.open(recordGroup, { voters: first, stateMachine });
-    node = new ClusterNode({ host, membership, groups, record, options, voting, closed });
-    await node.join(options.signal);
-    return node;
-  } catch (error) {
-    await (node ?? groups)[Symbol.asyncDispose]();
-    throw error;
-  }
-}
-
-interface Parts {
+export interface ClusterNodeParts {
   readonly host: Host;
   readonly membership: Membership;
-  readonly groups: RaftGroups;
-  readonly record: RecordLog;
-  readonly options: ServicesOptions;
+  readonly raft: RaftGroups;
+  readonly rpc: Rpc;
+  readonly origin: Origin;
+  readonly log: DecisionLog;
+  readonly record: Consensus<RecordCommand, null, null, ClusterRecord>;
+  readonly options: ServicesOptions & { readonly cluster?: string | undefined };
   readonly voting: Chosen<VotingOptions>;
-  readonly closed: () => Promise<void>;
+  readonly version: string;
+  /** Closes the groups, and everything below them. */
+  readonly release: () => Promise<void>;
 }
 
-class ClusterNode implements Cluster {
+export class ClusterNode implements Cluster {
   readonly host: Host;
   readonly membership: Membership;
-  readonly #groups: RaftGroups;
-  readonly #record: RecordLog;
-  readonly #options: ServicesOptions;
+  readonly #parts: ClusterNodeParts;
+  readonly #groups: Map<string, Group> = new Map();
+  readonly #services: Services;
   readonly #keeper: MemberKeeper;
   readonly #events: Events<ClusterEvents> = new Events();
-  readonly #closing: AbortController = new AbortController();
-  readonly #services: Map<string, Promise<AsyncDisposable>> = new Map();
+  /** The services with which this node has caught up once. */
+  readonly #caughtUp: Map<ServiceName, AsyncDisposable> = new Map();
   /** The groups of which this node is no longer a member. */
   readonly #left: Set<string> = new Set();
-  #current: ClusterRecord = { services: {}, leaving: {} };
-  #tasks: Promise<Tasks> | undefined;
-  readonly #release: () => Promise<void>;
+  #record: ClusterRecord = { services: {}, leaving: {} };
+  #tasks: Tasks | undefined;
+  #hasAllDocuments = false;
+  #isRemoved = false;
   #closed: Promise<void> | undefined;
 
-  constructor({ host, membership, groups, record, options, voting, closed }: Parts) {
-    const { voters, steadyMs, replaceAfterMs } = voting;
-    this.#release = closed;
+  constructor(parts: ClusterNodeParts) {
+    const { host, membership, raft, rpc, record, options, voting, version, log } = parts;
+    const { voters: votersMax, steadyMs, replaceAfterMs } = voting;
+    const groups = this.#groups;
     this.host = host;
     this.membership = membership;
-    this.#groups = groups;
-    this.#record = record;
-    this.#options = options;
-    const settings = { votersMax: voters, steadyMs, replaceAfterMs, forgetAfterMs };
-    this.#keeper = new MemberKeeper(host, membership, settings, () => this.#current.leaving);
-    this.#keeper.on("decision", (decision) => this.#events.emit("decision", decision));
-    this.#keeper.on("left", (group) => this.#left.add(group));
-    this.#keeper.add(recordGroup, record);
+    this.#parts = parts;
+    addGroup(groups, recordGroup, record);
+    serveGroups(rpc, groups);
+    const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
+    this.#services = new Services({ host, raft, groups, options, peers });
+    this.#keeper = new MemberKeeper({
+      ...{ host, membership, groups, version, log },
+      settings: { votersMax, steadyMs, replaceAfterMs, forgetAfterMs: 10 * replaceAfterMs },
+      leaving: () => this.#record.leaving,
+      forget: (node) => record.propose({ type: "leave", node, epoch: -1 }),
+      decided: (decision) => this.#events.emit("decision", decision),
+      left: (group) => this.#onLeft(group),
+    });
   }
 
   /** Waits until this node is a member of the cluster and has its record. */
-  async join(signal: AbortSignal | undefined): Promise<void> {
-    const ended = AbortSignal.any([this.host.failed, ...(signal ? [signal] : [])]);
-    for (let isFirst = true; ; isFirst = false) {
+  async join(signal: AbortSignal): Promise<void> {
+    const { record, origin } = this.#parts;
+    for (let tries = 0; ; tries++) {
       try {
-        await this.#record.barrier({ signal: ended, timeoutMs: patienceMs });
+        await record.barrier({ signal, timeoutMs: patienceMs });
         break;
       } catch (error) {
         if (!(error instanceof TimeoutError)) throw error;
-        if (isFirst) this.#warnOfWait();
+        const { voters } = record.status();
+        const needed = `Most of ${voters.length > 0 ? voters.join(", ") : "the voters"} must be up. If they are lost for good, see recoverCluster.`;
+        if (tries % 6 === 0) warnOfWait(this.host, this.membership, needed);
       }
     }
     await this.#update();
-  }
-
-  #warnOfWait(): void {
-    const { voters } = this.#record.status();
-    const others = this.membership.alive().flatMap(({ id }) => (id === this.host.id ? [] : [id]));
-    const found =
-      others.length > 0
-        ? `It has found ${others.join(", ")}.`
-        : "It has found no other node: are the seeds right?";
-    const needed = voters.length > 0 ? ` Most of ${voters.join(", ")} must be up.` : "";
-    this.host.warn?.(`Node ${this.host.id} is still waiting for its cluster. ${found}${needed}`);
+    if (origin.earlierServices !== undefined) return;
+    await origin.update({ earlierServices: Object.keys(this.#record.services) });
+    await this.#update();
   }
 
   /** Called when the cluster's record has changed. */
@@ -217,58 +128,72 @@ class ClusterNode implements Cluster {
 
   /** Reads the record, and opens the services that are new. */
   async #update(): Promise<void> {
-    this.#current = await this.#record.read(null, { consistency: "stale" });
-    if (this.#closing.signal.aborted) return;
-    for (const [name, voters] of Object.entries(this.#current.services)) {
-      if (this.#services.has(name)) continue;
-      const opening = this.#open(name as keyof Services, voters);
-      // Callers that need the service get the error. The next call tries again.
-      opening.catch((error: Error) => {
-        this.#services.delete(name);
-        this.host.warn?.(`The service ${name} did not open: ${error.message}`);
-      });
-      this.#services.set(name, opening);
-    }
+    this.#record = await this.#parts.record.read(null, { consistency: "stale" });
+    if (this.#closed || this.#parts.origin.earlierServices === undefined) return;
+    for (const name of this.#used()) void this.#open(name);
   }
 
-  #open(name: keyof Services, first: readonly NodeId[]): Promise<AsyncDisposable> {
-    const { host } = this;
-    const voters = first.includes(host.id) ? first : [];
-    const log = async <Command, Result, Query, Answer>(
-      _: Host,
-      { group, ...options }: GroupOptions<Command, Result, Query, Answer>,
-    ): Promise<Consensus<Command, Result, Query, Answer>> => {
-      const member = await this.#groups.open(group, options);
-      this.#keeper.add(group, member as unknown as AnyGroup);
-      return member;
-    };
-    switch (name) {
-      case "coordination":
-        return createCoordination(host, { ...this.#options.coordination, log, voters });
-      case "store":
-        return createStore(host, { ...this.#options.store, log, voters });
-      case "queues":
-        return createQueues(host, { ...this.#options.queues, log, voters });
-      default:
-        throw new Error(`${String(name)} is unknown here: update this node`);
-    }
+  /** The services that any node has used. */
+  #used(): ServiceName[] {
+    return Object.keys(this.#record.services) as ServiceName[];
   }
 
-  async #service<Name extends keyof Services>(name: Name, wait: Wait): Promise<Services[Name]> {
-    const { signal, timeoutMs = defaultWaitMs } = wait;
-    signal?.throwIfAborted();
-    if (this.#closing.signal.aborted) throw new StoppedError("The cluster node was closed.");
-    const deadline = this.host.clock.now() + timeoutMs;
-    const rest = (): Wait => ({ signal, timeoutMs: Math.max(1, deadline - this.host.clock.now()) });
-    if (!this.#services.has(name)) {
-      const { voters } = this.#record.status();
-      await this.#record.propose({ type: "found", service: name, voters }, rest());
+  #open<Name extends ServiceName>(name: Name): Promise<ServiceTypes[Name]> {
+    return this.#services.open(name, this.#parts.origin.firstVotersOf(name, this.#record.services[name]!));
+  }
+
+  #alive(): NodeId[] {
+    return this.membership.alive().map(({ id }) => id);
+  }
+
+  #demandOpen(): void {
+    if (this.#closed) throw new StoppedError("The cluster node was closed.");
+    if (this.host.failed.aborted) throw new StoppedError(undefined, { cause: this.host.failed.reason });
+  }
+
+  /** Throws `StoppedError`, `ClusterOptionError`, or the signal's reason. */
+  #begin(wait: Wait, defaultMs: number = defaultWaitMs): Deadline {
+    const deadline = new Deadline(this.host.clock, wait, defaultMs);
+    this.#demandOpen();
+    return deadline;
+  }
+
+  async #service<Name extends ServiceName>(name: Name, wait: Wait): Promise<ServiceTypes[Name]> {
+    const deadline = this.#begin(wait);
+    if (this.#caughtUp.has(name)) return this.#caughtUp.get(name) as ServiceTypes[Name];
+    const { record } = this.#parts;
+    // A node that gets its vote back may not know the voters yet.
+    while (!this.#used().includes(name) && record.status().voters.length === 0)
+      await deadline.pause(`Node ${this.host.id} has not learned the cluster's voters in time.`);
+    if (!this.#used().includes(name)) {
+      await record.propose({ type: "found", service: name, voters: record.status().voters }, deadline.rest());
       await this.#update();
     }
-    const service = (await this.#services.get(name)!) as Services[Name];
-    // By default, the group of a service has the name of the service.
-    await this.#keeper.groups.get(name)!.barrier(rest());
+    return this.#catchUp(name, deadline);
+  }
+
+  async #catchUp<Name extends ServiceName>(name: Name, deadline: Deadline): Promise<ServiceTypes[Name]> {
+    this.#demandOpen();
+    const service = await deadline.race(this.#open(name), `The service ${name} is still reading its data.`);
+    await this.#groups.get(name)?.barrier(deadline.rest());
+    this.#caughtUp.set(name, service);
     return service;
+  }
+
+  /** Catches up with the record, and with all services in it. */
+  async #catchUpWithAll(deadline: Deadline): Promise<ServiceName[]> {
+    await this.#parts.record.barrier(deadline.rest());
+    await this.#update();
+    const names = this.#used();
+    await Promise.all(names.map((name) => this.#catchUp(name, deadline)));
+    return names;
+  }
+
+  /** Exchanges all documents with the other nodes, if the cluster has documents. */
+  async #synchronizeDocuments(deadline: Deadline): Promise<void> {
+    if (!this.#used().includes("documents")) return;
+    await (await this.#catchUp("documents", deadline)).synchronize(deadline.rest());
+    this.#hasAllDocuments = true;
   }
 
   coordination(wait: Wait = {}): Promise<Coordination> {
@@ -283,45 +208,159 @@ class ClusterNode implements Cluster {
     return this.#service("queues", wait);
   }
 
+  documents(wait: Wait = {}): Promise<DocumentServer> {
+    return this.#service("documents", wait);
+  }
+
   async tasks(wait: Wait = {}): Promise<Tasks> {
     const queues = await this.queues(wait);
-    this.#tasks ??= Promise.resolve(createTasks(this.host, queues, this.#options.tasks));
+    this.#demandOpen();
+    this.#tasks ??= createTasks(this.host, queues, this.#parts.options.tasks);
     return this.#tasks;
   }
 
   status(): ClusterStatus {
-    const { voters } = this.#record.status();
-    const members = this.membership.members().map(({ id, address, state }) => {
-      return { id, address, state, votes: voters.includes(id) };
+    const { voters, learners } = this.#parts.record.status();
+    const ids = new Set([...this.membership.members().map(({ id }) => id), ...voters, ...learners]);
+    const members = [...ids].map((id): ClusterMember => {
+      const { address = "", state = "failed", metadata = {} } = this.membership.member(id) ?? {};
+      const [votes, isLeaving] = [voters.includes(id), this.#keeper.isLeaving(id)];
+      return { id, address, state, votes, version: metadata["version"] ?? "", isLeaving };
     });
-    const groups = [...this.#keeper.groups].map(([name, group]) => {
-      const { leader, voters: own } = group.status();
-      return [name, { leader, voters: own }] as const;
-    });
-    return { id: this.host.id, members, groups: Object.fromEntries(groups) };
+    const [groups, services] = [statusOfAll(this.#groups), this.#services.names];
+    return { id: this.host.id, members, groups, services, decisions: this.#parts.log.lines };
+  }
+
+  async reports(wait: Wait = {}): Promise<ReadonlyMap<NodeId, NodeReport>> {
+    return collectReports(this.#parts.rpc, this.#alive(), this.#begin(wait, 1_000).rest());
   }
 
   async ready(wait: Wait = {}): Promise<void> {
-    await Promise.all([...this.#keeper.groups.values()].map((group) => group.barrier(wait)));
+    const deadline = this.#begin(wait);
+    const { id } = this.host;
+    if (this.#isRemoved) throw new StoppedError(`Node ${id} is no longer a member of the cluster.`);
+    await this.#catchUpWithAll(deadline);
+    while ([...this.#groups.values()].some(awaitsVote)) {
+      await deadline.pause(`Node ${id} has caught up, but its vote does not count yet.`);
+      this.#demandOpen();
+    }
+    if (!this.#hasAllDocuments) await this.#synchronizeDocuments(deadline);
   }
 
-  async leave({ signal, timeoutMs = 120_000 }: Wait = {}): Promise<void> {
-    const { clock, id, epoch } = this.host;
-    const deadline = clock.now() + timeoutMs;
-    await this.#record.propose({ type: "leave", node: id, epoch }, { signal, timeoutMs });
-    while (![...this.#keeper.groups.keys()].every((group) => this.#left.has(group))) {
-      if (clock.now() >= deadline)
-        throw new TimeoutError(
-          `Node ${id} could not pass on its votes and data within ${timeoutMs} ms. Are other nodes up? It is still leaving: call leave again.`,
-          { mayCommit: true },
-        );
-      await sleepUntil(clock, clock.now() + 100, signal);
+  leave(wait: Wait = {}): Promise<void> {
+    return this.remove(this.host.id, wait);
+  }
+
+  async remove(id: NodeId, wait: Wait = {}): Promise<void> {
+    const deadline = this.#begin(wait, leaveMs);
+    const isSelf = id === this.host.id;
+    const { members } = this.status();
+    const member = members.find((one) => one.id === id);
+    if (member === undefined)
+      throw new ClusterMemberError(
+        `${String(id)} is not a member. The members are ${members.map((one) => one.id).join(", ")}.`,
+      );
+    if (!member.isLeaving && !(isSelf && this.#isRemoved)) {
+      if (!members.some((one) => one.id !== id && !one.isLeaving && this.#alive().includes(one.id)))
+        throw new ClusterMemberError(`No other node could take the data of ${id}. Start another node first.`);
+      if (this.#alive().includes(id)) await this.#synchronizeDocuments(deadline);
+      const epoch = processOf(this.membership.member(id));
+      await this.#parts.record.propose({ type: "leave", node: id, epoch }, deadline.rest());
     }
-    await this.membership.leave({ signal, timeoutMs: 5_000 });
+    while (!(isSelf ? this.#isRemoved : await this.#isOut(id, deadline))) {
+      const text = `Node ${id} could not pass on its votes and data within ${deadline.timeoutMs} ms. Are the other nodes up? It is still leaving: call again.`;
+      await deadline.pause(text, true);
+      this.#demandOpen();
+    }
+    if (!isSelf) return;
+    await this.#synchronizeDocuments(deadline);
+    await this.membership.leave(deadline.rest(5_000));
+  }
+
+  /** Whether the leaders of all groups have committed members without this node. */
+  async #isOut(id: NodeId, deadline: Deadline): Promise<boolean> {
+    const reports = [...(await this.reports(deadline.rest(1_000))).values()];
+    return [...this.#groups.keys()].every((name) =>
+      reports.some(({ groups }) => {
+        const { role, isChanging, voters = [], learners = [] } = groups[name] ?? {};
+        return role === "leader" && !isChanging && ![...voters, ...learners].includes(id);
+      }),
+    );
+  }
+
+  #onLeft(group: string): void {
+    this.#left.add(group);
+    if (this.#isRemoved || ![...this.#groups.keys()].every((name) => this.#left.has(name))) return;
+    this.#isRemoved = true;
+    this.#parts.log.write(
+      `${this.host.id} is no longer a member, and can be stopped. If it is started again, it joins again.`,
+    );
+    this.#events.emit("removed", undefined);
+  }
+
+  async transferLeadership({ group, to, ...wait }: TransferOptions = {}): Promise<void> {
+    const deadline = this.#begin(wait, 10_000);
+    let leader = to;
+    for (const name of group === undefined ? [...this.#groups.keys()] : [group])
+      leader = await moveLeader(this.#parts.rpc, this.#groups, name, leader, deadline);
+  }
+
+  async *backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
+    const deadline = this.#begin(wait);
+    const { rpc, raft, options } = this.#parts;
+    const parts = { rpc, raft, groups: this.#groups, demandOpen: () => this.#demandOpen() };
+    let copies = new Map<string, StateCopy>();
+    try {
+      let services: ServiceName[] = [];
+      let takenAt = this.host.clock.wall();
+      // A service that began during the copy may have writes from before it.
+      while ((await this.#catchUpWithAll(deadline)).length > services.length) {
+        services = this.#used();
+        await discard(copies.values());
+        copies = await copyGroups(
+          parts,
+          services.filter((name) => this.#groups.has(name)),
+          deadline,
+        );
+        takenAt = this.host.clock.wall();
+      }
+      await this.#synchronizeDocuments(deadline);
+      const documents = services.includes("documents") ? await this.#open("documents") : undefined;
+      const all = async function* (): AsyncIterable<BackupPart> {
+        for (const [group, copy] of copies) yield { group, ...copy };
+        for await (const { name, bytes } of documents?.export({ signal: wait.signal }) ?? [])
+          yield { document: name, chunks: [bytes] };
+      };
+      for await (const chunk of writeBackup(
+        { cluster: options.cluster ?? "coterie", takenAt, services },
+        all(),
+      )) {
+        wait.signal?.throwIfAborted();
+        yield chunk;
+      }
+    } finally {
+      await discard(copies.values());
+    }
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return this.host.metrics?.() ?? {};
+    const { members } = this.status();
+    const up = members.filter(({ state }) => state === "alive" || state === "suspect");
+    const votersOf = (some: readonly ClusterMember[]): number => some.filter(({ votes }) => votes).length;
+    const ofGroups = [...this.#groups].flatMap(([name, group]) =>
+      Object.entries(group.metrics()).map(([metric, value]) => [`raft_${name}_${metric}`, value] as const),
+    );
+    return {
+      ...this.host.metrics?.(),
+      ...Object.fromEntries(ofGroups),
+      cluster_voters: votersOf(members),
+      cluster_voters_up: votersOf(up),
+      cluster_spares_up: up.filter(({ votes, isLeaving }) => !votes && !isLeaving).length,
+    };
+  }
+
+  prometheus(): string {
+    return prometheusText(this.metrics(), [...this.#groups.keys()]);
   }
 
   on<Name extends keyof ClusterEvents>(
@@ -331,24 +370,37 @@ class ClusterNode implements Cluster {
     return this.#events.on(name, listener);
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    this.#closed ??= this.#close();
+  async close(wait: Wait = {}): Promise<void> {
+    const deadline = new Deadline(this.host.clock, { timeoutMs: wait.timeoutMs }, closeMs);
+    this.#closed ??= this.#close(deadline, wait.signal);
     return this.#closed;
   }
 
-  async #close(): Promise<void> {
-    this.#closing.abort();
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** `signal` ends the time for running jobs. */
+  async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
+    const { timeoutMs } = deadline;
+    const reserveMs = Math.min(afterJobsMs, timeoutMs / 2);
     this.#keeper[Symbol.dispose]();
+    const closeServices = async (): Promise<void> => {
+      await this.#tasks?.close({ signal, timeoutMs: timeoutMs - reserveMs });
+      await this.#services[Symbol.asyncDispose]();
+    };
     try {
-      await (await this.#tasks)?.[Symbol.asyncDispose]();
-      const services = await Promise.allSettled(this.#services.values());
-      await Promise.all(
-        services.map((service) => service.status === "fulfilled" && service.value[Symbol.asyncDispose]()),
+      // The rest of the time is for the transfer of leaderships.
+      await deadline
+        .step(timeoutMs - reserveMs / 2)
+        .race(closeServices(), "The services did not close in time.");
+    } catch (error) {
+      if (!(error instanceof TimeoutError)) throw error;
+      this.host.warn?.(
+        `Node ${this.host.id} stops before it could release all locks and messages. Other nodes get them when their leases end.`,
       );
-      // Closes the record's group, too.
-      await this.#groups[Symbol.asyncDispose]();
     } finally {
-      await this.#release();
+      await this.#parts.release();
     }
   }
 }

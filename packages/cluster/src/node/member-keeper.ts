@@ -1,163 +1,201 @@
 import type { Member, Membership } from "@coterie/gossip";
-import { type Cancel, type Channel, Events, errorText, type Host, type NodeId } from "@coterie/host";
-import type { Consensus } from "@coterie/log-engine";
+import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
+import { nextInstant } from "@coterie/log-engine";
 import { jsonCodec } from "@coterie/transport";
+import type { Decision } from "../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../core/next-change.ts";
-
-/** A member of any replicated group. */
-export type Group = Pick<
-  Consensus<never, never, never, never>,
-  "addLearner" | "barrier" | "changeMembers" | "on" | "remove" | "replace" | "status"
->;
-
-/** A change of the members that this node has made, or has tried to make, as the leader of a group. */
-export interface Decision {
-  readonly group: string;
-  readonly change: Change;
-  /** The reason why the change was not possible. The leader tries again. */
-  readonly error?: Error;
-}
-
-/** A decision as a line for a log. */
-export function describeDecision({ group, change, error }: Decision): string {
-  const outcome = error ? ` This is not possible yet: ${errorText(error)}` : "";
-  return `Group ${group}: ${effectOf(change)}, because ${change.reason}.${outcome}`;
-}
-
-function effectOf(change: Change): string {
-  switch (change.type) {
-    case "add":
-      return `${change.node} gets a copy of the data`;
-    case "remove":
-      return `${change.node} is no longer a member`;
-    case "restore":
-      return `${change.node} gets its vote back`;
-    case "replace":
-      return `${change.joining} votes instead of ${change.leaving}`;
-    case "voters":
-      return `the voters are ${change.voters.join(", ")}`;
-  }
-}
+import { type DecisionLog, describeDecision } from "./decision-log.ts";
+import { type Group, hasLostVote, type OpenGroups, recordGroup, statusOf } from "./groups.ts";
 
 const checkEveryMs = 1_000;
 const changeMs = 30_000;
+/** After a vote was restored, gossip may still report it as lost for this long. */
+const gossipMs = 10_000;
+
+export interface MemberKeeperParts {
+  readonly host: Host;
+  readonly membership: Membership;
+  readonly groups: OpenGroups;
+  readonly settings: VoterSettings;
+  readonly version: string;
+  readonly log: DecisionLog;
+  /** Returns the nodes that were told to leave, each with the number of its process. */
+  readonly leaving: () => Readonly<Record<NodeId, number>>;
+  /** Removes a node from `leaving`. */
+  readonly forget: (id: NodeId) => Promise<unknown>;
+  readonly decided: (decision: Decision) => void;
+  /** Called when the leader of a group reports that this node is no longer a member. */
+  readonly left: (group: string) => void;
+}
+
+/** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
+export const processOf = (member: Member | undefined): number => Number(member?.metadata["epoch"] ?? 0);
+
+const isUp = (member: Member | undefined): boolean =>
+  member?.state === "alive" || member?.state === "suspect";
 
 /** Keeps the members of all groups that this node leads as `nextChange` wants them. */
-export class MemberKeeper {
-  readonly #host: Host;
-  readonly #membership: Membership;
-  readonly #settings: VoterSettings;
-  readonly #leaving: () => Readonly<Record<NodeId, number>>;
-  /** Tells a leaving node which groups it is no longer a member of. */
+export class MemberKeeper implements Disposable {
+  readonly #parts: MemberKeeperParts;
+  readonly #process: number;
+  /** Tells a leaving node which groups it is no longer a member of, as `GROUP PROCESS`. It does not get their logs any more. */
   readonly #left: Channel<string>;
-  readonly #groups: Map<string, Group> = new Map();
   readonly #changing: Set<string> = new Set();
-  /** Since when each node has been alive or has failed. */
+  /** Since when each node has been up or down. */
   readonly #since: Map<NodeId, { readonly isAlive: boolean; readonly at: number }> = new Map();
-  readonly #events: Events<{ decision: Decision; left: string }> = new Events();
-  /** The last error of each group, so that repetitions are not reported. */
+  /** The commit index of each group at the previous check. A member that has this entry has caught up. */
+  readonly #committed: Map<string, number> = new Map();
+  /** The last vote that was restored in each group. */
+  readonly #restored: Map<string, { readonly node: NodeId; readonly at: number }> = new Map();
+  /** The last problem of each group, so that repetitions are not reported. */
   readonly #reported: Map<string, string> = new Map();
   #cancel: Cancel = () => {};
+  #isForgetting = false;
   #isClosed = false;
 
-  /** `leaving` returns the nodes that were told to leave, with their epochs at that time. */
-  constructor(
-    host: Host,
-    membership: Membership,
-    settings: VoterSettings,
-    leaving: () => Readonly<Record<NodeId, number>>,
-  ) {
-    this.#host = host;
-    this.#membership = membership;
-    this.#settings = settings;
-    this.#leaving = leaving;
-    this.#left = host.transport.open("cluster/left", jsonCodec<string>());
-    this.#left.receive((_, group) => this.#events.emit("left", group));
+  constructor(parts: MemberKeeperParts) {
+    const { transport, clock } = parts.host;
+    this.#parts = parts;
+    this.#process = Math.floor(clock.wall());
+    this.#left = transport.open("cluster/left", jsonCodec<string>());
+    this.#left.receive((_, text) => {
+      const [group, process = this.#process] = text.split(" ");
+      if (Number(process) === this.#process) parts.left(group!);
+    });
     this.#check();
   }
 
-  readonly on: Events<{ decision: Decision; left: string }>["on"] = (name, listener) =>
-    this.#events.on(name, listener);
-
-  /** Adds a group. The first group is the one whose voters the other groups prefer. */
-  add(name: string, group: Group): void {
-    this.#groups.set(name, group);
-    // The leader restores the vote of a member with an empty disk, so the member's own advice to the operator is not needed.
-    group.on("lost-disk", () => {});
-  }
-
-  get groups(): ReadonlyMap<string, Group> {
-    return this.#groups;
+  /** Whether the current process of a node was told to leave. */
+  isLeaving(id: NodeId): boolean {
+    const leaving = this.#parts.leaving();
+    if (!Object.hasOwn(leaving, id)) return false;
+    const member = this.#parts.membership.member(id);
+    // A process that has not published its number yet has just started.
+    return processOf(member) === leaving[id] ? leaving[id] !== 0 || !isUp(member) : member === undefined;
   }
 
   #check(): void {
-    if (this.#isClosed) return;
-    const { clock } = this.#host;
-    this.#cancel = clock.wake(clock.now() + checkEveryMs, () => this.#check());
+    const { host, groups } = this.#parts;
+    this.#cancel = host.clock.wake(nextInstant(host.clock.now(), checkEveryMs), () => this.#check());
     this.#publish();
-    const members = this.#membership.members();
-    this.#observe(members);
-    for (const [name, group] of this.#groups)
-      if (group.status().role === "leader" && !this.#changing.has(name))
-        void this.#improve(name, group, members);
+    this.#observe();
+    for (const [name, group] of groups) {
+      const { role, commitIndex } = group.status();
+      if (role === "leader" && !this.#changing.has(name)) void this.#improve(name, group);
+      this.#committed.set(name, commitIndex);
+    }
   }
 
   /** Publishes in which groups this node has lost its vote, because only their leaders can restore it. */
   #publish(): void {
-    const lost = [...this.#groups].flatMap(([name, group]) => (group.status().lostDiskSeenBy ? [name] : []));
-    const metadata = { epoch: String(this.#host.epoch), lost: lost.join(" ") };
-    const { metadata: current } = this.#membership.self;
-    if (current["epoch"] !== metadata.epoch || current["lost"] !== metadata.lost)
-      this.#membership.update(metadata);
+    const { membership, groups, version } = this.#parts;
+    const lost = [...groups].flatMap(([name, group]) => (hasLostVote(group) ? [name] : [])).join(" ");
+    const epoch = String(this.#process);
+    const { metadata } = membership.self;
+    if (metadata["epoch"] !== epoch || metadata["lost"] !== lost)
+      membership.update({ ...metadata, epoch, lost, version });
   }
 
-  #observe(members: readonly Member[]): void {
-    const now = this.#host.clock.now();
-    for (const { id, state } of members) {
-      const isAlive = state === "alive" || state === "suspect";
+  /** A member that gossip does not know has failed before this node's start, or long ago. */
+  #observe(): void {
+    const { host, membership, groups, leaving } = this.#parts;
+    const now = host.clock.now();
+    const ids = new Set([...membership.members().map(({ id }) => id), ...Object.keys(leaving())]);
+    for (const group of groups.values()) {
+      const { voters, learners } = group.status();
+      for (const id of [...voters, ...learners]) ids.add(id);
+    }
+    for (const id of ids) {
+      const isAlive = isUp(membership.member(id));
       if (this.#since.get(id)?.isAlive !== isAlive) this.#since.set(id, { isAlive, at: now });
     }
-    const known = new Set(members.map(({ id }) => id));
-    for (const id of this.#since.keys()) if (!known.has(id)) this.#since.delete(id);
+    for (const id of this.#since.keys()) if (!ids.has(id)) this.#since.delete(id);
   }
 
-  #nodes(group: string, members: readonly Member[]): KnownNode[] {
-    const now = this.#host.clock.now();
-    const leaving = this.#leaving();
-    return members.map(({ id, metadata }) => {
-      const { isAlive, at } = this.#since.get(id)!;
+  #nodes(name: string, group: Group): KnownNode[] {
+    const { host, membership } = this.#parts;
+    const now = host.clock.now();
+    const inspection = group.inspect();
+    const committed = this.#committed.get(name) ?? inspection.commitIndex;
+    const restored = this.#restored.get(name);
+    return [...this.#since].flatMap(([id, { isAlive, at }]) => {
+      const { metadata = {} } = membership.member(id) ?? {};
+      const isRestored = restored?.node === id && now < restored.at + gossipMs;
+      const isMember = inspection.members.isVoter(id) || inspection.members.learners.includes(id);
+      // A node publishes the number of its process once it has opened the record's group.
+      if (isAlive && !isMember && metadata["epoch"] === undefined) return [];
       return {
         id,
         isAlive,
         forMs: now - at,
-        isLeaving: Number(metadata["epoch"] ?? 0) <= (leaving[id] ?? -1),
-        hasLostVote: (metadata["lost"] ?? "").split(" ").includes(group),
+        isLeaving: this.isLeaving(id),
+        hasLostVote: !isRestored && (metadata["lost"] ?? "").split(" ").includes(name),
+        hasCaughtUp: inspection.matchIndex(id) >= committed,
       };
     });
   }
 
-  async #improve(name: string, group: Group, members: readonly Member[]): Promise<void> {
-    const [first] = this.#groups.values();
-    const nodes = this.#nodes(name, members);
-    const { voters, learners } = group.status();
-    for (const { id, isAlive, isLeaving } of nodes)
-      if (isAlive && isLeaving && !voters.includes(id) && !learners.includes(id)) this.#left.send(id, name);
-    const change = nextChange({ voters, learners }, nodes, this.#settings, first!.status().voters);
-    if (change === undefined) return;
+  async #improve(name: string, group: Group): Promise<void> {
+    const { host, membership, groups, settings } = this.#parts;
+    const { voters, learners, isChanging } = statusOf(group);
+    if (isChanging) return;
+    const nodes = this.#nodes(name, group);
+    // A learner with an empty disk does not know the leader, and a quiet leader does not contact it. A read wakes the group.
+    if (nodes.some(({ id, isAlive, hasLostVote }) => isAlive && hasLostVote && learners.includes(id)))
+      void group.barrier().catch(() => {});
+    const removed = nodes.filter(({ id }) => !voters.includes(id) && !learners.includes(id));
+    for (const { id, isAlive, isLeaving } of removed)
+      if (isAlive && isLeaving) this.#left.send(id, `${name} ${this.#parts.leaving()[id]}`);
+    const change = nextChange(
+      { voters, learners },
+      nodes,
+      settings,
+      groups.get(recordGroup)!.status().voters,
+    );
+    if (change === undefined) return name === recordGroup ? this.#review(nodes, voters) : undefined;
     this.#changing.add(name);
     try {
-      await make(group, change, (id) => this.#membership.member(id)?.address);
+      await make(group, change, (id) => membership.member(id)?.address);
+      if (change.type === "restore") this.#restored.set(name, { node: change.node, at: host.clock.now() });
       this.#reported.delete(name);
-      this.#events.emit("decision", { group: name, change });
+      this.#report({ group: name, change });
     } catch (error) {
-      if (this.#isClosed) return;
       const text = `${change.type} ${errorText(error)}`;
-      if (this.#reported.get(name) !== text)
-        this.#events.emit("decision", { group: name, change, error: error as Error });
+      if (this.#isClosed || this.#reported.get(name) === text) return;
       this.#reported.set(name, text);
+      this.#report({ group: name, change, error: error as Error });
     } finally {
       this.#changing.delete(name);
     }
+  }
+
+  #report(decision: Decision): void {
+    if (this.#isClosed) return;
+    this.#parts.log.write(describeDecision(decision), decision.error !== undefined);
+    this.#parts.decided(decision);
+  }
+
+  /** Reports voters that cannot be replaced, and removes outdated entries from the list of leaving nodes. */
+  async #review(nodes: readonly KnownNode[], voters: readonly NodeId[]): Promise<void> {
+    const { settings, log, leaving, forget, membership } = this.#parts;
+    const downFor = (node: KnownNode, ms: number): boolean => !node.isAlive && node.forMs >= ms;
+    const failed = nodes.filter((node) => voters.includes(node.id) && downFor(node, settings.replaceAfterMs));
+    const names = failed.map(({ id }) => id).join(", ");
+    if (names !== "" && this.#reported.get(recordGroup) !== names)
+      log.write(`No spare node can take the vote of ${names}. Start it again, or add a node.`, true);
+    this.#reported.set(recordGroup, names);
+
+    const hasRestarted = ({ id, isLeaving }: KnownNode): boolean =>
+      !isLeaving && processOf(membership.member(id)) > leaving()[id]!;
+    const outdated = nodes.find(
+      (node) =>
+        Object.hasOwn(leaving(), node.id) && (hasRestarted(node) || downFor(node, settings.forgetAfterMs)),
+    );
+    if (outdated === undefined || this.#isForgetting) return;
+    this.#isForgetting = true;
+    // After a failure, the next check tries again.
+    await forget(outdated.id).catch(() => {});
+    this.#isForgetting = false;
   }
 
   [Symbol.dispose](): void {

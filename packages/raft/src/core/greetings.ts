@@ -59,7 +59,8 @@ export function askForMarks(s: ReplicationState): void {
   identity.askAt = s.now + s.options.electionTimeoutMs;
   if (members.index === 0 || !members.isVoter(s.id)) return;
   const value = { mark: identity.mark, firstMembers: members.configuration.firstMembers };
-  for (const id of votersExcept(members, s.id)) if (!identity.met.has(id)) s.send(id, { $case: "greeting", value });
+  for (const id of votersExcept(members, s.id))
+    if (!identity.met.has(id)) s.send(id, { $case: "greeting", value });
 }
 
 /**
@@ -95,7 +96,8 @@ function onGreeting(s: ReplicationState, from: NodeId, greeting: Greeting): void
   if (identity === null) return;
   noteMark(s, from, mark);
   // No member relies on what a learner has promised, once the configuration that makes it a learner is applied.
-  const isLearner = s.members.index === identity.compared && s.members.learners.includes(from) && !s.members.isVoter(from);
+  const isLearner =
+    s.members.index === identity.compared && s.members.learners.includes(from) && !s.members.isVoter(from);
   const known = isLearner && identity.met.get(from) !== mark ? undefined : identity.met.get(from);
   if (known === undefined) storeMark(s, from, mark);
   const own = identity.isConfirmed ? { own: identity.mark } : {};

@@ -110,7 +110,12 @@ export function onAppendResponse(s: ReplicationState, from: NodeId, response: Ap
   if (s.role !== "leader" || progress === undefined) return;
   noteContact(s, progress, response.round);
   // An unconfirmed member has lost entries that it had acknowledged, so it has lost its disk once more.
-  if (response.rejected && progress.isUnconfirmed && response.hintIndex < progress.match && response.index > 0)
+  if (
+    response.rejected &&
+    progress.isUnconfirmed &&
+    response.hintIndex < progress.match &&
+    response.index > 0
+  )
     return resetProgress(s, from);
   if (response.rejected) return onRejected(s, progress, response);
 
@@ -270,7 +275,10 @@ export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartb
   if (!isUnconfirmed(s)) s.commitTo(Math.min(leaderCommit, s.log.lastIndex));
   else if (leaderCommit > s.log.lastIndex) {
     const { index: hintIndex, term: hintTerm } = s.log.last;
-    s.send(from, { $case: "appendResponse", value: { rejected: true, index: leaderCommit, hintIndex, hintTerm, round } });
+    s.send(from, {
+      $case: "appendResponse",
+      value: { rejected: true, index: leaderCommit, hintIndex, hintTerm, round },
+    });
   }
   s.freshness.returned(heartbeat);
   // A heartbeat that only delivers a new commit index repeats its round, and needs no response.

@@ -1,0 +1,86 @@
+import { errorText, StoppedError } from "@coterie/host";
+import type { StateCopy } from "@coterie/log-engine";
+import type { RaftGroups } from "@coterie/raft";
+import type { Rpc } from "@coterie/transport";
+import { confirmLeader, report } from "../node/calls.ts";
+import type { Deadline } from "../node/deadline.ts";
+import { type OpenGroups, recordGroup } from "../node/groups.ts";
+import { moveLeader } from "../node/leaders.ts";
+
+/** How long this node's callers may have to wait for their results, in one try. */
+const pauseMs = 1_000;
+const answerMs = 3_000;
+
+export interface CutParts {
+  readonly rpc: Rpc;
+  readonly raft: RaftGroups;
+  readonly groups: OpenGroups;
+  /** Throws `StoppedError` if the node has stopped. */
+  readonly demandOpen: () => void;
+}
+
+/**
+ * Copies the state that these groups had at one moment: the copies have every write that was acknowledged before it, and none
+ * that began after it. Throws `TimeoutError`, `StoppedError`, or the signal's reason.
+ *
+ * The groups have no common order. But if one node leads them all, its commit indexes at any instant are such a moment. So this
+ * function moves the leaders to one node, asks it for its commit indexes, and applies this node's logs exactly up to there.
+ */
+export async function copyGroups(
+  parts: CutParts,
+  names: readonly string[],
+  deadline: Deadline,
+): Promise<Map<string, StateCopy>> {
+  for (;;) {
+    const copies = new Map<string, StateCopy>();
+    try {
+      if (names.length > 0) await tryToCopy(parts, names, deadline, copies);
+      return copies;
+    } catch (error) {
+      await discard(copies.values());
+      if (error instanceof StoppedError) throw error;
+      parts.demandOpen();
+      await deadline.pause(`The backup could not begin within ${deadline.timeoutMs} ms. ${errorText(error)}`);
+    }
+  }
+}
+
+async function tryToCopy(
+  { rpc, raft, groups }: CutParts,
+  names: readonly string[],
+  deadline: Deadline,
+  copies: Map<string, StateCopy>,
+): Promise<void> {
+  await Promise.all(names.map((name) => groups.get(name)!.barrier(deadline.rest(answerMs))));
+  const leaders = names.map((name) => groups.get(name)!.status().leader);
+  // Backups on several nodes must choose the same leader.
+  const leader = new Set(leaders).size === 1 ? leaders[0] : groups.get(recordGroup)!.status().leader;
+  if (!leader) throw new Error("The cluster has no leader.");
+  await Promise.all(names.map((name) => moveLeader(rpc, groups, name, leader, deadline.step(answerMs))));
+  // A new leader's commit index is only complete once it has committed an entry of its own term.
+  const terms = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
+  const pauses = names.map((name) => raft.pause(name));
+  try {
+    const paused = deadline.step(pauseMs);
+    const status = await rpc.call(leader, report, null, paused.rest());
+    const copying = names.map(async (name, i) => {
+      const copy = await pauses[i]!.copyAt(status[name]!.commitIndex);
+      if (copy) copies.set(name, copy);
+    });
+    await paused.race(Promise.all(copying), "This node is too far behind the leader.");
+  } finally {
+    for (const pause of pauses) pause[Symbol.dispose]();
+  }
+  const later = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
+  if (copies.size < names.length || terms.some((term, i) => term !== later[i]))
+    throw new Error("The leader or the members have changed.");
+}
+
+/** Releases copies that will not be read. A state machine on disk notices this only once its chunks were requested. */
+export async function discard(copies: Iterable<StateCopy>): Promise<void> {
+  for (const { chunks } of copies) {
+    let count = 0;
+    // The first chunk has the sessions.
+    for await (const _ of chunks) if (++count === 2) break;
+  }
+}

@@ -1,0 +1,150 @@
+import type { Coordination } from "@coterie/coordination";
+import type { DocumentServer } from "@coterie/crdt-sync";
+import type { Membership } from "@coterie/gossip";
+import type { Host, NodeId, Wait } from "@coterie/host";
+import type { Role } from "@coterie/log-engine";
+import type { Queues } from "@coterie/queue";
+import type { Store } from "@coterie/store";
+import type { Tasks } from "@coterie/tasks";
+import type { Change } from "./core/next-change.ts";
+
+export type ServiceName = "coordination" | "store" | "queues" | "documents";
+
+/** One node, as this node sees it. */
+export interface ClusterMember {
+  readonly id: NodeId;
+  /** Empty if this node has not heard of the member since its own start. */
+  readonly address: string;
+  readonly state: "alive" | "suspect" | "failed" | "left";
+  /** Whether the node votes, so that the cluster needs most of these nodes. */
+  readonly votes: boolean;
+  /** The node's option `version`. */
+  readonly version: string;
+  /** Whether `leave` or `remove` was called for the node. */
+  readonly isLeaving: boolean;
+}
+
+/** A replicated group, as one of its members sees it. */
+export interface GroupStatus {
+  /** Null while there is no leader. */
+  readonly leader: NodeId | null;
+  readonly voters: readonly NodeId[];
+  /** Members that have all data and no vote. */
+  readonly learners: readonly NodeId[];
+  /** Whether a change of the members has begun and is not complete. */
+  readonly isChanging: boolean;
+  readonly role: Role;
+  readonly term: number;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly lastIndex: number;
+  readonly snapshotIndex: number;
+}
+
+/** A line of the log that a node has written about the cluster's members. */
+export interface DecisionLine {
+  /** Milliseconds since 1970. */
+  readonly at: number;
+  /** The node that has decided. */
+  readonly leader: NodeId;
+  readonly text: string;
+  /** Whether the line is about something that the cluster cannot do yet. */
+  readonly isProblem: boolean;
+}
+
+export interface ClusterStatus {
+  readonly id: NodeId;
+  readonly members: readonly ClusterMember[];
+  /** The replicated groups on this node, by name. */
+  readonly groups: Readonly<Record<string, GroupStatus>>;
+  /** The services that are open on this node. */
+  readonly services: readonly ServiceName[];
+  /** The last 100 decisions of all nodes since this node's start, oldest first. */
+  readonly decisions: readonly DecisionLine[];
+}
+
+/** What a node has reported about itself. */
+export interface NodeReport {
+  readonly groups: Readonly<Record<string, GroupStatus>>;
+  /** How many committed entries of all groups the node has not applied yet. */
+  readonly behind: number;
+}
+
+/** A change of the members that this node has made, or has tried to make, as the leader of a group. */
+export interface Decision {
+  readonly group: string;
+  readonly change: Change;
+  /** The reason why the change was not possible. The leader tries again. */
+  readonly error?: Error;
+}
+
+export interface ClusterEvents {
+  /** As the leader of a group, this node has changed its members, or could not. */
+  readonly decision: Decision;
+  /** This node is no longer a member, after `leave` or `remove`. Its calls fail from now on, so stop the process. */
+  readonly removed: undefined;
+}
+
+/** Options of `transferLeadership`. */
+export interface TransferOptions extends Wait {
+  /** Default: all groups. */
+  readonly group?: string | undefined;
+  /** The voter that should lead. Default: another voter. */
+  readonly to?: NodeId | undefined;
+}
+
+/**
+ * A node of a cluster that serves locks, data, queues, jobs and documents. Each service opens on all nodes when any node first
+ * uses it. The first call for a service waits until this node has caught up, by default for 30 s; later calls resolve at once.
+ */
+export interface Cluster extends AsyncDisposable {
+  readonly host: Host;
+  /** The other nodes and their health. */
+  readonly membership: Membership;
+  /** Locks, leader election, small files. */
+  coordination(wait?: Wait): Promise<Coordination>;
+  /** The replicated key-value store. */
+  store(wait?: Wait): Promise<Store>;
+  queues(wait?: Wait): Promise<Queues>;
+  /** Background jobs, on the queues. */
+  tasks(wait?: Wait): Promise<Tasks>;
+  /** Collaborative documents for browsers. */
+  documents(wait?: Wait): Promise<DocumentServer>;
+  /** What this node knows, without asking other nodes. */
+  status(): ClusterStatus;
+  /** Asks all nodes for their status. Nodes that do not answer within `timeoutMs` (default: 1,000) are missing in the result. */
+  reports(wait?: Wait): Promise<ReadonlyMap<NodeId, NodeReport>>;
+  /**
+   * Resolves once this node has caught up with all services and its vote counts, so that the next node may be restarted. For
+   * readiness probes, use a short `timeoutMs`. Throws `TimeoutError`, and `StoppedError` if the node was closed or removed.
+   */
+  ready(wait?: Wait): Promise<void>;
+  /**
+   * Takes this node out of the cluster for good. Resolves once other nodes have its votes and data, so that it can be stopped. A
+   * node that is only restarted must not leave. Throws `ClusterMemberError` for the last node, and `TimeoutError`, by default
+   * after two minutes.
+   */
+  leave(wait?: Wait): Promise<void>;
+  /** Like `leave`, for any node, whether it is running or not. Throws `ClusterMemberError` if the node is not a member. */
+  remove(id: NodeId, wait?: Wait): Promise<void>;
+  /** Makes another voter the leader. Works on any node. Throws `ClusterMemberError` and `TimeoutError`. */
+  transferLeadership(options?: TransferOptions): Promise<void>;
+  /**
+   * Returns a backup of all services, while they run. `wait` limits the time until the backup begins, by default to 30 s; its
+   * signal also ends the reading. Throws `TimeoutError` when the first chunk is read.
+   */
+  backup(wait?: Wait): AsyncIterable<Uint8Array>;
+  metrics(): Readonly<Record<string, number>>;
+  /** The metrics in the text format of Prometheus. */
+  prometheus(): string;
+  /** Returns a function that removes the listener. */
+  on<Name extends keyof ClusterEvents>(
+    name: Name,
+    listener: (event: ClusterEvents[Name]) => void,
+  ): () => void;
+  /**
+   * Stops this node within about `timeoutMs`, by default 8,000. Running tasks get all but the last three seconds of it, and at
+   * least half. Then their signal is aborted, and other nodes run them again. Disposing of the node does the same.
+   */
+  close(wait?: Wait): Promise<void>;
+}

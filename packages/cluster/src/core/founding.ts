@@ -1,0 +1,67 @@
+import type { NodeId } from "@coterie/host";
+
+/** The founders of a cluster, each with the id of the disk that it had when the cluster began. */
+export type Charter = Readonly<Record<NodeId, string>>;
+
+/** What a node tells another node that starts with an empty disk. */
+export interface Introduction {
+  /** The random id of the node's disk. */
+  readonly disk: string;
+  /** The founders in the node's settings, until it has decided how it starts. */
+  readonly founders: readonly NodeId[];
+  /** Set on founders once they have agreed. */
+  readonly charter?: Charter | undefined;
+  /** Whether the node is a member of a cluster. */
+  readonly isMember: boolean;
+}
+
+export type FirstStep =
+  /** Start as one of the first voters. */
+  | { readonly type: "found"; readonly charter: Charter }
+  /** Start without a vote, and wait to be added. */
+  | { readonly type: "join" }
+  /** All founders are new. Ask again: if the answers are the same, the cluster begins. */
+  | { readonly type: "confirm"; readonly charter: Charter }
+  | { readonly type: "wait"; readonly reason: string };
+
+/**
+ * Decides how a node with an empty disk starts. `answers` has an entry for each node that is up, including this node; undefined
+ * if the node did not answer. `proposed` is the charter of the previous round, if that round ended with `confirm`.
+ *
+ * A cluster begins only if all founders answer. A majority would not be enough: a founder that has lost its disk and one that
+ * has never run could not know that the third founder has data. Two equal rounds prove that all founders' disks were new at the
+ * same moment, so no earlier charter can have had a majority.
+ */
+export function firstStep(
+  id: NodeId,
+  answers: ReadonlyMap<NodeId, Introduction | undefined>,
+  proposed: Charter | undefined,
+): FirstStep {
+  const own = answers.get(id)!;
+  const all = [...answers];
+  const named = all.find(([, answer]) => answer?.charter?.[id] === own.disk);
+  if (named) return { type: "found", charter: named[1]!.charter! };
+  if (all.some(([, answer]) => answer?.isMember || answer?.charter)) return { type: "join" };
+
+  const { founders } = own;
+  if (!founders.includes(id))
+    return { type: "wait", reason: "It is not a founder, and has found no node that has begun a cluster." };
+  const silent = [...new Set([...founders, ...answers.keys()])].filter((node) => !answers.get(node));
+  if (silent.length > 0)
+    return {
+      type: "wait",
+      reason: `A new cluster begins once all founders are up, and there is no answer from ${silent.join(", ")}.`,
+    };
+  for (const [node, answer] of all) {
+    const theirs = answer!.founders;
+    const isSame = theirs.length === founders.length && theirs.every((one) => founders.includes(one));
+    if (isSame || !(founders.includes(node) || theirs.includes(node))) continue;
+    return {
+      type: "wait",
+      reason: `Its founders are ${founders.join(", ")}, but those of ${node} are ${theirs.join(", ") || "not set"}. Give all founders the same list.`,
+    };
+  }
+  const charter = Object.fromEntries(founders.map((node) => [node, answers.get(node)!.disk]));
+  const isConfirmed = founders.every((node) => proposed?.[node] === charter[node]);
+  return { type: isConfirmed ? "found" : "confirm", charter };
+}

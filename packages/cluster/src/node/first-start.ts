@@ -1,0 +1,80 @@
+import type { Membership } from "@coterie/gossip";
+import { type Host, type NodeId, TimeoutError } from "@coterie/host";
+import { sleepUntil } from "@coterie/log-engine";
+import type { Rpc } from "@coterie/transport";
+import { type Charter, type FirstStep, firstStep, type Introduction } from "../core/founding.ts";
+import { introduce } from "./calls.ts";
+import type { Origin } from "./origin.ts";
+
+/** How long a node waits for the cluster before it warns, and between two warnings. */
+export const patienceMs = 10_000;
+const warnEveryMs = 60_000;
+/** How long a single founder looks for an existing cluster at its seeds. */
+const searchMs = 5_000;
+const answerMs = 1_000;
+const askEveryMs = 200;
+
+export interface FirstStartParts {
+  readonly host: Host;
+  readonly membership: Membership;
+  readonly rpc: Rpc;
+  readonly origin: Origin;
+  readonly founders: readonly NodeId[];
+  readonly signal: AbortSignal;
+}
+
+/** Tells other nodes with an empty disk what this node knows. */
+export function introduction(origin: Origin, founders: readonly NodeId[]): Introduction {
+  const { disk, charter, isDecided, earlierServices } = origin;
+  return { disk, founders: isDecided ? [] : founders, charter, isMember: earlierServices !== undefined };
+}
+
+/** Asks the other nodes until it is clear whether this node begins a cluster or joins one. Throws the signal's reason. */
+export async function meetOthers(
+  parts: FirstStartParts,
+): Promise<Extract<FirstStep, { readonly type: "found" | "join" }>> {
+  const { host, membership, founders, signal } = parts;
+  const { clock } = host;
+  let warnAt = clock.now() + patienceMs;
+  if (founders.length === 1)
+    await membership.ready({ signal, timeoutMs: searchMs }).catch((error: unknown) => {
+      if (!(error instanceof TimeoutError)) throw error;
+    });
+  let proposed: Charter | undefined;
+  for (;;) {
+    const answers = await askAll(parts);
+    signal.throwIfAborted();
+    const step = firstStep(host.id, answers, proposed);
+    if (step.type === "found" || step.type === "join") return step;
+    proposed = step.type === "confirm" ? step.charter : undefined;
+    if (step.type === "confirm") continue;
+    if (clock.now() >= warnAt) {
+      warnOfWait(host, membership, step.reason);
+      warnAt = clock.now() + warnEveryMs;
+    }
+    await sleepUntil(clock, clock.now() + askEveryMs, signal);
+  }
+}
+
+async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction | undefined>> {
+  const { host, membership, rpc, origin, founders, signal } = parts;
+  const others = membership.alive().filter(({ id }) => id !== host.id);
+  const answers = others.map(async ({ id, metadata }): Promise<[NodeId, Introduction | undefined]> => {
+    // The first release of this package does not answer, and publishes only these two values.
+    if (metadata["epoch"] !== undefined && metadata["version"] === undefined)
+      return [id, { disk: "", founders: [], isMember: true }];
+    const wait = { signal, timeoutMs: answerMs, retryMs: askEveryMs };
+    return [id, await rpc.call(id, introduce, null, wait).catch(() => undefined)];
+  });
+  return new Map([[host.id, introduction(origin, founders)], ...(await Promise.all(answers))]);
+}
+
+/** Tells the operator why this node has not started yet. */
+export function warnOfWait(host: Host, membership: Membership, reason: string): void {
+  const others = membership.alive().flatMap(({ id }) => (id === host.id ? [] : [id]));
+  const found =
+    others.length > 0
+      ? `It has found ${others.join(", ")}.`
+      : "It has found no other node: are the seeds and the secret right?";
+  host.warn?.(`Node ${host.id} is still waiting for its cluster. ${found} ${reason}`.trimEnd());
+}

@@ -1,0 +1,119 @@
+import { type Coordination, type CoordinationOptions, createCoordination } from "@coterie/coordination";
+import { type DocumentServer, type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
+import { errorText, type Host, type NodeId } from "@coterie/host";
+import type { Consensus } from "@coterie/log-engine";
+import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
+import type { RaftGroups } from "@coterie/raft";
+import type { GroupOptions } from "@coterie/service-kit";
+import { createStore, type Store, type StoreOptions } from "@coterie/store";
+import type { TasksOptions } from "@coterie/tasks";
+import type { ServiceName } from "../cluster.ts";
+import type { Group } from "./groups.ts";
+
+/** Options that are passed on to the services, for all nodes alike. */
+export interface ServicesOptions {
+  readonly coordination?: Omit<CoordinationOptions, "log" | "voters" | "votes" | "group" | "rights">;
+  readonly store?: Omit<
+    StoreOptions,
+    "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas"
+  >;
+  readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group">;
+  readonly tasks?: TasksOptions;
+  readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
+}
+
+export interface ServiceTypes {
+  readonly coordination: Coordination;
+  readonly store: Store;
+  readonly queues: Queues;
+  readonly documents: DocumentServer;
+}
+
+export interface ServicesParts {
+  readonly host: Host;
+  readonly raft: RaftGroups;
+  /** The services add their groups here. */
+  readonly groups: Map<string, Group>;
+  readonly options: ServicesOptions;
+  /** Returns the other nodes that are up. */
+  readonly peers: () => readonly NodeId[];
+}
+
+/** The services that are open on this node. */
+export class Services implements AsyncDisposable {
+  readonly #parts: ServicesParts;
+  readonly #opening: Map<string, Promise<AsyncDisposable>> = new Map();
+  readonly #names: Set<ServiceName> = new Set();
+  /** Services whose failure to open was reported. */
+  readonly #failed: Set<string> = new Set();
+
+  constructor(parts: ServicesParts) {
+    this.#parts = parts;
+  }
+
+  get names(): readonly ServiceName[] {
+    return [...this.#names];
+  }
+
+  /** Opens a service, unless it is open. After an error, the next call tries again. */
+  open<Name extends ServiceName>(name: Name, voters: readonly NodeId[]): Promise<ServiceTypes[Name]> {
+    let opening = this.#opening.get(name);
+    if (opening === undefined) {
+      opening = this.#create(name, voters);
+      this.#opening.set(name, opening);
+      opening.then(
+        () => this.#names.add(name),
+        (error: unknown) => {
+          this.#opening.delete(name);
+          if (!this.#failed.has(name))
+            this.#parts.host.warn?.(`The service ${name} did not open: ${errorText(error)}`);
+          this.#failed.add(name);
+        },
+      );
+    }
+    return opening as Promise<ServiceTypes[Name]>;
+  }
+
+  async #create(name: ServiceName, voters: readonly NodeId[]): Promise<AsyncDisposable> {
+    const { host, raft, groups, options, peers } = this.#parts;
+    const log = async <Command, Result, Query, Answer>(
+      _: Host,
+      { group, ...rest }: GroupOptions<Command, Result, Query, Answer>,
+    ): Promise<Consensus<Command, Result, Query, Answer>> => {
+      const member = await raft.open(group, rest);
+      addGroup(groups, group, member);
+      return member;
+    };
+    try {
+      switch (name) {
+        case "coordination":
+          return await createCoordination(host, { ...options.coordination, log, voters });
+        case "store":
+          return await createStore(host, { ...options.store, log, voters });
+        case "queues":
+          return await createQueues(host, { ...options.queues, log, voters });
+        case "documents":
+          return await serveDocuments(host, { ...options.documents, peers, keepAll: true });
+        default:
+          throw new Error(`${String(name)} is unknown here: update this node`);
+      }
+    } catch (error) {
+      groups.delete(name);
+      await raft.close(name);
+      throw error;
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const services = await Promise.allSettled(this.#opening.values());
+    await Promise.all(
+      services.map((service) => service.status === "fulfilled" && service.value[Symbol.asyncDispose]()),
+    );
+  }
+}
+
+export function addGroup(groups: Map<string, Group>, name: string, member: Group): void {
+  groups.set(name, member);
+  // The leader restores the vote of a member with an empty disk, so the member's own advice to the operator is not needed.
+  member.on("lost-disk", () => {});
+}

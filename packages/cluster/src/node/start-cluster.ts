@@ -1,0 +1,140 @@
+import type { Membership } from "@coterie/gossip";
+import { chooseOptions, type Host, type NodeId } from "@coterie/host";
+import { createRaftGroups, type RaftGroups, type RaftGroupsOptions } from "@coterie/raft";
+import { createRpc } from "@coterie/transport";
+import { type BackupSource, restoreBackup } from "../backup/restore.ts";
+import type { Cluster } from "../cluster.ts";
+import { clusterRecord } from "../core/record.ts";
+import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
+import {
+  checkIds,
+  type ReportingOptions,
+  reportingTable,
+  type VotingOptions,
+  votingTable,
+} from "../options.ts";
+import { introduce } from "./calls.ts";
+import { ClusterNode } from "./cluster-node.ts";
+import { DecisionLog } from "./decision-log.ts";
+import { type FirstStartParts, introduction, meetOthers } from "./first-start.ts";
+import { recordGroup } from "./groups.ts";
+import { Origin } from "./origin.ts";
+import type { ServicesOptions } from "./services.ts";
+
+/** Few heartbeats keep an idle node cheap. Commits are announced, so that workers and watchers do not wait for a heartbeat. */
+const timing: RaftGroupsOptions = {
+  heartbeatIntervalMs: 500,
+  electionTimeoutMs: 1_500,
+  quiesceAfterMs: 100,
+  announcesCommits: true,
+};
+
+/** Options of `startCluster`. */
+export interface StartOptions extends VotingOptions, ReportingOptions, ServicesOptions {
+  /**
+   * The nodes that begin the cluster together, once all of them are up. Empty: this node joins an existing cluster. Only used at
+   * the node's first start.
+   */
+  readonly founders: readonly NodeId[];
+  /** The name of the cluster in its backups. Default: `coterie`. */
+  readonly cluster?: string | undefined;
+  /** A backup from which the only founder begins the cluster. Only used at the node's first start. */
+  readonly restore?: BackupSource | undefined;
+  /** Ends the wait for the cluster. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Starts this node of a cluster on a host. Resolves once the node is a member and has caught up, however long that takes.
+ * `closed` is called when the node has been disposed of.
+ *
+ * Throws `OptionError`, `ClusterBackupError`, the signal's reason, and errors of the disk.
+ */
+export async function startCluster(
+  host: Host,
+  membership: Membership,
+  options: StartOptions,
+  closed: () => Promise<void> = async () => {},
+): Promise<Cluster> {
+  const { voters, steadyMs, replaceAfterMs } = options;
+  const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
+  const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);
+  const reporting = { version: options.version, log: options.log } as ReportingOptions;
+  const { version, log: write } = chooseOptions(
+    "startCluster",
+    reporting,
+    reportingTable,
+    ClusterOptionError,
+  );
+  const founders = checkIds("founders", options.founders);
+  const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
+  const origin = await Origin.open(host);
+  const raft = await createRaftGroups(host, timing);
+  const rpc = createRpc(host, { channel: "cluster/calls" });
+  const log = new DecisionLog(host, membership, write);
+  const release = async (): Promise<void> => {
+    await raft[Symbol.asyncDispose]();
+    log[Symbol.dispose]();
+    rpc[Symbol.dispose]();
+  };
+  let node: ClusterNode | undefined;
+  try {
+    rpc.serve(introduce, () => introduction(origin, founders));
+    if (!origin.isDecided)
+      await decide({ host, membership, rpc, origin, founders, signal }, raft, log, options);
+    // For folders of the first release, whose identity is not fixed yet.
+    else if (origin.firstVoters.length === 1) await host.beginCluster?.();
+    const stateMachine = clusterRecord(() => node?.onRecord());
+    const record = await raft.open(recordGroup, { voters: origin.firstVoters, stateMachine });
+    // Before other nodes are added, because this node must be the only first voter of the restored groups.
+    for (const service of origin.restored ?? [])
+      await record.propose({ type: "found", service, voters: [host.id] }, { signal, timeoutMs: 2 ** 30 });
+    if (origin.restored) await origin.update({ restored: undefined });
+    const parts = { host, membership, raft, rpc, origin, log, record, options, voting, version };
+    node = new ClusterNode({ ...parts, release: () => release().finally(closed) });
+    await node.join(signal);
+    return node;
+  } catch (error) {
+    await (node?.close() ?? release());
+    throw error;
+  }
+}
+
+/** The first start on an empty disk: begins a cluster, possibly from a backup, or finds one to join. */
+async function decide(
+  parts: FirstStartParts,
+  raft: RaftGroups,
+  log: DecisionLog,
+  options: StartOptions,
+): Promise<void> {
+  const { host, origin, founders, signal } = parts;
+  const { restore } = options;
+  if (restore && (founders.length !== 1 || founders[0] !== host.id))
+    throw new ClusterOptionError(
+      `Only a node that begins a cluster alone can restore a backup. Start ${host.id} as the only founder, and then the other nodes without founders and without restore.`,
+    );
+  if (origin.restored && !restore)
+    throw new ClusterBackupError(
+      "The restore of a backup into this folder was interrupted. Start the node with the backup again, or with an empty folder.",
+    );
+  const step = await meetOthers(parts);
+  // An older cluster may have connected to this node, although this node has no seeds.
+  const isTaken = step.type === "found" && founders.length === 1 && (await host.beginCluster?.()) === false;
+  if (step.type === "join" || isTaken) {
+    if (restore || origin.restored)
+      throw new ClusterBackupError(
+        `A backup can only begin a new cluster, but ${host.id} has found a cluster that is running. Stop that cluster, or start this node without restore and with an empty folder.`,
+      );
+    if (founders.includes(host.id))
+      log.write(`${host.id} has an empty disk and does not begin a cluster, because it has found one.`);
+    return origin.decide(undefined);
+  }
+  if (restore) {
+    const { cluster, takenAt } = await restoreBackup(restore, { host, raft, origin, options, signal });
+    log.write(
+      `${host.id} has restored the backup of cluster ${cluster} from ${new Date(takenAt).toISOString()}.`,
+    );
+  } else if (founders.length > 1)
+    log.write(`${founders.join(", ")} begin a new cluster, because all their disks are empty.`);
+  await origin.decide(step.charter);
+}

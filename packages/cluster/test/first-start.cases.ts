@@ -1,0 +1,87 @@
+// @ts-nocheck
+import { openAtomicFile } from "@coterie/storage";
+import test from "ava";
+import { firstStep } from "../src/core/founding.ts";
+import { addressOf, began, founders, greeting, Nodes, together } from "./nodes.ts";
+
+const fresh = (disk, list = founders) => ({ disk, founders: list, isMember: false });
+const charter = { a: "1", b: "2", c: "3" };
+const answers = (more = {}) =>
+  new Map(Object.entries({ a: fresh("1"), b: fresh("2"), c: fresh("3"), ...more }));
+
+test("founders begin after two rounds with the same empty disks", (t) => {
+  t.deepEqual(firstStep("a", answers(), undefined), { type: "confirm", charter });
+  t.deepEqual(firstStep("a", answers(), charter), { type: "found", charter });
+  t.is(firstStep("a", answers({ c: fresh("4") }), charter).type, "confirm");
+});
+
+test("a founder adopts a charter that names its disk, and otherwise joins", (t) => {
+  const b = { disk: "2", founders: [], charter, isMember: true };
+  t.deepEqual(firstStep("a", answers({ b, c: undefined }), undefined), { type: "found", charter });
+  t.deepEqual(firstStep("a", answers({ a: fresh("9"), b }), undefined), { type: "join" });
+  t.deepEqual(firstStep("a", answers({ d: { ...fresh("4", []), isMember: true } }), charter), {
+    type: "join",
+  });
+});
+
+test("a node waits while a node is silent or the lists of founders differ, and says why", (t) => {
+  const reason = (more) => firstStep("a", answers(more), charter).reason;
+  t.regex(reason({ c: undefined }), /no answer from c/);
+  t.regex(reason({ d: undefined }), /no answer from d/);
+  t.regex(reason({ b: fresh("2", []) }), /those of b are not set/);
+  t.regex(reason({ d: fresh("4", ["d"]) }), /those of d are d/);
+  t.regex(reason({ a: fresh("1", []) }), /not a founder/);
+  t.is(reason({ b: fresh("2", ["c", "b", "a"]), d: fresh("4", []) }), undefined);
+});
+
+test("two founders with empty disks do not begin a second cluster while the third is down", async (t) => {
+  const nodes = await began("two empty");
+  for (const id of founders) nodes.world.crash(id);
+  for (const id of ["a", "b"]) {
+    nodes.world.wipe(id);
+    await nodes.start(id);
+  }
+  await nodes.world.runFor(30_000);
+  t.is(nodes.world.node("a") ?? nodes.world.node("b"), undefined);
+  t.regex(nodes.warnings.join("\n"), /Node a is still waiting.*found b.*no answer from c/);
+});
+
+test("a founder that was first started without founders begins once its settings are corrected", async (t) => {
+  const nodes = new Nodes("corrected", founders);
+  for (const id of founders) await nodes.start(id, { ...together, founders: id === "c" ? [] : founders });
+  await nodes.world.runFor(15_000);
+  t.regex(nodes.warnings.join("\n"), /those of c are not set/);
+  nodes.world.crash("c");
+  await nodes.start("c", together);
+  t.true(await nodes.up(...founders));
+});
+
+test("a single founder with an empty disk joins the cluster that has grown from it", async (t) => {
+  const nodes = new Nodes("single", founders);
+  const settings = { founders: ["a"], seeds: founders.map(addressOf), steadyMs: 0 };
+  for (const id of founders) await nodes.start(id, settings);
+  await nodes.up(...founders);
+  await nodes.ask("a", async (cluster) => (await cluster.store()).put("greeting", "hello"));
+  await nodes.world.runFor(5_000);
+  nodes.world.crash("a");
+  nodes.world.wipe("a");
+  await nodes.start("a");
+  t.true(await nodes.up("a"));
+  t.is(await nodes.ask("a", greeting), "hello");
+});
+
+test("folders without the file origin, as the first release has written them, keep their data and votes", async (t) => {
+  const nodes = await began("first release");
+  for (const id of founders) {
+    await nodes.ask(id, async ({ host: { disk } }) => {
+      await disk.remove("cluster/origin");
+      await disk.syncFolder("cluster");
+      const { value } = await openAtomicFile(disk, "cluster/first-voters");
+      t.is(new TextDecoder().decode(value), '["a","b","c"]');
+    });
+  }
+  for (const id of founders) nodes.world.crash(id);
+  for (const id of ["a", "c"]) await nodes.start(id);
+  t.true(await nodes.up("a", "c"));
+  t.is(await nodes.ask("c", greeting), "hello");
+});

@@ -1,0 +1,86 @@
+// @ts-nocheck
+import { createMembership } from "@coterie/gossip";
+import { World } from "@coterie/simulation";
+import { startCluster } from "../src/index.ts";
+
+export const addressOf = (id) => `sim://${id}`;
+
+/** A world whose nodes start with the settings in `settings`, which a test may change between starts. */
+export class Nodes {
+  settings = new Map();
+  decisions = [];
+  warnings = [];
+
+  constructor(seed, ids) {
+    this.world = new World({
+      seed,
+      nodes: ids,
+      start: async (host) => {
+        host.warn = (text) => this.warnings.push(text);
+        const settings = this.settings.get(host.id);
+        const membership = createMembership(host, { seeds: settings.seeds ?? [] });
+        const cluster = await startCluster(host, membership, settings);
+        cluster.on("decision", ({ group, change, error }) =>
+          this.decisions.push(error ? `${group} could not: ${error}` : `${group}: ${change.reason}`),
+        );
+        return cluster;
+      },
+    });
+    for (const id of ids) this.world.crash(id);
+  }
+
+  async start(id, settings) {
+    if (settings) this.settings.set(id, settings);
+    this.world.start(id);
+  }
+
+  async up(...ids) {
+    return this.world.until(() => ids.every((id) => this.world.node(id)), 60_000);
+  }
+
+  /** Does something on a node, and lets time pass until it is done. */
+  async ask(id, act) {
+    let ending = null;
+    this.world.on(id, (node) => {
+      Promise.resolve(act(node)).then(
+        (value) => (ending = { value }),
+        (error) => (ending = { error }),
+      );
+    });
+    await this.world.until(() => ending, 300_000);
+    if (!ending) throw new Error("no answer");
+    if (ending.error) throw ending.error;
+    return ending.value;
+  }
+
+  votersOf(id, group = "cluster") {
+    return [...this.world.node(id).status().groups[group].voters].sort();
+  }
+}
+
+export const founders = ["a", "b", "c"];
+export const together = { founders, seeds: founders.map(addressOf) };
+
+/** Three nodes that have begun a cluster together, with a stored value. */
+export async function began(seed, ids = founders, options = {}) {
+  const nodes = new Nodes(seed, ids);
+  for (const id of founders) await nodes.start(id, { ...together, ...options });
+  demandUp(await nodes.up(...founders));
+  await nodes.ask("b", async (cluster) => (await cluster.store()).put("greeting", "hello"));
+  return nodes;
+}
+
+function demandUp(isUp) {
+  if (!isUp) throw new Error("the nodes did not start");
+}
+
+export const greeting = async (cluster) => (await (await cluster.store()).get("greeting"))?.value;
+
+/** Takes a lock and keeps it. */
+export async function hold(cluster, name) {
+  const coordination = await cluster.coordination();
+  await new Promise((resolve) => {
+    const work = () => new Promise(() => resolve());
+    coordination.withLock(name, work).catch(() => {});
+  });
+}

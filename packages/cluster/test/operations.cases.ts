@@ -1,0 +1,181 @@
+// @ts-nocheck
+import test from "ava";
+import { addressOf, began, founders, greeting, hold, Nodes } from "./nodes.ts";
+
+const joining = { founders: [], seeds: founders.map(addressOf) };
+const sleep = ({ host: { clock } }, ms) => new Promise((resolve) => clock.wake(clock.now() + ms, resolve));
+const codeOf = (call) =>
+  call.then(
+    () => "done",
+    ({ code }) => code,
+  );
+
+test("a node with an empty disk is ready only once the next node may be stopped", async (t) => {
+  const nodes = await began("rolling");
+  for (const id of founders) {
+    nodes.world.crash(id);
+    nodes.world.wipe(id);
+    await nodes.start(id);
+    t.true(await nodes.up(id));
+    await nodes.ask(id, (cluster) => cluster.ready({ timeoutMs: 60_000 }));
+  }
+  t.is(await nodes.ask("a", greeting), "hello");
+});
+
+test("a failed voter is replaced although all other nodes have restarted since, and the wait for a spare is reported", async (t) => {
+  const nodes = await began("unknown", [...founders, "d"], { replaceAfterMs: 5_000, steadyMs: 0 });
+  for (const id of founders) nodes.world.crash(id);
+  for (const id of ["b", "c"]) await nodes.start(id);
+  await nodes.world.runFor(15_000);
+  const { members, decisions } = nodes.world.node("b").status();
+  t.like(
+    members.find(({ id }) => id === "a"),
+    { state: "failed", votes: true },
+  );
+  t.like(decisions, [
+    { text: "No spare node can take the vote of a. Start it again, or add a node.", isProblem: true },
+  ]);
+  t.is(decisions.length, 1);
+  await nodes.start("d", joining);
+  await nodes.world.runFor(10_000);
+  t.deepEqual(nodes.votersOf("b", "store"), ["b", "c", "d"]);
+});
+
+test("any node removes another one, which is told, and joins again with an empty disk", async (t) => {
+  const nodes = await began("remove", [...founders, "d"]);
+  await nodes.start("d", joining);
+  await nodes.up("d");
+  let isTold = false;
+  nodes.world.node("a").on("removed", () => (isTold = true));
+  t.is(await nodes.ask("d", (cluster) => codeOf(cluster.remove("x"))), "CLUSTER_MEMBER");
+  await nodes.ask("d", (cluster) => cluster.remove("a"));
+  await nodes.world.runFor(2_000);
+  t.deepEqual(nodes.votersOf("d", "store"), ["b", "c", "d"]);
+  t.true(isTold);
+  t.is(await nodes.ask("a", (cluster) => codeOf(cluster.ready())), "COTERIE_STOPPED");
+  nodes.world.crash("a");
+  nodes.world.wipe("a");
+  await nodes.start("a");
+  t.true(await nodes.up("a"));
+  t.is(await nodes.ask("a", greeting), "hello");
+});
+
+test("a cluster shrinks to one node, which cannot leave", async (t) => {
+  const nodes = await began("shrink");
+  for (const id of ["c", "a"]) {
+    await nodes.ask(id, (cluster) => cluster.leave());
+    await nodes.ask(id, (cluster) => cluster.close());
+    nodes.world.crash(id);
+  }
+  t.is(await nodes.ask("b", greeting), "hello");
+  t.is(await nodes.ask("b", (cluster) => codeOf(cluster.leave())), "CLUSTER_MEMBER");
+});
+
+test("any node moves the leaders, and learns how far the others are", async (t) => {
+  const nodes = await began("leaders");
+  const leaders = () => Object.values(nodes.world.node("a").status().groups).map(({ leader }) => leader);
+  for (const to of ["b", "c"]) {
+    await nodes.ask("a", (cluster) => cluster.transferLeadership({ to }));
+    t.deepEqual(leaders(), [to, to]);
+  }
+  await nodes.ask("a", (cluster) => cluster.transferLeadership({ group: "store" }));
+  t.is(leaders()[0], "c");
+  t.not(leaders()[1], "c");
+  for (const wrong of [{ to: "x" }, { group: "x" }])
+    t.is(await nodes.ask("a", (cluster) => codeOf(cluster.transferLeadership(wrong))), "CLUSTER_MEMBER");
+  await nodes.world.runFor(1_000);
+  nodes.world.crash("b");
+  const reports = await nodes.ask("a", (cluster) => cluster.reports());
+  t.deepEqual([...reports].map(([id, { behind }]) => [id, behind]).sort(), [
+    ["a", 0],
+    ["c", 0],
+  ]);
+});
+
+test("a worker on a follower gets a job without waiting for a heartbeat", async (t) => {
+  const nodes = await began("latency");
+  await nodes.ask("c", async (cluster) => (await cluster.tasks()).work("echo", ({ input }) => input));
+  await nodes.ask("a", (cluster) => cluster.transferLeadership({ to: "b" }));
+  const took = await nodes.ask("a", async (cluster) => {
+    const tasks = await cluster.tasks();
+    await tasks.run("echo", 0);
+    await sleep(cluster, 3_000);
+    const from = nodes.world.now;
+    await tasks.run("echo", 1);
+    return nodes.world.now - from;
+  });
+  t.true(took < 100, `${took} ms of virtual time`);
+});
+
+for (const kind of ["task", "message"])
+  test(`closing ends within its limit, and another node gets the ${kind} that was in progress at once`, async (t) => {
+    const nodes = await began("closing");
+    const seen = [];
+    const work = async (cluster, handle) => {
+      if (kind === "task") await (await cluster.tasks()).work("long", handle);
+      else (await (await cluster.queues()).open("long")).notify(handle);
+    };
+    await nodes.ask("a", async (cluster) => {
+      await work(cluster, ({ signal }) => {
+        signal.addEventListener("abort", () => seen.push("aborted"));
+        return sleep(cluster, 600_000);
+      });
+      if (kind === "task") await (await cluster.tasks()).add("long", null);
+      else await (await (await cluster.queues()).open("long")).put(null);
+      await sleep(cluster, 500);
+    });
+    await nodes.ask("b", (cluster) => work(cluster, () => void seen.push("done")));
+    const from = nodes.world.now;
+    await nodes.ask("a", (cluster) => cluster.close({ timeoutMs: 4_000 }));
+    const took = nodes.world.now - from;
+    t.true(took <= 4_000 && (kind === "message" || took >= 2_000), `${took} ms of virtual time`);
+    await nodes.world.runFor(500);
+    t.deepEqual(seen, ["aborted", "done"]);
+    t.is(await nodes.ask("a", (cluster) => codeOf(cluster.store())), "COTERIE_STOPPED");
+  });
+
+test("without a majority, open services are still returned, ready fails, and closing ends within its limit", async (t) => {
+  const nodes = await began("alone");
+  await nodes.ask("a", async (cluster) => {
+    await Promise.all([cluster.store(), (await cluster.tasks()).work("x", () => {})]);
+    await hold(cluster, "held");
+  });
+  for (const id of ["b", "c"]) nodes.world.crash(id);
+  await nodes.world.runFor(2_000);
+  const stale = async (cluster) => (await cluster.store()).get("greeting", { consistency: "stale" });
+  t.is((await nodes.ask("a", stale)).value, "hello");
+  await t.throwsAsync(
+    nodes.ask("a", (cluster) => cluster.ready({ timeoutMs: 500 })),
+    { name: "TimeoutError" },
+  );
+  const from = nodes.world.now;
+  await nodes.ask("a", (cluster) => cluster.close({ timeoutMs: 3_000 }));
+  t.true(nodes.world.now - from <= 3_000, `${nodes.world.now - from}`);
+  t.deepEqual(nodes.world.failures, []);
+});
+
+test("documents survive when the only node that had them is replaced", async (t) => {
+  const nodes = new Nodes("documents", ["a", "b"]);
+  await nodes.start("a", { founders: ["a"] });
+  await nodes.up("a");
+  await nodes.ask("a", async (cluster) =>
+    (await cluster.documents()).use("notes", (text) => text.insert(0, "milk")),
+  );
+  await nodes.start("b", joining);
+  await nodes.up("b");
+  await nodes.ask("b", (cluster) => cluster.ready());
+  await nodes.ask("a", (cluster) => cluster.leave());
+  nodes.world.crash("a");
+  t.is(await nodes.ask("b", async (cluster) => (await cluster.documents()).use("notes", String)), "milk");
+});
+
+test("metrics for Prometheus have one family for all groups", async (t) => {
+  const text = (await began("metrics")).world.node("b").prometheus();
+  t.regex(
+    text,
+    /^# TYPE coterie_raft_term gauge\ncoterie_raft_term\{group="cluster"\} \d+\ncoterie_raft_term\{group="store"\} \d+$/m,
+  );
+  t.regex(text, /^coterie_cluster_voters_up 3$/m);
+  for (const line of text.trimEnd().split("\n"))
+    t.regex(line, /^(# TYPE \w+ (counter|gauge|untyped)|\w+(\{group="\w+"\})? [-+\w.]+)$/);
+});
