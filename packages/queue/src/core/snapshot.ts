@@ -176,7 +176,7 @@ function take(state: State, record: Exclude<StoredRecord, Head>): void {
   else if ("messages" in record)
     for (const { body, ...stored } of record.messages) {
       const message: Message = { ...usual, ...stored, body: bodyOf(body) };
-      state.enter(message);
+      state.change(undefined, message);
       if (message.session !== 0) state.sessions.get(message.session)!.held.add(message.id);
     }
   else {

@@ -55,9 +55,11 @@ export class State {
   /** Replaces a message record, and updates all indexes. `before` is undefined for a new message, `after` for a deleted one. */
   change(before: Message | undefined, after: Message | undefined): void {
     if (before !== undefined) this.#leave(before);
-    if (before !== undefined && before.queue !== after?.queue)
-      this.queues.get(before.queue)!.numbers.delete(before.id);
-    if (after !== undefined) this.enter(after);
+    if (before?.queue !== after?.queue) {
+      if (before !== undefined) this.queues.get(before.queue)!.numbers.delete(before.id);
+      if (after !== undefined) this.queues.get(after.queue)!.numbers.set(after.id, undefined);
+    }
+    if (after !== undefined) this.#enter(after);
     else if (before !== undefined) this.messages.delete(before.id);
     if (before !== undefined && before.key !== "") this.#advance(this.queues.get(before.queue)!, before.key);
   }
@@ -68,10 +70,9 @@ export class State {
     if (dueAt(message) < Number.POSITIVE_INFINITY) this.#timers.delete(message);
   }
 
-  enter(message: Message): void {
+  #enter(message: Message): void {
     const queue = this.queues.get(message.queue)!;
     this.messages.set(message.id, message);
-    queue.numbers.set(message.id, undefined);
     queue.enter(message);
     const place = placeOf(message);
     if (place === "ready" || place === "suspect") this.touched.add(queue);
