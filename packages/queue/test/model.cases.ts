@@ -299,3 +299,19 @@ test.serial("a queue can be purged while a member that may have an earlier relea
   const purge = { type: "purge", queue: "q" };
   t.deepEqual(proposed, [{ ...purge, version: 1 }, purge, purge]);
 });
+
+test.serial("a paused queue does not deliver the next suspect of a lost process", (t) => {
+  const scene = new Scene();
+  const pause = (isPaused) => scene.do({ type: "pause", queue: "q", isPaused, version: 2 });
+  scene.consume(scene.session("lost", 50), 2);
+  for (const text of ["a", "b"]) scene.put(text);
+  scene.pass(52);
+  const session = scene.session("x");
+  scene.consume(session, 2);
+  scene.taken();
+  pause(true);
+  scene.end("a");
+  t.deepEqual(scene.taken(), []);
+  pause(false);
+  t.deepEqual(scene.taken(), [`b>${session}`]);
+});
