@@ -207,3 +207,45 @@ test("a late acknowledgement from before the restore commits nothing", (t) => {
   cores.down.clear();
   t.deepEqual([logs(cores.run(1_000)), restoring(cores)], [["1", "1", "1"], []]);
 });
+
+test("a member keeps the marks of the remaining voters when another one is removed", (t) => {
+  const cores = group(["a", "b", "c", "d"]);
+  cores.leader.core.changeMembers({ voters: voters(...abc), learners: [] }, cores.now);
+  cores.run(200).restart("b");
+  cores.replaceDisk("c");
+  t.deepEqual(cores.run(1_500).get("c").is.strangerTo.slice(0, 2), ["a", "b"]);
+});
+
+test("a silent voter is greeted every other heartbeat, and answers for an earlier folder count for nothing", (t) => {
+  const answers = group().sent.filter(
+    ({ to, message }) => to === "c" && message.body.$case === "greetingAnswer",
+  );
+  const cores = new RunningCores(abc, { marksFolder: true });
+  cores.down = new Set(["a", "b"]);
+  cores.replaceDisk("c");
+  cores.drop();
+  for (const answer of answers) cores.receive(answer);
+  t.deepEqual([cores.run(4_000).count("greeting"), cores.count("voteRequest")], [40, 0]);
+});
+
+test("a restored member stays out until it has the leader's new entry itself", (t) => {
+  const cores = group();
+  cores.restore("c", cores.backup("c"));
+  cores.filter = (e) => (e.to === "c" && e.message.body.$case === "appendRequest" ? undefined : e);
+  t.deepEqual([restoring(cores.run(1_000)), cores.leader.is.commitIndex], [["c"], 2]);
+  cores.filter = (e) => e;
+  t.deepEqual(restoring(cores.run(500)), []);
+});
+
+test("a member that compared restored logs still reports itself as unsure after a restart, and no other does", (t) => {
+  for (const isCompared of [true, false]) {
+    const cores = group();
+    if (isCompared) for (const id of abc) cores.restore(id, cores.backup(id));
+    cores.filter = (e) => (e.from === "c" && !e.message.newborn ? undefined : e);
+    cores.run(300).restart("b");
+    cores.restore("a", cores.backup("a"));
+    cores.down.add("c");
+    cores.sent = [];
+    t.is(unsureReports(cores.run(100)) > 0, isCompared);
+  }
+});

@@ -130,3 +130,37 @@ test("members campaign in turns, in an order that differs between groups and ski
   }
   t.is(firsts.size, 3);
 });
+
+test("a repeated request to rest, or its answer, wakes no member, and any other message does", (t) => {
+  const cores = resting();
+  const last = (from, to) => cores.sent.findLast((e) => e.from === from && e.to === to);
+  for (const envelope of [last("a", "b"), last("b", "a")]) cores.receive(envelope);
+  t.deepEqual(quiet(cores.run(50)), abc);
+  const value = { preVote: true, lastLogIndex: 9, lastLogTerm: 9, transfer: false };
+  cores.receive({ from: "c", to: "b", message: { term: 2, body: { $case: "voteRequest", value } } });
+  t.deepEqual(
+    [quiet(cores.run(50)), cores.count("voteResponse")],
+    [[], 4],
+    "b asks its leader, and does not vote",
+  );
+  cores.receive(last("b", "a"));
+  t.deepEqual(quiet(cores.run(700)), abc);
+});
+
+test("a confirmation from before the last write does not let a leader rest", (t) => {
+  const cores = resting();
+  const old = cores.sent.findLast(({ from }) => from === "c");
+  cores.filter = (e) => (e.from === "c" && e.message.body.$case === "heartbeatResponse" ? old : e);
+  t.false(cores.put("a", "1").run(1_000).leader.is.isQuiet);
+});
+
+test("a read keeps its member awake until it is confirmed, and a lost leader is not followed into rest", (t) => {
+  const cores = resting();
+  cores.filter = (e) => (e.message.body.$case === "readRequest" ? undefined : e);
+  cores.get("b").core.read(cores.now);
+  t.false(cores.run(1_500).get("b").is.isQuiet);
+  cores.filter = (e) => e;
+  t.deepEqual([quiet(cores.run(1_500)), cores.effects("b", "read-ready").length], [abc, 1]);
+  cores.get("c").core.peerChanged("a", false, cores.now);
+  t.false(cores.run(1_500).get("c").is.isQuiet);
+});

@@ -123,3 +123,24 @@ test("a follower's commands are accepted after its restart, and by a leader that
   }
   t.deepEqual(commands(cores.get("a")), ["1", "2", "b", "a"]);
 });
+
+test("a joint configuration is left only once it is committed, by a leader that has committed in its term", (t) => {
+  const cores = new RunningCores(abc).start();
+  const leave = (id) => cores.get(id).core.leaveJoint(cores.now);
+  change(cores, { voters: voters("a", "b"), explicitLeave: true });
+  t.is(leave("a"), "in-progress");
+  cores.run(200).leader.core.transferLeadership("b", cores.now);
+  cores.filter = (e) => (e.message.body.$case === "appendRequest" ? undefined : e);
+  t.is(cores.run(100).leader.id, "b");
+  t.is(leave("b"), "in-progress");
+  cores.filter = (e) => e;
+  cores.run(300);
+  t.is(leave("b"), 4);
+});
+
+test("giving up a commit quorum needs a joint configuration, also with a change of one voter", (t) => {
+  const cores = new RunningCores(abc).start();
+  change(cores, { voters: voters(...abc), commitQuorum: 3 });
+  change(cores.run(200), { voters: voters("a", "b"), commitQuorum: 0 });
+  t.true(cores.leader.is.members.isJoint);
+});
