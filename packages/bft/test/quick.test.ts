@@ -10,3 +10,4 @@ import "./requests.cases.ts";
 import "./restarts.cases.ts";
 import "./stake.cases.ts";
 import "./validators.cases.ts";
+import "./votes.cases.ts";
