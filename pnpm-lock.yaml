@@ -671,12 +671,31 @@ importers:
       '@coterie/cluster':
         specifier: workspace:^
         version: link:../cluster
+      '@coterie/coordination':
+        specifier: workspace:^
+        version: link:../coordination
       '@coterie/host':
         specifier: workspace:^
         version: link:../host
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../state-machine
+      '@coterie/store':
+        specifier: workspace:^
+        version: link:../store
+    devDependencies:
+      '@coterie/browser':
+        specifier: workspace:*
+        version: link:../../tools/browser
+      '@coterie/crdt':
+        specifier: workspace:^
+        version: link:../crdt
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.65.1
 
   packages/coordination:
     dependencies:

@@ -1,7 +1,11 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
 
-/** What a user may do: see everything, or also act. Undefined: nothing. */
-export type Access = "read" | "write" | { readonly user: string; readonly may: "read" | "write" } | undefined;
+/** What a user may do: see everything, or also act. `actions` names actions that a reader may use. Undefined: nothing. */
+export type Access =
+  | "read"
+  | "write"
+  | { readonly user: string; readonly may: "read" | "write"; readonly actions?: readonly string[] }
+  | undefined;
 
 /** A request as the console sees it, whichever server it comes from. */
 export interface ConsoleRequest {
@@ -27,7 +31,9 @@ const proxyHeaders = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
 export function localAccess({ remoteAddress, header }: ConsoleRequest): Access {
   const isLocal = remoteAddress !== undefined && loopback.test(remoteAddress);
   const isDirect = proxyHeaders.every((name) => header(name) === undefined);
-  return isLocal && isDirect && localHost.test(header("host") ?? "") ? "write" : undefined;
+  const [host = "", origin] = [header("host"), header("origin")];
+  const isSameOrigin = origin === undefined || origin === `http://${host}` || origin === `https://${host}`;
+  return isLocal && isDirect && isSameOrigin && localHost.test(host) ? "write" : undefined;
 }
 
 const cookieName = "coterie-console";
@@ -41,11 +47,32 @@ export function formToken({ header }: ConsoleRequest): { readonly token: string;
   return { token: found ?? randomBytes(24).toString("base64url"), isNew: found === undefined };
 }
 
-export const cookieOf = (token: string): string => `${cookieName}=${token}; HttpOnly; SameSite=Strict`;
+export const cookieOf = (token: string): string => `${cookieName}=${token}; HttpOnly; SameSite=Lax`;
 
 /** Whether a form was sent by a page of this console. */
 export function isOwnForm(request: ConsoleRequest, repeated: string | null): boolean {
   const { token, isNew } = formToken(request);
   const [a, b] = [Buffer.from(token), Buffer.from(repeated ?? "")];
-  return !isNew && a.length === b.length && timingSafeEqual(a, b);
+  // Pages on other ports and subdomains can set the cookie, but the browser says where a form comes from.
+  const isSameOrigin = ["same-origin", "none"].includes(request.header("sec-fetch-site") ?? "none");
+  return isSameOrigin && !isNew && a.length === b.length && timingSafeEqual(a, b);
 }
+
+/** What a user who has access may do. */
+export interface Rights {
+  readonly user: string;
+  readonly may: "read" | "write";
+  /** The labels of actions that a reader may use. */
+  readonly actions: readonly string[];
+}
+
+/** Anything but a valid `Access` denies access, because `user && "write"` may also be null, false or empty. */
+export function rightsOf(access: Access): Rights | undefined {
+  const given: Partial<Rights> = (typeof access === "string" ? { may: access } : access) || {};
+  const { user = "", may, actions } = given;
+  if (may !== "read" && may !== "write") return undefined;
+  return { user: String(user), may, actions: Array.isArray(actions) ? actions : [] };
+}
+
+export const mayUse = ({ may, actions }: Rights, label: string): boolean =>
+  may === "write" || actions.includes(label);

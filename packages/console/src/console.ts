@@ -1,178 +1,166 @@
-import { type Clock, errorText, TimeoutError } from "@coterie/host";
-import { type Access, type ConsoleRequest, cookieOf, formToken, isOwnForm } from "./access.ts";
-import { type Answer, headers } from "./answer.ts";
-import { type Html, html } from "./html.ts";
-import type { Panel } from "./panel.ts";
+import { randomBytes } from "node:crypto";
+import { type Clock, errorText } from "@coterie/host";
 import {
-  type ListView,
-  linkTo,
-  type Problem,
-  renderFrame,
-  renderList,
-  renderOverview,
-  renderQuestion,
-} from "./render.ts";
-import { script, style } from "./style.ts";
+  type Access,
+  type ConsoleRequest,
+  cookieOf,
+  formToken,
+  isOwnForm,
+  mayUse,
+  rightsOf,
+} from "./access.ts";
+import { ActionLog } from "./action-log.ts";
+import { linkTo, placeOf } from "./address.ts";
+import { type Answer, headers } from "./answer.ts";
+import { assetNamed } from "./assets/index.ts";
+import { carryOut } from "./carry-out.ts";
+import { orderOf } from "./forms.ts";
+import type { Html } from "./html.ts";
+import type { ConsoleOptions } from "./options.ts";
+import { pagerFor } from "./paging.ts";
+import type { Figure, Panel } from "./panel.ts";
+import { type Decision, historyPanel, historyTitle } from "./panels/history.ts";
+import { withTimeLimit } from "./time-limit.ts";
+import { type Notice, renderFrame, renderMessage, renderNotice, sectionOf } from "./views/frame.ts";
+import { renderList, type Tab } from "./views/list.ts";
+import { type Reported, renderOverview } from "./views/overview.ts";
+import { renderQuestion } from "./views/question.ts";
+import type { Visit } from "./views/visit.ts";
 
-/** One thing that a user has done here. */
-interface Deed {
-  readonly at: Date;
-  readonly user: string;
-  readonly what: string;
-  readonly result: string;
+/** What the pages show. */
+export interface Subject {
+  readonly clock: Clock;
+  readonly panels: readonly Panel[];
+  /** Returns the sentence under the heading of the first page. */
+  readonly summary: () => string;
+  readonly decisions: () => readonly Decision[];
 }
 
-const deedsMax = 1_000;
 const rowsMax = 100;
-const answerMs = 10_000;
+const rowsMs = 8_000;
+/** The time for numbers and problems. One silent panel must not hold up a page that shows many. */
+const glanceMs = 2_000;
 
-/** Shows panels as web pages. `summary` returns the last line of the first page. */
+/** Shows panels as web pages. */
 export class Pages {
   readonly #title: string;
+  readonly #subject: Subject;
   readonly #panels: readonly Panel[];
-  readonly #summary: () => string;
-  readonly #clock: Clock;
-  readonly #deeds: Deed[] = [];
+  readonly #log: ActionLog;
 
-  constructor(panels: readonly Panel[], summary: () => string, title: string, clock: Clock) {
-    this.#clock = clock;
+  constructor(subject: Subject, { title = "Coterie", panels = [], onAction }: ConsoleOptions) {
     this.#title = title;
-    this.#summary = summary;
-    this.#panels = [...panels, this.#history()];
+    this.#subject = subject;
+    this.#log = new ActionLog(subject.clock, onAction);
+    const all = [...subject.panels, ...panels];
+    if (!all.some((panel) => panel.title === historyTitle))
+      all.push(historyPanel(this.#log, subject.decisions));
+    // A panel of the program replaces a panel of the cluster with the same title.
+    this.#panels = [...new Map(all.map((panel) => [panel.title, panel])).values()];
   }
 
-  /** What was done on this page, in this process since its start. */
-  #history(): Panel {
+  async answer(request: ConsoleRequest, access: Access): Promise<Answer> {
+    const asset = assetNamed(request.query.get("asset"));
+    if (asset !== undefined) return asset;
+    const rights = rightsOf(access);
+    if (rights === undefined) {
+      const text =
+        "Your login does not allow you to see this page. Without a login, it can only be opened on the machine itself.";
+      const frame = renderFrame({ title: this.#title, content: renderMessage("No access", text) });
+      return { status: 403, body: frame.text, headers };
+    }
+    const { token, isNew } = formToken(request);
+    const visit: Visit = {
+      place: placeOf(request.query),
+      rights,
+      token,
+      once: randomBytes(12).toString("base64url"),
+      now: this.#subject.clock.wall(),
+    };
+    const answer = await this.#route(request, visit);
+    return isNew ? { ...answer, headers: { ...answer.headers, "set-cookie": cookieOf(token) } } : answer;
+  }
+
+  async #route(request: ConsoleRequest, visit: Visit): Promise<Answer> {
+    const name = visit.place.panel;
+    if (name === "") return this.#page(200, visit, undefined, await this.#overview(visit));
+    const panel = this.#panels.find(({ title }) => title === name);
+    if (panel === undefined)
+      return this.#page(404, visit, undefined, renderMessage("Not found", `There is no page ${name}.`));
+    return request.method === "POST" ? this.#act(request, visit, panel) : this.#list(visit, panel);
+  }
+
+  async #act(request: ConsoleRequest, visit: Visit, panel: Panel): Promise<Answer> {
+    const form = new URLSearchParams(await request.body());
+    const order = orderOf(form, panel);
+    // The script shows the result in the page that is open. Other callers get a whole page.
+    const isScript = request.header("x-console-script") !== undefined;
+    const reply = (status: number, content: Html): Answer =>
+      isScript ? { status, body: content.text, headers } : this.#page(status, visit, panel, content);
+    if (!isOwnForm(request, form.get("token")) || !mayUse(visit.rights, order.action?.label ?? "")) {
+      const result =
+        "Not allowed, so nothing was changed. Open the page again, and check that you may make changes.";
+      return reply(403, renderNotice({ state: "failed", result }));
+    }
+    const outcome = await carryOut({ panel, order, visit, log: this.#log, clock: this.#subject.clock });
+    const isFromOverview = form.get("from") === "overview";
+    const back = isFromOverview ? { panel: "" } : { ...visit.place, done: "" };
+    if ("question" in outcome) return reply(200, renderQuestion(visit, outcome.question, back));
+    if ("refusal" in outcome) return reply(400, renderNotice({ state: "failed", result: outcome.refusal }));
+    if (isScript) return reply(200, renderNotice(outcome.record));
+    // After a redirect, a reload only repeats the reading.
     return {
-      title: "Done here",
-      columns: ["when", "who", "what", "result"],
-      rows: async ({ after }) => {
-        const from = Number(after || 0);
-        const rows = this.#deeds.toReversed().slice(from, from + rowsMax);
-        return {
-          rows: rows.map(({ at, user, what, result }, i) => {
-            return { id: String(from + i), cells: [at.toISOString(), user, what, result] };
-          }),
-          next: from + rowsMax < this.#deeds.length ? String(from + rowsMax) : undefined,
-        };
-      },
+      status: 303,
+      body: "",
+      headers: { ...headers, location: linkTo({ ...back, done: outcome.id }) },
     };
   }
 
-  /** Answers a request. Ends everything that takes too long. */
-  async answer(request: ConsoleRequest, access: Access): Promise<Answer> {
-    const late = new AbortController();
-    const error = (): void => late.abort(new TimeoutError(`There was no answer within ${answerMs} ms.`));
-    const cancel = this.#clock.wake(this.#clock.now() + answerMs, error);
-    try {
-      return await this.#answer(request, access, late.signal);
-    } finally {
-      cancel();
-    }
-  }
-
-  async #answer(request: ConsoleRequest, access: Access, signal: AbortSignal): Promise<Answer> {
-    const { query, method } = request;
-    const asset = query.get("asset");
-    if (asset === "style") return file("text/css", style);
-    if (asset === "script") return file("text/javascript", script);
-    if (access === undefined)
-      return this.#page(
-        403,
-        undefined,
-        html`<h2>No access</h2><p>Your login does not allow you to see this page. Without a login, it can only be opened on the machine itself.</p>`,
-      );
-    const { user, may } = typeof access === "string" ? { user: "", may: access } : access;
-    const name = query.get("panel");
-    const panel = this.#panels.find(({ title }) => title === name);
-    if (name !== null && panel === undefined)
-      return this.#page(404, undefined, html`<h2>There is no page ${name}</h2>`);
-    if (panel === undefined) return this.#page(200, undefined, await this.#overview(signal));
-    const { token, isNew } = formToken(request);
-    const cookie = isNew ? { "set-cookie": cookieOf(token) } : {};
-    const view = { panel, token: may === "write" ? token : undefined };
-    if (method !== "POST") return this.#list(request, { ...view, notice: undefined }, signal, cookie);
-    const form = new URLSearchParams(await request.body());
-    if (may !== "write" || !isOwnForm(request, form.get("token")))
-      return this.#page(
-        403,
-        panel,
-        html`<h2>Not allowed</h2><p>Nothing was changed. Open the page again, and check that you may make changes.</p>`,
-      );
-    const ids = form.getAll("id");
-    const action = panel.actions?.find(({ label }) => label === form.get("action"));
-    const here = linkTo({
-      panel: panel.title,
-      search: query.get("search") ?? "",
-      after: query.get("after") ?? "",
+  async #list(visit: Visit, panel: Panel): Promise<Answer> {
+    const { search, after, within } = visit.place;
+    const reading = withTimeLimit(this.#subject.clock, rowsMs, (signal) => {
+      const query = { search, after, limit: rowsMax, signal };
+      return panel.rows({ ...query, within, pageOf: pagerFor(query) });
     });
-    if (action?.asksFirst && ids.length > 0 && form.get("sure") !== "yes")
-      return this.#page(200, panel, renderQuestion(panel, action, ids, token, here));
-    const notice = await this.#act(action, ids, user, signal);
-    return this.#list(request, { ...view, notice }, signal, cookie);
+    const [page, tabs] = await Promise.all([reading.catch(errorText), this.#tabs(panel, within)]);
+    const status = typeof page === "string" ? 503 : 200;
+    return this.#page(status, visit, panel, renderList(visit, { panel, page, tabs }));
   }
 
-  async #act(
-    action: NonNullable<Panel["actions"]>[number] | undefined,
-    ids: readonly string[],
-    user: string,
-    signal: AbortSignal,
-  ): Promise<NonNullable<ListView["notice"]>> {
-    if (action === undefined) return { text: "There is no such action.", isBad: true };
-    if (ids.length === 0)
-      return { text: `Select what you want to ${action.label.toLowerCase()}.`, isBad: true };
-    const [result, isBad] = await action.run(ids, signal).then(
-      (text) => [text, false] as const,
-      (error: unknown) => [errorText(error), true] as const,
-    );
-    const what = `${action.label}: ${ids.slice(0, 5).join(", ")}${ids.length > 5 ? ` and ${ids.length - 5} more` : ""}`;
-    this.#deeds.push({ at: new Date(this.#clock.wall()), user, what, result });
-    if (this.#deeds.length > deedsMax) this.#deeds.shift();
-    return { text: result, isBad };
-  }
-
-  async #list(
-    { query }: ConsoleRequest,
-    view: Pick<ListView, "panel" | "token" | "notice">,
-    signal: AbortSignal,
-    cookie: Readonly<Record<string, string>>,
-  ): Promise<Answer> {
-    const [search, after] = [query.get("search") ?? "", query.get("after") ?? ""];
-    try {
-      const page = await view.panel.rows({ search, after, limit: rowsMax, signal });
-      return this.#page(200, view.panel, renderList({ ...view, page, search, after }), cookie);
-    } catch (error) {
-      const content = html`<h2>${view.panel.title}</h2><p class="notice bad">${errorText(error)}</p>`;
-      return this.#page(503, view.panel, content);
-    }
-  }
-
-  async #overview(signal: AbortSignal): Promise<Html> {
-    const reports = this.#panels.map(async (panel): Promise<readonly Problem[]> => {
-      const texts =
-        (await panel.problems?.(signal).catch((error) => [`${panel.title}: ${errorText(error)}`])) ?? [];
-      return texts.map((text) => ({ panel, text }));
+  async #tabs(open: Panel, within: string): Promise<readonly Tab[]> {
+    const panels = this.#panels.filter((panel) => sectionOf(panel) === sectionOf(open) && !panel.isHidden);
+    if (panels.length < 2 || open.isHidden) return [];
+    const tabs = panels.map(async (panel) => {
+      const count = await this.#glance(async (signal) => panel.count?.(signal, within)).catch(() => null);
+      return { panel, count };
     });
-    return renderOverview(this.#summary(), (await Promise.all(reports)).flat());
+    return Promise.all(tabs);
   }
 
-  #page(
-    status: number,
-    panel: Panel | undefined,
-    content: Html,
-    more: Readonly<Record<string, string>> = {},
-  ): Answer {
-    const { text } = renderFrame({ title: this.#title, panels: this.#panels, panel, content });
-    return { status, body: text, headers: { ...headers, ...more } };
+  #glance<Result>(work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    return withTimeLimit(this.#subject.clock, glanceMs, work);
+  }
+
+  async #overview(visit: Visit): Promise<Html> {
+    const reports = this.#panels.map(async (panel): Promise<Reported> => {
+      if (!(panel.problems || panel.figures)) return { panel, problems: [], figures: [] };
+      const [problems, figures] = await Promise.all([
+        this.#glance(async (signal) => panel.problems?.(signal)).catch((error: unknown) => [
+          `${panel.title}: no answer. ${errorText(error)}`,
+        ]),
+        this.#glance(async (signal) => panel.figures?.(signal)).catch((): Figure[] => [
+          { label: panel.title, value: null },
+        ]),
+      ]);
+      const all = (problems ?? []).map((one) => (typeof one === "string" ? { text: one } : one));
+      return { panel, problems: all, figures: figures ?? [] };
+    });
+    return renderOverview(visit, this.#subject.summary(), await Promise.all(reports));
+  }
+
+  #page(status: number, { place, rights }: Visit, panel: Panel | undefined, content: Html): Answer {
+    const notice: Notice | undefined = this.#log.get(place.done);
+    const frame = renderFrame({ title: this.#title, panels: this.#panels, panel, rights, notice, content });
+    return { status, body: frame.text, headers };
   }
 }
-
-const file = (type: string, body: string): Answer => ({
-  status: 200,
-  body,
-  headers: {
-    "content-type": `${type}; charset=utf-8`,
-    "cache-control": "max-age=60",
-    "x-content-type-options": "nosniff",
-  },
-});

@@ -1,32 +1,36 @@
 import type { Cluster } from "@coterie/cluster";
-import { Pages } from "./console.ts";
-import type { ConsoleOptions } from "./options.ts";
-import { keysPanel } from "./panels/keys.ts";
-import { locksPanel } from "./panels/locks.ts";
-import { groupsPanel, membersPanel } from "./panels/members.ts";
-import { failedPanel, queuesPanel } from "./panels/queues.ts";
+import { systemClock } from "@coterie/host";
+import { Pages, type Subject } from "./console.ts";
+import { ConsoleOptionError } from "./errors.ts";
+import { type ConsoleOptions, checkOptions } from "./options.ts";
+import { clusterSubject } from "./panels/cluster.ts";
 import { type Console, serve } from "./serve.ts";
 
 export type { Access } from "./access.ts";
+export type { ActionRecord } from "./action-log.ts";
+export { ConsoleOptionError } from "./errors.ts";
 export type { ConsoleOptions } from "./options.ts";
-export type { Action, Page, PageQuery, Panel, Row } from "./panel.ts";
+export type * from "./panel.ts";
 export type { Console } from "./serve.ts";
 
-/** Creates web pages that show a cluster, and let authorized users act on it. */
-export function createConsole(cluster: Cluster, options: ConsoleOptions = {}): Console {
-  const panels = [membersPanel, groupsPanel, queuesPanel, failedPanel, locksPanel, keysPanel].map((create) =>
-    create(cluster),
-  );
-  const summary = (): string => {
-    const { members, id } = cluster.status();
-    const alive = members.filter(({ state }) => state === "alive").length;
-    return `${alive} of ${members.length} nodes answer, seen from ${id}.`;
-  };
-  const pages = new Pages(
-    [...panels, ...(options.panels ?? [])],
-    summary,
-    options.title ?? "Coterie",
-    cluster.host.clock,
-  );
-  return serve(pages, options.authorize);
+/**
+ * Creates web pages that show a cluster, and let authorized users act on it. Without a cluster, pass only the options: the
+ * pages then show only `panels`. Throws `ConsoleOptionError`.
+ */
+export function createConsole(
+  clusterOrOptions: Cluster | ConsoleOptions,
+  clusterOptions: ConsoleOptions = {},
+): Console {
+  if (clusterOrOptions instanceof Promise)
+    throw new ConsoleOptionError("createConsole needs a cluster: await openCluster().");
+  const cluster =
+    typeof (clusterOrOptions as Partial<Cluster> | null)?.status === "function"
+      ? (clusterOrOptions as Cluster)
+      : undefined;
+  const options = cluster ? clusterOptions : (clusterOrOptions as ConsoleOptions);
+  checkOptions(options);
+  const subject: Subject = cluster
+    ? clusterSubject(cluster)
+    : { clock: systemClock(), panels: [], summary: () => "", decisions: () => [] };
+  return serve(new Pages(subject, options), options.authorize);
 }

@@ -1,3 +1,28 @@
+/** Refers to a page of the console. */
+export interface Link {
+  /** The title of a panel. */
+  readonly panel: string;
+  /** Limits the panel to one part, such as one queue. */
+  readonly within?: string;
+  readonly search?: string;
+}
+
+export type Tone = "good" | "warn" | "bad" | "lead" | "quiet";
+
+/** Text with a style or a link. */
+export interface TextCell {
+  readonly text: string | number;
+  readonly link?: Link | undefined;
+  readonly tone?: Tone | undefined;
+  /** `badge` has a border; `code` has a font of fixed width. */
+  readonly as?: "badge" | "code" | undefined;
+  /** Smaller text after the text. */
+  readonly note?: string | undefined;
+}
+
+/** One cell. `at` is a time in milliseconds since 1970. Null is shown as "no answer": use it for a value that is unknown. */
+export type Cell = string | number | TextCell | { readonly at: number } | { readonly bytes: number } | null;
+
 /** A part of a list, as requested by the page. */
 export interface PageQuery {
   /** What the user searches for; empty: everything. */
@@ -9,15 +34,34 @@ export interface PageQuery {
   readonly signal: AbortSignal;
 }
 
+/** What the console passes to `rows`. */
+export interface RowsQuery extends PageQuery {
+  /** `within` of the link that the user has followed; empty: everything. */
+  readonly within: string;
+  /**
+   * Makes the page from items in memory, in any order. Takes the items whose key contains `search`, in the order of their keys.
+   * Keys must be unique. Only the items of this page are passed to `rowOf`.
+   */
+  readonly pageOf: <Item>(
+    items: Iterable<Item>,
+    keyOf: (item: Item) => string,
+    rowOf: (item: Item) => Row,
+  ) => Page;
+}
+
 export interface Row {
   /** Identifies the row for actions. */
   readonly id: string;
-  /** One text for each column. */
-  readonly cells: readonly (string | number)[];
-  /** Long text that is shown when the user opens the row, such as the body of a message. */
-  readonly details?: string;
+  /** One cell for each column. */
+  readonly cells: readonly Cell[];
+  /** Long text that is shown when the user opens the row's last cell, such as the body of a message. */
+  readonly details?: string | undefined;
   /** Marks a row that needs attention. */
   readonly isProblem?: boolean;
+  /** The labels of the actions that this row offers. Default: all. */
+  readonly actions?: readonly string[];
+  /** The state of the row as the user sees it. Actions get it back, and can refuse if the row has changed. */
+  readonly revision?: number;
 }
 
 export interface Page {
@@ -25,28 +69,114 @@ export interface Page {
   /** `after` of the next page; undefined on the last page. */
   readonly next?: string | undefined;
   /** A sentence above the list. */
-  readonly summary?: string;
+  readonly summary?: string | undefined;
+  /** A sentence in a warning colour above the list, for instance that the rows may be out of date. */
+  readonly warning?: string | undefined;
+  /** Links next to the heading. */
+  readonly links?: readonly { readonly text: string; readonly link: Link }[];
+  /** The sentence for a list without rows. */
+  readonly empty?: string | undefined;
 }
 
-/** Something that a user can do with selected rows. */
-export interface Action {
-  /** The text of the button: `Retry`. */
+export interface ActionContext {
+  /** What the user has entered in the action's `field`. A time is given in ISO 8601. */
+  readonly value: string;
+  /** `within` of the page on which the user has acted. */
+  readonly within: string;
+  /** The `revision` of each row as the user saw it, by id. */
+  readonly revisions: ReadonlyMap<string, number>;
+  /** The name that `authorize` has returned; empty without one. */
+  readonly user: string;
+}
+
+/** A value that an action needs. */
+export interface Field {
   readonly label: string;
+  /** `lines` may be empty, the others must be filled in. Default: `text`. */
+  readonly type?: "text" | "lines" | "time";
+  /** Returns the value that the field has at first, and values to choose from. */
+  readonly prepare?: (
+    ids: readonly string[],
+    signal: AbortSignal,
+    context: ActionContext,
+  ) => Promise<{ readonly value?: string; readonly choices?: readonly string[] }>;
+}
+
+/** Something that a user can do. */
+export interface Action {
+  /** The name of the action, unique in its panel: `Retry`. */
+  readonly label: string;
+  /** A shorter text for the button. Default: `label`. */
+  readonly button?: string;
+  /**
+   * Where the action is offered. `rows`: on each row, and for selected rows. `row`: on each row only. `list`: above the list,
+   * without ids. `problem`: only by a problem on the first page. Default: `rows`.
+   */
+  readonly on?: "rows" | "row" | "list" | "problem";
   /** Asks the user before it begins. Use it for everything that cannot be undone. */
   readonly asksFirst?: boolean;
-  /** Acts on the rows with these ids. Resolves with a sentence for the user. */
-  readonly run: (ids: readonly string[], signal: AbortSignal) => Promise<string>;
+  /** Says what will happen, when the user is asked. */
+  readonly explanation?: string;
+  readonly field?: Field;
+  /** Acts on the rows with these ids. Resolves with a sentence for the user. The user also sees the message of an error. */
+  readonly run: (ids: readonly string[], signal: AbortSignal, context: ActionContext) => Promise<string>;
+}
+
+/** Something that needs attention. */
+export interface Problem {
+  readonly text: string;
+  /** Default: the panel that reports the problem. */
+  readonly link?: Link;
+  /** An action of the same panel that solves the problem. */
+  readonly action?: { readonly label: string; readonly ids: readonly string[] };
+  /** Whether the problem can wait. */
+  readonly isMinor?: boolean;
+}
+
+/** A number on the first page. */
+export interface Figure {
+  readonly label: string;
+  /** Null is shown as "no answer". */
+  readonly value: number | null;
+  readonly tone?: Tone | undefined;
+  /** Default: the panel that reports the figure. */
+  readonly link?: Link;
+  /** Whether the number counts events, and only grows. The page then draws the events per second. */
+  readonly isTotal?: boolean;
+}
+
+/** A node in the picture on the first page. */
+export interface PictureNode {
+  readonly id: string;
+  readonly role: "leader" | "voter" | "spare";
+  readonly isAway?: boolean;
 }
 
 /** A list with actions. The console shows it, so a panel needs no HTML. */
 export interface Panel {
   /** The title, which is also used in addresses. */
   readonly title: string;
+  /** Panels with the same section are tabs under one entry of the menu. Default: `title`. */
+  readonly section?: string;
+  /** The text of the panel's tab. Default: `title`. */
+  readonly tab?: string;
+  /** Whether the panel's tab keeps `within` of the tab that is open. */
+  readonly sharesWithin?: boolean;
+  /** Leaves the panel out of the tabs: the user reaches it through links. */
+  readonly isHidden?: boolean;
   readonly columns: readonly string[];
-  readonly rows: (query: PageQuery) => Promise<Page>;
+  readonly rows: (query: RowsQuery) => Promise<Page>;
   /** The label of the search field. Without it, the panel cannot be searched. */
   readonly search?: string;
   readonly actions?: readonly Action[];
-  /** Returns one sentence for each thing that needs attention. They are shown on the first page. */
-  readonly problems?: (signal: AbortSignal) => Promise<readonly string[]>;
+  /** Names a row in questions and in the list of what was done. Default: the id. */
+  readonly nameOf?: (id: string) => string;
+  /** Returns the number on the panel's tab. */
+  readonly count?: (signal: AbortSignal, within: string) => Promise<number>;
+  /** Returns what needs attention, for the first page. */
+  readonly problems?: (signal: AbortSignal) => Promise<readonly (string | Problem)[]>;
+  /** Returns numbers for the first page. */
+  readonly figures?: (signal: AbortSignal) => Promise<readonly Figure[]>;
+  /** Returns the nodes for the picture on the first page. */
+  readonly picture?: () => readonly PictureNode[];
 }

@@ -15,8 +15,11 @@ export function fromNode(request: IncomingMessage & { readonly body?: unknown })
     },
     remoteAddress: request.socket.remoteAddress,
     async body() {
-      if (typeof request.body === "string") return request.body;
-      if (typeof request.body === "object" && request.body !== null) return encoded(request.body);
+      const { body, readableEnded } = request;
+      if (typeof body === "string" || body instanceof Buffer) return body.toString();
+      // The JSON parser of Express 4 sets an empty object even if it has not read the body.
+      if (typeof body === "object" && body !== null && (readableEnded || Object.keys(body).length > 0))
+        return encoded(body);
       const chunks: Buffer[] = [];
       let bytes = 0;
       for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -33,7 +36,8 @@ export function fromNode(request: IncomingMessage & { readonly body?: unknown })
 function encoded(fields: object): string {
   const text = new URLSearchParams();
   for (const [name, value] of Object.entries(fields))
-    for (const one of Array.isArray(value) ? value : [value]) text.append(name, String(one));
+    for (const one of typeof value === "object" && value !== null ? Object.values(value) : [value])
+      text.append(name, String(one));
   return text.toString();
 }
 

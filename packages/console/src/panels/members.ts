@@ -1,53 +1,193 @@
-import type { Cluster } from "@coterie/cluster";
-import type { Panel } from "../panel.ts";
+import type { Cluster, ClusterMember, ClusterStatus } from "@coterie/cluster";
+import { counted, numberText } from "../format.ts";
+import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
+
+/** The group that holds the cluster's own record. Its leader is shown as the leader of the cluster. */
+const mainGroup = "cluster";
+/** A page waits this long for the other nodes. */
+const reportMs = 500;
+
+const isAway = ({ state }: ClusterMember): boolean => state === "failed" || state === "suspect";
+
+const present = ({ members }: ClusterStatus): readonly ClusterMember[] =>
+  members.filter(({ state, votes }) => state !== "left" || votes).sort((a, b) => (a.id < b.id ? -1 : 1));
+
+function roleOf({ id, votes }: ClusterMember, { groups }: ClusterStatus): PictureNode["role"] {
+  return groups[mainGroup]?.leader === id ? "leader" : votes ? "voter" : "spare";
+}
+
+/** The sentence under the heading of the first page. */
+export function healthOf(cluster: Cluster): string {
+  const status = cluster.status();
+  const members = present(status);
+  if (members.length === 1) return `${status.id} is the only node, so its data has no copy.`;
+  const alive = members.filter(({ state }) => state === "alive");
+  const voters = members.filter(({ votes }) => votes).length;
+  const margin = alive.filter(({ votes }) => votes).length - (Math.floor(voters / 2) + 1);
+  const outlook =
+    margin < 0
+      ? "Too few voters are left, so changes wait"
+      : margin === 0
+        ? "If a voter fails, changes will wait"
+        : `The cluster keeps working if ${counted(margin, "voter fails", "voters fail")}`;
+  return `${alive.length} of ${members.length} nodes answer, seen from ${status.id}. ${outlook}.`;
+}
+
+function stateCell(member: ClusterMember): Cell {
+  if (member.isLeaving && member.state === "alive") return { text: "leaving", tone: "warn" };
+  const tone = ({ alive: "good", suspect: "warn", failed: "bad", left: "bad" } as const)[member.state];
+  return {
+    text: `${member.state === "alive" ? "●" : "○"}\u00a0${member.state === "left" ? "stopped" : member.state}`,
+    tone,
+  };
+}
+
+function memberProblems(status: ClusterStatus): Problem[] {
+  const members = present(status);
+  const hasSpare = members.some(({ votes, state, isLeaving }) => !votes && state === "alive" && !isLeaving);
+  const advice = hasSpare
+    ? "A spare node will get its vote."
+    : "There is no spare node: start it again, or add another one.";
+  const away = members
+    .filter(({ state }) => state !== "alive")
+    .map(({ id, votes }): Problem => {
+      if (votes) return { text: `The voter ${id} does not answer. ${advice}` };
+      return {
+        text: `The spare node ${id} does not answer.`,
+        isMinor: true,
+        action: { label: "Take out", ids: [id] },
+      };
+    });
+  const versions = [
+    ...new Set(members.flatMap(({ state, version }) => (state === "alive" && version) || [])),
+  ];
+  const mixed = { text: `The nodes run different versions: ${versions.join(", ")}.`, isMinor: true };
+  return versions.length > 1 ? [...away, mixed] : away;
+}
 
 export function membersPanel(cluster: Cluster): Panel {
-  const isAway = ({ state }: { readonly state: string }): boolean =>
-    state === "failed" || state === "suspect";
   return {
     title: "Members",
-    columns: ["node", "address", "state", "votes"],
-    async rows() {
-      const members = cluster.status().members.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-      return {
-        rows: members.map((member) => ({
-          id: member.id,
-          cells: [member.id, member.address, member.state, member.votes ? "yes" : "no"],
+    columns: ["node", "role", "state", "leads", "version", "entries behind", "address"],
+    async rows({ signal, pageOf }) {
+      const reports = await cluster.reports({ signal, timeoutMs: reportMs });
+      const status = cluster.status();
+      const members = present(status);
+      const groups = Object.entries(status.groups);
+      const rowOf = (member: ClusterMember): Row => {
+        const { id, address, version, votes, state, isLeaving } = member;
+        const role = roleOf(member, status);
+        const leads = groups.flatMap(([name, { leader }]) => (leader === id ? [name] : []));
+        const behind = reports.get(id)?.behind;
+        const canLead = votes && state === "alive" && leads.length < groups.length;
+        return {
+          id,
+          cells: [
+            { text: id, note: id === status.id ? "this node" : undefined },
+            {
+              text: role,
+              as: "badge",
+              tone: role === "leader" ? "lead" : role === "spare" ? "quiet" : undefined,
+            },
+            stateCell(member),
+            leads.length > 1 && leads.length === groups.length ? "all groups" : leads.join(", "),
+            version,
+            behind === undefined ? null : { text: behind },
+            { text: address, as: "code" },
+          ],
           isProblem: isAway(member),
-        })),
+          actions: [
+            ...(canLead ? ["Make leader"] : []),
+            ...(members.length > 1 && !isLeaving ? ["Take out"] : []),
+          ],
+        };
       };
+      const summary =
+        "A change needs most of the voters. A spare node has a copy, and replaces a voter that is lost.";
+      return { ...pageOf(members, ({ id }) => id, rowOf), summary };
     },
-    async problems() {
-      const { members } = cluster.status();
-      const away = members.filter((member) => isAway(member) && member.votes);
-      const isSpare = members.some(({ votes, state }) => !votes && state === "alive");
-      const advice = isSpare
-        ? "A spare node will get its vote."
-        : "There is no spare node: start it, or add another one.";
-      return away.map(({ id }) => `${id} does not answer, but its vote is needed. ${advice}`);
+    actions: [
+      {
+        label: "Make leader",
+        on: "row",
+        async run([to], signal) {
+          await cluster.transferLeadership({ to: to!, signal });
+          return `${to} leads all groups.`;
+        },
+      },
+      {
+        label: "Take out",
+        on: "row",
+        asksFirst: true,
+        explanation:
+          "The node leaves the cluster for good, and other nodes get its votes. To restart a node, just stop it.",
+        async run([id], signal) {
+          await cluster.remove(id!, { signal });
+          return `${id} is out of the cluster, and may be stopped.`;
+        },
+      },
+    ],
+    problems: async () => memberProblems(cluster.status()),
+    picture() {
+      const status = cluster.status();
+      return present(status).map((member) => {
+        return { id: member.id, role: roleOf(member, status), isAway: member.state !== "alive" };
+      });
     },
   };
 }
 
 export function groupsPanel(cluster: Cluster): Panel {
-  const groups = (): [string, ReturnType<Cluster["status"]>["groups"][string]][] =>
-    Object.entries(cluster.status().groups);
+  const groups = (): [string, ClusterStatus["groups"][string]][] => Object.entries(cluster.status().groups);
   return {
     title: "Groups",
-    columns: ["group", "leader", "voters"],
+    columns: ["group", "leader", "voters", "learners", "term", "committed", "in the log"],
     rows: async () => ({
-      rows: groups().map(([name, { leader, voters }]) => ({
-        id: name,
-        cells: [name, leader ?? "none", voters.join(", ")],
-        isProblem: leader === null,
-      })),
+      rows: groups().map(
+        ([name, { leader, voters, learners, term, commitIndex, lastIndex, snapshotIndex }]) => ({
+          id: name,
+          cells: [
+            name,
+            { text: leader ?? "none", as: "badge", tone: leader === null ? "bad" : "lead" },
+            voters.join(", "),
+            learners.join(", "),
+            { text: term },
+            { text: commitIndex },
+            `${numberText(lastIndex - snapshotIndex)} since the snapshot`,
+          ],
+          isProblem: leader === null,
+          actions: leader !== null && voters.length > 1 ? ["Hand over"] : [],
+        }),
+      ),
       summary: "Each service has a replicated group. Its leader orders the changes.",
     }),
-    problems: async () =>
-      groups().flatMap(([name, { leader }]) =>
-        leader === null
-          ? [`The group ${name} has no leader, so its calls wait. Are most of its voters up?`]
-          : [],
-      ),
+    actions: [
+      {
+        label: "Hand over",
+        on: "row",
+        field: {
+          label: "The new leader",
+          async prepare([group]) {
+            const { groups, members } = cluster.status();
+            const { voters = [], leader } = groups[group!] ?? {};
+            const alive = members.filter(({ state }) => state === "alive").map(({ id }) => id);
+            const choices = voters.filter((id) => id !== leader && alive.includes(id));
+            return { choices, value: choices[0] ?? "" };
+          },
+        },
+        async run([group], signal, { value }) {
+          await cluster.transferLeadership({ group: group!, to: value, signal });
+          return `${value} leads the group ${group}.`;
+        },
+      },
+    ],
+    async problems() {
+      const names = groups().flatMap(([name, { leader }]) => (leader === null ? [name] : []));
+      if (names.length === 0) return [];
+      const which = names.length === 1 ? `The group ${names[0]} has` : `The groups ${names.join(", ")} have`;
+      return [
+        `${which} no leader, so calls wait and the numbers here may be old. Are most of the voters up?`,
+      ];
+    },
   };
 }

@@ -1,108 +1,210 @@
-import { inspect } from "node:util";
-import type { Cluster } from "@coterie/cluster";
-import type { Queues } from "@coterie/queue";
-import type { Panel, Row } from "../panel.ts";
-import { isOpen } from "./is-open.ts";
+import type { MessageInfo, Queue } from "@coterie/queue";
+import { counted, durationText } from "../format.ts";
+import type { Cell, Panel, Problem, Row } from "../panel.ts";
+import { failedTitle } from "./failed-jobs.ts";
+import {
+  checkTarget,
+  detailsOf,
+  idOf,
+  moveAction,
+  nameFor,
+  previewOf,
+  removeAction,
+  targetField,
+  timeActions,
+  timeOf,
+} from "./messages.ts";
+import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
+import { isOpen, pageFrom } from "./services.ts";
 
-const deadSuffix = ".dead";
-const isDead = (name: string): boolean => name.endsWith(deadSuffix);
+const purge = "Delete all waiting messages";
+const moveEverything = "Move all waiting messages";
+/** A program that polls has no consumer between its calls, so only older messages count as stuck. */
+const stuckMs = 60_000;
 
-/** The names that contain a text, in order, after another name. */
-async function namesOf(
-  queues: Queues,
-  { search, after, limit }: { readonly search: string; readonly after: string; readonly limit: number },
-  isWanted: (name: string) => boolean,
-): Promise<{ readonly names: readonly string[]; readonly next: string | undefined }> {
-  const all = (await queues.names({ consistency: "stale" }))
-    .filter((name) => isWanted(name) && name.includes(search) && name > after)
-    .sort();
-  const names = all.slice(0, limit);
-  return { names, next: all.length > names.length ? names.at(-1) : undefined };
+const isStuck = ({
+  kind,
+  counts: { ready, held, consumers, isPaused, oldestAgeMs = 0 },
+}: KnownQueue): boolean =>
+  kind === "work" && ready > 0 && held + consumers === 0 && !isPaused && oldestAgeMs > stuckMs;
+
+function stateOf(queue: KnownQueue): Cell {
+  const { consumers, held, isPaused } = queue.counts;
+  if (isPaused) return { text: "paused", as: "badge", tone: "warn" };
+  if (consumers > 0) return { text: counted(consumers, "consumer"), as: "badge", tone: "good" };
+  if (held > 0) return { text: "in use", as: "badge", tone: "good" };
+  return { text: "no consumer", as: "badge", tone: isStuck(queue) ? "bad" : "quiet" };
 }
 
-/** The panels only read the copy of the queues on this node, so they cost the other nodes nothing. */
-const here = { consistency: "stale" } as const;
-
-export function queuesPanel(cluster: Cluster): Panel {
+function queueRow(queue: KnownQueue, dead: KnownQueue | undefined): Row {
+  const { name, counts } = queue;
+  const { ready, waiting, held, bytes, isPaused, oldestAgeMs } = counts;
+  const failed = dead === undefined ? 0 : sizeOf(dead);
   return {
-    title: "Queues",
-    columns: ["queue", "ready", "waiting", "in progress", "consumers", "KiB"],
-    search: "Name of a queue",
-    async rows(query) {
-      if (!isOpen(cluster, "queues")) return { rows: [] };
-      const queues = await cluster.queues({ signal: query.signal });
-      const { names, next } = await namesOf(queues, query, () => true);
-      const rows = names.map(async (name) => {
-        const { ready, waiting, held, consumers, bytes } = await (await queues.open(name)).counts(here);
-        const isProblem = ready > 0 && consumers === 0 && !isDead(name);
-        return {
-          id: name,
-          cells: [name, ready, waiting, held, consumers, Math.ceil(bytes / 1024)],
-          isProblem,
-        };
-      });
-      return { rows: await Promise.all(rows), next };
-    },
-    actions: [
-      {
-        label: "Delete all waiting messages",
-        asksFirst: true,
-        async run(ids, signal) {
-          const queues = await cluster.queues({ signal });
-          let deleted = 0;
-          for (const id of ids) deleted += await (await queues.open(id)).purge({ signal });
-          return `${deleted} messages were deleted.`;
-        },
-      },
+    id: name,
+    cells: [
+      { text: name, link: { panel: "Messages", within: name } },
+      stateOf(queue),
+      ...[ready, waiting, held].map((text) => ({ text })),
+      failed === 0 ? 0 : { text: failed, tone: "bad", link: { panel: failedTitle, within: name } },
+      { bytes },
+      oldestAgeMs === undefined ? "" : durationText(oldestAgeMs),
     ],
+    isProblem: isStuck(queue),
+    actions: [isPaused ? "Resume" : "Pause", moveEverything, purge],
   };
 }
 
-/** Messages and jobs that failed for good, by queue. */
-export function failedPanel(cluster: Cluster): Panel {
+function problemsOf(queue: KnownQueue): Problem[] {
+  const { name, counts } = queue;
+  const link = { panel: "Messages", within: name };
+  const waiting = counted(counts.ready, "message waits", "messages wait");
+  if (counts.isPaused)
+    return [
+      {
+        text: `The queue ${name} is paused, and ${waiting}.`,
+        link,
+        isMinor: true,
+        action: { label: "Resume", ids: [name] },
+      },
+    ];
+  return isStuck(queue)
+    ? [{ text: `The queue ${name} has no consumer, and ${waiting}.`, link, isMinor: true }]
+    : [];
+}
+
+export function queuesPanel(reader: QueueReader): Panel {
+  const { cluster } = reader;
+  /** Acts on each queue, and adds up the numbers that the calls return. */
+  const each = async (
+    ids: readonly string[],
+    signal: AbortSignal,
+    act: (queue: Queue) => Promise<unknown>,
+  ): Promise<number> => {
+    const queues = await reader.queues(signal);
+    let sum = 0;
+    for (const id of ids) sum += Number((await act(queues.existing(id))) ?? 0);
+    return sum;
+  };
+  const named = (ids: readonly string[]): string =>
+    ids.length === 1 ? `The queue ${ids[0]} was` : `${ids.length} queues were`;
   return {
-    title: "Failed jobs",
-    columns: ["queue", "number", "attempts", "reason"],
+    title: "Queues",
+    columns: ["queue", "state", "ready", "delayed", "in progress", "failed", "size", "oldest"],
     search: "Name of a queue",
-    async rows({ search, signal, limit }) {
-      if (!isOpen(cluster, "queues")) return { rows: [] };
-      const queues = await cluster.queues({ signal });
-      const { names } = await namesOf(queues, { search, after: "", limit: 1_000 }, isDead);
-      const rows: Row[] = [];
-      let count = 0;
-      for (const name of names) {
-        const queue = await queues.open(name);
-        count += (await queue.counts(here)).ready;
-        if (rows.length >= limit) continue;
-        for (const { id, body, death } of await queue.peek({ ...here, limit: limit - rows.length })) {
-          const from = death?.queue ?? name.slice(0, -deadSuffix.length);
-          const details = inspect(body, { depth: 5, maxStringLength: 2_000, maxArrayLength: 50 });
-          const reason = death?.reason ?? "unknown";
-          rows.push({ id: name, cells: [from, id, death?.attempts ?? 0, reason], details });
-        }
-      }
-      const summary = count > rows.length ? `These are the first ${rows.length} of ${count}.` : undefined;
-      return { rows, ...(summary && { summary }) };
-    },
+    rows: ({ signal, search, pageOf }) =>
+      pageFrom(cluster, "queues", async () => {
+        const all = await reader.all(signal);
+        const byName = new Map(all.map((queue) => [queue.name, queue]));
+        // Dead letters are shown in the row of the queue that they came from. A search also finds their own queue.
+        const shown = all.filter(({ kind, sources, counts }) => {
+          const isOfInterest = kind === "dead" && (sources.length === 0 || counts.consumers > 0);
+          return search !== "" || kind === "work" || counts.isPaused || isOfInterest;
+        });
+        const page = pageOf(
+          shown,
+          ({ name }) => name,
+          (queue) => queueRow(queue, byName.get(queue.deadLetters ?? "")),
+        );
+        return { ...page, empty: "There are no queues." };
+      }),
     actions: [
       {
-        label: "Retry all of this queue",
+        label: "Pause",
         async run(ids, signal) {
-          const queues = await cluster.queues({ signal });
-          let moved = 0;
-          for (const id of new Set(ids))
-            moved += await (await queues.open(id)).moveTo(id.slice(0, -deadSuffix.length), { signal });
-          return `${moved} jobs are tried again.`;
+          await each(ids, signal, (queue) => queue.pause({ signal }));
+          return `${named(ids)} paused. Messages are still accepted, but not delivered.`;
+        },
+      },
+      {
+        label: "Resume",
+        async run(ids, signal) {
+          await each(ids, signal, (queue) => queue.resume({ signal }));
+          return `${named(ids)} resumed.`;
+        },
+      },
+      {
+        label: moveEverything,
+        button: "Move",
+        field: targetField(reader),
+        async run(ids, signal, { value }) {
+          await checkTarget(reader, value, signal);
+          if (ids.includes(value)) throw new Error(`Choose another queue than ${value}.`);
+          const moved = await each(ids, signal, (queue) => queue.moveTo(value, { signal }));
+          return `${counted(moved, "message was", "messages were")} moved to ${value}.`;
+        },
+      },
+      {
+        label: purge,
+        button: "Purge",
+        asksFirst: true,
+        explanation: "Ready and delayed messages are deleted. This cannot be undone.",
+        async run(ids, signal) {
+          const deleted = await each(ids, signal, (queue) => queue.purge({ signal }));
+          return `${counted(deleted, "message was", "messages were")} deleted.`;
         },
       },
     ],
-    async problems(signal) {
+    problems: async (signal) => (await reader.all(signal)).flatMap(problemsOf),
+    async figures(signal) {
       if (!isOpen(cluster, "queues")) return [];
-      const queues = await cluster.queues({ signal });
-      const { names } = await namesOf(queues, { search: "", after: "", limit: 1_000 }, isDead);
-      const counts = names.map(async (name) => (await (await queues.open(name)).counts(here)).ready);
-      const failed = (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
-      return failed === 0 ? [] : [`${failed} ${failed === 1 ? "job has" : "jobs have"} failed for good.`];
+      const work = (await reader.all(signal)).filter(({ kind }) => kind === "work");
+      return [{ label: "Jobs done", value: sumOf(work, ({ counts }) => counts.acknowledged), isTotal: true }];
     },
+  };
+}
+
+const stateTones = { ready: undefined, delayed: "quiet", blocked: "quiet", held: "lead" } as const;
+
+/** The messages of one queue. */
+export function messagesPanel(reader: QueueReader): Panel {
+  const { cluster } = reader;
+  const rowOf = (message: MessageInfo): Row => {
+    const { id, state, heldBy, dueInMs = 0, attempt, putAt, bytes, body } = message;
+    const note = {
+      ready: undefined,
+      delayed: `for ${durationText(dueInMs)}`,
+      blocked: "by its key",
+      held: `by ${heldBy}`,
+    }[state];
+    return {
+      id: idOf(message),
+      cells: [
+        `#${id}`,
+        { text: state, as: "badge", tone: stateTones[state], note },
+        attempt,
+        { bytes },
+        timeOf(putAt),
+        previewOf(body),
+      ],
+      details: detailsOf(body),
+      ...(state === "held" && { actions: [] }),
+    };
+  };
+  return {
+    title: "Messages",
+    section: "Queues",
+    isHidden: true,
+    columns: ["message", "state", "attempts", "size", "put", "body"],
+    search: "Number of a message",
+    rows: (query) =>
+      pageFrom(cluster, "queues", async () => {
+        const queue = (await reader.all(query.signal)).find(({ name }) => name === query.within);
+        if (queue === undefined) return { rows: [], empty: "There is no such queue." };
+        const { consumers, isPaused } = queue.counts;
+        return {
+          ...(await reader.messages({ queues: [queue], rowOf }, query)),
+          links: [{ text: failedTitle, link: { panel: failedTitle, within: queue.name } }],
+          summary: `${counted(sizeOf(queue), "message")}, ${counted(consumers, "consumer")}.`,
+          warning: isPaused ? "The queue is paused." : undefined,
+          empty: "The queue is empty.",
+        };
+      }),
+    nameOf: nameFor("message"),
+    actions: [
+      timeActions(reader, "message")[1],
+      moveAction(reader, "message"),
+      removeAction(reader, "Delete", "message"),
+    ],
   };
 }

@@ -1,0 +1,30 @@
+import type { Cluster } from "@coterie/cluster";
+import type { Subject } from "../console.ts";
+import { documentsPanel } from "./documents.ts";
+import { failedPanel } from "./failed-jobs.ts";
+import { jobsPanels, schedulesPanel } from "./jobs.ts";
+import { keysPanel } from "./keys.ts";
+import { locksPanel, sessionsPanel } from "./locks.ts";
+import { groupsPanel, healthOf, membersPanel } from "./members.ts";
+import { QueueReader } from "./queue-reader.ts";
+import { messagesPanel, queuesPanel } from "./queues.ts";
+
+/** The pages of a cluster, in the order of the menu. */
+export function clusterSubject(cluster: Cluster): Subject {
+  const reader = new QueueReader(cluster);
+  return {
+    clock: cluster.host.clock,
+    panels: [
+      failedPanel(reader),
+      ...jobsPanels(reader),
+      schedulesPanel(cluster),
+      queuesPanel(reader),
+      messagesPanel(reader),
+      ...[locksPanel, sessionsPanel, keysPanel, documentsPanel, membersPanel, groupsPanel].map((create) =>
+        create(cluster),
+      ),
+    ],
+    summary: () => healthOf(cluster),
+    decisions: () => cluster.status().decisions,
+  };
+}

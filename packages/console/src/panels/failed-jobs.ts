@@ -1,0 +1,161 @@
+import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
+import { counted } from "../format.ts";
+import type { Panel, Problem, Row } from "../panel.ts";
+import {
+  detailsOf,
+  idOf,
+  inputOf,
+  moveAction,
+  moveAll,
+  nameFor,
+  outcome,
+  previewOf,
+  removeAction,
+  stillThere,
+  timeOf,
+} from "./messages.ts";
+import { type KnownQueue, type QueueReader, sizeOf, sumOf } from "./queue-reader.ts";
+import { isOpen, pageFrom } from "./services.ts";
+
+export const failedTitle = "Failed jobs";
+const retryQueue = "Retry all of this queue";
+/** Longer errors are cut in the list, and shown in full when the row is opened. */
+const errorMax = 120;
+
+const originOf = ({ death, queue }: MessageInfo): string => death?.queue ?? queue.replace(/\.dead$/, "");
+
+function rowOf(message: MessageInfo): Row {
+  const { id, death, reason = "unknown", putAt } = message;
+  const [origin, input] = [originOf(message), inputOf(message)];
+  const line = reason.split("\n")[0]!.slice(0, errorMax);
+  return {
+    id: idOf(message),
+    cells: [
+      { text: origin, note: `#${id}` },
+      { text: line === reason ? line : `${line}…`, tone: "bad" },
+      { text: death?.attempts ?? message.attempt },
+      timeOf(putAt),
+      previewOf(input),
+    ],
+    details: line === reason ? detailsOf(input) : `${reason}\n\n${detailsOf(input)}`,
+  };
+}
+
+/** Goes through the jobs once, by their numbers. So a job that fails again at once is not retried twice. */
+async function retryEach(queues: Queues, dead: KnownQueue, signal: AbortSignal): Promise<number> {
+  let [moved, left] = [0, sizeOf(dead)];
+  for (let after: string | undefined = ""; left > 0 && after !== undefined; ) {
+    const page: MessagesPage = await queues.existing(dead.name).list({ after, limit: 1_000, signal });
+    moved += await moveAll(queues, page.messages, originOf, signal);
+    left -= page.messages.length;
+    after = page.next;
+  }
+  return moved;
+}
+
+/** Jobs and messages that have failed for good, and are in a dead-letter queue. */
+export function failedPanel(reader: QueueReader): Panel {
+  const { cluster } = reader;
+
+  /** The dead-letter queues that have messages. `within` names one of them, or a queue that uses it. */
+  const deadQueues = async (signal: AbortSignal, within = ""): Promise<readonly KnownQueue[]> => {
+    const all = await reader.all(signal);
+    const named = all.find(({ name }) => name === within);
+    const only = named?.kind === "dead" ? within : named?.deadLetters;
+    return all.filter(
+      (queue) => queue.kind === "dead" && sizeOf(queue) > 0 && (within === "" || queue.name === only),
+    );
+  };
+
+  const retryAll = async (dead: readonly KnownQueue[], signal: AbortSignal): Promise<string> => {
+    const queues = await reader.queues(signal);
+    let moved = 0;
+    for (const queue of dead)
+      moved += await retryEach(queues, queue, signal).catch((error: Error) => {
+        // While a node is down, the group may not accept commands for single messages yet. It can still move a whole queue.
+        if (error.name !== "MembersBehindError" || queue.sources.length !== 1) throw error;
+        return queues.existing(queue.name).moveTo(queue.sources[0]!, { signal });
+      });
+    return `${counted(moved, "job was", "jobs were")} queued again.`;
+  };
+
+  return {
+    title: failedTitle,
+    section: "Jobs",
+    tab: "Failed",
+    sharesWithin: true,
+    columns: ["job", "error", "attempts", "added", "input"],
+    search: "Name or number of a job",
+    rows: (query) =>
+      pageFrom(cluster, "queues", async () => {
+        const queues = await deadQueues(query.signal, query.within);
+        const sources = (query.within !== "" && queues[0]?.sources) || [];
+        const warning = `This list has the failed jobs of ${sources.join(", ")}, because they share a dead-letter queue.`;
+        return {
+          ...(await reader.messages({ queues, rowOf }, query)),
+          warning: sources.length > 1 ? warning : undefined,
+          empty: "No job has failed.",
+        };
+      }),
+    count: async (signal, within) => sumOf(await deadQueues(signal, within), sizeOf),
+    nameOf: (id) => (/^\d+ /.test(id) ? nameFor("job")(id) : id),
+    actions: [
+      {
+        label: "Retry",
+        async run(ids, signal) {
+          const queues = await reader.queues(signal);
+          const moved = await moveAll(queues, await stillThere(queues, ids, signal), originOf, signal);
+          return outcome(moved, ids, "job", "queued again");
+        },
+      },
+      moveAction(reader, "job"),
+      removeAction(reader, "Delete", "job"),
+      {
+        label: "Retry all",
+        on: "list",
+        run: async (_, signal, { within }) => retryAll(await deadQueues(signal, within), signal),
+      },
+      {
+        label: "Delete all failed jobs",
+        button: "Delete all",
+        on: "list",
+        asksFirst: true,
+        explanation: "All jobs in this list are deleted, also those on other pages. This cannot be undone.",
+        async run(_, signal, { within }) {
+          const queues = await reader.queues(signal);
+          let deleted = 0;
+          for (const { name } of await deadQueues(signal, within))
+            deleted += await queues.existing(name).purge({ signal });
+          return `${counted(deleted, "job was", "jobs were")} deleted.`;
+        },
+      },
+      {
+        label: retryQueue,
+        button: "Retry",
+        on: "problem",
+        run: async (ids, signal) =>
+          retryAll(
+            (await deadQueues(signal)).filter(({ name }) => ids.includes(name)),
+            signal,
+          ),
+      },
+    ],
+    problems: async (signal) =>
+      // A dead-letter queue with a consumer is handled by the program.
+      (await deadQueues(signal))
+        .filter(({ counts }) => counts.consumers === 0)
+        .map((queue): Problem => {
+          const name = queue.sources.length === 1 ? queue.sources[0]! : queue.name;
+          return {
+            text: `${counted(sizeOf(queue), "job has", "jobs have")} failed for good in ${name}.`,
+            link: { panel: failedTitle, within: name },
+            action: { label: retryQueue, ids: [queue.name] },
+          };
+        }),
+    async figures(signal) {
+      if (!isOpen(cluster, "queues")) return [];
+      const value = sumOf(await deadQueues(signal), sizeOf);
+      return [{ label: "Failed jobs", value, tone: value > 0 ? "bad" : undefined }];
+    },
+  };
+}

@@ -1,0 +1,67 @@
+import { mayUse } from "../access.ts";
+import { linkTo } from "../address.ts";
+import { counted, numberText, shortened } from "../format.ts";
+import { type Html, html } from "../html.ts";
+import type { Figure, Panel, Problem } from "../panel.ts";
+import { noAnswer } from "./cells.ts";
+import { renderButton } from "./list.ts";
+import { renderPicture } from "./picture.ts";
+import { formFields, hidden, type Visit } from "./visit.ts";
+
+/** What one panel has reported for the first page. */
+export interface Reported {
+  readonly panel: Panel;
+  readonly problems: readonly Problem[];
+  readonly figures: readonly Figure[];
+}
+
+const problemsMax = 20;
+
+function renderProblem(visit: Visit, panel: Panel, problem: Problem): Html {
+  const { text, link = { panel: panel.title }, action: offer, isMinor } = problem;
+  const action = panel.actions?.find(({ label }) => label === offer?.label && mayUse(visit.rights, label));
+  const targets = offer?.ids.map((id) => [id] as const) ?? [];
+  const form =
+    action &&
+    html`<form method="post" action="${linkTo({ panel: panel.title })}">${formFields(visit)}${hidden("from", "overview")}${renderButton(action, targets)}</form>`;
+  // The numbers in the text change while the problem stays the same.
+  const key = JSON.stringify([link, offer, text.replaceAll(/[\d,]+ /g, "")]);
+  return html`<li data-key="${key}"${isMinor && html` class="minor"`}><a href="${linkTo(link)}">${shortened(text, 400)}</a><div class="acts">${form}</div></li>`;
+}
+
+function renderFigure(
+  panel: Panel,
+  { label, value, tone, link = { panel: panel.title }, isTotal }: Figure,
+): Html {
+  const data = html`data-key="${panel.title} ${label}" data-value="${value ?? ""}"${isTotal && html` data-total`}`;
+  return html`<a class="card figure ${tone}" href="${linkTo(link)}" ${data}><span>${label}</span>
+<strong>${value === null ? noAnswer : numberText(value)}</strong><span class="trend" aria-hidden="true" data-still></span></a>`;
+}
+
+export function renderOverview(visit: Visit, summary: string, reports: readonly Reported[]): Html {
+  const problems = reports
+    .flatMap(({ panel, problems }) => problems.map((problem) => ({ panel, problem })))
+    .sort((a, b) => Number(a.problem.isMinor ?? false) - Number(b.problem.isMinor ?? false));
+  const [tone, heading] =
+    problems.length === 0
+      ? ["good", "All is well"]
+      : [
+          problems[0]!.problem.isMinor ? "warn" : "bad",
+          `${counted(problems.length, "thing needs", "things need")} attention`,
+        ];
+  const list = problems
+    .slice(0, problemsMax)
+    .map(({ panel, problem }) => renderProblem(visit, panel, problem));
+  const more =
+    problems.length > problemsMax && html`<p class="quiet">And ${problems.length - problemsMax} more.</p>`;
+  const figures = reports.flatMap(({ panel, figures }) =>
+    figures.map((figure) => renderFigure(panel, figure)),
+  );
+  const drawn = reports.find(({ panel }) => panel.picture !== undefined)?.panel;
+  const picture =
+    drawn &&
+    html`<a class="picture" href="${linkTo({ panel: drawn.title })}">${renderPicture(drawn.picture!())}</a>`;
+  return html`<section class="card health" data-live><div><h2 class="${tone}">${heading}</h2><p class="about">${summary}</p>
+<ul class="problems" data-hold data-rows>${list}</ul>${more}</div>${picture}</section>
+<div class="figures">${figures}</div>`;
+}

@@ -1,0 +1,93 @@
+import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { openCluster } from "@coterie/cluster";
+import test from "ava";
+import { createConsole } from "../src/index.ts";
+import { clusterSubject } from "../src/panels/cluster.ts";
+import { visited } from "./clusters.ts";
+import { Visitor } from "./visitor.ts";
+
+test("looking opens no service, and creates no queue", async (t) => {
+  const { cluster, user } = await visited(t);
+  const lookEverywhere = async (): Promise<void> => {
+    for (const { title } of [{ title: "" }, ...clusterSubject(cluster).panels])
+      t.is((await user.open(title, { within: "ghost" })).status, 200, title);
+  };
+  await lookEverywhere();
+  t.regex((await user.open()).text, /All is well/);
+  t.deepEqual(cluster.status().services, []);
+  const queues = await cluster.queues();
+  await lookEverywhere();
+  t.deepEqual([await queues.names(), cluster.status().services], [[], ["queues"]]);
+});
+
+test("keys are listed in pages, also if they are not text", async (t) => {
+  const { cluster, user } = await visited(t);
+  const store = await cluster.store();
+  const keys = Array.from({ length: 150 }, (_, i) => Uint8Array.of(0xff, i));
+  await store.txn({ do: [...keys, "users/ann"].map((put) => ({ put, value: "x" })) });
+  t.is((await user.open("Keys", { search: "users/" })).rows.length, 1);
+  await (await user.open("Keys")).follow("Next page");
+  t.deepEqual([user.rows.length, user.rows[0]!.slice(0, 6)], [51, "0xff63"]);
+  await (await user.press("Delete 0xff63")).press("Delete");
+  t.is(await store.get(keys[0x63]!), null);
+});
+
+test("a key is changed or deleted only at the revision that the user saw", async (t) => {
+  const { cluster, user } = await visited(t);
+  const store = await cluster.store();
+  await using lease = await store.lease({ ttlMs: 60_000 });
+  await store.put("k", "1", { lease });
+  await (await (await user.open("Keys")).press("Change k")).press("Change", { value: "a\r\nb" });
+  t.like(await store.get("k"), { value: "a\nb", lease: lease.id });
+  await user.press("Change k");
+  await store.put("k", "theirs");
+  t.regex((await user.press("Change", { value: "mine" })).text, /mine.*has changed/);
+  await (await user.open("Keys")).press("Delete k");
+  await store.put("k", "newer");
+  t.regex((await user.press("Delete")).text, /Nothing was deleted/);
+  t.is((await store.get("k"))?.value, "newer");
+  await (await user.press("Delete k")).press("Delete");
+  t.is(await store.get("k"), null);
+});
+
+test("ending the holder's session frees its lock", async (t) => {
+  const { cluster, user } = await visited(t);
+  const coordination = await cluster.coordination();
+  const held = Promise.withResolvers<void>();
+  const work = coordination.withLock("import", ({ signal }) => {
+    held.resolve();
+    return once(signal, "abort");
+  });
+  const lost = t.throwsAsync(work, { name: "LockLostError" });
+  await held.promise;
+  t.regex((await user.open("Sessions")).text, /holds import/);
+  t.deepEqual((await user.open("Locks", { search: "j" })).rows, []);
+  await (await (await user.open("Locks", { search: "imp" })).press("End session import")).press(
+    "End session",
+  );
+  await lost;
+});
+
+test("a leadership is handed over, a node is taken out, and silence is not shown as zero", async (t) => {
+  const common = { inMemory: true, steadyMs: 0 };
+  const a = await openCluster({ ...common, id: "a" });
+  const join = (id: string) => openCluster({ ...common, id, seeds: [a.host.transport.address] });
+  const [b, c] = await Promise.all([join("b"), join("c")]);
+  t.teardown(() => Promise.all([a, b, c].map((node) => node.close({ timeoutMs: 500 }))) as never);
+  const main = () => a.status().groups.cluster!;
+  while (main().voters.length < 3) await sleep(50);
+  const d = await join("d");
+  t.teardown(() => d[Symbol.asyncDispose]());
+  const user = new Visitor(createConsole(a, { authorize: () => "write" }));
+  await (await user.open("Members")).press("Make leader b");
+  t.is(b.status().groups.cluster!.leader, "b");
+  while (main().leader !== "b") await sleep(10);
+  await (await (await user.open("Groups")).press("Hand over cluster")).press("Hand over", { value: "a" });
+  t.is(main().leader, "a");
+  await (await (await user.open("Members")).press("Take out d")).press("Take out");
+  while (main().learners.includes("d")) await sleep(50);
+  t.regex((await user.open("Done here")).text, /the cluster \(a\)/);
+  await c[Symbol.asyncDispose]();
+  t.regex((await user.open("Members")).rows[2]!, /^c voter .*no answer/);
+});

@@ -1,0 +1,102 @@
+import test from "ava";
+import { fail, visited } from "./clusters.ts";
+
+test("the first page leads to failed jobs, which are retried one by one, by selection, or all", async (t) => {
+  const { cluster, user } = await visited(t);
+  await fail(
+    cluster,
+    "mails",
+    [1, 2, 3, 4, 5].map((order) => ({ order })),
+  );
+  await fail(cluster, "other", ["x"]);
+  const queues = await cluster.queues();
+  const ready = async (name: string) => (await queues.existing(name).list()).messages.map(({ id }) => id);
+  await (await user.open()).follow("5 jobs have failed for good in mails.");
+  t.regex(user.rows[0]!, /^mails #1 no such address 1 .*\{ order: 1 \}/);
+  t.regex((await user.press("Retry job 2")).text, /1 job was queued again/);
+  t.deepEqual(await ready("mails"), [2]);
+  await user.press("Retry", { select: ["job 1", "job 4"] });
+  t.deepEqual(await ready("mails"), [1, 2, 4]);
+  await user.press("Retry all");
+  t.deepEqual([await ready("mails"), await ready("other")], [[1, 2, 3, 4, 5], []]);
+  await (await user.open()).press("Retry");
+  t.regex(user.text, /All is well.*1 job was queued again/);
+  t.regex((await user.open("Done here")).rows.at(-1)!, /ann Retry: job 2 1 job was queued again/);
+});
+
+test("jobs that share a dead-letter queue return to their own queues", async (t) => {
+  const { cluster, user } = await visited(t);
+  const queues = await cluster.queues();
+  for (const name of ["a", "b"]) {
+    await queues.open(name, { deadLetters: "graveyard" });
+    await fail(cluster, name, [name]);
+  }
+  t.regex((await user.open("Failed jobs", { within: "a" })).text, /failed jobs of a, b/);
+  await user.press("Retry all");
+  for (const name of ["a", "b"]) t.deepEqual((await queues.existing(name).peek())[0]?.body, { input: name });
+});
+
+test("a job that has moved on since the page was shown is left alone", async (t) => {
+  const { cluster, user } = await visited(t);
+  await fail(cluster, "mails", ["x"]);
+  await (await user.open("Failed jobs")).press("Delete job 1");
+  await (await cluster.tasks()).retry(1);
+  t.regex((await user.press("Delete")).text, /Nothing was changed/);
+  t.is((await (await cluster.queues()).inspect(1))?.queue, "mails");
+});
+
+test("pages of jobs continue across queues, and a number finds its job", async (t) => {
+  const { cluster, user } = await visited(t);
+  const queues = await cluster.queues();
+  for (const [name, length] of Object.entries({ a: 100, b: 130, c: 5 }))
+    await (await queues.open(name)).putAll(Array.from({ length }, () => name));
+  const seen = [...(await user.open("Waiting jobs")).rows];
+  t.regex(user.text, /Failed 0 Waiting 235/);
+  while (user.text.includes("Next page")) seen.push(...(await user.follow("Next page")).rows);
+  t.deepEqual(
+    seen.map((row) => Number(/#(\d+)/.exec(row)![1])),
+    Array.from({ length: 235 }, (_, i) => i + 1),
+  );
+  t.regex((await user.follow("Previous page")).rows[0]!, /^b #101 /);
+  t.regex((await user.open("Waiting jobs", { search: "233" })).rows.join(), /^c #233 [^#]*$/);
+});
+
+test("jobs are rescheduled, started, moved and cancelled, and their caller is told", async (t) => {
+  const { cluster, user } = await visited(t);
+  const [queues, tasks] = [await cluster.queues(), await cluster.tasks()];
+  await queues.open("slow");
+  await tasks.add("mails", "x");
+  await (await user.open("Waiting jobs")).press("Reschedule job 1");
+  t.regex((await user.press("Reschedule", { value: "tomorrow" })).text, /Enter a date and a time/);
+  await user.press("Reschedule", { value: new Date(Date.now() + 7_300_000).toISOString().slice(0, 19) });
+  t.regex((await user.open("Delayed jobs")).rows[0]!, /in 2 h/);
+  await user.press("Run now job 1");
+  await (await user.open("Waiting jobs")).press("Move job 1");
+  t.regex((await user.press("Move", { value: "slwo" })).text, /There is no queue slwo/);
+  await user.press("Move", { value: "slow" });
+  t.like(await queues.inspect(1), { queue: "slow", state: "ready" });
+  t.false((await queues.names()).includes("slwo"));
+  const running = t.throwsAsync(tasks.run("mails", "y"), { name: "TaskCancelledError" });
+  while ((await user.open("Waiting jobs")).rows.length < 2) await queues.names();
+  for (const job of ["job 1", "job 2"]) await (await user.press(`Cancel ${job}`)).press("Cancel");
+  await running;
+  t.is(await queues.inspect(1), null);
+});
+
+test("queues are paused, resumed, moved and purged", async (t) => {
+  const { cluster, user } = await visited(t);
+  const queues = await cluster.queues();
+  const [a, b] = [await queues.open("a"), await queues.open("b")];
+  await a.putAll([1, 2]);
+  await (await user.open("Queues")).press("Pause a");
+  t.is(await a.poll(), null);
+  t.regex((await user.open()).text, /The queue a is paused, and 2 messages wait/);
+  await user.press("Resume");
+  t.false((await a.counts()).isPaused);
+  await (await (await user.open("Queues")).press("Move a")).press("Move", { value: "b" });
+  t.is((await user.follow("b")).rows.length, 2);
+  await (await user.open("Queues")).press("Purge b");
+  t.is((await b.counts()).ready, 2);
+  t.regex((await user.press("Purge")).text, /2 messages were deleted/);
+  t.is((await b.counts()).ready, 0);
+});
