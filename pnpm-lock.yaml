@@ -549,6 +549,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../tools/bench
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../console
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../simulation
@@ -1089,6 +1092,9 @@ importers:
       '@coterie/checker':
         specifier: workspace:*
         version: link:../checker
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../console
       '@grpc/grpc-js':
         specifier: ^1.14.7
         version: 1.14.7
@@ -1615,6 +1621,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../tools/bench
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../console
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../simulation

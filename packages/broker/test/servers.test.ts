@@ -5,3 +5,4 @@ import "./formats.cases.ts";
 import "./page.cases.ts";
 import "./server.cases.ts";
 import "./types.cases.ts";
+import "./panels.cases.ts";

@@ -5,3 +5,4 @@ import "./locks-elections.cases.ts";
 import "./operating.cases.ts";
 import "./rights.cases.ts";
 import "./services.cases.ts";
+import "./panels.cases.ts";

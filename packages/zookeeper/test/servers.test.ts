@@ -7,3 +7,4 @@ import "./observers.cases.ts";
 import "./operation.cases.ts";
 import "./reconfig.cases.ts";
 import "./server.cases.ts";
+import "./panels.cases.ts";

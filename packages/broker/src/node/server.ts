@@ -253,8 +253,13 @@ export class Server implements Broker, ClientOutput {
     this.#proposer!.keepAlive();
   }
 
+  /** Null while this node knows no leader. */
+  get leader(): string | null {
+    return this.#log?.status().leader ?? null;
+  }
+
   get isLeader(): boolean {
-    return this.#log?.status().leader === this.#host.id;
+    return this.leader === this.#host.id;
   }
 
   // --- From the log --------------------------------------------------------------------------------------------------------

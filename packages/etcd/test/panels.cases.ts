@@ -1,0 +1,40 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createConsole } from "@coterie/console";
+import { createHost } from "@coterie/host";
+import { createRaft } from "@coterie/raft";
+import { createStore } from "@coterie/store";
+import test from "ava";
+import { serveEtcd } from "../src/index.ts";
+import { etcdPanels } from "../src/panels.ts";
+
+test.serial("the console shows keys, leases and members, deletes at a revision, and revokes", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), "coterie-etcd-"));
+  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
+  await using store = await createStore(host, { log: createRaft, voters: ["a"] });
+  await using server = await serveEtcd(host, store, { voters: ["a"], port: 0 });
+  await using lease = await store.lease({ ttlMs: 60_000 });
+  await store.put("leased", "<b>value</b>", { lease });
+  const revision = await store.put("plain", "1");
+  const panels = etcdPanels(store);
+  const { fetch } = createConsole({ panels, authorize: () => "read" });
+  const page = async (query: string) => (await fetch(new Request(`http://host/?${query}`))).text();
+  t.regex(await page(""), /All is well.*Keys<\/span>\s*<strong>2</s);
+  t.regex(await page("panel=etcd keys"), /leased.*&lt;b&gt;value.*plain/s);
+  t.notRegex(await page("panel=etcd keys&after=leased"), /leased<\/th>/);
+  t.regex(await page("panel=etcd leases"), /60 s.*leased/s);
+  t.true((await page("panel=etcd members")).includes(server.address));
+  const run = (panel: number, id: string, seen = 0) =>
+    panels[panel]!.actions![0]!.run([id], new AbortController().signal, {
+      value: "",
+      within: "",
+      revisions: new Map([[id, seen]]),
+      user: "",
+    });
+  await t.throwsAsync(run(0, "plain", revision - 1), { message: /Nothing was deleted/ });
+  await run(0, "plain", revision);
+  await run(1, String(lease.id));
+  t.deepEqual((await store.range({})).entries, []);
+});
