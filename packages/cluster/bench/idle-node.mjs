@@ -2,7 +2,12 @@
 import { openCluster } from "@coterie/cluster";
 
 const cluster = await openCluster();
-const [store, tasks] = await Promise.all([cluster.store(), cluster.tasks(), cluster.coordination()]);
+const [store, tasks] = await Promise.all([
+  cluster.store(),
+  cluster.tasks(),
+  cluster.coordination(),
+  cluster.documents(),
+]);
 await tasks.work("report", () => {});
 tasks.every("report", "0 8 1 1 *", null);
 await store.put(`started/${cluster.host.id}`, "yes");
