@@ -147,3 +147,10 @@ test("rewind removes half a message, and reserved numbers can be filled in", (t)
   t.is(reader.fixed32(), 0xfedc_ba98);
   t.is(reader.string(), "whole");
 });
+
+test("a 64-bit integer outside its range is refused", (t) => {
+  for (const value of [-1, 2n ** 64n])
+    t.throws(() => new FastWriter().uint64(value), { message: /invalid uint64/ });
+  for (const value of [2n ** 63n, -(2n ** 63n) - 1n])
+    t.throws(() => new FastWriter().int64(value), { message: /invalid int64/ });
+});

@@ -86,9 +86,11 @@ export async function readFirst(
 /** The offset after which a segment has only zeros, rounded up to the size of a read; `from` if there are only zeros. */
 export async function endOfData(segment: Segment, file: DiskFile, from: number): Promise<number> {
   const zeros = new Uint8Array(Math.min(readBytes, segment.bytes));
+  // One buffer for all reads. Otherwise each start would leave a whole segment of garbage, which an idle process keeps for long.
+  const buffer = new Uint8Array(zeros.length);
   let end = from;
   for (let at = from; at < segment.bytes; at += readBytes) {
-    const bytes = await readExactly(file, at, Math.min(readBytes, segment.bytes - at));
+    const bytes = await readExactly(file, at, Math.min(readBytes, segment.bytes - at), buffer);
     if (Buffer.compare(bytes, zeros.subarray(0, bytes.length)) !== 0) end = at + bytes.length;
   }
   return end;

@@ -1,5 +1,5 @@
-import { protoInt64 } from "@bufbuild/protobuf";
 import { BinaryWriter, type WireType } from "@bufbuild/protobuf/wire";
+import { halvesOf } from "./int64.ts";
 import type { Lent } from "./lent.ts";
 
 const slabBytesMin = 1024;
@@ -259,30 +259,30 @@ export class FastWriter extends BinaryWriter {
 
   override fixed64(value: string | number | bigint): this {
     if (isCounter(value)) return this.#word(value).#word(value / 0x1_0000_0000);
-    const { lo, hi } = protoInt64.uEnc(value);
+    const { lo, hi } = halvesOf(value, "uint64");
     return this.#word(lo).#word(hi);
   }
 
   override sfixed64(value: string | number | bigint): this {
     if (isCounter(value)) return this.#word(value).#word(value / 0x1_0000_0000);
-    const { lo, hi } = protoInt64.enc(value);
+    const { lo, hi } = halvesOf(value, "int64");
     return this.#word(lo).#word(hi);
   }
 
   override uint64(value: string | number | bigint): this {
     if (isCounter(value)) return this.#varint64(value >>> 0, Math.floor(value / 0x1_0000_0000));
-    const { lo, hi } = protoInt64.uEnc(value);
+    const { lo, hi } = halvesOf(value, "uint64");
     return this.#varint64(lo >>> 0, hi >>> 0);
   }
 
   override int64(value: string | number | bigint): this {
     if (isCounter(value)) return this.#varint64(value >>> 0, Math.floor(value / 0x1_0000_0000));
-    const { lo, hi } = protoInt64.enc(value);
+    const { lo, hi } = halvesOf(value, "int64");
     return this.#varint64(lo >>> 0, hi >>> 0);
   }
 
   override sint64(value: string | number | bigint): this {
-    const { lo, hi } = protoInt64.enc(value);
+    const { lo, hi } = halvesOf(value, "int64");
     const sign = hi >> 31;
     return this.#varint64(((lo << 1) ^ sign) >>> 0, (((hi << 1) | (lo >>> 31)) ^ sign) >>> 0);
   }
