@@ -255,9 +255,15 @@ importers:
       '@coterie/clocks':
         specifier: workspace:^
         version: link:../../packages/clocks
+      '@coterie/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
       '@coterie/commit':
         specifier: workspace:^
         version: link:../../packages/commit
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../packages/console
       '@coterie/coordination':
         specifier: workspace:^
         version: link:../../packages/coordination

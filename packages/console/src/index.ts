@@ -1,5 +1,6 @@
 import type { Cluster } from "@coterie/cluster";
 import { systemClock } from "@coterie/host";
+import { withApi } from "./api/with-api.ts";
 import { Pages, type Subject } from "./console.ts";
 import { ConsoleOptionError } from "./errors.ts";
 import { type ConsoleOptions, checkOptions } from "./options.ts";
@@ -32,5 +33,6 @@ export function createConsole(
   const subject: Subject = cluster
     ? clusterSubject(cluster)
     : { clock: systemClock(), panels: [], summary: () => "", decisions: () => [] };
-  return serve(new Pages(subject, options), options.authorize);
+  const pages = serve(new Pages(subject, options), options.authorize);
+  return cluster ? withApi(pages, cluster, options.authorize) : pages;
 }

@@ -1,6 +1,15 @@
 import { ClusterUnreachableError, RequestRefusedError } from "../errors.ts";
 import type { MemberView } from "../node/members.ts";
 import type { Consistency, NodeStatus } from "../node/replicated-store.ts";
+import {
+  answerOf,
+  authorization,
+  bodyOf,
+  type ErrorBody,
+  foreignResponse,
+  refusalOf,
+  routeUrl,
+} from "./http.ts";
 
 export interface ClientOptions {
   /** The time limit of a call, including retries on all nodes. Default: 10,000. */
@@ -14,6 +23,8 @@ export interface ClientOptions {
    * attempt may still take effect, and overwrite later writes of other clients. Default: false.
    */
   readonly repeatWrites?: boolean;
+  /** Sent with each request, as `Authorization: Bearer TOKEN`. */
+  readonly token?: string | undefined;
   /** Called with the last failure when every node has failed once; at most once per call. */
   readonly onWaiting?: (why: string) => void;
 }
@@ -39,11 +50,6 @@ type Attempt =
   | { readonly response: Response }
   | { readonly retry: string; readonly mayHaveHappened: boolean };
 
-/** The body of a response that is not a success. */
-export interface ErrorBody {
-  readonly error?: { readonly code?: string; readonly message?: string; readonly mayHaveHappened?: boolean };
-}
-
 /**
  * An HTTP client for a cluster. The client uses one node until that node fails, and then the next node. It retries reads, and
  * writes that certainly had no effect. Writes with an unknown outcome are retried only with `repeatWrites`.
@@ -54,6 +60,7 @@ export class StoreClient {
   readonly #retryMs: number;
   readonly #repeatWrites: boolean;
   readonly #onWaiting: (why: string) => void;
+  readonly #authorization: Readonly<Record<string, string>>;
   #current: number;
 
   /** `nodes` are base URLs, for instance `http://127.0.0.1:7101`, in the order in which they are tried. */
@@ -63,6 +70,7 @@ export class StoreClient {
     this.#retryMs = options.retryMs ?? 50;
     this.#current = options.first ?? 0;
     this.#repeatWrites = options.repeatWrites ?? false;
+    this.#authorization = authorization(options.token);
     this.#onWaiting = options.onWaiting ?? (() => {});
   }
 
@@ -73,15 +81,18 @@ export class StoreClient {
       body: value as BodyInit,
       ...conditional(ifMatch),
     });
-    return ((await response.json()) as { revision: number }).revision;
+    return (await answerOf<{ revision: number }>(response, "revision")).revision;
   }
 
   /** Resolves with undefined when the key does not exist. */
   async get(key: string, consistency: Consistency = "linearizable"): Promise<Value | undefined> {
     try {
       const response = await this.#call(`${keyPath(key)}?consistency=${consistency}`, {});
-      const revision = Number(response.headers.get("etag")?.replaceAll('"', ""));
-      return { value: new Uint8Array(await response.arrayBuffer()), revision };
+      const value = new Uint8Array(await response.arrayBuffer());
+      // A proxy that compresses responses makes the tag weak.
+      const [, revision] = /^(?:W\/)?"(\d+)"$/.exec(response.headers.get("etag") ?? "") ?? [];
+      if (revision === undefined) throw foreignResponse(response);
+      return { value, revision: Number(revision) };
     } catch (error) {
       if (error instanceof RequestRefusedError && error.reason === "KEY_NOT_FOUND") return undefined;
       throw error;
@@ -91,7 +102,8 @@ export class StoreClient {
   /** Resolves with false when the key did not exist. */
   async remove(key: string, ifMatch?: IfMatch): Promise<boolean> {
     try {
-      await this.#call(keyPath(key), { method: "DELETE", ...conditional(ifMatch) });
+      const response = await this.#call(keyPath(key), { method: "DELETE", ...conditional(ifMatch) });
+      if (response.status !== 204) throw foreignResponse(response);
       return true;
     } catch (error) {
       if (error instanceof RequestRefusedError && error.reason === "KEY_NOT_FOUND") return false;
@@ -118,20 +130,29 @@ export class StoreClient {
     return membersIn(await this.#call(path, { method: "DELETE" }));
   }
 
-  /** Streams a backup of all keys. */
+  /** Streams a backup. */
   async backup(): Promise<AsyncIterable<Uint8Array>> {
-    return (await this.#call("/backup", {}, true, "stream")).body!;
+    const response = await this.#call("/backup", {}, true, "stream");
+    if (response.headers.get("content-type") === "application/octet-stream") return response.body!;
+    await response.body?.cancel();
+    throw foreignResponse(response);
   }
 
   /** Sends a part of a backup. A repeated part has no effect. */
   async restore(part: Uint8Array): Promise<void> {
-    await this.#call("/restore", { method: "PUT", body: part as BodyInit }, true);
+    await this.ask<{ keys: number }>("/restore", { method: "PUT", body: part as BodyInit }, true, "keys");
   }
 
-  /** Calls any route. `repeatable`: whether to retry when the outcome is unknown. */
-  async ask<Answer>(path: string, init: RequestInit = {}, repeatable?: boolean): Promise<Answer> {
-    const answer = await this.#call(path, init, repeatable);
-    return (answer.status === 204 ? undefined : await answer.json()) as Answer;
+  /** Calls any route. `repeatable`: whether to retry when the outcome is unknown. `field`: one that the answer must have. */
+  async ask<Answer>(
+    path: string,
+    init: RequestInit = {},
+    repeatable?: boolean,
+    field?: keyof Answer,
+  ): Promise<Answer> {
+    const response = await this.#call(path, init, repeatable);
+    if (field !== undefined) return answerOf(response, field);
+    return (response.status === 204 ? undefined : await response.json()) as Answer;
   }
 
   async #call(
@@ -143,7 +164,7 @@ export class StoreClient {
     const deadline = Date.now() + this.#timeoutMs;
     for (let tries = 1; ; tries++) {
       const node = this.#nodes[this.#current % this.#nodes.length]!;
-      const attempt = await this.#attempt(node + path, init, deadline, kind);
+      const attempt = await this.#attempt(routeUrl(node, path), init, deadline, kind);
       if ("response" in attempt) return attempt.response;
       if (attempt.mayHaveHappened && !repeatable)
         throw new ClusterUnreachableError(
@@ -160,35 +181,31 @@ export class StoreClient {
     }
   }
 
-  async #attempt(
-    url: string,
-    init: RequestInit,
-    deadline: number,
-    kind: "value" | "stream",
-  ): Promise<Attempt> {
+  async #attempt(url: URL, init: RequestInit, deadline: number, kind: "value" | "stream"): Promise<Attempt> {
     let response: Response;
     try {
       // Waits half of the remaining time, so that there is time for other nodes if this node hangs. The node gets the same time
       // limit. With a shorter limit, slow writes would fail and be sent again, which adds to the load.
       const timeoutMs = Math.min(attemptMsMax, Math.max(1, Math.ceil((deadline - Date.now()) / 2)));
-      const target = new URL(url);
-      target.searchParams.set("timeoutMs", String(timeoutMs));
+      url.searchParams.set("timeoutMs", String(timeoutMs));
       // A stream needs no time limit, because `fetch` fails if no data arrives for a long time.
       const signals = kind === "value" ? [AbortSignal.timeout(timeoutMs + graceMs)] : [];
       if (init.signal) signals.push(init.signal);
-      response = await fetch(target, { ...init, signal: AbortSignal.any(signals) });
+      const headers = new Headers({ ...this.#authorization, ...(init.headers as Record<string, string>) });
+      // The parsers of the program that has mounted a console must not read the body. Only `coterie node` stores the type.
+      if (init.body && url.searchParams.has("api")) headers.set("content-type", "application/octet-stream");
+      response = await fetch(url, { ...init, headers, signal: AbortSignal.any(signals) });
     } catch (error) {
       init.signal?.throwIfAborted();
       const cause = (error as { cause?: { code?: string; message?: string } }).cause;
       const why = cause?.code ?? cause?.message ?? (error as Error).message;
-      return { retry: `${new URL(url).host}: ${why}`, mayHaveHappened: cause?.code !== "ECONNREFUSED" };
+      return { retry: `${url.host}: ${why}`, mayHaveHappened: cause?.code !== "ECONNREFUSED" };
     }
     if (response.ok) return { response };
-    const body = (await response.json().catch(() => ({}))) as ErrorBody;
-    const message = body.error?.message ?? response.statusText;
-    if (response.status >= 500)
-      return { retry: message, mayHaveHappened: body.error?.mayHaveHappened ?? true };
-    throw new RequestRefusedError(response.status, body.error?.code ?? "UNKNOWN", message);
+    const body = await bodyOf<ErrorBody>(response).catch(() => undefined);
+    if (response.status < 500) throw refusalOf(response, body);
+    const { message = response.statusText, mayHaveHappened = true } = body?.error ?? {};
+    return { retry: message, mayHaveHappened };
   }
 
   /** Switches to the next node. If several concurrent calls failed on the same node, only the first one switches. */
@@ -199,7 +216,10 @@ export class StoreClient {
 }
 
 async function membersIn(response: Response): Promise<readonly MemberView[]> {
-  return ((await response.json()) as { members: readonly MemberView[] }).members;
+  const { members } = await answerOf<{ members: readonly MemberView[] }>(response, "members");
+  if (!Array.isArray(members) || members.some((member) => member?.address === undefined))
+    throw foreignResponse(response);
+  return members;
 }
 
 function keyPath(key: string): string {

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from "commander";
 import type { IfMatch } from "../client/client.ts";
+import { SettingsError } from "../errors.ts";
 
 /* Parsers for options and arguments. Each throws `InvalidArgumentError`. */
 
@@ -19,14 +20,21 @@ export function revision(text: string): IfMatch {
 /** Parses a revision, or 0 for a key that does not exist. */
 export const revisionOrNone: (text: string) => number = whole(0, Number.MAX_SAFE_INTEGER);
 
-/** Parses HTTP addresses of nodes, separated by commas. */
+/** Parses HTTP addresses of nodes, separated by commas. The address of a console may have a path. */
 export function urls(text: string): string[] {
   return text.split(",").map((part) => {
     const given = part.trim();
     const url = URL.parse(given.includes("://") ? given : `http://${given}`);
-    if (url?.protocol !== "http:") throw new InvalidArgumentError(`${given} is not http://HOST:PORT.`);
-    return url.origin;
+    if (url?.protocol !== "http:" && url?.protocol !== "https:")
+      throw new InvalidArgumentError(`${given} is not http://HOST:PORT.`);
+    return url.pathname === "/" ? url.origin : url.origin + url.pathname;
   });
+}
+
+/** Parses a token for a header. Throws `SettingsError`, because the message of an `InvalidArgumentError` would quote the token. */
+export function token(text: string): string {
+  if (/^[ -~]*$/.test(text.trim())) return text.trim();
+  throw new SettingsError("--token and COTERIE_API_TOKEN may contain only printable ASCII characters.");
 }
 
 /** Collects a repeatable option `KEY=VALUE` by key. */

@@ -1,16 +1,15 @@
 import { Argument, type Command } from "commander";
-import { StoreClient } from "../client/client.ts";
 import type { Shell } from "../commands/completion.ts";
 import { whole } from "./arguments.ts";
-import { clusterCommand, jsonOption } from "./options.ts";
-import { explainWaiting, interrupted, say } from "./terminal.ts";
+import { clientOf, clusterCommand, jsonOption } from "./options.ts";
+import { interrupted, say } from "./terminal.ts";
 
 /** Adds the commands that show, measure and back up a cluster, and change its members. */
 export function clusterCommands(program: Command): void {
   clusterCommand(program, "status", "show the state of each node")
     .option(...jsonOption)
-    .action(async ({ nodes, json }) =>
-      say(await (await import("../commands/status.ts")).status(nodes, json)),
+    .action(async ({ nodes, token, json }) =>
+      say(await (await import("../commands/status.ts")).status(nodes, json, token)),
     );
 
   clusterCommand(program, "bench", "measure writes and reads through all nodes concurrently")
@@ -21,18 +20,18 @@ export function clusterCommands(program: Command): void {
       (await import("../commands/bench.ts")).bench({ ...options, signal: interrupted() }),
     );
 
-  clusterCommand(program, "backup <file>", "write all keys of a running cluster into one file").action(
-    async (file, { nodes }) =>
-      (await import("../commands/backup.ts")).backup(new StoreClient(nodes, explainWaiting), file, say),
+  clusterCommand(program, "backup <file>", "write all data of a running cluster into one file").action(
+    async (file, { nodes, token }) =>
+      (await import("../commands/backup.ts")).backup(clientOf(nodes, { token }), file, say),
   );
 
   clusterCommand(
     program,
     "restore <file>",
     "restore a backup into a new cluster, whatever its names and number of nodes",
-  ).action(async (file, { nodes }) =>
+  ).action(async (file, { nodes, token }) =>
     (await import("../commands/restore.ts")).restore(
-      new StoreClient(nodes, { ...explainWaiting, timeoutMs: 60_000 }),
+      clientOf(nodes, { token, timeoutMs: 60_000 }),
       file,
       say,
     ),
@@ -60,7 +59,9 @@ export function clusterCommands(program: Command): void {
 
   clusterCommand(program, "members", "show the members, and how far each is behind")
     .option(...jsonOption)
-    .action(async ({ nodes, json }) => say(await (await membersCommands()).members(nodes, json)));
+    .action(async ({ nodes, token, json }) =>
+      say(await (await membersCommands()).members(nodes, json, token)),
+    );
 
   clusterCommand(program, "add <id>", "add a node that was started with --join, once it has caught up")
     .option(...addressOption)

@@ -1,9 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import type { Command } from "commander";
-import { StoreClient } from "../client/client.ts";
 import { pairs, revision, revisionOrNone, whole } from "./arguments.ts";
-import { clusterCommand, encodingOption, jsonOption } from "./options.ts";
-import { explainWaiting, interrupted, note, say, sayResult } from "./terminal.ts";
+import { clientOf, clusterCommand, encodingOption, jsonOption } from "./options.ts";
+import { interrupted, note, say, sayResult } from "./terminal.ts";
 
 /** Converts bytes for JSON output: to text if they are valid UTF-8, otherwise to base64. */
 function jsonValue(value: Uint8Array): { readonly value: string } | { readonly base64: string } {
@@ -11,23 +10,21 @@ function jsonValue(value: Uint8Array): { readonly value: string } | { readonly b
   return isUtf8(bytes) ? { value: bytes.toString() } : { base64: bytes.toString("base64") };
 }
 
-const clientOf = (nodes: readonly string[]): StoreClient => new StoreClient(nodes, explainWaiting);
-
 /** Adds the commands for keys and locks. */
 export function keyCommands(program: Command): void {
   clusterCommand(program, "put <key> <value>", "write a key")
     .option(...jsonOption)
     .option("--if-match <revision>", "only if the key has this revision; *: only if it exists", revision)
-    .action(async (key, value, { nodes, ifMatch, json }) => {
-      const written = await clientOf(nodes).put(key, value, ifMatch);
+    .action(async (key, value, { nodes, token, ifMatch, json }) => {
+      const written = await clientOf(nodes, { token }).put(key, value, ifMatch);
       sayResult(json, { key, revision: written }, `revision ${written}`);
     });
 
   clusterCommand(program, "get <key>", "print a key's value")
     .option("--json", "print JSON, with the revision; a value that is not text is in the field base64")
     .option("--stale", "read from the first node that answers, which may lack the latest writes")
-    .action(async (key, { nodes, stale, json }) => {
-      const found = await clientOf(nodes).get(key, stale ? "stale" : "linearizable");
+    .action(async (key, { nodes, token, stale, json }) => {
+      const found = await clientOf(nodes, { token }).get(key, stale ? "stale" : "linearizable");
       if (found && json) say(JSON.stringify({ key, revision: found.revision, ...jsonValue(found.value) }));
       else if (found) process.stdout.write(found.value);
       else program.error(`coterie: there is no key ${key}`, { exitCode: 1 });
@@ -36,16 +33,17 @@ export function keyCommands(program: Command): void {
   clusterCommand(program, "delete <key>", "remove a key")
     .option(...jsonOption)
     .option("--if-match <revision>", "only if the key has this revision; *: only if it exists", revision)
-    .action(async (key, { nodes, ifMatch, json }) => {
-      if (await clientOf(nodes).remove(key, ifMatch)) sayResult(json, { key, removed: true }, "removed");
+    .action(async (key, { nodes, token, ifMatch, json }) => {
+      if (await clientOf(nodes, { token }).remove(key, ifMatch))
+        sayResult(json, { key, removed: true }, "removed");
       else program.error(`coterie: there is no key ${key}`, { exitCode: 1 });
     });
 
   clusterCommand(program, "list", "print the keys, or those with a prefix, one per line")
     .argument("[prefix]", "", "")
     .option("--json", "print an object for each key, with its revision and size")
-    .action(async (prefix, { nodes, json }) =>
-      (await import("../commands/many-keys.ts")).list(clientOf(nodes), prefix, json),
+    .action(async (prefix, { nodes, token, json }) =>
+      (await import("../commands/many-keys.ts")).list(clientOf(nodes, { token }), prefix, json),
     );
 
   clusterCommand(program, "txn", "change several keys atomically; --if, --put and --delete can be repeated")
@@ -57,8 +55,8 @@ export function keyCommands(program: Command): void {
     .option("--put <key=value>", "write a key", pairs(String))
     .option("--delete <key>", "remove a key", (key, earlier: readonly string[] = []) => [...earlier, key])
     .option(...jsonOption)
-    .action(async ({ nodes, json, ...changes }) =>
-      (await import("../commands/many-keys.ts")).txn(clientOf(nodes), changes, json),
+    .action(async ({ nodes, token, json, ...changes }) =>
+      (await import("../commands/many-keys.ts")).txn(clientOf(nodes, { token }), changes, json),
     );
 
   clusterCommand(
@@ -77,8 +75,8 @@ export function keyCommands(program: Command): void {
     program,
     "watch <key>",
     "print a key's revision and value whenever they change, until Ctrl-C",
-  ).action(async (key, { nodes }) =>
-    (await import("../commands/watch.ts")).watch(clientOf(nodes), key, interrupted()),
+  ).action(async (key, { nodes, token }) =>
+    (await import("../commands/watch.ts")).watch(clientOf(nodes, { token }), key, interrupted()),
   );
 
   clusterCommand(program, "load <file>", "write every line of a file")
@@ -86,9 +84,9 @@ export function keyCommands(program: Command): void {
     .option(...encodingOption)
     .option("--concurrency <count>", "concurrent requests", whole(1, 1024), 64)
     .option(...jsonOption)
-    .action(async (file, { nodes, ...options }) =>
+    .action(async (file, { nodes, token, ...options }) =>
       (await import("../commands/load.ts")).load(
-        new StoreClient(nodes, { ...explainWaiting, repeatWrites: true }),
+        clientOf(nodes, { token, repeatWrites: true }),
         file,
         options,
       ),

@@ -1,6 +1,8 @@
 import { type Command, Option } from "commander";
+import { type ClientOptions, StoreClient } from "../client/client.ts";
 import { consensusNames } from "../consensus.ts";
-import { urls, whole } from "./arguments.ts";
+import { token, urls, whole } from "./arguments.ts";
+import { explainWaiting } from "./terminal.ts";
 
 export const encodingOption = [
   "--encoding <name>",
@@ -32,5 +34,24 @@ export function clusterCommand(program: Command, usage: string, description: str
   return program
     .command(usage)
     .description(description)
-    .option("--nodes <urls>", "the nodes' HTTP addresses, separated by commas", urls, urls(nodesDefault));
+    .addOption(
+      new Option(
+        "--nodes <urls>",
+        "the HTTP addresses of the nodes, or of their consoles, separated by commas",
+      )
+        .argParser(urls)
+        .default(urls(nodesDefault))
+        .env("COTERIE_NODES"),
+    )
+    .addOption(
+      // COTERIE_TOKEN is the fencing token that `coterie lock` passes to its program.
+      new Option("--token <text>", "for a console's authorize: sent as Authorization: Bearer TEXT")
+        .argParser(token)
+        .env("COTERIE_API_TOKEN"),
+    );
+}
+
+/** A client that prints why a command is waiting. */
+export function clientOf(nodes: readonly string[], options: ClientOptions): StoreClient {
+  return new StoreClient(nodes, { ...explainWaiting, ...options });
 }

@@ -2,7 +2,8 @@ import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { StoreClient } from "../client/client.ts";
 import { BackupError, ClusterUnreachableError } from "../errors.ts";
-import { type Backup, readBackup } from "../store/backup.ts";
+import { readBackup } from "../store/backup.ts";
+import { openBackup } from "../store/backup-kind.ts";
 
 async function* writtenTo(file: FileHandle, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
@@ -11,13 +12,27 @@ async function* writtenTo(file: FileHandle, chunks: AsyncIterable<Uint8Array>): 
   }
 }
 
-/** Writes the backup to the file, and checks it as a restore would. */
-async function receive(client: StoreClient, file: FileHandle): Promise<Backup> {
+/** Reads a backup to its end, as a restore would. Resolves with a description of its contents. */
+async function check(source: AsyncIterable<Uint8Array>): Promise<string> {
+  const { isOfCluster, chunks } = await openBackup(source);
+  if (isOfCluster) {
+    const { cluster, services, bytes } = await (await import("@coterie/cluster")).checkBackup(chunks);
+    return `a backup of cluster ${cluster}, ${bytes} bytes: ${services.join(", ") || "no service is in use"}`;
+  }
+  const { origin, count, revision, entries } = await readBackup(chunks);
+  for await (const _ of entries);
+  return `the ${count} keys of cluster ${origin.cluster}, up to revision ${revision}`;
+}
+
+/** Writes the backup to the file, and checks it. */
+async function receive(client: StoreClient, file: FileHandle): Promise<string> {
   try {
-    const backup = await readBackup(writtenTo(file, await client.backup()));
-    for await (const _ of backup.entries);
-    return backup;
+    return await check(writtenTo(file, await client.backup()));
   } catch (error) {
+    if ((error as { readonly code?: string }).code === "CLUSTER_BACKUP")
+      throw new ClusterUnreachableError(
+        `The backup was not saved, because its check failed: ${(error as Error).message}`,
+      );
     const isCut = error instanceof BackupError || error instanceof TypeError;
     if (!isCut) throw error;
     throw new ClusterUnreachableError("The connection to the node broke during the backup: try again.", {
@@ -40,12 +55,12 @@ export async function backup(client: StoreClient, path: string, say: (text: stri
   const temporary = `${path}.${process.pid}.part`;
   const file = await open(temporary, "wx", 0o600);
   try {
-    const { origin, count, revision } = await receive(client, file);
+    const contents = await receive(client, file);
     await file.sync();
     await file.close();
     await rename(temporary, path);
     await syncFolder(dirname(path));
-    say(`${path} has the ${count} keys of cluster ${origin.cluster}, up to revision ${revision}`);
+    say(`${path} has ${contents}`);
   } catch (error) {
     await file.close();
     await rm(temporary, { force: true });

@@ -5,6 +5,7 @@ import { progress, table } from "./output.ts";
 
 export interface BenchOptions {
   readonly nodes: readonly string[];
+  readonly token?: string | undefined;
   /** The number of clients. Each client sends one request at a time. */
   readonly clients: number;
   /** How long to measure each kind of request. */
@@ -28,13 +29,13 @@ type Request = (client: StoreClient, key: string) => Promise<unknown>;
 
 /** Runs all clients concurrently for the given time. */
 async function measure(what: string, request: Request, options: BenchOptions): Promise<Measured> {
-  const { nodes, clients, seconds, signal } = options;
+  const { nodes, token, clients, seconds, signal } = options;
   const took: number[] = [];
   let failed = 0;
   const began = performance.now();
   const over = AbortSignal.any([signal, AbortSignal.timeout(seconds * 1_000)]);
   const run = async (number: number): Promise<void> => {
-    const client = new StoreClient(nodes, { first: number, repeatWrites: true });
+    const client = new StoreClient(nodes, { token, first: number, repeatWrites: true });
     for (let i = 0; !over.aborted; i++) {
       const asked = performance.now();
       const isDone = await request(client, `bench/${number}/${i % keysOfAClient}`).then(
@@ -62,13 +63,13 @@ async function measure(what: string, request: Request, options: BenchOptions): P
 
 /** Measures writes and linearizable reads through all nodes concurrently, and deletes its keys at the end. */
 export async function bench(options: BenchOptions): Promise<void> {
-  const { nodes, clients, json, signal } = options;
+  const { nodes, token, clients, json, signal } = options;
   // Fails early when the cluster is unreachable.
-  await new StoreClient(nodes).get("bench");
+  await new StoreClient(nodes, { token }).get("bench");
   const value = "x".repeat(valueBytes);
   const measured = [await measure("writes", (client, key) => client.put(key, value), options)];
   if (!signal.aborted) measured.push(await measure("reads", (client, key) => client.get(key), options));
-  const client = new StoreClient(nodes, { repeatWrites: true });
+  const client = new StoreClient(nodes, { token, repeatWrites: true });
   for (let number = 0; number < clients; number++)
     await Promise.all(
       Array.from({ length: keysOfAClient }, (_, i) => client.remove(`bench/${number}/${i}`).catch(() => {})),

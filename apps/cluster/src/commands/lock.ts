@@ -13,6 +13,8 @@ interface Held {
 
 export interface LockOptions {
   readonly nodes: readonly string[];
+  /** The token for `authorize` of a console. Not the lock's fencing token. */
+  readonly token?: string | undefined;
   /** A program and its arguments, to run while the lock is held. If empty, the lock is held until `signal` is aborted. */
   readonly command: readonly string[];
   /** Whether to fail at once when another client holds the lock. */
@@ -26,12 +28,15 @@ const askMs = 30_000;
 const pauseMs = 200;
 
 /** Tries one node after another until one acquires the lock. All later requests go to that node. */
-async function acquire(path: string, { nodes, now, signal }: LockOptions): Promise<[node: string, Held]> {
+async function acquire(
+  path: string,
+  { nodes, token, now, signal }: LockOptions,
+): Promise<[node: string, Held]> {
   for (let asked = 0; ; asked++) {
     const node = nodes[asked % nodes.length]!;
     try {
-      const client = new StoreClient([node], { timeoutMs: now ? 2_000 : 2 * askMs });
-      return [node, await client.ask<Held>(path, { method: "PUT", signal }, true)];
+      const client = new StoreClient([node], { token, timeoutMs: now ? 2_000 : 2 * askMs });
+      return [node, await client.ask<Held>(path, { method: "PUT", signal }, true, "holding")];
     } catch (error) {
       signal.throwIfAborted();
       const isHeld = error instanceof RequestRefusedError && error.reason === "LOCK_HELD";
@@ -47,7 +52,7 @@ async function acquire(path: string, { nodes, now, signal }: LockOptions): Promi
  * fails if the node is disconnected or frozen, and does not respond in time.
  */
 async function renew(
-  node: string,
+  clientOf: (timeoutMs: number) => StoreClient,
   path: string,
   silenceMs: number,
   over: AbortSignal,
@@ -57,10 +62,8 @@ async function renew(
     const asked = performance.now();
     try {
       over.throwIfAborted();
-      const client = new StoreClient([node], {
-        timeoutMs: Math.max(1, Math.floor(renewed + silenceMs / 2 - asked)),
-      });
-      await client.ask(path, { method: "PUT", signal: over }, true);
+      const client = clientOf(Math.max(1, Math.floor(renewed + silenceMs / 2 - asked)));
+      await client.ask<Held>(path, { method: "PUT", signal: over }, true, "holding");
       renewed = asked;
     } catch (error) {
       return over.aborted ? undefined : (error as Error).message;
@@ -88,9 +91,11 @@ export async function lock(name: string, options: LockOptions): Promise<number> 
   const path = `/locks/${encodeURIComponent(name)}`;
   const [node, { holding, token, silenceMs }] = await acquire(path, options);
   const own = `${path}?holding=${holding}`;
+  const clientOf = (timeoutMs: number): StoreClient =>
+    new StoreClient([node], { token: options.token, timeoutMs });
   const done = new AbortController();
   const lost = new AbortController();
-  const renewing = renew(node, own, silenceMs, done.signal).then((reason) => {
+  const renewing = renew(clientOf, own, silenceMs, done.signal).then((reason) => {
     if (reason !== undefined) lost.abort();
     return reason;
   });
@@ -104,7 +109,7 @@ export async function lock(name: string, options: LockOptions): Promise<number> 
   } finally {
     done.abort();
     const reason = await renewing;
-    const client = new StoreClient([node], { timeoutMs: silenceMs / 2 });
+    const client = clientOf(silenceMs / 2);
     if (reason === undefined) await client.ask(own, { method: "DELETE" }, true).catch(() => {});
     else say(`${name} was lost: ${reason}`);
   }

@@ -1,6 +1,6 @@
+import type { Changes } from "@coterie/console/api";
 import type { StoreClient } from "../client/client.ts";
 import { say } from "../command-line/terminal.ts";
-import type { Changes } from "../http/many-keys.ts";
 
 interface KeyLine {
   readonly key: string;
@@ -12,6 +12,9 @@ interface KeyLine {
 export async function list(client: StoreClient, prefix: string, json = false): Promise<void> {
   const { keys } = await client.ask<{ keys: readonly KeyLine[] }>(
     `/keys?prefix=${encodeURIComponent(prefix)}`,
+    {},
+    true,
+    "keys",
   );
   for (const line of keys) say(json ? JSON.stringify(line) : line.key);
 }
@@ -23,6 +26,7 @@ export async function txn(client: StoreClient, changes: Changes, json = false): 
     "/txn",
     { method: "POST", body },
     false,
+    "revisions",
   );
   if (json) return say(JSON.stringify({ revisions }));
   for (const [key, revision] of Object.entries(revisions))

@@ -9,6 +9,7 @@ const timeoutMs = 120_000;
 
 interface ChangeOptions {
   readonly nodes: readonly string[];
+  readonly token?: string | undefined;
   readonly address?: string;
   /** The member that the new node replaces. */
   readonly replaces?: string;
@@ -44,14 +45,20 @@ async function printed(members: Promise<readonly MemberView[]>, json?: boolean):
   }
 }
 
-export function members(nodes: readonly string[], json?: boolean): Promise<string> {
-  return printed(new StoreClient(nodes, explainWaiting).members(), json);
+export function members(nodes: readonly string[], json?: boolean, token?: string): Promise<string> {
+  return printed(new StoreClient(nodes, { ...explainWaiting, token }).members(), json);
 }
 
-export function add(id: string, { nodes, json, ...options }: ChangeOptions): Promise<string> {
-  return printed(new StoreClient(nodes, { ...explainWaiting, timeoutMs }).addMember(id, options), json);
+export function add(id: string, { nodes, token, json, ...options }: ChangeOptions): Promise<string> {
+  return printed(
+    new StoreClient(nodes, { ...explainWaiting, token, timeoutMs }).addMember(id, options),
+    json,
+  );
 }
 
-export function remove(id: string, { nodes, json, force }: ChangeOptions): Promise<string> {
-  return printed(new StoreClient(nodes, { ...explainWaiting, timeoutMs }).removeMember(id, force), json);
+export function remove(id: string, { nodes, token, json, force }: ChangeOptions): Promise<string> {
+  return printed(
+    new StoreClient(nodes, { ...explainWaiting, token, timeoutMs }).removeMember(id, force),
+    json,
+  );
 }

@@ -2,6 +2,7 @@ import { adoptFolder, lockFolder } from "@coterie/host";
 import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft/leader";
 import { fileDisk } from "@coterie/storage";
+import { SettingsError } from "../errors.ts";
 import { groupName, locksGroupName, placeOf, protocols, storedConsensus } from "../node/consensus.ts";
 import { table } from "./output.ts";
 
@@ -27,9 +28,15 @@ async function recoverFolder(
   say: (text: string) => void,
 ): Promise<QuorumRecoveryReport> {
   await using _lock = await lockFolder(directory);
-  say(warning);
   const disk = fileDisk(directory);
-  const consensus = (await storedConsensus(disk)) ?? "raft";
+  const stored = await storedConsensus(disk);
+  // `openCluster` keeps all groups in the shared journal. A node of this program always has its first group in its own journal.
+  if (stored === undefined && (await disk.list("raft-groups/journal")).length > 0)
+    throw new SettingsError(
+      `${directory} was not written by coterie node: if it belongs to openCluster, call recoverCluster of @coterie/cluster instead.`,
+    );
+  say(warning);
+  const consensus = stored ?? "raft";
   const { recoverQuorum, recoverGroups } = protocols[consensus];
   const recovery = { id, voters, acceptLoss };
   // Reports problems with the keys before anything is changed.

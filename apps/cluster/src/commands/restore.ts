@@ -4,6 +4,7 @@ import type { StoreClient } from "../client/client.ts";
 import { BackupError } from "../errors.ts";
 import { type Entry, Fill } from "../gen/store.ts";
 import { type Backup, readBackup } from "../store/backup.ts";
+import { openBackup } from "../store/backup-kind.ts";
 import { progress } from "./output.ts";
 
 /** Maximum size of the entries in one part, in bytes. A larger entry gets its own part. */
@@ -47,7 +48,14 @@ async function send(client: StoreClient, backup: Backup, restore: string): Promi
  * all parts have arrived. If the restore fails, the restored keys are removed again. Throws `BackupError`.
  */
 export async function restore(client: StoreClient, path: string, say: (text: string) => void): Promise<void> {
-  const open = (): Promise<Backup> => readBackup(createReadStream(path));
+  const open = async (): Promise<Backup> => {
+    const { isOfCluster, chunks } = await openBackup(createReadStream(path));
+    if (!isOfCluster) return readBackup(chunks);
+    throw new BackupError(
+      "foreign",
+      `is a backup of openCluster, which is restored at a first start: start a new node with an empty folder and COTERIE_RESTORE=${path}`,
+    );
+  };
   try {
     for await (const _ of (await open()).entries);
   } catch (error) {

@@ -1,9 +1,9 @@
 import { Readable } from "node:stream";
+import { Problem, timeoutMsOf } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import { type Entry, Fill } from "../gen/store.ts";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
 import { keyBytesMax, valueBytesMax } from "../store/limits.ts";
-import { Problem, timeoutMsOf } from "./problem.ts";
 
 interface BackupRoute {
   Querystring: { timeoutMs?: string };

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { Problem } from "@coterie/console/api";
 import Fastify, {
   type FastifyBaseLogger,
   type FastifyError,
@@ -10,7 +11,6 @@ import Fastify, {
 import { SettingsError, StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import type { Endpoint } from "../node/settings.ts";
 import { valueBytesMax } from "../store/limits.ts";
-import { Problem } from "./problem.ts";
 
 /** The response for an error thrown by a handler or by the framework. */
 function problemOf(error: unknown): Problem {

@@ -1,4 +1,4 @@
-import { Problem } from "./problem.ts";
+import { Problem } from "@coterie/console/api";
 
 const plainBytes = "application/octet-stream";
 /** The content type of forms. `curl -d` sends it for any data, so it is not stored. */

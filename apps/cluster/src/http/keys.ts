@@ -1,10 +1,17 @@
+import {
+  type ConditionHeaders,
+  consistencyOf,
+  entityTag,
+  keyNotFound,
+  Preconditions,
+  Problem,
+  timeoutMsOf,
+} from "@coterie/console/api";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import type { Command, Condition, Outcome } from "../gen/store.ts";
-import type { Consistency, ReplicatedStore } from "../node/replicated-store.ts";
+import type { ReplicatedStore } from "../node/replicated-store.ts";
 import { keyBytesMax } from "../store/limits.ts";
-import { type ConditionHeaders, entityTag, Preconditions, unchangedSince } from "./conditions.ts";
 import { contentOf, isJson, parseStoredContent, storedContent } from "./content.ts";
-import { Problem, timeoutMsOf } from "./problem.ts";
 
 interface KeyRoute {
   Params: { "*": string };
@@ -30,17 +37,6 @@ export function checkKey(key: string): string {
   return key;
 }
 
-/** Throws `Problem`. */
-export function consistencyOf(query: { readonly consistency?: string }): Consistency {
-  const asked = query.consistency ?? "linearizable";
-  if (asked === "linearizable" || asked === "stale") return asked;
-  throw new Problem(
-    400,
-    "UNKNOWN_CONSISTENCY",
-    `consistency=${String(asked).slice(0, 40)} is unknown: use linearizable (the default) or stale.`,
-  );
-}
-
 function checkJson(body: Uint8Array): void {
   try {
     JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(body));
@@ -63,14 +59,16 @@ function checkWhole(headers: KeyRoute["Headers"]): void {
   );
 }
 
-function refused(revision: number, preconditions: Preconditions): Problem {
-  if (preconditions.failing(revision) === "if-none-match")
-    return new Problem(412, "KEY_EXISTS", `The key exists already, at revision ${revision}.`, { revision });
-  const where = revision === 0 ? "does not exist" : `is at revision ${revision}`;
-  const what = preconditions.isWeakly(revision)
-    ? `A weak tag never matches: send If-Match: ${entityTag(revision)}, without W/.`
-    : "Read it again, and retry with its current ETag as If-Match.";
-  return new Problem(412, "REVISION_MISMATCH", `The key ${where}. ${what}`, { revision });
+const present = (value: boolean): Condition => ({ kind: { $case: "present", value } });
+
+/** The condition that a key still has this revision. A missing key has the revision 0. */
+export function unchangedSince(revision: number): Condition {
+  return revision === 0 ? present(false) : { kind: { $case: "revision", value: revision } };
+}
+
+function storeCondition(condition: number | "present" | "absent" | "none"): Condition | undefined {
+  if (typeof condition === "number") return { kind: { $case: "revision", value: condition } };
+  return condition === "none" ? undefined : present(condition === "present");
 }
 
 /**
@@ -85,15 +83,14 @@ async function execute(
   command: (condition: Condition | undefined) => Command,
 ): Promise<Outcome> {
   const { condition } = preconditions;
-  if (condition !== "several")
-    return store.execute(command(condition === "none" ? undefined : condition), { timeoutMs });
+  if (condition !== "several") return store.execute(command(storeCondition(condition)), { timeoutMs });
   const deadline = performance.now() + timeoutMs;
   const left = (): { readonly timeoutMs: number } => ({
     timeoutMs: Math.max(1, Math.ceil(deadline - performance.now())),
   });
   for (;;) {
     const revision = (await store.read(key, "linearizable", left()))?.revision ?? 0;
-    if (preconditions.failing(revision)) throw refused(revision, preconditions);
+    if (preconditions.failing(revision)) throw preconditions.refusal(revision);
     const outcome = await store.execute(command(unchangedSince(revision)), left());
     if (outcome.kind?.$case !== "refused" || performance.now() >= deadline) return outcome;
   }
@@ -112,9 +109,9 @@ function answer(reply: FastifyReply, outcome: Outcome, preconditions: Preconditi
     }
     case "removed":
       if (outcome.kind.value.found) return reply.code(204).send();
-      throw new Problem(404, "KEY_NOT_FOUND", "The key does not exist.");
+      throw keyNotFound();
     case "refused":
-      throw refused(outcome.kind.value.revision, preconditions);
+      throw preconditions.refusal(outcome.kind.value.revision);
     default:
       throw unknownOutcome();
   }
@@ -152,10 +149,10 @@ export function keyRoutes(server: FastifyInstance, store: ReplicatedStore): void
     const key = keyOf(params);
     const preconditions = Preconditions.ofRead(headers);
     const entry = await store.read(key, consistencyOf(query), { timeoutMs: timeoutMsOf(query) });
-    if (!entry) throw new Problem(404, "KEY_NOT_FOUND", "The key does not exist.");
+    if (!entry) throw keyNotFound();
     const { revision, value, contentType } = entry;
     const failing = preconditions.failing(revision);
-    if (failing === "if-match") throw refused(revision, preconditions);
+    if (failing === "if-match") throw preconditions.refusal(revision);
     // A cache may store the value, but must revalidate it before each use.
     reply.header("etag", entityTag(revision)).header("cache-control", "no-cache");
     if (failing === "if-none-match") return reply.code(304).send();

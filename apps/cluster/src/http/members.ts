@@ -1,7 +1,7 @@
+import { Problem, timeoutMsOf } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import { MembersError } from "../errors.ts";
 import type { Members, MemberView } from "../node/members.ts";
-import { Problem, timeoutMsOf } from "./problem.ts";
 
 interface MemberRoute {
   Params: { id: string };

@@ -1,14 +1,14 @@
+import { Problem } from "@coterie/console/api";
 import type { FastifyBaseLogger, FastifyInstance, FastifyRequest } from "fastify";
 import type { Members } from "../node/members.ts";
 import { type ReplicatedStore, restoringMessage } from "../node/replicated-store.ts";
 import { backupRoutes } from "./backup.ts";
 import { createBareServer, refuseUnknownRoutes } from "./bare.ts";
 import { keyRoutes } from "./keys.ts";
-import { type Locks, lockRoutes } from "./locks.ts";
+import { type LockParts, lockRoutes } from "./locks.ts";
 import { manyKeysRoutes } from "./many-keys.ts";
 import { memberRoutes } from "./members.ts";
 import { createMetrics, type Metrics } from "./metrics.ts";
-import { Problem } from "./problem.ts";
 import { traceRequests, traceStore } from "./spans.ts";
 
 /** What the server provides to the page. */
@@ -38,7 +38,7 @@ export interface ServerOptions {
   /** The cluster's members. If undefined, `/members` is not served. */
   readonly members?: Members;
   /** The cluster's locks. If undefined, `/locks` is not served. */
-  readonly locks?: Locks | undefined;
+  readonly locks?: LockParts | undefined;
   /** Default: only the metrics of the process and of this server. */
   readonly metrics?: Metrics;
   readonly extension?: ServerExtension | undefined;

@@ -60,7 +60,7 @@ export async function startNode(
     logger,
     failure: () => (host.failed.aborted ? (host.failed.reason as Error) : undefined),
     members,
-    locks,
+    locks: locks && { locks, host },
     metrics,
     extension: extended,
   });

@@ -1,6 +1,6 @@
+import { Problem, timeoutMsOf } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import { StoreUnavailableError } from "../../errors.ts";
-import { Problem, timeoutMsOf } from "../../http/problem.ts";
 import type { Bank } from "./bank.ts";
 import type { Transfer } from "./transfers.ts";
 

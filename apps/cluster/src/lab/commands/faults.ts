@@ -1,4 +1,4 @@
-import type { ErrorBody } from "../../client/client.ts";
+import { bodyOf, type ErrorBody } from "../../client/http.ts";
 import { ClusterUnreachableError, RequestRefusedError } from "../../errors.ts";
 
 /**
@@ -18,7 +18,14 @@ export async function requestFault(page: string, words: readonly string[]): Prom
       { cause: error },
     );
   });
-  if (answer.ok) return;
-  const { error } = (await answer.json().catch(() => ({}))) as ErrorBody;
-  throw new RequestRefusedError(answer.status, error?.code ?? "UNKNOWN", error?.message ?? answer.statusText);
+  const body = await bodyOf<ErrorBody & { readonly done?: boolean }>(answer);
+  if (answer.ok && body?.done === true) return;
+  const { code, message } = body?.error ?? {};
+  if (code !== undefined && code !== "ROUTE_UNKNOWN")
+    throw new RequestRefusedError(answer.status, code, message ?? code);
+  throw new RequestRefusedError(
+    answer.status,
+    "NOT_A_LAB",
+    `Only the page of coterie start injects faults, and ${address.origin} is not one: give its address with --page, or stop a node of another cluster with your process manager.`,
+  );
 }

@@ -1,6 +1,6 @@
+import { Problem, wholeNumber } from "@coterie/console/api";
 import { CrdtError } from "@coterie/crdt";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { Problem, wholeNumber } from "../../http/problem.ts";
 import { decodeExchanged, encodeExchanged } from "../page/shared-texts.ts";
 import type { Documents } from "./documents.ts";
 

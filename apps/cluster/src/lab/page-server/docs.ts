@@ -1,8 +1,8 @@
 import { dirname, extname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Problem } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import { marked } from "marked";
-import { Problem } from "../../http/problem.ts";
 import { readPackageFile } from "./modules.ts";
 
 /** The media types of the documentation's files, and of the files to which it links. */

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Problem } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
-import { Problem } from "../../http/problem.ts";
 import type { View } from "../view/view.ts";
 
 const everyMs = 500;

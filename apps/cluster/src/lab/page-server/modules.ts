@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { stripTypeScriptTypes } from "node:module";
 import { dirname, extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Problem } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
-import { Problem } from "../../http/problem.ts";
 
 /** The packages of this project that the page uses. Their files are served without a build. */
 const packages: readonly string[] = [

@@ -1,8 +1,7 @@
+import { consistencyOf, timeoutMsOf } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import type { Entry } from "../../gen/store.ts";
 import { parseStoredContent } from "../../http/content.ts";
-import { consistencyOf } from "../../http/keys.ts";
-import { timeoutMsOf } from "../../http/problem.ts";
 import type { PageContext, ServerExtension } from "../../http/server.ts";
 import type { Reports } from "../node/reports.ts";
 import type { KeysView, KeyView, OwnView } from "../view/view.ts";

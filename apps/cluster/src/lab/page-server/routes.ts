@@ -1,5 +1,5 @@
+import { Problem } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
-import { Problem } from "../../http/problem.ts";
 import type { PageContext } from "../../http/server.ts";
 import { loadPage } from "./assets.ts";
 import { docsRoute } from "./docs.ts";

@@ -1,5 +1,5 @@
+import { Problem } from "@coterie/console/api";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { Problem } from "../../http/problem.ts";
 
 /** Headers that are not forwarded: they describe the connection, or an encoding that `fetch` has already decoded. */
 const hopHeaders: readonly string[] = [

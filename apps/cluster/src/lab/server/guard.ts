@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
+import { Problem } from "@coterie/console/api";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { Problem } from "../../http/problem.ts";
 
 /** Whether a host name refers to this machine only. */
 export function isLoopback(host: string): boolean {

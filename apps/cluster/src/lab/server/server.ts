@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import type { AddressInfo } from "node:net";
+import { Problem, wholeNumber } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import { NodeStartError, RequestRefusedError, SettingsError } from "../../errors.ts";
 import { createBareServer, listen, refuseUnknownRoutes } from "../../http/bare.ts";
-import { Problem, wholeNumber } from "../../http/problem.ts";
 import type { Endpoint } from "../../node/settings.ts";
 import { forwardDocuments } from "../documents/forward.ts";
 import { type Lab, processFaults } from "../lab.ts";

@@ -1,7 +1,7 @@
+import { Problem, wholeNumber } from "@coterie/console/api";
 import { createRumors, type Membership, type News } from "@coterie/gossip";
 import { type Host, jsonCodec } from "@coterie/host";
 import type { FastifyInstance } from "fastify";
-import { Problem, wholeNumber } from "../../http/problem.ts";
 import type { MessageKind } from "./event.ts";
 import type { Trace } from "./trace.ts";
 

@@ -1,4 +1,3 @@
-import type { Condition } from "../gen/store.ts";
 import { Problem } from "./problem.ts";
 
 /** An entity tag that a client sends (RFC 9110 §8.8.3). This server, a proxy or another server may have created the tag. */
@@ -74,19 +73,30 @@ export class Preconditions {
     return undefined;
   }
 
+  /** The response to a request whose conditions fail at this revision. */
+  refusal(revision: number): Problem {
+    if (this.failing(revision) === "if-none-match")
+      return new Problem(412, "KEY_EXISTS", `The key exists already, at revision ${revision}.`, { revision });
+    const where = revision === absent ? "does not exist" : `is at revision ${revision}`;
+    const what = this.#isWeakly(revision)
+      ? `A weak tag never matches: send If-Match: ${entityTag(revision)}, without W/.`
+      : "Read it again, and retry with its current ETag as If-Match.";
+    return new Problem(412, "REVISION_MISMATCH", `The key ${where}. ${what}`, { revision });
+  }
+
   /** Whether `If-Match` fails only because the tag is weak. Proxies that compress responses make their tags weak. */
-  isWeakly(revision: number): boolean {
+  #isWeakly(revision: number): boolean {
     const tags = this.#match;
     return Array.isArray(tags) && tags.some((tag: Tag) => tag.isWeak && tag.opaque === String(revision));
   }
 
-  /** The conditions as a single condition that the store can check; `several` if that is not possible. */
-  get condition(): Condition | "none" | "several" {
+  /** The conditions as one that a store can check: the key's revision, or whether it exists. `several` if that is not possible. */
+  get condition(): number | "present" | "absent" | "none" | "several" {
     const [match, noneMatch] = [this.#match, this.#noneMatch];
     if (match === undefined && noneMatch === undefined) return "none";
-    if (match === undefined) return noneMatch === "*" ? present(false) : "several";
+    if (match === undefined) return noneMatch === "*" ? "absent" : "several";
     if (noneMatch !== undefined) return "several";
-    if (match === "*") return present(true);
+    if (match === "*") return "present";
     const [tag] = match;
     const revision = Number(tag?.opaque);
     const isOne =
@@ -94,15 +104,6 @@ export class Preconditions {
       !tag!.isWeak &&
       String(revision) === tag!.opaque &&
       Number.isSafeInteger(revision);
-    return isOne ? { kind: { $case: "revision", value: revision } } : "several";
+    return isOne ? revision : "several";
   }
-}
-
-function present(value: boolean): Condition {
-  return { kind: { $case: "present", value } };
-}
-
-/** The condition that a key still has this revision. */
-export function unchangedSince(revision: number): Condition {
-  return revision === absent ? present(false) : { kind: { $case: "revision", value: revision } };
 }

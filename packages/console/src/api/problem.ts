@@ -39,3 +39,16 @@ export function wholeNumber(
   if (given !== "" && Number.isInteger(number) && number >= min && number <= max) return number;
   throw new Problem(400, code, `${name} must be a whole number from ${min} to ${max}.`);
 }
+
+/** Reads `?consistency=`. Throws `Problem`. */
+export function consistencyOf(query: { readonly consistency?: string }): "linearizable" | "stale" {
+  const asked = query.consistency ?? "linearizable";
+  if (asked === "linearizable" || asked === "stale") return asked;
+  throw new Problem(
+    400,
+    "UNKNOWN_CONSISTENCY",
+    `consistency=${String(asked).slice(0, 40)} is unknown: use linearizable (the default) or stale.`,
+  );
+}
+
+export const keyNotFound = (): Problem => new Problem(404, "KEY_NOT_FOUND", "The key does not exist.");

@@ -1,0 +1,134 @@
+import { type Coordination, LockBusyError, LockTimeoutError } from "@coterie/coordination";
+import { type Clock, errorText, type Host, OptionError, type Random } from "@coterie/host";
+import { Problem } from "./problem.ts";
+
+/** Grants each lock to one holder at a time in the whole cluster. */
+export type Locks = Pick<Coordination, "withLock">;
+
+/** The response to a client that holds a lock. */
+export interface LockAnswer {
+  /** The id with which the client renews and releases the lock. */
+  readonly holding: string;
+  /** The fencing token. */
+  readonly token: number;
+  readonly silenceMs: number;
+}
+
+/** A lock is released when its client sends nothing for this long. */
+const silenceMs = 10_000;
+const nameLengthMax = 512;
+const heldMax = 1_000;
+
+interface Holding {
+  readonly name: string;
+  readonly token: number;
+  /** Restarts the `silenceMs` timer, because the client has sent a request. */
+  renew(): void;
+  /** Resolves once the lock is free. */
+  release(): Promise<unknown>;
+}
+
+function checkName(name: string): void {
+  if (name !== "" && name.length <= nameLengthMax) return;
+  throw new Problem(
+    400,
+    "MALFORMED_LOCK",
+    `A lock's name has 1 to ${nameLengthMax} characters: /locks/NAME.`,
+  );
+}
+
+const unavailable = (why: string): Problem =>
+  new Problem(503, "STORE_UNAVAILABLE", why, { mayHaveHappened: false });
+
+/**
+ * The locks that a node holds for its HTTP clients. The node releases a lock if the client stops renewing it, or if the node
+ * loses its own lease. All calls throw `Problem`.
+ */
+export class HeldLocks {
+  readonly #clock: Clock;
+  readonly #random: Random;
+  readonly #held: Map<string, Holding> = new Map();
+
+  constructor({ clock, random }: Pick<Host, "clock" | "random">) {
+    this.#random = random;
+    this.#clock = clock;
+  }
+
+  /** Waits for a lock. `signal` only ends the wait. */
+  async acquire(locks: Locks, name: string, timeoutMs: number, signal: AbortSignal): Promise<LockAnswer> {
+    checkName(name);
+    if (this.#held.size >= heldMax) throw unavailable(`This node holds ${heldMax} locks already.`);
+    // Some servers also abort a request's signal after the response, which must not release the lock.
+    const waiting = new AbortController();
+    const abort = (): void => waiting.abort(signal.reason);
+    signal.addEventListener("abort", abort);
+    try {
+      signal.throwIfAborted();
+      return await this.#hold(locks, name, timeoutMs, waiting.signal);
+    } catch (error) {
+      if (error instanceof LockBusyError || (error instanceof LockTimeoutError && error.holder !== undefined))
+        throw new Problem(
+          409,
+          "LOCK_HELD",
+          `Another client holds ${name}, through ${error.holder}. Try again.`,
+        );
+      if (error instanceof OptionError) throw new Problem(400, "MALFORMED_LOCK", error.message);
+      throw unavailable(errorText(error));
+    } finally {
+      signal.removeEventListener("abort", abort);
+    }
+  }
+
+  #hold(locks: Locks, name: string, timeoutMs: number, signal: AbortSignal): Promise<LockAnswer> {
+    return new Promise((resolve, reject) => {
+      const holding = Array.from({ length: 4 }, () => this.#random.uint32().toString(36)).join("-");
+      const done = locks.withLock(
+        name,
+        async ({ token, signal: over }) => {
+          const { promise, resolve: end } = Promise.withResolvers<void>();
+          let cancel = (): void => {};
+          const renew = (): void => {
+            cancel();
+            cancel = this.#clock.wake(this.#clock.now() + silenceMs, end);
+          };
+          renew();
+          over.addEventListener("abort", () => end(), { once: true });
+          const release = (): Promise<unknown> => Promise.resolve(end()).then(() => done);
+          this.#held.set(holding, { name, token, renew, release });
+          resolve({ holding, token, silenceMs });
+          await promise;
+          cancel();
+          this.#held.delete(holding);
+        },
+        { timeoutMs, signal },
+      );
+      done.catch(reject);
+    });
+  }
+
+  renew(name: string, holding: string): LockAnswer {
+    const { token, renew } = this.#find(name, holding);
+    renew();
+    return { holding, token, silenceMs };
+  }
+
+  async release(name: string, holding: string | undefined): Promise<void> {
+    await this.#find(name, holding).release();
+  }
+
+  /** Resolves once all locks are free, or could not be released. */
+  async releaseAll(): Promise<void> {
+    await Promise.allSettled(Array.from(this.#held.values(), ({ release }) => release()));
+  }
+
+  #find(name: string, id: string | undefined): Holding {
+    checkName(name);
+    const holding = this.#held.get(id ?? "");
+    if (holding?.name === name) return holding;
+    throw new Problem(
+      410,
+      "LOCK_LOST",
+      `This node no longer holds ${name} for you, and another client may hold it now: stop, and acquire it again.`,
+    );
+  }
+}

@@ -1,0 +1,69 @@
+import type { Wait } from "@coterie/host";
+import { Problem } from "./problem.ts";
+
+/** A request for one route of the API, whichever server it comes from. */
+export interface ApiRequest {
+  /** The key, lock or member that follows the route's name. */
+  readonly name: string;
+  readonly query: Readonly<Record<string, string>>;
+  readonly header: (name: string) => string | undefined;
+  /** Throws `Problem` if the body is too long. */
+  readonly body: () => Promise<Uint8Array>;
+  /** The signal is aborted when the client disconnects. */
+  readonly wait: Wait & { readonly signal: AbortSignal; readonly timeoutMs: number };
+}
+
+export interface ApiAnswer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array | AsyncIterable<Uint8Array> | null;
+}
+
+/** Handlers by route and method. A route that ends with a slash is followed by a name. */
+export type Routes = Readonly<
+  Record<string, Readonly<Record<string, (request: ApiRequest) => Promise<ApiAnswer>>>>
+>;
+
+export const noContent: ApiAnswer = { status: 204, headers: {}, body: null };
+
+export function json(value: unknown, headers: ApiAnswer["headers"] = {}, status = 200): ApiAnswer {
+  const body = Buffer.from(JSON.stringify(value));
+  return { status, headers: { "content-type": "application/json", ...headers }, body };
+}
+
+/** Reads the first chunk before the response begins, so that an early error still gets its status. */
+export async function stream(type: string, chunks: AsyncIterable<Uint8Array>): Promise<ApiAnswer> {
+  const rest = chunks[Symbol.asyncIterator]();
+  let first: IteratorResult<Uint8Array> | undefined = await rest.next();
+  const body: AsyncIterableIterator<Uint8Array> = {
+    [Symbol.asyncIterator]: () => body,
+    async next() {
+      const known = first;
+      first = undefined;
+      return known ?? rest.next();
+    },
+    return: async () => (await rest.return?.()) ?? { done: true, value: undefined },
+  };
+  return { status: 200, headers: { "content-type": type }, body };
+}
+
+const bodyBytesMax = 1024 * 1024;
+
+/** Throws `Problem`. */
+export async function readBody(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<Uint8Array> {
+  const all: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > bodyBytesMax)
+      throw new Problem(
+        413,
+        "VALUE_TOO_LARGE",
+        `A value or a transaction has at most ${bodyBytesMax} bytes. Split it over several keys.`,
+      );
+    all.push(chunk);
+  }
+  return Buffer.concat(all);
+}

@@ -1,0 +1,93 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type Cluster, openCluster } from "@coterie/cluster";
+import test from "ava";
+import { type Access, createConsole } from "../src/index.ts";
+
+let opening: Promise<Cluster> | undefined;
+function opened(): Promise<Cluster> {
+  opening ??= openCluster({ inMemory: true, log: () => {} });
+  return opening;
+}
+test.after.always(async () => (await opening)?.[Symbol.asyncDispose]());
+
+/** Calls a console through `fetch`, as Hono and Next do. */
+async function client(access: Access, mount = "/admin") {
+  const panel = createConsole(await opened(), { authorize: () => access });
+  return (method: string, route: string, init: RequestInit = {}) =>
+    panel.fetch(new Request(`http://shop.example${mount}${route}`, { method, ...init }));
+}
+
+const errorOf = async (answer: Promise<Response>) =>
+  ((await (await answer).json()) as { error: Record<string, unknown> }).error;
+
+test("API: values are bytes, and writes respect their conditions", async (t) => {
+  const ask = await client("write");
+  const body = new Uint8Array([0, 255, 10]);
+  const etag = (await ask("PUT", "/kv/v/status", { body })).headers.get("etag")!;
+  t.deepEqual(new Uint8Array(await (await ask("GET", "?api=/kv/v%252Fstatus")).arrayBuffer()), body);
+  t.is((await ask("PUT", "/kv/v/status", { headers: { "if-none-match": "*" } })).status, 412);
+  const racing = [1, 2].map(() => ask("PUT", "/kv/v/status", { headers: { "if-match": etag } }));
+  t.deepEqual((await Promise.all(racing)).map(({ status }) => status).sort(), [200, 412]);
+  const txn = JSON.stringify({ if: { "v/none": 0, "v/status": 0 }, put: { "v/new": "x" } });
+  t.like(await errorOf(ask("POST", "/txn", { body: txn })), { code: "REVISION_MISMATCH", key: "v/status" });
+  t.like(await (await ask("GET", "/keys?prefix=v/")).json(), { keys: { length: 1, 0: { key: "v/status" } } });
+  t.is((await ask("DELETE", "/kv/v/status")).status, 204);
+  t.is((await ask("DELETE", "/kv/v/status")).status, 404);
+  t.is((await ask("PUT", "/kv/", { body })).status, 400);
+  t.is((await ask("PUT", "/kv/large", { body: new Uint8Array(2 ** 20 + 1) })).status, 413);
+});
+
+test("API: a lock excludes the program, and outlasts its request", async (t) => {
+  const ask = await client("write");
+  const request = new AbortController();
+  const { holding } = (await (await ask("PUT", "/locks/job", { signal: request.signal })).json()) as {
+    holding: string;
+  };
+  request.abort();
+  const coordination = await (await opened()).coordination();
+  await t.throwsAsync(
+    coordination.withLock("job", async () => {}, { timeoutMs: 0 }),
+    { name: "LockBusyError" },
+  );
+  t.is((await ask("DELETE", `/locks/job?holding=${holding}`)).status, 204);
+  t.is((await ask("PUT", `/locks/job?holding=${holding}`)).status, 410);
+  await coordination.withLock("job", async () => {});
+});
+
+test("API: a reader changes nothing, and web pages get nothing", async (t) => {
+  const [none, read, write] = [await client(undefined), await client("read"), await client("write")];
+  for (const route of ["/status", "/members", "/metrics", "/backup", "/keys"]) {
+    t.is((await none("GET", route)).status, 403);
+    const answer = await read("GET", route);
+    t.true(answer.ok && (await answer.arrayBuffer()).byteLength > 0, route);
+  }
+  for (const [method, route] of [
+    ["PUT", "/kv/r"],
+    ["POST", "/txn"],
+    ["PUT", "/locks/r"],
+    ["DELETE", "/members/r"],
+  ])
+    t.like(await errorOf(read(method!, route!)), { code: "READ_ONLY" });
+  for (const headers of [{ origin: "http://other.example" }, { "sec-fetch-site": "same-site" }])
+    t.like(await errorOf(write("PUT", "?api=/kv/r", { headers })), { code: "FOREIGN_ORIGIN" });
+  t.is((await read("GET", "/kv/r")).status, 404);
+});
+
+test("API: a browser gets the pages at a path that looks like a route", async (t) => {
+  const ask = await client("read", "/admin/status");
+  t.regex(await (await ask("GET", "", { headers: { accept: "text/html" } })).text(), /^<!doctype html>/i);
+});
+
+test("API: without authorize, only direct requests from this machine are served", async (t) => {
+  const panel = createConsole(await opened());
+  const server = createServer(panel).listen(0, "127.0.0.1");
+  t.teardown(() => void server.close().closeAllConnections());
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/kv/local`;
+  t.is((await fetch(url, { method: "PUT", body: "x" })).status, 200);
+  t.is((await fetch(url, { method: "PUT", body: new Uint8Array(2 ** 21) })).status, 413);
+  t.is((await fetch(url, { headers: { "x-forwarded-for": "192.0.2.1" } })).status, 403);
+  t.is((await panel.fetch(new Request(url))).status, 403);
+});
