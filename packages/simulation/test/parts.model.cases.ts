@@ -93,6 +93,8 @@ test("a file that stores only its used pages has the same bytes as a plain one",
           t.is(sparse.length, plain.length);
           t.true(plain.equals(sparse.read(0, 1e6)));
           t.true(plain.subarray(from, from + count).equals(sparse.read(from, count)));
+          const used = new Uint8Array(count + 1).fill(7);
+          t.true(plain.subarray(from, from + count).equals(sparse.read(from, count, used)));
           const pages = sparse.used();
           t.true(plain.every((byte, at) => byte === 0 || pages.includes(at - (at % 4_096))));
         }

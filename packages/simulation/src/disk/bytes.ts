@@ -1,11 +1,11 @@
 /** The size of a page: larger than most records, and smaller than most writes. */
 const pageBytes = 4096;
-const emptyPage: Uint8Array = new Uint8Array(pageBytes);
+const zeros: Uint8Array = new Uint8Array(32 * pageBytes);
 
 export function areZeros(bytes: Uint8Array): boolean {
-  for (let at = 0; at < bytes.length; at += pageBytes) {
-    const part = bytes.subarray(at, at + pageBytes);
-    if (Buffer.compare(part, emptyPage.subarray(0, part.length)) !== 0) return false;
+  for (let at = 0; at < bytes.length; at += zeros.length) {
+    const part = bytes.subarray(at, at + zeros.length);
+    if (Buffer.compare(part, zeros.subarray(0, part.length)) !== 0) return false;
   }
   return true;
 }
@@ -18,9 +18,11 @@ export class SparseBytes {
   length = 0;
   readonly #pages = new Map<number, Uint8Array>();
 
-  read(position: number, length: number): Uint8Array {
+  /** Reads into `into` if it is given, like a real file. */
+  read(position: number, length: number, into?: Uint8Array): Uint8Array {
     const end = Math.min(this.length, position + length);
-    const result = new Uint8Array(Math.max(0, end - position));
+    const count = Math.max(0, end - position);
+    const result = into?.subarray(0, count).fill(0) ?? new Uint8Array(count);
     this.#eachPage(position, end, (page, offset, from, to) => {
       const bytes = this.#pages.get(page);
       if (bytes) result.set(bytes.subarray(offset, offset + to - from), from);
@@ -34,7 +36,7 @@ export class SparseBytes {
       const part = bytes.subarray(from, to);
       let target = this.#pages.get(page);
       if (target === undefined) {
-        if (Buffer.compare(part, emptyPage.subarray(0, part.length)) === 0) return;
+        if (areZeros(part)) return;
         target = new Uint8Array(pageBytes);
         this.#pages.set(page, target);
       }

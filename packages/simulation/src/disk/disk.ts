@@ -138,8 +138,8 @@ class SimulatedFile implements DiskFile {
     return this.#begin("size", this.#model.read, () => this.#inode.live.length);
   }
 
-  read(position: number, length: number): Promise<Uint8Array> {
-    return this.#begin("read", this.#model.read, () => this.#inode.live.read(position, length));
+  read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
+    return this.#begin("read", this.#model.read, () => this.#inode.live.read(position, length, into));
   }
 
   readNow(position: number, length: number): Uint8Array {
