@@ -103,13 +103,20 @@ test("the whole state is sent if removals exceed the ranges of a context", (t) =
 
 test("a delta that would exceed the ranges of a context is rejected and changes nothing", (t) => {
   const [there, here] = [tags.bottom(), tags.bottom()];
-  const refused = t.throws(() => {
-    for (let n = 0; n < 40_000; n++) {
-      const delta = tags.add(there, "ann", `element ${n}`);
-      if (n % 2 === 1) tags.merge(here, delta);
-    }
-  });
-  t.is((refused as Error & { code?: string }).code, "CRDT_LIMIT_EXCEEDED");
+  let added = 0;
+  const afterGap = () => {
+    tags.add(there, "ann", `element ${added++}`);
+    return tags.add(there, "ann", `element ${added++}`);
+  };
+  // 16,384 gaps are the limit. They arrive in batches, because each merge copies all ranges.
+  for (let i = 0; i < 128; i++) {
+    const batch = tags.bottom();
+    for (let j = 0; j < 128; j++) tags.merge(batch, afterGap());
+    tags.merge(here, batch);
+  }
+  const before = encode(tags, here);
+  t.throws(() => tags.merge(here, afterGap()), { code: "CRDT_LIMIT_EXCEEDED" });
+  t.is(Buffer.compare(encode(tags, here), before), 0);
   t.true(tags.equals(decode(tags, encode(tags, here)), here));
   // Afterwards, the requester has everything, without gaps.
   mergeEncoded(tags, here, encode(tags, tags.since(there, here.context)));

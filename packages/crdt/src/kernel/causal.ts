@@ -158,10 +158,14 @@ function removedSince<Store>(
   known: Causal<Store>,
 ): CausalContext {
   const here = new DotColumns(dots.dots(state.store));
-  const removed = mutableCausalContext();
-  for (const dot of dots.dots(known.store))
-    if (state.context.has(dot.id, dot.counter) && !here.hasAny([dot])) removed.add(dot.id, dot.counter);
-  return removed.snapshot();
+  // The context is built once: adding dots one by one would copy all its ranges for each dot.
+  const removed: Record<string, number[]> = Object.create(null);
+  for (const dot of dots.dots(known.store)) {
+    if (!state.context.has(dot.id, dot.counter) || here.hasAny([dot])) continue;
+    removed[dot.id] ??= [];
+    removed[dot.id]!.push(dot.counter, dot.counter);
+  }
+  return causalContext(removed);
 }
 
 /**
