@@ -102,9 +102,11 @@ test("after an interrupted restore the cluster serves nothing, and can be restor
     if (++parts > 2) target.store.failure = new Error("the node has stopped");
     return execute(command);
   };
-  // Long enough for the first parts on a busy machine.
-  const impatient = new StoreClient([target.url], { timeoutMs: 3_000 });
-  await t.throwsAsync(restore(impatient, file, silent), { code: "CLUSTER_UNREACHABLE" });
+  // The first parts may take any time. Only the requests that must fail have a short timeout.
+  const client = new StoreClient([target.url], { timeoutMs: 100 });
+  const impatiently = client.restore.bind(client);
+  client.restore = (part) => (parts < 2 ? target.client.restore(part) : impatiently(part));
+  await t.throwsAsync(restore(client, file, silent), { code: "CLUSTER_UNREACHABLE" });
   target.store.failure = undefined;
   target.store.execute = execute;
   t.like((await (await fetch(`${target.url}/readyz`)).json()) as object, { error: { code: "RESTORING" } });

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { readdir, writeFile } from "node:fs/promises";
 import { createServer as createSocketServer } from "node:net";
 import { join } from "node:path";
@@ -76,10 +77,14 @@ async function inside(...args: string[]): Promise<Awaited<Run["ended"]>> {
   }
 }
 
+/** Whether a process has ended, but is still listed. In a container without an init process, an orphan stays like this. */
+const isZombie = (pid: number): boolean =>
+  process.platform === "linux" && /^State:\tZ/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
+
 async function untilGone(pids: readonly number[]): Promise<void> {
   const lives = (pid: number): boolean => {
     try {
-      return process.kill(pid, 0);
+      return process.kill(pid, 0) && !isZombie(pid);
     } catch {
       return false;
     }

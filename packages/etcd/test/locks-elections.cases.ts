@@ -108,7 +108,8 @@ async function locks(address: string): Promise<string[]> {
   for (const lease of [first, second, third]) await caller.grant(lease);
   await caller.lock("jobs", first).then(tell("first"));
   await caller.lock("jobs", first).then(tell("first, again"));
-  const waiting = caller.lock("jobs", second).then(tell("second"));
+  // The responses to this call and to the unlock may arrive in either order.
+  const waiting = caller.lock("jobs", second);
   await caller.waitForEntries("jobs", 2);
   // A caller that cancels leaves the queue.
   const impatient = new Caller(address);
@@ -117,7 +118,7 @@ async function locks(address: string): Promise<string[]> {
   impatient[Symbol.dispose]();
   await caller.waitForEntries("jobs", 2);
   await caller.unlock("jobs/1001").then(tell("unlocked"));
-  await waiting;
+  await waiting.then(tell("second"));
   await caller.unlock("jobs/1001").then(tell("unlocked, again"));
   const next = caller.lock("jobs", third).then(tell("third"));
   await caller.waitForEntries("jobs", 2);
