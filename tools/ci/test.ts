@@ -1,11 +1,19 @@
 // Runs everything that must pass: lint, format, this folder's checks, types and all tests. Ends with `N passed, N failed`.
 import { spawn } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { stripVTControlCharacters } from "node:util";
 import { endLeftovers, mark } from "./leftovers.ts";
+import { root } from "./source-files.ts";
+
+// The cache of the tests (`ava.config.js`). The tools use it too, because most of them start once for each project.
+process.env.NODE_COMPILE_CACHE = join(root, "node_modules/.cache/compiled");
 
 let passed = 0;
 let failed = 0;
+/** Failures other than tests. They are counted apart, because a second run of the tests does not repeat them. */
+const failedSteps: string[] = [];
 
 /** The output of each project without its passed tests. It is repeated at the end if the project fails. */
 const output = new Map<string, string[]>();
@@ -38,16 +46,21 @@ interface Place {
   readonly cwd?: string;
   /** Printed before each line, like the project's name in the output of nx. */
   readonly prefix?: string;
+  readonly env?: NodeJS.ProcessEnv;
 }
 
 /** A run without output for this long is stuck. It must be longer than the time limit of a test (`ava.config.js`). */
 const silenceMs = 6 * 60_000;
 
-function run(command: string, args: readonly string[], { cwd, prefix = "" }: Place = {}): Promise<number> {
+function run(
+  command: string,
+  args: readonly string[],
+  { cwd, prefix = "", env }: Place = {},
+): Promise<number> {
   const child = spawn(command, args, {
     ...(cwd === undefined ? {} : { cwd }),
     stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, ...mark, NX_DAEMON: "false", FORCE_COLOR: "0" },
+    env: { ...process.env, ...mark, NX_DAEMON: "false", FORCE_COLOR: "0", ...env },
   });
   // If the run is stuck, ends the processes that tests have left running. If it is stuck again, ends all processes.
   let silences = 0;
@@ -76,20 +89,44 @@ function run(command: string, args: readonly string[], { cwd, prefix = "" }: Pla
 }
 
 /** Runs a check that has no test runner. It counts as one test. */
-async function step(command: string, args: readonly string[]): Promise<void> {
-  if ((await run(command, args)) === 0) passed++;
-  else failed++;
+async function step(command: string, args: readonly string[], place?: Place): Promise<void> {
+  if ((await run(command, args, place)) === 0) passed++;
+  else failedSteps.push([command, ...args.slice(0, 4)].join(" "));
 }
 
-await step("biome", ["check", "--error-on-warnings", "."]);
-await step("node", ["tools/ci/layers.ts"]);
-await step("node", ["tools/ci/shape.ts"]);
-await step("node", ["tools/ci/imports.ts"]);
-await step("node", ["tools/ci/words.ts"]);
-await step("node", ["tools/ci/links.ts"]);
+async function lint(): Promise<void> {
+  await step("biome", ["check", "--error-on-warnings", "."]);
+  for (const check of ["layers", "shape", "imports", "words", "links"])
+    await step("node", [`tools/ci/${check}.ts`]);
+}
 
 const args = process.argv.slice(2);
 const options = ["--outputStyle=stream", "--nxBail=false"];
+/** Runs a target without the targets that it depends on, because they have run before. */
+const only = (target: string): string[] => [
+  "run-many",
+  "-t",
+  target,
+  "--excludeTaskDependencies",
+  ...options,
+];
+
+/** The projects that run more than `tsc -b` to build. */
+const assembled = ["coterie", "@coterie/zookeeper"];
+
+/**
+ * Compiles all projects and checks their types. One compiler for all of them takes less than half the time of one task for each,
+ * because it starts once and reads shared declarations once.
+ */
+async function build(): Promise<void> {
+  const projects = globSync("{packages,apps,tools}/*/package.json")
+    .filter((file) => JSON.parse(readFileSync(file, "utf8")).scripts?.typecheck !== undefined)
+    .map((file) => dirname(file));
+  // More checkers would repeat each other's work, and the tests need the other cores. GOGC trades memory (1.4 GB) for
+  // fewer garbage collections.
+  await step("tsc", ["-b", "--checkers", "1", "--builders", "2", ...projects], { env: { GOGC: "400" } });
+  await step("nx", [...only("build"), `--projects=${assembled.join()}`]);
+}
 
 /** Runs tests. If the run fails without a failed test, such as after a type error, that counts as one failed test. */
 async function tests(...parts: Parameters<typeof run>): Promise<boolean> {
@@ -103,33 +140,33 @@ async function tests(...parts: Parameters<typeof run>): Promise<boolean> {
  * Runs projects that failed in the parallel run again, one at a time: many tests start real processes, and fail on a busy
  * machine. Projects that pass only then are flaky, and are listed at the end.
  */
-async function retry(before: number): Promise<void> {
+async function retry(): Promise<void> {
   const projects = [...failing];
   if (projects.length === 0) return;
   const first = projects.map((project) => [project, output.get(project) ?? []] as const);
   failing.clear();
   output.clear();
-  failed = before;
-  const only = ["--parallel=1", `--projects=${projects.join()}`];
-  await tests("nx", ["run-many", "-t", "typecheck", "test", ...options, ...only]);
+  failed = 0;
+  await tests("nx", [...only("test"), "--parallel=1", `--projects=${projects.join()}`]);
   for (const [project, lines] of first)
     if (!failing.has(project)) flaky.push(`${project} passed only when it ran alone:\n${lines.join("\n")}`);
 }
 const flaky: string[] = [];
 
-if (args.length > 0) await tests("nx", ["run-many", "-t", "typecheck", "test", ...options, ...args]);
-else {
-  await tests("nx", ["run-many", "-t", "generate", ...options]);
-  // The cluster's tests mostly wait for their processes, so the other tests run at the same time.
-  const before = failed;
-  await Promise.all([
-    tests("ava", [], { cwd: "apps/cluster", prefix: "@coterie/demo: " }).then((isGreen) => {
-      if (!isGreen) failing.add("@coterie/demo");
-    }),
-    tests("nx", ["run-many", "-t", "typecheck", "test", ...options, "--exclude=@coterie/demo"]),
-  ]);
-  if (failed > before) await retry(before);
-  await tests("nx", ["run-many", "-t", "typecheck", ...options, "--projects=@coterie/demo"]);
+if (args.length > 0) {
+  await lint();
+  await tests("nx", ["run-many", "-t", "typecheck", "test", ...options, ...args]);
+} else {
+  await step("nx", ["run-many", "-t", "generate", ...options]);
+  await step("node", ["--conditions=@coterie/source", "tools/ci/compile-cache.ts"]);
+  // The cluster's tests mostly wait for their processes, so everything else runs at the same time.
+  const cluster = tests("ava", [], { cwd: "apps/cluster", prefix: "@coterie/demo: " });
+  await lint();
+  await build();
+  // Three projects at a time keep the cores busy while some tests wait for real timeouts.
+  await tests("nx", [...only("test"), "--parallel=3", "--exclude=@coterie/demo"]);
+  if (!(await cluster)) failing.add("@coterie/demo");
+  await retry();
 }
 // These checks import the packages, so they run after the tests, which generate code.
 await step("node", ["--conditions=@coterie/source", "tools/ci/addons.ts"]);
@@ -139,5 +176,7 @@ if (failed > 0)
   for (const [project, lines] of output)
     if (lines.some((line) => isFailure.test(line))) console.log(`\n${project} failed:\n${lines.join("\n")}`);
 for (const one of flaky) console.log(`\n${one}`);
+for (const command of failedSteps) console.log(`\nFailed, see its output above: ${command}`);
+failed += failedSteps.length;
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
