@@ -6,7 +6,7 @@ export const planted = [
     file: "src/sequence/pending.ts",
     find: "this.#held.push({ bytes: bytes.slice(), missing });",
     replace: "this.#held.push({ bytes, missing });",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
   {
     name: "gone-too-early",
@@ -14,7 +14,7 @@ export const planted = [
     file: "src/awareness/awareness.ts",
     find: "nowMs - lastSeenMs < this.#timeoutMs) continue;",
     replace: "nowMs - lastSeenMs < this.#timeoutMs - 1) continue;",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
   {
     name: "duplicate-is-new",
@@ -22,7 +22,7 @@ export const planted = [
     file: "src/awareness/awareness.ts",
     find: "entry.clock <= before.clock) continue;",
     replace: "entry.clock < before.clock) continue;",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
   {
     name: "one-delta-less",
@@ -30,7 +30,7 @@ export const planted = [
     file: "src/sync/delta-sync.ts",
     find: "this.#kept.length - this.#deltasMax));",
     replace: "this.#kept.length - this.#deltasMax + 1));",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
   {
     name: "acknowledged-backwards",
@@ -38,7 +38,7 @@ export const planted = [
     file: "src/sync/delta-sync.ts",
     find: "acknowledged: Math.max(number, before) });",
     replace: "acknowledged: number });",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
   {
     name: "earlier-incarnation-acknowledges",
@@ -46,7 +46,7 @@ export const planted = [
     file: "src/sync/delta-sync.ts",
     find: "if (own === this.#incarnation) this.#acknowledge(",
     replace: "this.#acknowledge(",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
   {
     name: "earlier-incarnation-completes",
@@ -54,7 +54,7 @@ export const planted = [
     file: "src/sync/delta-sync.ts",
     find: "const isComplete = kind === STATE || reader.uint() === this.#incarnation;",
     replace: "const isComplete = kind === STATE || reader.uint() >= 0;",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
   {
     name: "delta-is-lent",
@@ -62,6 +62,6 @@ export const planted = [
     file: "src/sync/delta-sync.ts",
     find: "delta: copy(this.#type, delta), origin",
     replace: "delta, origin",
-    test: "test/sync.test.ts",
+    test: "test/replicas.test.ts",
   },
 ];

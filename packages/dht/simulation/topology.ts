@@ -48,6 +48,7 @@ export class Topology {
       links: new Int32Array(count),
     };
     const buckets: (readonly [point: number, via: number, link: number])[][] = [[[from, from, -1]]];
+    const best = new Float64Array(count).fill(Number.POSITIVE_INFINITY);
     for (let delay = 0; delay < buckets.length; delay++)
       for (const [point, via, link] of buckets[delay] ?? []) {
         if (paths.delays[point] !== -1) continue;
@@ -56,6 +57,8 @@ export class Topology {
         paths.links[point] = link;
         for (const next of this.#neighbours[point]!) {
           const bucket = delay + next.delay;
+          if (bucket >= best[next.to]!) continue;
+          best[next.to] = bucket;
           buckets[bucket] ??= [];
           buckets[bucket].push([next.to, point, next.link]);
         }

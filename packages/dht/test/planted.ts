@@ -1,6 +1,6 @@
 // Bugs that the tests must find, each by changing one place: `npm run simulate -- dht --planted`.
 const rules = "src/core/chord/pointers.ts";
-const model = "test/chord.model.test.ts";
+const model = "test/models.test.ts";
 
 export const planted = [
   {
@@ -97,7 +97,7 @@ export const planted = [
     file: "src/core/multicast/multicast-core.ts",
     find: "if (last !== undefined && number <= last) return;",
     replace: "",
-    test: "test/multicast.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "forwards-without-need",
@@ -105,7 +105,7 @@ export const planted = [
     file: "src/core/multicast/multicast-core.ts",
     find: "const isNeeded = branch.isMember || branch.children.size > 0;",
     replace: "const isNeeded = true;",
-    test: "test/multicast.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "incomplete-but-authoritative",
@@ -113,7 +113,7 @@ export const planted = [
     file: "src/core/rebalancing/rebalancer.ts",
     find: "return !this.#replica.isStale && this.#replica.complete.covers(after, upTo);",
     replace: "return true;",
-    test: "test/survival.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "dropped-too-early",
@@ -121,7 +121,7 @@ export const planted = [
     file: "src/core/rebalancing/rebalancer.ts",
     find: "if (!others.every((node) => !this.#sync.silent.has(node) && compared.get(node))) return;",
     replace: "",
-    test: "test/table.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "stale-values-return",
@@ -129,7 +129,7 @@ export const planted = [
     file: "src/core/storage/replica.ts",
     find: "return seenWallMs > 0 && this.#options.wall() - seenWallMs > this.#options.keepDeletedMs;",
     replace: "return seenWallMs < 0;",
-    test: "test/table.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "newcomers-know-deletions",
@@ -137,7 +137,7 @@ export const planted = [
     file: "src/core/rebalancing/range-sync.ts",
     find: "if (isStale && knowsDeletions && !isKnown)",
     replace: "if (isStale && !peerIsStale && !isKnown)",
-    test: "test/table.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "trusted-too-early",
@@ -145,7 +145,7 @@ export const planted = [
     file: "src/core/rebalancing/rebalancer.ts",
     find: "if (this.#replica.isStale && (this.#isSeeking || this.#learned.length > 0)) return;",
     replace: "",
-    test: "test/table.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "forgotten-deletions",
@@ -153,7 +153,7 @@ export const planted = [
     file: "src/core/kademlia/deletion-check.ts",
     find: "this.#replica.drop(key);",
     replace: "void 0;",
-    test: "test/table.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "alone-and-sure",
@@ -161,6 +161,6 @@ export const planted = [
     file: "src/core/dht-core.ts",
     find: "const most = Math.max(state.members, this.#placement.holders);",
     replace: "const most = this.#placement.holders;",
-    test: "test/table.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
 ];

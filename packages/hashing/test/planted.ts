@@ -38,7 +38,7 @@ export const planted = [
     file: "src/roster.ts",
     find: "      this.first[index] = this.first[last]!;\n",
     replace: "",
-    test: "test/movement.test.ts",
+    test: "test/properties.test.ts",
   },
   {
     name: "zone-left-behind",
@@ -46,7 +46,7 @@ export const planted = [
     file: "src/roster.ts",
     find: "      this.zones[index] = this.zones[last];\n",
     replace: "",
-    test: "test/movement.test.ts",
+    test: "test/properties.test.ts",
   },
   {
     name: "order-of-joins-counts",
@@ -54,6 +54,6 @@ export const planted = [
     file: "src/roster.ts",
     find: "    this.revision += 1;\n    this.#sorted = undefined;",
     replace: "    this.revision += 1;",
-    test: "test/movement.test.ts",
+    test: "test/properties.test.ts",
   },
 ];

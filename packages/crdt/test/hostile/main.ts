@@ -1,4 +1,4 @@
-// The long form of hostile.test.ts: `npm run nx -- run crdt:fuzz`, optionally with arguments [RUNS] [SEED]
+// The long form of hostile.cases.ts: `npm run nx -- run crdt:fuzz`, optionally with arguments [RUNS] [SEED]
 // [PART OF A NAME].
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import { attack, type Counts } from "./target.ts";

@@ -69,7 +69,7 @@ test("every flipped bit and every truncation of an encoded state is detected", (
   t.throws(() => decode(many, bytes), { code: "CRDT_CORRUPT_BYTES" }, "the bytes of another type");
 });
 
-// Corrupted bytes, and updates that no correct replica writes. Random mutations are in hostile.test.ts.
+// Corrupted bytes, and updates that no correct replica writes. Random mutations are in hostile.cases.ts.
 
 for (const type of kinds) {
   test(`${type.name}: every flipped bit and every truncation is detected`, (t) => {

@@ -14,7 +14,7 @@ const rows = source("README.md")
 test("the tables name a test for every fault", (t) => {
   t.true(rows.length > 30, `${rows.length} rows`);
   const named = rows.map(([, , tests]) => tests).join();
-  for (const [, name] of source("known-faults.test.ts").matchAll(/^test\("([^"]+)"/gm))
+  for (const [, name] of source("known-faults.cases.ts").matchAll(/^test\("([^"]+)"/gm))
     t.true(named.includes(`: ${name}`), `"${name}" stands in no table`);
 });
 

@@ -1,0 +1,7 @@
+// Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./faults-table.cases.ts";
+import "./hostile.cases.ts";
+import "./known-faults.cases.ts";
+import "./long-messages.cases.ts";
+import "./since.cases.ts";
+import "./sync.cases.ts";

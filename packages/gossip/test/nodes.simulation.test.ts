@@ -1,0 +1,3 @@
+// Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./interrupted.simulation.cases.ts";
+import "./membership/membership-node.simulation.cases.ts";
