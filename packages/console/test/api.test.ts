@@ -75,6 +75,20 @@ test("API: a reader changes nothing, and web pages get nothing", async (t) => {
   t.is((await read("GET", "/kv/r")).status, 404);
 });
 
+test("API: a removed node is no longer listed, although it still runs", async (t) => {
+  await using first = await openCluster({ id: "a", inMemory: true, log: () => {}, steadyMs: 100 });
+  const seeds = [first.status().members[0]!.address];
+  await using _second = await openCluster({ id: "b", inMemory: true, log: () => {}, seeds });
+  const panel = createConsole(first, { authorize: () => "write" });
+  const listed = async (method: string, route: string) => {
+    const answer = await panel.fetch(new Request(`http://shop.example${route}?timeoutMs=60000`, { method }));
+    return ((await answer.json()) as { members: { id: string }[] }).members.map(({ id }) => id);
+  };
+  t.deepEqual(await listed("GET", "/members"), ["a", "b"]);
+  t.deepEqual(await listed("DELETE", "/members/b"), ["a"]);
+  t.deepEqual(await listed("GET", "/members"), ["a"]);
+});
+
 test("API: a browser gets the pages at a path that looks like a route", async (t) => {
   const ask = await client("read", "/admin/status");
   t.regex(await (await ask("GET", "", { headers: { accept: "text/html" } })).text(), /^<!doctype html>/i);

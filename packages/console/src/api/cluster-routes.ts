@@ -14,15 +14,23 @@ async function status(cluster: Cluster, { wait }: ApiRequest): Promise<ApiAnswer
   return json({ id, ...groups[mainGroup], keys: store?.metrics().store_keys, groups });
 }
 
-async function members(cluster: Cluster, { wait: { signal } }: ApiRequest): Promise<ApiAnswer> {
+/** `removed`: a node whose removal is committed, although this node may not have applied it yet. */
+async function members(
+  cluster: Cluster,
+  { wait: { signal } }: ApiRequest,
+  removed?: string,
+): Promise<ApiAnswer> {
   const reports = await cluster.reports({ signal });
-  const { members: all, groups } = cluster.status();
-  const views = all
-    .filter(({ state }) => state !== "left")
+  const { members: known, groups } = cluster.status();
+  // Gossip also knows nodes that were removed, or have not been added yet.
+  const inGroups = new Set(Object.values(groups).flatMap(({ voters, learners }) => [...voters, ...learners]));
+  const views = known
+    .filter(({ id }) => inGroups.has(id) && id !== removed)
     .map(({ id, address, state, votes, version, isLeaving }) => {
       const role = id === groups[mainGroup]?.leader ? "leader" : votes ? "voter" : "learner";
       return { id, role, address, state, behind: reports.get(id)?.behind, version, isLeaving };
-    });
+    })
+    .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
   return json({ members: views });
 }
 
@@ -41,7 +49,7 @@ export function clusterRoutes(cluster: Cluster): Routes {
       ),
       async DELETE(request) {
         await cluster.remove(request.name, request.wait);
-        return members(cluster, request);
+        return members(cluster, request, request.name);
       },
     },
     "/locks/": {
