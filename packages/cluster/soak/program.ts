@@ -1,0 +1,44 @@
+// The program that runs on every machine. Only environment variables configure it. It serves the calls of its parent process.
+import type { Cluster } from "../src/index.ts";
+
+/** The module of this checkout, or of an earlier one. */
+const { openCluster } = (await import(process.argv[2]!)) as { openCluster(): Promise<Cluster> };
+
+const cluster = await openCluster();
+const [store, tasks, coordination] = await Promise.all([
+  cluster.store(),
+  cluster.tasks(),
+  cluster.coordination(),
+]);
+await tasks.work("note", ({ input }) => store.put(`done/${input}`, "").then(() => {}), { concurrency: 4 });
+
+const wait = { timeoutMs: 2_000 };
+const calls = {
+  get: async (key: string) => (await store.get(key, wait))?.value ?? null,
+  put: (key: string, value: string) => store.put(key, value, wait).then(() => null),
+  add: (id: string) => tasks.add("note", id, wait).then(() => null),
+  lock: (name: string) => coordination.withLock(name, ({ token }) => token, wait),
+  keys: async (prefix: string) => {
+    const keys: string[] = [];
+    for await (const { key } of store.entries({ prefix })) keys.push(key);
+    return keys;
+  },
+  status: async () => cluster.status(),
+  ready: () => cluster.ready({ timeoutMs: 120_000 }),
+  leave: () => cluster.leave(),
+};
+export type Calls = typeof calls;
+
+process.on(
+  "message",
+  ({ number, name, args }: { number: number; name: keyof Calls; args: [string, string] }) => {
+    calls[name](...args).then(
+      (value) => process.send!({ number, value }),
+      (error: Error & { mayCommit?: boolean }) =>
+        process.send!({ number, error: error.message, mayCommit: error.mayCommit }),
+    );
+  },
+);
+process.once("SIGTERM", () => void cluster[Symbol.asyncDispose]().then(() => process.exit()));
+process.once("disconnect", () => process.exit(1));
+process.send!({ number: 0 });

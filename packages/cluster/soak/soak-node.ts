@@ -1,0 +1,83 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { Machine } from "./network.ts";
+import type { Calls } from "./program.ts";
+
+interface Answer {
+  readonly number: number;
+  readonly value?: unknown;
+  readonly error?: string;
+  readonly mayCommit?: boolean;
+}
+
+/** The program on one machine, which may be stopped and started again. */
+export class SoakNode {
+  readonly id: string;
+  readonly machine: Machine;
+  readonly directory: string;
+  /** Whether clients use this node, like a load balancer that follows a readiness probe. */
+  isServing = false;
+  readonly #say: (text: string) => void;
+  readonly #waiting: Map<number, (answer: Answer) => void> = new Map();
+  #process: ChildProcess | undefined;
+  #next = 1;
+
+  constructor(id: string, machine: Machine, folder: string, say: (text: string) => void) {
+    this.id = id;
+    this.machine = machine;
+    this.directory = join(folder, id);
+    this.#say = say;
+  }
+
+  /** Resolves once the node is ready. */
+  async start(module: string, settings: Readonly<Record<string, string>>): Promise<void> {
+    const program = [
+      process.execPath,
+      "--conditions=@coterie/source",
+      join(import.meta.dirname, "program.ts"),
+      module,
+    ];
+    const [command, ...args] = [...this.machine.enter, ...program];
+    const env = { ...process.env, COTERIE_ID: this.id, COTERIE_DATA: this.directory, ...settings };
+    const child = spawn(command!, args, { env, stdio: ["ignore", "ignore", "pipe", "ipc"] });
+    this.#process = child;
+    createInterface({ input: child.stderr! }).on("line", (line) => this.#say(`  ${this.id}: ${line}`));
+    child.on("message", (answer: Answer) => this.#waiting.get(answer.number)?.(answer));
+    child.on("exit", () => {
+      this.isServing = false;
+      for (const [number, answer] of this.#waiting) answer({ number, error: `${this.id} has ended` });
+    });
+    await this.#answer(0);
+    await this.call("ready");
+    this.isServing = true;
+  }
+
+  /** Throws if the call fails. The error has `mayCommit: false` if the call had no effect. */
+  call<Name extends keyof Calls>(name: Name, ...args: Parameters<Calls[Name]>): ReturnType<Calls[Name]> {
+    const number = this.#next++;
+    const answer = this.#answer(number);
+    this.#process!.send({ number, name, args }, (error) => {
+      if (error) this.#waiting.get(number)?.({ number, error: error.message });
+    });
+    return answer as ReturnType<Calls[Name]>;
+  }
+
+  async #answer(number: number): Promise<unknown> {
+    const { value, error, mayCommit } = await new Promise<Answer>((resolve) =>
+      this.#waiting.set(number, resolve),
+    );
+    this.#waiting.delete(number);
+    if (error !== undefined) throw Object.assign(new Error(error), { mayCommit });
+    return value;
+  }
+
+  async stop(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    this.isServing = false;
+    const child = this.#process;
+    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
+    child.kill(signal);
+    await once(child, "exit");
+  }
+}
