@@ -25,6 +25,8 @@ import type { ServicesOptions } from "./services.ts";
 const timing: RaftGroupsOptions = {
   heartbeatIntervalMs: 500,
   electionTimeoutMs: 1_500,
+  // A read lease of 900 ms is also safe with nodes of the first release, whose election timeout is 1,000 ms.
+  clockDriftMax: 0.4,
   quiesceAfterMs: 100,
   announcesCommits: true,
 };
