@@ -4,4 +4,8 @@ import "./chord-vectors.cases.ts";
 import "./drawings.cases.ts";
 import "./golden.cases.ts";
 import "./identifiers.cases.ts";
+import "./kademlia-parts.cases.ts";
+import "./multicast.cases.ts";
+import "./rebalancing.cases.ts";
+import "./replica-limits.cases.ts";
 import "./storage.cases.ts";

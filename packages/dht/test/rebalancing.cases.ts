@@ -1,0 +1,237 @@
+// @ts-nocheck
+// One node's rounds of repair, against replicas that only answer.
+import test from "ava";
+import { identifierBits } from "../src/core/identifiers.ts";
+import { RangeSet } from "../src/core/placement/range-set.ts";
+import { Rebalancer } from "../src/core/rebalancing/rebalancer.ts";
+import { entryOf, keysIn, replicaOf } from "./replicas.ts";
+
+const whole = new RangeSet().with(0, 0);
+const many = (name, count) => Array.from({ length: count }, (_, i) => entryOf(`${name}${i}`));
+
+/** A replica that has all values of a table founded at this time; 0 for one that is still copying. */
+function member(entries = [], foundedAt = 5, state = {}, options = {}) {
+  const replica = replicaOf(entries, options);
+  replica.updateState(
+    { foundedAt, members: 3, seenWallMs: 10_000, ...state },
+    foundedAt > 0 ? whole : new RangeSet(),
+  );
+  return replica;
+}
+
+/** The node s. All keys have the same owners. */
+class Node {
+  now = 0;
+  down = "";
+  asked = [];
+  events = [];
+  #answers = [];
+
+  constructor(replica, peers, owners = "sab") {
+    Object.assign(this, { replica, peers });
+    const options = {
+      repairIntervalMs: 10_000,
+      retryIntervalMs: 100,
+      keepDeletedMs: 1_000,
+      batchBytesMax: 1_000,
+      handoffBytesPerSecond: 100_000,
+    };
+    const ask = (peer, question, _, settle) => {
+      this.asked.push(`${question.$case} ${peer}`);
+      this.#answers.push(() =>
+        settle(this.down.includes(peer) ? undefined : this.#answer(peers[peer], question), this.now),
+      );
+    };
+    const callbacks = { settled: () => this.events.push("settled"), seek: () => this.events.push("seek") };
+    this.rebalancer = new Rebalancer(
+      { ...options, wall: () => replica.clock.wallMs },
+      replica,
+      this.placement(owners),
+      { ask },
+      callbacks,
+    );
+  }
+
+  placement(owners, isKnown = true) {
+    const others = Object.keys(this.peers);
+    this.arc = { after: 0, upTo: 0, owners: [...owners], others };
+    const isOwner = owners.includes("s");
+    const arcOf = () => (isKnown ? this.arc : undefined);
+    return {
+      self: "s",
+      members: ["s", ...others],
+      arcs: isOwner ? [this.arc] : [],
+      ownedRanges: isOwner ? whole : new RangeSet(),
+      arcOf,
+    };
+  }
+
+  #answer(peer, { $case, value }) {
+    if ($case === "compare") return { $case: "compared", value: peer.compare(value) };
+    if ($case === "read") return { $case: "held", value: peer.read(value.keys) };
+    return { $case: "written", value: { full: peer.write(value.entries) === undefined } };
+  }
+
+  /** Runs the next round to its end, and returns the pause after it. */
+  round() {
+    const rounds = () => this.rebalancer.metrics().repair_rounds;
+    const { deadline: first } = this.rebalancer;
+    this.now = Math.max(this.now, first);
+    this.asked = [];
+    this.events = [];
+    this.rebalancer.advance(this.now);
+    const round = rounds();
+    const isOver = () => this.#answers.length === 0 && this.rebalancer.deadline >= this.now + 100;
+    while (!isOver() && rounds() === round) {
+      for (const answer of this.#answers.splice(0)) answer();
+      if (this.rebalancer.deadline < this.now + 100) this.now = Math.max(this.now, this.rebalancer.deadline);
+      this.rebalancer.advance(this.now);
+    }
+    return this.rebalancer.deadline - this.now;
+  }
+}
+
+test("owners copy what each lacks, in several messages and at the given rate, and then only compare", (t) => {
+  const [shared, own, theirs] = [many("c", 300), many("s", 30), many("a", 30)];
+  const a = member([...shared, ...theirs, entryOf("c1", 2)]);
+  const node = new Node(member([...shared, ...own]), { a }, "sa");
+  node.round();
+  t.deepEqual(
+    [node.replica.range(0, 0), node.replica.store.size, node.events],
+    [a.range(0, 0), 360, ["settled"]],
+  );
+  t.is(node.replica.store.get("c1").stamp.wallMs, 2);
+  const { repair_bytes: bytes } = node.rebalancer.metrics();
+  t.is(bytes, 2 * (10 * 101 + 20 * 102) + 101);
+  t.true(node.now > 10 && node.now <= bytes / 100);
+  t.deepEqual([node.round(), node.asked], [10_000, ["compare a"]]);
+  node.rebalancer.change(node.placement("sa"), node.now);
+  t.deepEqual([node.round(), node.asked], [10_000, []], "the same owners need no comparison");
+});
+
+test("a round with a silent or full owner is repeated after growing pauses, until that owner has the values", (t) => {
+  for (const isFull of [false, true]) {
+    const peers = { a: member(), b: member([], 5, {}, { bytesMax: isFull ? 99 : 100 }) };
+    const node = new Node(member([entryOf("k")]), peers);
+    node.down = isFull ? "" : "b";
+    t.deepEqual([node.round(), node.round(), node.round(), node.events], [100, 200, 400, []]);
+    Object.assign(node, { down: "" }).peers.b = member();
+    t.true(node.round() > 9_000);
+    t.deepEqual([keysIn(peers.a), keysIn(peers.b), node.events], [["k"], ["k"], ["settled"]]);
+  }
+});
+
+test("a new owner is complete after a majority of the complete nodes, or all nodes, have answered", (t) => {
+  const after = (foundedAts, down) => {
+    const peers = Object.fromEntries(foundedAts.map((foundedAt, i) => ["abc"[i], member([], foundedAt)]));
+    const node = new Node(member([], 0), peers);
+    node.down = down;
+    node.round();
+    return node.replica.complete.covers(0, 0) && node.replica.state.foundedAt;
+  };
+  t.deepEqual(
+    [after([5, 5, 5], "c"), after([5, 5, 5], "bc"), after([5, 0, 5], "c"), after([5, 0, 0], "")],
+    [5, false, false, 5],
+  );
+  t.deepEqual([after([7, 5, 5], ""), after([7, 5, 5], "c")], [5, false]);
+  t.deepEqual(
+    [after([0, 0], "b"), after([0, 0], "ab"), after([0, 0, 0], "bc")],
+    [10_000, false, false],
+    "a majority founds a table",
+  );
+});
+
+test("a node of a later table is no longer complete when it meets an earlier one, and copies from all nodes", (t) => {
+  const node = new Node(member([], 9), { a: member([], 5), b: member([], 5), c: member([entryOf("k")], 5) });
+  node.down = "b";
+  node.round();
+  t.deepEqual([node.replica.state.foundedAt, node.replica.complete.spans], [5, []]);
+  t.deepEqual([node.round(), keysIn(node.replica), node.replica.complete.covers(0, 0)], [200, ["k"], true]);
+});
+
+test("a former owner drops its values only when all complete owners have them, and copies none", (t) => {
+  const peers = { a: member([entryOf("other")]), b: member(), c: member([], 0) };
+  const node = new Node(member([entryOf("k")]), peers, "ab");
+  const left = (owners, down = "") => {
+    node.down = down;
+    node.rebalancer.change(node.placement(owners), node.now);
+    node.round();
+    return [keysIn(node.replica), node.replica.complete.covers(0, 0)];
+  };
+  t.deepEqual([left("ab"), left("abc")], Array(2).fill([["k"], true]));
+  peers.c.updateState({ foundedAt: 5 }, whole);
+  t.deepEqual(
+    [left("abc", "c"), left("abc")],
+    [
+      [["k"], true],
+      [[], false],
+    ],
+  );
+  t.deepEqual(Object.values(peers).map(keysIn), [["k", "other"], ["k"], ["k"]]);
+});
+
+test("a node looks up the owners of a stray value once at a time, and hands it over as soon as it knows them", (t) => {
+  const peers = { a: member(), b: member(), c: member() };
+  const node = new Node(member(many("k", 3), 0), peers, "abc");
+  node.rebalancer.change(node.placement("abc", false), 0);
+  node.round();
+  t.deepEqual(node.events, ["seek"]);
+  node.rebalancer.learn(undefined, node.now);
+  node.round();
+  t.deepEqual(node.events, ["seek"]);
+  node.rebalancer.learn(node.arc, node.now);
+  t.is(node.rebalancer.deadline, node.now);
+  node.round();
+  t.deepEqual([node.events, node.replica.store.size, peers.c.store.size], [["settled"], 0, 3]);
+});
+
+test("a value that only a long-absent node has stays deleted, unless its peer cannot know that", (t) => {
+  const away = { seenWallMs: 1 };
+  const after = (own, peer) => {
+    new Node(own, { a: peer }, "sa").round();
+    return [keysIn(own).join(), keysIn(peer).join(), own.isStale];
+  };
+  const k = [entryOf("k")];
+  t.deepEqual(after(member(k, 5, away), member()), ["", "", false]);
+  t.deepEqual(after(member(), member(k, 5, away)), ["", "k", false]);
+  for (const peer of [member([], 0), member([], 9), member([], 5, away)])
+    t.deepEqual(after(member(k, 5, away), peer), ["k", "k", false]);
+  const newer = member([entryOf("k", 2)], 5, away);
+  const own = member(k);
+  after(own, newer);
+  t.is(own.store.get("k").stamp.wallMs, 2, "a later version of a known key");
+  const alone = new Node(member(k, 5, away), { a: member() }, "s");
+  alone.arc.others = [];
+  alone.round();
+  t.true(alone.replica.isStale);
+});
+
+test("an old tombstone reaches an owner that still has the value, and is dropped after that", (t) => {
+  const peers = { a: member([entryOf("k")]), b: member() };
+  const node = new Node(
+    member([entryOf("k", 2, { deleted: true }), entryOf("young", 9_000, { deleted: true })]),
+    peers,
+  );
+  node.round();
+  t.deepEqual(
+    [keysIn(node.replica), peers.a.store.get("k").deleted, keysIn(peers.b)],
+    [["young"], true, ["young"]],
+  );
+});
+
+test("the gaps of a set of ranges are never empty", (t) => {
+  const end = 2 ** identifierBits;
+  const gapsOf = (...spans) =>
+    [...new RangeSet(spans.map(([from, to]) => ({ from, to }))).gaps()].map(({ from, to }) => [from, to]);
+  t.deepEqual(
+    [gapsOf(), gapsOf([0, end]), gapsOf([0, 5], [7, 9])],
+    [
+      [[0, end]],
+      [],
+      [
+        [5, 7],
+        [9, end],
+      ],
+    ],
+  );
+});
