@@ -23,6 +23,7 @@ interface Options {
   readonly json: boolean;
   readonly record: boolean;
   readonly survivors: boolean;
+  readonly simulations?: boolean;
   readonly omit?: RegExp | true;
 }
 
@@ -94,7 +95,7 @@ async function main(name: string, options: Options): Promise<void> {
   const found = results.filter(({ failed }) => failed !== undefined).length;
   if (options.record)
     record(join(root, "docs/mutants.md"), {
-      package: name,
+      package: options.simulations ? `${name}, with simulations` : name,
       files: options.files,
       mutants: results.length,
       found,
@@ -208,6 +209,7 @@ await new Command("mutate")
   .argument("<package>", "a folder in packages, such as queue")
   .option("--files <pattern>", "the source files to change, from src", "core/**/*.ts")
   .option("--tests <pattern>", "the test files to run, from test", "**/!(*.simulation).test.ts")
+  .addOption(new Option("--simulations", "also runs the simulations").implies({ tests: "**/*.test.ts" }))
   .option("--test-ms <n>", "leaves out tests that compute and wait for longer", wholeNumber, 3_000)
   .option("--sample <n>", "tries at most so many changes, spread over all files", wholeNumber, 1_000_000)
   .option("--shift <percent>", "selects other changes for the sample", wholeNumber, 0)

@@ -9,7 +9,7 @@ export interface Score {
   readonly found: number;
 }
 
-const row = /^\| ([\w-]+) +\| `([^`]+)` +\| *(\d+) +\| *(\d+) +\| *\d+ +\|$/gm;
+const row = /^\| ([\w, -]+?) +\| `([^`]+)` +\| *(\d+) +\| *(\d+) +\| *\d+ +\|$/gm;
 
 /** Adds a score to the table in a Markdown page, and replaces the earlier score for the same package and files. */
 export function record(page: string, score: Score): void {
