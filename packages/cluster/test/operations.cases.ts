@@ -179,3 +179,12 @@ test("metrics for Prometheus have one family for all groups", async (t) => {
   for (const line of text.trimEnd().split("\n"))
     t.regex(line, /^(# TYPE \w+ (counter|gauge|untyped)|\w+(\{group="\w+"\})? [-+\w.]+)$/);
 });
+
+test("an operator's first command of a newer version works while a member is down", async (t) => {
+  const nodes = await began("first pause");
+  await nodes.ask("a", (cluster) => cluster.tasks());
+  await nodes.world.runFor(1_000);
+  nodes.world.crash("c");
+  await t.notThrowsAsync(nodes.ask("a", async (cluster) => (await cluster.tasks()).work("mail", () => {})));
+  await t.notThrowsAsync(nodes.ask("b", async (cluster) => (await cluster.tasks()).pause("mail")));
+});

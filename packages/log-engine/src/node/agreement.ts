@@ -57,6 +57,18 @@ export class Agreement {
     return deadline - clock.now();
   }
 
+  /**
+   * Called for each new leader and each change of the members. Asks members for their versions before a caller needs them, so
+   * that the first command of a new version does not fail because a member is down by then.
+   */
+  askEarly(): void {
+    const { replica, others, send } = this.#parts;
+    if (replica.version <= replica.level) return;
+    for (const id of others())
+      if ((this.#versions.get(id)?.version ?? -1) < replica.version)
+        send(id, { version: replica.version, asks: true, index: 0, digest: "" });
+  }
+
   #ask(now: number): void {
     if (now < this.#askedAt + askEveryMs) return;
     this.#askedAt = now;

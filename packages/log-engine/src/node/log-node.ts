@@ -195,8 +195,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
 
   readonly #onApplied = (entry: Entry, outcome?: Outcome<unknown>): void => {
     if (entry.index % this.#opened.limits.digestEntries === 0) this.#agreement.applied(entry.index);
-    if (outcome === undefined) this.#ordering.applied?.(entry);
-    else if (entry.origin === this.#opened.host.id)
+    if (outcome === undefined) {
+      this.#ordering.applied?.(entry);
+      this.#agreement.askEarly();
+    } else if (entry.origin === this.#opened.host.id)
       this.#proposer.answer(entry.id, outcome as Outcome<Result>);
   };
 
