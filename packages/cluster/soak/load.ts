@@ -4,7 +4,7 @@ import { type Operation, pick, type RegisterCall, registers } from "@coterie/sim
 import type { SoakNode } from "./soak-node.ts";
 
 const clientsEach = 3;
-const pauseMs = 60;
+const pauseMs = 200;
 
 /** Clients that use the store, tasks and a lock at all serving nodes, and record what they see. */
 export class Load {
