@@ -76,7 +76,7 @@ async function start(root: string): Promise<ChildProcess[]> {
 }
 
 async function reply<Answer>(node: ChildProcess): Promise<Answer> {
-  const [answer] = await once(node, "message", { signal: AbortSignal.timeout(60_000) });
+  const [answer] = await once(node, "message", { signal: AbortSignal.timeout(180_000) });
   return answer;
 }
 
