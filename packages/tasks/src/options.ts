@@ -25,6 +25,8 @@ export const tasksTable: OptionTable<TasksOptions> = {
 /** Options of a worker. `weight`: its speed compared with other workers, for `assign: weightedRoundRobin`. */
 export interface WorkOptions extends NotifyOptions<Delivery> {
   readonly weight?: number;
+  /** How long `work` waits for a majority if it must create the queue. Default: the `timeoutMs` of the queues. */
+  readonly startTimeoutMs?: number;
 }
 
 export interface BalancerOptions {

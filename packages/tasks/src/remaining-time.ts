@@ -1,4 +1,5 @@
 import { type Clock, TimeoutError, type Wait } from "@coterie/host";
+import type { Queue, QueueOptions, Queues } from "@coterie/queue";
 import { endsWithin } from "@coterie/service-kit";
 
 /** The remaining time of a call that consists of several steps. */
@@ -23,6 +24,13 @@ export class RemainingTime {
     const { signal } = this.#wait;
     if (this.#deadline === undefined) return { signal };
     return { signal, timeoutMs: Math.max(0, this.#deadline - this.#clock.now()) };
+  }
+
+  /** Opens a queue. The queue's own limit ends a little later, so that the caller gets the error of `wait`. */
+  open<Body>(queues: Queues, name: string, options?: QueueOptions): Promise<Queue<Body>> {
+    const { timeoutMs } = this.left;
+    const limit = timeoutMs === undefined ? undefined : timeoutMs + 100;
+    return this.wait(queues.open<Body>(name, { ...options, timeoutMs: limit }));
   }
 
   /** Waits for work that accepts no options. If the caller gives up, the work continues. */

@@ -32,6 +32,7 @@ const checkMs = 1_000;
 const checksMax = 10;
 /** Replies are deleted after this time. */
 const ttlMs = 3_600_000;
+const queueOptions = { ttlMs, deadLetters: null };
 /** How long sending an output is retried, for instance while there is no majority. */
 const sendMsMax = 60_000;
 /** The maximum time for retries while the process is closing. */
@@ -71,8 +72,12 @@ export class Replies {
     onProgress: ((progress: unknown) => void) | undefined,
     time: RemainingTime,
   ): Promise<unknown> {
-    this.#consumer ??= this.#listen();
-    await time.wait(this.#consumer);
+    // All callers share the consumer, so each caller first waits for its queue with the caller's own limit.
+    if (this.#consumer === undefined) await time.open(this.#queues, this.#name, queueOptions);
+    if (!this.#closed) {
+      this.#consumer ??= this.#listen();
+      await time.wait(this.#consumer);
+    }
     if (this.#closed) throw this.#closed();
     const call = ++this.#last;
     const timedOut = (): Error =>
@@ -108,7 +113,7 @@ export class Replies {
   }
 
   #openQueue(name: string): Promise<Queue<Reply>> {
-    return this.#queues.open<Reply>(name, { ttlMs, deadLetters: null });
+    return this.#queues.open<Reply>(name, queueOptions);
   }
 
   #onReply(reply: Reply): void {

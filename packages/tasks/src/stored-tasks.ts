@@ -171,7 +171,7 @@ export class StoredTasks {
   /** Creates the queue, so that a name can be paused before its first task. */
   async pause(name: string, wait: Wait): Promise<void> {
     const time = new RemainingTime(this.#clock, wait);
-    await (await time.wait(this.#queues.open(name))).pause(time.left);
+    await (await time.open(this.#queues, name)).pause(time.left);
   }
 
   async resume(name: string, wait: Wait): Promise<void> {

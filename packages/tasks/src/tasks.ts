@@ -143,7 +143,8 @@ class QueuedTasks implements Tasks {
   ): Promise<Consumer> {
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
-    const queue = await this.#queues.open<TaskMessage<Input>>(name);
+    const { startTimeoutMs, ...own } = options;
+    const queue = await this.#queues.open<TaskMessage<Input>>(name, { timeoutMs: startTimeoutMs });
     if (this.#isClosing) throw stopped();
     const handle = async (message: Delivery<TaskMessage<Input>>): Promise<void> => {
       const { id, attempt, signal, body } = message;
@@ -159,8 +160,8 @@ class QueuedTasks implements Tasks {
       if (replyTo !== undefined)
         await this.#replies.sendOutput(replyTo, output, { task: name, id, attempts: attempt });
     };
-    const { weight: _, ...others } = options;
-    return this.#keep(this.#assigner?.work(queue, handle, options) ?? queue.notify(handle, others));
+    const { weight: _, ...others } = own;
+    return this.#keep(this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others));
   }
 
   /** Keeps a consumer until it has been disposed of. */
@@ -184,7 +185,7 @@ class QueuedTasks implements Tasks {
     checkOptions("add", options, "{ delayMs: 1_000 }");
     if (this.#isClosed) throw stopped();
     const time = new RemainingTime(this.#host.clock, options);
-    const queue = await time.wait(this.#queues.open<TaskMessage<unknown>>(name));
+    const queue = await time.open<TaskMessage<unknown>>(this.#queues, name);
     return queue.put({ input }, { ...options, ...time.left });
   }
 
@@ -198,7 +199,7 @@ class QueuedTasks implements Tasks {
     checkListener(onProgress);
     if (this.#isClosed) throw stopped();
     const time = new RemainingTime(this.#host.clock, options);
-    const queue = await time.wait(this.#queues.open<TaskMessage<unknown>>(name));
+    const queue = await time.open<TaskMessage<unknown>>(this.#queues, name);
     const put = (replyTo: ReplyTo): Promise<number> =>
       queue.put({ input, replyTo }, { ...options, ...time.left });
     const listener = onProgress as ((progress: unknown) => void) | undefined;

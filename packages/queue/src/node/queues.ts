@@ -1,4 +1,12 @@
-import { type Chosen, chooseOptions, Events, type Host, StoppedError, Waiting } from "@coterie/host";
+import {
+  type Chosen,
+  chooseOptions,
+  Events,
+  type Host,
+  StoppedError,
+  type Wait,
+  Waiting,
+} from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { LogClock, openGroup } from "@coterie/service-kit";
 import type { Found } from "../core/commands.ts";
@@ -31,7 +39,7 @@ export interface Queues extends AsyncDisposable {
    * Opens the queue with this name, and creates it if it does not exist. The given options apply in both cases. Throws
    * `OptionError`, `GroupLimitError`, and the log's errors.
    */
-  open<Body = unknown>(name: string, options?: QueueOptions): Promise<Queue<Body>>;
+  open<Body = unknown>(name: string, options?: QueueOptions & Wait): Promise<Queue<Body>>;
   /** Returns the queue with this name without creating it. If it does not exist, its calls throw `NoQueueError`. */
   existing<Body = unknown>(name: string): Queue<Body>;
   /**
@@ -113,16 +121,20 @@ export class QueuesNode implements Queues {
     this.#measured = host.measure?.("queue", () => this.#numbers()) ?? (() => {});
   }
 
-  async open<Body>(given: string, options: QueueOptions = {}): Promise<Queue<Body>> {
+  async open<Body>(given: string, all: QueueOptions & Wait = {}): Promise<Queue<Body>> {
     checkName(given);
+    const { signal, timeoutMs, ...options } = all ?? {};
+    const wait = { signal, timeoutMs };
+    signal?.throwIfAborted();
     const name = this.#clusters.nameHere(given);
     const { settings, defaults } = chooseQueueOptions(name, options);
     // The dead-letter queue may belong to another cluster.
     if (settings.deadLetters && this.#clusters.isElsewhere(settings.deadLetters))
-      await this.open(settings.deadLetters);
+      await this.open(settings.deadLetters, wait);
     if (!this.#has(name, settings)) {
-      const all = { ...defaults, ...this.#clusters.forwardingOf(name) };
-      valuesOf(await this.log.propose({ type: "open-queue", queue: name, settings, defaults: all }), name);
+      const complete = { ...defaults, ...this.#clusters.forwardingOf(name) };
+      const command = { type: "open-queue", queue: name, settings, defaults: complete } as const;
+      valuesOf(await this.log.propose(command, wait), name);
     }
     return new NamedQueue<Body>(name, this.#parts);
   }
