@@ -10,14 +10,13 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
-import type { Consensus, StateCopy } from "@coterie/log-engine";
+import type { Consensus } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import type { Store } from "@coterie/store";
 import { createTasks, type Tasks } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
-import { type BackupPart, writeBackup } from "../backup/backup-file.ts";
-import { copyGroups, discard } from "../backup/consistent-cut.ts";
+import { takeBackup } from "../backup/take-backup.ts";
 import type {
   Cluster,
   ClusterEvents,
@@ -151,6 +150,13 @@ export class ClusterNode implements Cluster {
     if (this.host.failed.aborted) throw new StoppedError(undefined, { cause: this.host.failed.reason });
   }
 
+  #demandMember(): void {
+    if (this.#isRemoved)
+      throw new StoppedError(
+        `Node ${this.host.id} has left the cluster. Stop it, or restart it to join again.`,
+      );
+  }
+
   /** Throws `StoppedError`, `ClusterOptionError`, or the signal's reason. */
   #begin(wait: Wait, defaultMs: number = defaultWaitMs): Deadline {
     const deadline = new Deadline(this.host.clock, wait, defaultMs);
@@ -160,6 +166,7 @@ export class ClusterNode implements Cluster {
 
   async #service<Name extends ServiceName>(name: Name, wait: Wait): Promise<ServiceTypes[Name]> {
     const deadline = this.#begin(wait);
+    this.#demandMember();
     if (this.#caughtUp.has(name)) return this.#caughtUp.get(name) as ServiceTypes[Name];
     const { record } = this.#parts;
     // A node that gets its vote back may not know the voters yet.
@@ -190,10 +197,12 @@ export class ClusterNode implements Cluster {
   }
 
   /** Exchanges all documents with the other nodes, if the cluster has documents. */
-  async #synchronizeDocuments(deadline: Deadline): Promise<void> {
-    if (!this.#used().includes("documents")) return;
-    await (await this.#catchUp("documents", deadline)).synchronize(deadline.rest());
+  async #synchronizeDocuments(deadline: Deadline): Promise<DocumentServer | undefined> {
+    if (!this.#used().includes("documents")) return undefined;
+    const documents = await this.#catchUp("documents", deadline);
+    await documents.synchronize(deadline.rest());
     this.#hasAllDocuments = true;
+    return documents;
   }
 
   coordination(wait: Wait = {}): Promise<Coordination> {
@@ -238,7 +247,7 @@ export class ClusterNode implements Cluster {
   async ready(wait: Wait = {}): Promise<void> {
     const deadline = this.#begin(wait);
     const { id } = this.host;
-    if (this.#isRemoved) throw new StoppedError(`Node ${id} is no longer a member of the cluster.`);
+    this.#demandMember();
     await this.#catchUpWithAll(deadline);
     while ([...this.#groups.values()].some(awaitsVote)) {
       await deadline.pause(`Node ${id} has caught up, but its vote does not count yet.`);
@@ -309,38 +318,13 @@ export class ClusterNode implements Cluster {
     const deadline = this.#begin(wait);
     const { rpc, raft, options } = this.#parts;
     const parts = { rpc, raft, groups: this.#groups, demandOpen: () => this.#demandOpen() };
-    let copies = new Map<string, StateCopy>();
-    try {
-      let services: ServiceName[] = [];
-      let takenAt = this.host.clock.wall();
-      // A service that began during the copy may have writes from before it.
-      while ((await this.#catchUpWithAll(deadline)).length > services.length) {
-        services = this.#used();
-        await discard(copies.values());
-        copies = await copyGroups(
-          parts,
-          services.filter((name) => this.#groups.has(name)),
-          deadline,
-        );
-        takenAt = this.host.clock.wall();
-      }
-      await this.#synchronizeDocuments(deadline);
-      const documents = services.includes("documents") ? await this.#open("documents") : undefined;
-      const all = async function* (): AsyncIterable<BackupPart> {
-        for (const [group, copy] of copies) yield { group, ...copy };
-        for await (const { name, bytes } of documents?.export({ signal: wait.signal }) ?? [])
-          yield { document: name, chunks: [bytes] };
-      };
-      for await (const chunk of writeBackup(
-        { cluster: options.cluster ?? "coterie", takenAt, services },
-        all(),
-      )) {
-        wait.signal?.throwIfAborted();
-        yield chunk;
-      }
-    } finally {
-      await discard(copies.values());
-    }
+    const source = {
+      cluster: options.cluster ?? "coterie",
+      clock: this.host.clock,
+      catchUp: () => this.#catchUpWithAll(deadline),
+      documents: () => this.#synchronizeDocuments(deadline),
+    };
+    yield* takeBackup({ ...parts, ...source }, deadline, wait.signal);
   }
 
   metrics(): Readonly<Record<string, number>> {
