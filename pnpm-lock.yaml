@@ -702,6 +702,9 @@ importers:
       '@coterie/crdt':
         specifier: workspace:^
         version: link:../crdt
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1

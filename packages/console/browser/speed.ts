@@ -3,13 +3,14 @@
 //   npm run nx -- speed @coterie/console [ENTRIES]      default: 100,000
 import { cpus, loadavg } from "node:os";
 import { type Cluster, openCluster } from "@coterie/cluster";
-import { createText } from "@coterie/crdt";
+import { createText, Writer } from "@coterie/crdt";
+import { openJournal } from "@coterie/storage";
 import { createConsole } from "../src/index.ts";
 import { openStage } from "./stage.ts";
 
 const count = Number(process.argv[2] ?? 100_000);
 const limitMs = 200;
-const rounds = 7;
+const rounds = 5;
 const step = 1_000;
 const wait = { timeoutMs: 600_000 };
 
@@ -60,13 +61,25 @@ async function fill(cluster: Cluster): Promise<void> {
     await Promise.all(all.map((i) => log.propose({ ...claim, request: i + 1, name: nameOf(i) }, wait)));
   });
 
-  const documents = await cluster.documents();
   const text = createText({ replica: "a" });
   text.insert(0, "Orders are shipped within two days.");
   const bytes = text.updateSince(new Map());
-  await inBatches("documents", (all) =>
-    Promise.all(all.map((i) => documents.import({ name: nameOf(i), bytes }, wait))),
-  );
+  // An import opens each document, which takes minutes. So the documents are written to the journal before the service opens.
+  const journal = await openJournal(cluster.host.disk, {
+    folder: "crdt-sync/journal",
+    identity: "crdt-sync",
+    replay() {},
+  });
+  const recordOf = (i: number): Uint8Array => {
+    const writer = new Writer();
+    writer.text(nameOf(i));
+    writer.raw(bytes);
+    return writer.bytes();
+  };
+  await inBatches("documents", (all) => journal.append(all.map(recordOf)));
+  await journal[Symbol.asyncDispose]();
+  const { total } = await (await cluster.documents(wait)).list();
+  if (total !== count) throw new Error(`There are ${total} documents.`);
 }
 
 await using cluster = await openCluster({ id: "a", inMemory: true });

@@ -32,7 +32,12 @@ export function createConsole(
   checkOptions(options);
   const subject: Subject = cluster
     ? clusterSubject(cluster)
-    : { clock: systemClock(), panels: [], summary: () => "", decisions: () => [] };
+    : {
+        clock: systemClock(),
+        panels: [],
+        summary: () => "As far as this process can tell.",
+        decisions: () => [],
+      };
   const pages = serve(new Pages(subject, options), options.authorize);
   return cluster ? withApi(pages, cluster, options.authorize) : pages;
 }

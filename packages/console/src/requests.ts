@@ -4,11 +4,16 @@ import type { ConsoleRequest } from "./access.ts";
 /** The longest form. A page has at most 100 rows that can be selected. */
 const bodyBytesMax = 256 * 1024;
 
+export class LongFormError extends RangeError {
+  override readonly message = "The form is too long, so nothing was changed.";
+}
+
 /** A request of node:http, Express or Fastify. Express may have read the body already. */
 export function fromNode(request: IncomingMessage & { readonly body?: unknown }): ConsoleRequest {
   return {
     method: request.method ?? "GET",
-    query: new URL(request.url ?? "/", "http://console").searchParams,
+    // `new URL` would throw for a path such as `//`.
+    query: new URLSearchParams(/\?([^#]*)/.exec(request.url ?? "")?.[1]),
     header: (name) => {
       const value = request.headers[name];
       return Array.isArray(value) ? value.join(", ") : value;
@@ -24,7 +29,7 @@ export function fromNode(request: IncomingMessage & { readonly body?: unknown })
       let bytes = 0;
       for await (const chunk of request as AsyncIterable<Buffer>) {
         bytes += chunk.length;
-        if (bytes > bodyBytesMax) throw new RangeError("The form is too long.");
+        if (bytes > bodyBytesMax) throw new LongFormError();
         chunks.push(chunk);
       }
       return Buffer.concat(chunks).toString();
@@ -50,7 +55,7 @@ export function fromFetch(request: Request): ConsoleRequest {
     remoteAddress: undefined,
     async body() {
       const text = await request.text();
-      if (text.length > bodyBytesMax) throw new RangeError("The form is too long.");
+      if (text.length > bodyBytesMax) throw new LongFormError();
       return text;
     },
   };

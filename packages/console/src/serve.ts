@@ -4,7 +4,8 @@ import { type ConsoleRequest, localAccess } from "./access.ts";
 import { type Answer, headers } from "./answer.ts";
 import type { Pages } from "./console.ts";
 import type { ConsoleOptions } from "./options.ts";
-import { fromFetch, fromNode } from "./requests.ts";
+import { fromFetch, fromNode, LongFormError } from "./requests.ts";
+import { renderNotice } from "./views/frame.ts";
 
 /** Serves the console in node:http, Express and Fastify; `fetch` serves it in Hono and Next. Works below any path. */
 export interface Console {
@@ -12,18 +13,22 @@ export interface Console {
   readonly fetch: (request: Request) => Promise<Response>;
 }
 
+const failure = (status: number, result: string): Answer => ({
+  status,
+  body: renderNotice({ state: "failed", result }).text,
+  headers,
+});
+
 /** Serves the pages to any kind of server. */
 export function serve(pages: Pages, authorize: ConsoleOptions["authorize"]): Console {
   const answer = async (own: ConsoleRequest, original: IncomingMessage | Request): Promise<Answer> => {
     try {
       return await pages.answer(own, authorize ? await authorize(original) : localAccess(own));
     } catch (error) {
-      const status = error instanceof RangeError ? 413 : 500;
-      return {
-        status,
-        body: errorText(error),
-        headers: { ...headers, "content-type": "text/plain; charset=utf-8" },
-      };
+      if (error instanceof LongFormError) return failure(413, error.message);
+      // The sender may have no access, so only the operator gets the error.
+      process.emitWarning(`The console could not answer a request: ${errorText(error, "stack")}`);
+      return failure(500, "The console has failed. The server's log has the error.");
     }
   };
   const handler = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -77,11 +77,11 @@ async function served(t: ExecutionContext, parse = async (_: object) => {}) {
   await once(server, "listening");
   t.teardown(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  return async (headers: Record<string, string>, body?: string) => {
+  return async (headers: Record<string, string>, body?: string, path = "/x?panel=Invoices") => {
     const options = {
       host: "127.0.0.1",
       port,
-      path: "/x?panel=Invoices",
+      path,
       headers,
       method: body ? "POST" : "GET",
       agent: false,
@@ -106,6 +106,17 @@ test("without `authorize`, only direct requests from this machine and origin are
     403,
     "the Fetch API does not tell who is connected",
   );
+});
+
+test("an odd path, a long form and an error of `authorize` get an answer that reveals nothing", async (t) => {
+  const send = await served(t);
+  t.regex((await send({}, undefined, "//?panel=Invoices")).text, /secret/);
+  const user = new Visitor(createConsole({ panels: [own], authorize: () => "write" }));
+  t.is((await user.go("?panel=Invoices", [["id", "x".repeat(300_000)]])).status, 413);
+  const failing = await new Visitor(
+    createConsole({ authorize: () => Promise.reject(new Error("secret")) }),
+  ).open();
+  t.deepEqual([failing.status, failing.text.includes("secret")], [500, false]);
 });
 
 test("a form arrives whether or not a middleware has parsed it", async (t) => {

@@ -57,7 +57,7 @@ test("pages of jobs continue across queues, and a number finds its job", async (
     seen.map((row) => Number(/#(\d+)/.exec(row)![1])),
     Array.from({ length: 235 }, (_, i) => i + 1),
   );
-  t.regex((await user.follow("Previous page")).rows[0]!, /^b #101 /);
+  t.regex((await user.follow("Previous page")).rows[0]!, /^b #151 /);
   t.regex((await user.open("Waiting jobs", { search: "233" })).rows.join(), /^c #233 [^#]*$/);
 });
 

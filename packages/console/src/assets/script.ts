@@ -85,7 +85,7 @@ function isInUse(part) {
 const isHeld = () => performance.now() - touchedAt < touchMs || [...main.querySelectorAll("[data-hold]")].some(isInUse);
 
 function showState() {
-  const [name, text] = isPaused ? ["paused", "Paused"] : silence ? ["silent", "No answer"] : isHeld() ? ["held", "Rows held"] : ["", "Live"];
+  const [name, text] = isPaused ? ["paused", "Paused"] : silence || main.querySelector("[data-failure]") ? ["silent", "No answer"] : isHeld() ? ["held", "Rows held"] : ["", "Live"];
   switcher.className = name;
   switcher.textContent = text;
   switcher.title = name === "held" ? "Rows stay in their places while you point at them, select or open them." : "Pause or resume the updates";
@@ -188,7 +188,7 @@ switcher.addEventListener("click", () => {
 if (main.querySelector("[data-live]")) {
   document.querySelector("#live").append(switcher);
   timer = setTimeout(refresh, refreshMs);
-  switcher.textContent = "Live";
+  showState();
   drawTrends();
 }
 `;
@@ -234,8 +234,7 @@ async function send(form, submitter) {
 
 document.addEventListener("submit", async (event) => {
   const { target: form, submitter } = event;
-  if (form.method !== "post") return;
-  if (!main.querySelector("[data-live]")) return;
+  if (form.method !== "post" || !main.querySelector("[data-live]")) return;
   event.preventDefault();
   if (isBusy || submitter?.closest(".gone")) return;
   if (!dialog.open) origin = submitter;

@@ -134,7 +134,7 @@ th, td { padding: 0.42rem 0.6rem; border-bottom: 1px solid var(--rule); text-ali
 thead th { color: var(--quiet); font-size: 0.82rem; font-weight: 400; white-space: nowrap; }
 tbody th { font-weight: 600; }
 tbody :is(th, td) { max-width: 28rem; overflow-wrap: break-word; }
-tbody tr:last-child > *, tr:has(+ .more:last-child, details[open]) > * { border-bottom: 0; }
+tbody tr:last-child > *, tr:has(details[open]) > * { border-bottom: 0; }
 tr.more { display: none; }
 tr:has(details[open]) + .more { display: table-row; }
 .more td { max-width: none; padding-top: 0; }

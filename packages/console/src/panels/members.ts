@@ -1,11 +1,15 @@
 import type { Cluster, ClusterMember, ClusterStatus } from "@coterie/cluster";
 import { counted, numberText } from "../format.ts";
 import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
+import { historyTitle } from "./history.ts";
 
 /** The group that holds the cluster's own record. Its leader is shown as the leader of the cluster. */
 const mainGroup = "cluster";
 /** A page waits this long for the other nodes. */
 const reportMs = 500;
+
+/** A change of members that has failed needs attention for this long, unless another change follows. */
+const recentMs = 300_000;
 
 const isAway = ({ state }: ClusterMember): boolean => state === "failed" || state === "suspect";
 
@@ -127,7 +131,15 @@ export function membersPanel(cluster: Cluster): Panel {
         },
       },
     ],
-    problems: async () => memberProblems(cluster.status()),
+    async problems() {
+      const status = cluster.status();
+      const last = status.decisions.at(-1);
+      const isStuck = last?.isProblem === true && cluster.host.clock.wall() - last.at < recentMs;
+      return [
+        ...memberProblems(status),
+        ...(isStuck ? [{ text: last.text, link: { panel: historyTitle }, isMinor: true }] : []),
+      ];
+    },
     picture() {
       const status = cluster.status();
       return present(status).map((member) => {

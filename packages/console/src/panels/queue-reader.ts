@@ -19,6 +19,9 @@ export interface Selection {
   readonly rowOf: (message: MessageInfo) => Row;
 }
 
+/** A row of a message has several controls, so a browser takes long to show a hundred. */
+const messagesMax = 50;
+
 export const sizeOf = ({ counts }: QueueInfo): number => counts.ready + counts.waiting + counts.held;
 
 export function sumOf(queues: readonly KnownQueue[], count: (queue: KnownQueue) => number): number {
@@ -71,7 +74,8 @@ export class QueueReader {
 
   /** A page of the messages of several queues. The user may search for the name of a queue, or the number of a message. */
   async messages({ queues: wanted, states, rowOf }: Selection, query: PageQuery): Promise<Page> {
-    const { search, after, limit, signal } = query;
+    const { search, after, signal } = query;
+    const limit = Math.min(query.limit, messagesMax);
     const queues = await this.queues(signal);
     const number = /^#?([1-9]\d{0,14})$/.exec(search.trim())?.[1];
     const found = number === undefined ? null : await queues.inspect(Number(number), here(signal));

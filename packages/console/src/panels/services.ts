@@ -21,7 +21,7 @@ export async function pageFrom(cluster: Cluster, service: Service, read: () => P
   if (!isOpen(cluster, service))
     return {
       rows: [],
-      empty: `This cluster does not use ${service === "store" ? "the store" : service} yet.`,
+      empty: `The service ${service} is not open on this node. It opens when a program first uses it.`,
     };
   const page = await read();
   if (cluster.status().groups[service]?.leader !== null) return page;
