@@ -1363,9 +1363,6 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../tools/bench
-      '@coterie/broker':
-        specifier: workspace:^
-        version: link:../broker
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft

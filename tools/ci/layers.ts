@@ -66,7 +66,22 @@ function violations({ nodes, dependencies }: Graph): string[] {
   return found;
 }
 
-const found = violations(projectGraph());
+/** Development dependencies count too, because nx and pnpm refuse to build projects that depend on each other. */
+function cycles({ dependencies }: Graph): string[] {
+  const found: string[] = [];
+  const done = new Set<string>();
+  const visit = (name: string, path: readonly string[]): void => {
+    if (path.includes(name)) found.push(`a cycle: ${[...path.slice(path.indexOf(name)), name].join(" -> ")}`);
+    if (done.has(name)) return;
+    done.add(name);
+    for (const { target } of dependencies[name] ?? []) visit(target, [...path, name]);
+  };
+  for (const name of Object.keys(dependencies)) visit(name, []);
+  return found;
+}
+
+const graph = projectGraph();
+const found = [...violations(graph), ...cycles(graph)];
 for (const line of found) console.error(`layers: ${line}`);
 console.log(found.length > 0 ? `layers: ${found.length} violations` : "layers: ok");
 process.exitCode = found.length > 0 ? 1 : 0;

@@ -50,7 +50,8 @@ export class AmqpBroker implements AsyncDisposable {
   static async ours(amqplib: Foreign): Promise<AmqpBroker> {
     const servers = await Servers.open();
     const port = await freePort();
-    const program = fileURLToPath(import.meta.resolve("@coterie/broker/package.json"));
+    // By its path, because the broker's tests depend on this package.
+    const program = fileURLToPath(new URL("../../broker/package.json", import.meta.url));
     const args = ["--conditions=@coterie/source", join(program, "../src/run/main.ts")];
     servers.start(process.execPath, [
       ...args,
