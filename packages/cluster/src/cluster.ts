@@ -10,6 +10,15 @@ import type { Change } from "./core/next-change.ts";
 
 export type ServiceName = "coordination" | "store" | "queues" | "documents";
 
+/** The services of a cluster, by the names of their methods. */
+export interface ClusterServices {
+  readonly coordination: Coordination;
+  readonly store: Store;
+  readonly queues: Queues;
+  readonly tasks: Tasks;
+  readonly documents: DocumentServer;
+}
+
 /** One node, as this node sees it. */
 export interface ClusterMember {
   readonly id: NodeId;
@@ -110,6 +119,11 @@ export interface Cluster extends AsyncDisposable {
   tasks(wait?: Wait): Promise<Tasks>;
   /** Collaborative documents for browsers. */
   documents(wait?: Wait): Promise<DocumentServer>;
+  /** Opens several services at once: `const { store, tasks } = await cluster.services(["store", "tasks"])`. */
+  services<Name extends keyof ClusterServices>(
+    names: readonly Name[],
+    wait?: Wait,
+  ): Promise<Pick<ClusterServices, Name>>;
   /** What this node knows, without asking other nodes. */
   status(): ClusterStatus;
   /** Asks all nodes for their status. Nodes that do not answer within `timeoutMs` (default: 1,000) are missing in the result. */

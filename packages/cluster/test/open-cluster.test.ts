@@ -11,12 +11,9 @@ test("without settings it is one process, whose data and id survive a restart", 
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   {
     await using cluster = await openCluster({ id: "first", directory });
-    const [store, queues, tasks, coordination] = await Promise.all([
-      cluster.store(),
-      cluster.queues(),
-      cluster.tasks(),
-      cluster.coordination(),
-    ]);
+    const names = ["store", "queues", "tasks", "coordination"];
+    const { store, queues, tasks, coordination } = await cluster.services(names);
+    await t.throwsAsync(cluster.services(["close"]), { code: "CLUSTER_OPTION" });
     await store.put("greeting", "hello");
     await (await queues.open("mails")).put("x");
     await tasks.work("double", ({ input }) => input * 2);

@@ -21,13 +21,14 @@ import type {
   Cluster,
   ClusterEvents,
   ClusterMember,
+  ClusterServices,
   ClusterStatus,
   NodeReport,
   ServiceName,
   TransferOptions,
 } from "../cluster.ts";
 import type { ClusterRecord, RecordCommand } from "../core/record.ts";
-import { ClusterMemberError } from "../errors.ts";
+import { ClusterMemberError, ClusterOptionError } from "../errors.ts";
 import type { VotingOptions } from "../options.ts";
 import { Deadline } from "./deadline.ts";
 import type { DecisionLog } from "./decision-log.ts";
@@ -37,7 +38,7 @@ import { collectReports, moveLeader, serveGroups } from "./leaders.ts";
 import { MemberKeeper, processOf } from "./member-keeper.ts";
 import type { Origin } from "./origin.ts";
 import { prometheusText } from "./prometheus.ts";
-import { addGroup, Services, type ServicesOptions, type ServiceTypes } from "./services.ts";
+import { addGroup, Services, type ServicesOptions } from "./services.ts";
 
 const defaultWaitMs = 30_000;
 const leaveMs = 120_000;
@@ -137,7 +138,7 @@ export class ClusterNode implements Cluster {
     return Object.keys(this.#record.services) as ServiceName[];
   }
 
-  #open<Name extends ServiceName>(name: Name): Promise<ServiceTypes[Name]> {
+  #open<Name extends ServiceName>(name: Name): Promise<ClusterServices[Name]> {
     return this.#services.open(name, this.#parts.origin.firstVotersOf(name, this.#record.services[name]!));
   }
 
@@ -164,10 +165,10 @@ export class ClusterNode implements Cluster {
     return deadline;
   }
 
-  async #service<Name extends ServiceName>(name: Name, wait: Wait): Promise<ServiceTypes[Name]> {
+  async #service<Name extends ServiceName>(name: Name, wait: Wait): Promise<ClusterServices[Name]> {
     const deadline = this.#begin(wait);
     this.#demandMember();
-    if (this.#caughtUp.has(name)) return this.#caughtUp.get(name) as ServiceTypes[Name];
+    if (this.#caughtUp.has(name)) return this.#caughtUp.get(name) as ClusterServices[Name];
     const { record } = this.#parts;
     // A node that gets its vote back may not know the voters yet.
     while (!this.#used().includes(name) && record.status().voters.length === 0)
@@ -179,7 +180,7 @@ export class ClusterNode implements Cluster {
     return this.#catchUp(name, deadline);
   }
 
-  async #catchUp<Name extends ServiceName>(name: Name, deadline: Deadline): Promise<ServiceTypes[Name]> {
+  async #catchUp<Name extends ServiceName>(name: Name, deadline: Deadline): Promise<ClusterServices[Name]> {
     this.#demandOpen();
     const service = await deadline.race(this.#open(name), `The service ${name} is still reading its data.`);
     await this.#groups.get(name)?.barrier(deadline.rest());
@@ -226,6 +227,19 @@ export class ClusterNode implements Cluster {
     this.#demandOpen();
     this.#tasks ??= createTasks(this.host, queues, this.#parts.options.tasks);
     return this.#tasks;
+  }
+
+  async services<Name extends keyof ClusterServices>(
+    names: readonly Name[],
+    wait: Wait = {},
+  ): Promise<Pick<ClusterServices, Name>> {
+    const known = ["coordination", "store", "queues", "tasks", "documents"];
+    if (!Array.isArray(names) || !names.every((name) => known.includes(name)))
+      throw new ClusterOptionError(
+        `services takes a list of ${known.join(", ")}, not ${JSON.stringify(names)}.`,
+      );
+    const opened = (names as readonly Name[]).map(async (name) => [name, await this[name](wait)]);
+    return Object.fromEntries(await Promise.all(opened));
   }
 
   status(): ClusterStatus {

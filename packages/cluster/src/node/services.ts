@@ -1,13 +1,13 @@
-import { type Coordination, type CoordinationOptions, createCoordination } from "@coterie/coordination";
-import { type DocumentServer, type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
+import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
+import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
 import { errorText, type Host, type NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
-import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
+import { createQueues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import type { GroupOptions } from "@coterie/service-kit";
-import { createStore, type Store, type StoreOptions } from "@coterie/store";
+import { createStore, type StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
-import type { ServiceName } from "../cluster.ts";
+import type { ClusterServices, ServiceName } from "../cluster.ts";
 import type { Group } from "./groups.ts";
 
 /** Options that are passed on to the services, for all nodes alike. */
@@ -20,13 +20,6 @@ export interface ServicesOptions {
   readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group">;
   readonly tasks?: TasksOptions;
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
-}
-
-export interface ServiceTypes {
-  readonly coordination: Coordination;
-  readonly store: Store;
-  readonly queues: Queues;
-  readonly documents: DocumentServer;
 }
 
 export interface ServicesParts {
@@ -56,7 +49,7 @@ export class Services implements AsyncDisposable {
   }
 
   /** Opens a service, unless it is open. After an error, the next call tries again. */
-  open<Name extends ServiceName>(name: Name, voters: readonly NodeId[]): Promise<ServiceTypes[Name]> {
+  open<Name extends ServiceName>(name: Name, voters: readonly NodeId[]): Promise<ClusterServices[Name]> {
     let opening = this.#opening.get(name);
     if (opening === undefined) {
       opening = this.#create(name, voters);
@@ -71,7 +64,7 @@ export class Services implements AsyncDisposable {
         },
       );
     }
-    return opening as Promise<ServiceTypes[Name]>;
+    return opening as Promise<ClusterServices[Name]>;
   }
 
   async #create(name: ServiceName, voters: readonly NodeId[]): Promise<AsyncDisposable> {
