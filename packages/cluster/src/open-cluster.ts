@@ -8,6 +8,7 @@ import { memoryDisk } from "@coterie/storage";
 import { keysFromSecret } from "@coterie/transport";
 import type { Cluster } from "./cluster.ts";
 import { ClusterBackupError } from "./errors.ts";
+import { inStep } from "./node/in-step.ts";
 import type { ServicesOptions } from "./node/services.ts";
 import { startCluster } from "./node/start-cluster.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
@@ -64,7 +65,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   try {
     if (scratch) closing.push(() => rm(scratch, { recursive: true, force: true }));
     const id = settings.id ?? (await folderOwner(directory))?.id ?? idOfMachine();
-    const host: Host = await createHost({
+    const real: Host = await createHost({
       id,
       cluster,
       listen,
@@ -77,9 +78,11 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
         ...(secret && { security: keysFromSecret(secret) }),
       },
     });
-    closing.push(() => host[Symbol.asyncDispose]());
+    closing.push(() => real[Symbol.asyncDispose]());
+    const host = inStep(real);
     const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
-    const membership = createMembership(seeded, { cluster, seeds });
+    // Raft notices a failed leader by itself, so gossip may take its time.
+    const membership = createMembership(seeded, { cluster, seeds, settings: { probeIntervalMs: 2_000 } });
     closing.push(() => membership[Symbol.asyncDispose]());
     const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
     const restore = backup === undefined ? undefined : () => readFile(backup);
