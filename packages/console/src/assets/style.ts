@@ -188,8 +188,8 @@ dialog::backdrop { background: #10121799; }
   .trend { height: 1.2rem; }
   .trend small { bottom: 1.4rem; }
   .tabs { gap: 0 1rem; }
-  .selection button { padding-inline: 0.55rem; }
-  #selected { margin: 0; }
+  #selected { width: 100%; }
+  body:has(tbody :checked) #notices { bottom: 7rem; }
   .tools [role="search"] { max-width: none; }
   .scroll { margin: 0; overflow: visible; }
   table, thead, tbody { display: block; }

@@ -1,5 +1,5 @@
 import type { Cluster, ClusterMember, ClusterStatus } from "@coterie/cluster";
-import { counted, numberText } from "../format.ts";
+import { counted } from "../format.ts";
 import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
 import { historyTitle } from "./history.ts";
 
@@ -153,7 +153,7 @@ export function groupsPanel(cluster: Cluster): Panel {
   const groups = (): [string, ClusterStatus["groups"][string]][] => Object.entries(cluster.status().groups);
   return {
     title: "Groups",
-    columns: ["group", "leader", "voters", "learners", "term", "committed", "in the log"],
+    columns: ["group", "leader", "voters", "learners", "term", "committed", "since the snapshot"],
     rows: async () => ({
       rows: groups().map(
         ([name, { leader, voters, learners, term, commitIndex, lastIndex, snapshotIndex }]) => ({
@@ -165,7 +165,7 @@ export function groupsPanel(cluster: Cluster): Panel {
             learners.join(", "),
             { text: term },
             { text: commitIndex },
-            `${numberText(lastIndex - snapshotIndex)} since the snapshot`,
+            { text: lastIndex - snapshotIndex },
           ],
           isProblem: leader === null,
           actions: leader !== null && voters.length > 1 ? ["Hand over"] : [],
