@@ -50,16 +50,19 @@ export class AssignedWorker<Body> implements Consumer {
     this.#send = send;
   }
 
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
   /** Whether the worker is closed, and all its tasks have ended. */
   get isOver(): boolean {
     return this.#closing.signal.aborted && this.#working.size === 0;
   }
 
   report(asks = false): void {
-    const isClosed = this.#closing.signal.aborted;
     this.#send({
       number: ++this.#reports,
-      concurrency: isClosed ? 0 : this.#concurrency,
+      concurrency: this.isClosed ? 0 : this.#concurrency,
       weight: this.#weight,
       reign: this.#reign,
       heard: this.#heard,

@@ -1,5 +1,5 @@
 import { type Cancel, type Host, type NodeId, OptionError } from "@coterie/host";
-import type { Consumer, Delivery, Queue, Queues } from "@coterie/queue";
+import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-kit";
 import { type Channel, jsonCodec } from "@coterie/transport";
 import { AssignedWorker } from "./assigned-worker.ts";
@@ -69,13 +69,27 @@ export class Assigner implements Disposable {
     const task = queue.name;
     this.#policyOf(task);
     const number = this.#nextNumber();
-    const worker = new AssignedWorker(this.#host.clock, queue, handler, options, (report) => {
+    const onError = options.onError ?? this.#warnOfErrors(task);
+    const worker = new AssignedWorker(this.#host.clock, queue, handler, { ...options, onError }, (report) => {
       const leader = this.#leader;
       if (leader !== null) this.#send(leader, { task, worker: number, ...report });
     });
     this.#workers.set(number, worker as AssignedWorker<unknown>);
     worker.report(true);
     return worker;
+  }
+
+  /** Warns only once about a handler that keeps failing in the same way. */
+  #warnOfErrors(task: string): (error: unknown, message: Delivery) => void {
+    let warned: string | undefined;
+    return (error, { id }) => {
+      const reason = reasonOf(error);
+      if (reason === warned) return;
+      warned = reason;
+      this.#host.warn?.(
+        `The handler of ${task} threw an error for task ${id}. Pass onError to work to handle each error. ${reason}`,
+      );
+    };
   }
 
   #policyOf(task: string): Policy {
@@ -168,7 +182,9 @@ export class Assigner implements Disposable {
       worker.report(true);
       if (worker.isOver) this.#workers.delete(number);
     }
-    if (this.#workers.size === 0 || ++this.#silentTicks <= silentTicksMax) return;
+    // A controller does not answer workers that are closed.
+    const isWaiting = [...this.#workers.values()].some((worker) => !worker.isClosed);
+    if (!isWaiting || ++this.#silentTicks <= silentTicksMax) return;
     if (this.#silentTicks === silentTicksMax + 1)
       this.#host.warn?.(
         `No process assigns tasks: the leader of the queues, ${this.#leader ?? "of which there is none"}, has no controller. Call createTasks with assign on all voters of the queues. Until then, any free worker takes the next task.`,

@@ -1,7 +1,15 @@
 export * from "./assignment/policies.ts";
+export type { Task } from "./attempts.ts";
 export { type Act, type Balancer, createBalancer } from "./balancer.ts";
 export { TaskCancelledError, TaskFailedError } from "./errors.ts";
-export type { BalancerOptions, TasksOptions, WorkerOptions, WorkOptions } from "./options.ts";
+export type {
+  BalancerOptions,
+  ScheduleOptions,
+  TasksOptions,
+  WorkerOptions,
+  WorkOptions,
+} from "./options.ts";
+export type { ScheduleInfo } from "./schedules/schedules.ts";
 export type {
   ListTasksOptions,
   TaskCounts,
@@ -13,8 +21,5 @@ export type {
 export {
   createTasks,
   type RunOptions,
-  type ScheduleInfo,
-  type ScheduleOptions,
-  type Task,
   type Tasks,
 } from "./tasks.ts";

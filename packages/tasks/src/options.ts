@@ -1,4 +1,11 @@
-import { type Host, OptionError, type OptionTable, type Wait } from "@coterie/host";
+import {
+  type Chosen,
+  chooseOptions,
+  type Host,
+  OptionError,
+  type OptionTable,
+  type Wait,
+} from "@coterie/host";
 import type { Delivery, NotifyOptions, Queues } from "@coterie/queue";
 import type { Policy } from "./assignment/policies.ts";
 
@@ -27,6 +34,55 @@ export interface WorkOptions extends NotifyOptions<Delivery> {
   readonly weight?: number;
   /** How long `work` waits for a majority if it must create the queue. Default: the `timeoutMs` of the queues. */
   readonly startTimeoutMs?: number;
+}
+
+export interface ScheduleOptions {
+  /** For example `Europe/Vienna`. Default: the time zone of the process. */
+  readonly timeZone?: string | undefined;
+  /** Identifies the schedule among those with the same name. Default: its pattern, input, `timeZone` and `key` do. */
+  readonly id?: string | undefined;
+  /** What a run does while an earlier run is not done: start anyway, `wait` for it, or `skip`. Default: `allow`. */
+  readonly overlap?: "allow" | "wait" | "skip" | undefined;
+  /** Which missed runs are added later, also if all processes were down. `all`: at most 1,000. Default: `none`. */
+  readonly catchUp?: "none" | "latest" | "all" | undefined;
+  /** The key of each task. Tasks with the same key are done one after another. Default: none. */
+  readonly key?: string | undefined;
+  /** The priority of each task. Default: 0. */
+  readonly priority?: number | undefined;
+  /** How long each task may wait before it is deleted. Default: the queue's `ttlMs`. */
+  readonly ttlMs?: number | undefined;
+}
+
+export type ChosenSchedule = ScheduleOptions &
+  Pick<Chosen<ScheduleOptions>, "overlap" | "catchUp" | "priority">;
+
+const isText = (value: unknown): boolean =>
+  typeof value === "string" && value !== "" && value.length <= 255 && value.isWellFormed();
+
+const optionalText = {
+  default: "",
+  is: [(value: unknown) => value === "" || isText(value), "be a string of at most 255 characters"],
+} as const;
+
+const scheduleTable: OptionTable<ScheduleOptions> = {
+  timeZone: optionalText,
+  id: optionalText,
+  overlap: { default: "allow", oneOf: ["allow", "wait", "skip"] },
+  catchUp: { default: "none", oneOf: ["none", "latest", "all"] },
+  key: optionalText,
+  priority: { default: 0, is: [Number.isSafeInteger, "be a whole number"] },
+  ttlMs: { default: Number.POSITIVE_INFINITY },
+};
+
+/** Warns about unknown options. Throws `OptionError`. */
+export function chooseScheduleOptions(given: ScheduleOptions): ChosenSchedule {
+  const { timeZone, id, key, ...chosen } = chooseOptions(
+    "every",
+    { ...given, timeZone: given.timeZone ?? undefined },
+    scheduleTable,
+  );
+  const texts = { timeZone: timeZone || undefined, id: id || undefined, key: key || undefined };
+  return { ...chosen, ...texts, ttlMs: given.ttlMs };
 }
 
 export interface BalancerOptions {

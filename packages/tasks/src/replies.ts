@@ -1,7 +1,8 @@
 import { BusyError, guarded, type Host, TimeoutError, Waiting } from "@coterie/host";
-import { type Consumer, type Queue, type Queues, reasonOf } from "@coterie/queue";
+import { type Consumer, type PutOptions, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import { TaskCancelledError, TaskFailedError } from "./errors.ts";
+import { ProgressReports } from "./progress.ts";
 import type { RemainingTime } from "./remaining-time.ts";
 
 /** Where to send replies: a queue, and the number of the call. */
@@ -32,6 +33,8 @@ const checkMs = 1_000;
 const checksMax = 10;
 /** Replies are deleted after this time. */
 const ttlMs = 3_600_000;
+/** Progress for a caller that has stopped must not use up the room of all queues. */
+const progressTtlMs = 10_000;
 const queueOptions = { ttlMs, deadLetters: null };
 /** How long sending an output is retried, for instance while there is no majority. */
 const sendMsMax = 60_000;
@@ -155,28 +158,28 @@ export class Replies {
     const id = `output ${done.id}`;
     for (;;)
       try {
-        return await this.#send(to, { output }, id);
+        return await this.#send(to, { output }, { id });
       } catch (error) {
         if (!isPassing(error) || clock.now() >= Math.min(until, this.#giveUpAt))
-          return this.#send(to, { unsent: { ...done, reason: reasonOf(error) } }, id).catch(() => {});
+          return this.#send(to, { unsent: { ...done, reason: reasonOf(error) } }, { id }).catch(() => {});
         await new Promise<void>((resolve) => clock.wake(clock.now() + retryMs, resolve));
       }
   }
 
   /** If this reply is lost, the caller notices later that its task is missing. */
   sendCancelled(to: ReplyTo, cancelled: Done): Promise<void> {
-    return this.#send(to, { cancelled }, `output ${cancelled.id}`);
+    return this.#send(to, { cancelled }, { id: `output ${cancelled.id}` });
   }
 
-  /** Drops progress that cannot be sent. */
-  async sendProgress(to: ReplyTo, progress: unknown): Promise<void> {
-    await this.#send(to, { progress }).catch(() => {});
+  reportsTo(to: ReplyTo): ProgressReports {
+    const send = (progress: unknown): Promise<void> => this.#send(to, { progress }, { ttlMs: progressTtlMs });
+    return new ProgressReports(this.#host.clock, send);
   }
 
   /** With an `id`, the reply is sent only once. */
-  async #send({ queue: name, epoch, call }: ReplyTo, content: Content, id?: string): Promise<void> {
+  async #send({ queue: name, epoch, call }: ReplyTo, content: Content, options: PutOptions): Promise<void> {
     const queue = await this.#openQueue(name);
-    await queue.put({ epoch, call, ...content }, { id, whenFull: "refuse" });
+    await queue.put({ epoch, call, ...content }, { ...options, whenFull: "refuse" });
   }
 
   /** Limits how long a closing process tries to send outputs. */
@@ -194,6 +197,11 @@ export class Replies {
 
 /** Whether sending the same reply may succeed a moment later. */
 function isPassing(error: unknown): boolean {
-  if (error instanceof TimeoutError || error instanceof BusyError) return true;
-  return (error as { readonly mayCommit?: boolean } | null | undefined)?.mayCommit === true;
+  try {
+    if (error instanceof TimeoutError || error instanceof BusyError) return true;
+    return (error as { readonly mayCommit?: boolean }).mayCommit === true;
+  } catch {
+    // A getter of the output may throw any value.
+    return false;
+  }
 }

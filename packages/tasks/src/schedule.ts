@@ -1,49 +1,73 @@
 import { type Cancel, type Clock, OptionError } from "@coterie/host";
-import { CronDate, CronPattern } from "croner";
+import { Cron } from "croner";
 
 /** The wall clock is checked at least this often, because it may be adjusted while a schedule waits. */
 const checkMs = 60_000;
 
-/** A process that was suspended for longer skips the runs that it has missed, because other processes have started them. */
-const lateMsMax = 60_000;
-
-/** Calls `act` at the times of a cron pattern, with the scheduled time. Throws `OptionError`. */
+/**
+ * Calls `act` at the times of a cron pattern, with the scheduled time. If several times have passed, because the process was
+ * suspended or its clock was set forward, `act` gets only the first of them. Throws `OptionError`.
+ */
 export function schedule(
   clock: Clock,
   pattern: string,
   timeZone: string | undefined,
   act: (at: Date) => void,
 ): Cancel {
-  const nextAfter = timesOf(pattern, timeZone);
+  const times = new CronTimes(pattern, timeZone);
   let cancel: Cancel = () => {};
-  const next = (): Date | null => nextAfter(new Date(clock.wall()));
-  const wait = (at: Date | null): void => {
-    if (at === null) return;
-    const leftMs = at.getTime() - clock.wall();
-    cancel = clock.wake(clock.now() + Math.min(Math.max(leftMs, 1), checkMs), () => {
-      const lateMs = clock.wall() - at.getTime();
-      if (lateMs >= 0 && lateMs <= lateMsMax) act(at);
-      wait(next());
+  let last: number | undefined;
+  const wait = (now: number): void => {
+    const at = times.after(now);
+    if (at === undefined) return;
+    cancel = clock.wake(clock.now() + Math.min(at - now, checkMs), () => {
+      const later = clock.wall();
+      wait(later);
+      // A clock that was set back reaches the same time again.
+      if (later < at || at === last) return;
+      last = at;
+      act(new Date(at));
     });
   };
-  wait(next());
+  wait(clock.wall());
   return () => cancel();
 }
 
-/** Returns a function that finds the next time of a pattern after a date. `Cron` itself would read the process's clock. */
-export function timesOf(pattern: string, timeZone: string | undefined): (date: Date) => Date | null {
-  const options = timeZone === undefined ? {} : { timezone: timeZone };
-  try {
-    const times = new CronPattern(pattern, timeZone);
-    const nextAfter = (date: Date): Date | null =>
-      new CronDate(date, timeZone).increment(times, options, false)?.getDate() ?? null;
-    // `Cron` checks the time zone only when it calculates a time.
-    nextAfter(new Date(0));
-    return nextAfter;
-  } catch (cause) {
-    throw new OptionError(
-      `${JSON.stringify(pattern)} is not a valid schedule: ${(cause as Error).message} Use minute, hour, day, month and weekday, such as "0 8 * * 1-5".`,
-      { cause },
-    );
+/** The times of a cron pattern, in milliseconds since 1970. */
+export class CronTimes {
+  readonly #cron: Cron;
+
+  /** Throws `OptionError`. */
+  constructor(pattern: string, timeZone: string | undefined) {
+    try {
+      if (typeof pattern !== "string") throw new Error("It is not a string.");
+      // With this rule, "30 2,14 * * *" also runs once on the nights when the clocks change.
+      const zone = timeZone === undefined ? {} : { timezone: timeZone };
+      this.#cron = new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard" });
+      if (this.#cron.getOnce() !== null) throw new Error("For a single date, call add with the option at.");
+      // Also checks the time zone.
+      if (this.after(0) === undefined) throw new Error("No date matches it.");
+    } catch (cause) {
+      throw new OptionError(
+        `${JSON.stringify(pattern)} is not a valid schedule: ${(cause as Error).message} Use minute, hour, day, month and weekday, such as "0 8 * * 1-5".`,
+        { cause },
+      );
+    }
+  }
+
+  /** The first time after `time`; undefined if the pattern's last year is over. */
+  after(time: number): number | undefined {
+    return this.#cron.nextRun(new Date(time))?.getTime();
+  }
+
+  /** The times after `from`, up to and including `to`. If there are more than `countMax`, returns the latest. */
+  between(from: number, to: number, countMax: number): number[] {
+    const times: number[] = [];
+    for (let at = this.after(from); at !== undefined && at <= to; at = this.after(at))
+      if (times.push(at) > countMax) {
+        const nextSecond = new Date((Math.floor(to / 1_000) + 1) * 1_000);
+        return this.#cron.previousRuns(countMax, nextSecond).map(Number).reverse();
+      }
+    return times;
   }
 }

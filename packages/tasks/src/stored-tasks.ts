@@ -16,6 +16,7 @@ import type { Replies, ReplyTo } from "./replies.ts";
 export interface TaskMessage<Input> {
   readonly input: Input;
   readonly replyTo?: ReplyTo;
+  readonly scheduledAt?: Date;
 }
 
 /** `delayed`: waits for its delay or for a retry. `failed`: has used all its attempts. */

@@ -1,20 +1,21 @@
-import { type Cancel, chooseOptions, type Host, StoppedError, type Wait } from "@coterie/host";
+import { chooseOptions, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, Queues } from "@coterie/queue";
-import { Batcher } from "@coterie/service-kit";
-import { values } from "@coterie/state-machine";
+import { endsWithin } from "@coterie/service-kit";
 import { Assigner } from "./assigner.ts";
+import { Attempts, type TaskHandler } from "./attempts.ts";
 import {
   checkHandler,
   checkListener,
   checkOptions,
   checkParts,
+  type ScheduleOptions,
   type TasksOptions,
   tasksTable,
   type WorkOptions,
 } from "./options.ts";
 import { RemainingTime } from "./remaining-time.ts";
 import { Replies, type ReplyTo } from "./replies.ts";
-import { schedule, timesOf } from "./schedule.ts";
+import { type ScheduleInfo, Schedules } from "./schedules/schedules.ts";
 import {
   type ListTasksOptions,
   StoredTasks,
@@ -25,39 +26,14 @@ import {
   type TasksPage,
 } from "./stored-tasks.ts";
 
-const inputs = values<unknown>();
-
-/** A task, as passed to its handler. */
-export interface Task<Input = unknown> {
-  readonly input: Input;
-  /** The task's id, which is the same for every attempt. Use the id to make the work idempotent. */
-  readonly id: number;
-  /** The number of the attempt, starting at 1. */
-  readonly attempt: number;
-  /** Aborted when the task may have been redelivered to another worker, or when `close` interrupts it. */
-  readonly signal: AbortSignal;
-  /** Reports progress to the caller of `run`. If there are many reports, only the latest are sent. */
-  readonly progress: (progress: unknown) => void;
-}
+/** How long running tasks may continue before their signals are aborted, if `close` has no limit. */
+const graceMs = 5_000;
+/** How long `close` waits for a schedule that is adding a task. */
+const addingMsMax = 1_000;
 
 /** Options of `run`. `timeoutMs` limits the wait for the output. Default: no limit. */
 export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id"> {
   readonly onProgress?: (progress: Progress) => void;
-}
-
-export interface ScheduleOptions {
-  /** For example `Europe/Vienna`. Default: the time zone of the process. */
-  readonly timeZone?: string;
-}
-
-/** A schedule that this process has declared with `every`. */
-export interface ScheduleInfo {
-  readonly name: string;
-  readonly pattern: string;
-  readonly timeZone: string;
-  readonly input: unknown;
-  /** Undefined if the pattern has no further time. */
-  readonly nextRun: Date | undefined;
 }
 
 /** Background jobs: any process can add a task, and any process can work on it. */
@@ -68,11 +44,17 @@ export interface Tasks extends AsyncDisposable {
    */
   work<Input, Output>(
     name: string,
-    handler: (task: Task<Input>) => Output | Promise<Output>,
+    handler: TaskHandler<Input, Output>,
     options?: WorkOptions,
   ): Promise<Consumer>;
   /** Adds a task, and resolves with its number once the task is stored. Throws the same errors as a queue's `put`. */
   add(name: string, input: unknown, options?: PutOptions): Promise<number>;
+  /** Adds a task for each input, all or none, and resolves with their numbers. Takes at most 10,000 inputs. */
+  addAll(
+    name: string,
+    inputs: readonly unknown[],
+    options?: Omit<PutOptions, "id">,
+  ): Promise<readonly number[]>;
   /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
   run<Output, Progress = unknown>(
     name: string,
@@ -105,6 +87,7 @@ export interface Tasks extends AsyncDisposable {
   /**
    * Stops schedules and workers, and waits for the running tasks, like disposing. After `timeoutMs`, or when the signal is
    * aborted, it interrupts them and resolves: their signals are aborted, and they go back to the queue without a failure.
+   * Without `timeoutMs` and `signal`, it aborts the signals after five seconds, and waits until the handlers have ended.
    */
   close(wait?: Wait): Promise<void>;
 }
@@ -122,7 +105,8 @@ class QueuedTasks implements Tasks {
   readonly #replies: Replies;
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
-  readonly #schedules: Map<Cancel, () => ScheduleInfo> = new Map();
+  readonly #attempts: Attempts;
+  readonly #schedules: Schedules;
   readonly #assigner: Assigner | null;
   /** While closing, no more workers start, but running handlers may still add tasks. */
   #isClosing = false;
@@ -134,11 +118,19 @@ class QueuedTasks implements Tasks {
     this.#queues = queues;
     this.#replies = new Replies(host, queues);
     this.#stored = new StoredTasks(host.clock, queues, this.#replies);
+    this.#attempts = new Attempts(this.#replies);
+    this.#schedules = new Schedules(host.clock, queues, (text) => this.#warn(text));
+  }
+
+  /** A lost run must be reported even on a host that shows no warnings. */
+  #warn(text: string): void {
+    if (this.#host.warn) this.#host.warn(text);
+    else process.emitWarning(text, "CoterieWarning");
   }
 
   async work<Input, Output>(
     name: string,
-    handler: (task: Task<Input>) => Output | Promise<Output>,
+    handler: TaskHandler<Input, Output>,
     options: WorkOptions = {},
   ): Promise<Consumer> {
     checkHandler(name, handler);
@@ -146,20 +138,8 @@ class QueuedTasks implements Tasks {
     const { startTimeoutMs, ...own } = options;
     const queue = await this.#queues.open<TaskMessage<Input>>(name, { timeoutMs: startTimeoutMs });
     if (this.#isClosing) throw stopped();
-    const handle = async (message: Delivery<TaskMessage<Input>>): Promise<void> => {
-      const { id, attempt, signal, body } = message;
-      const { input, replyTo } = body;
-      // Sends one report at a time. The next report contains the latest progress from the meantime.
-      const reports =
-        replyTo && new Batcher({ send: (all) => this.#replies.sendProgress(replyTo, all.at(-1)) });
-      const progress = (latest: unknown): void => reports?.add(latest);
-      const output = await handler({ input, id, attempt, signal, progress });
-      // An interrupted task is done again, and its handler may have returned early.
-      if (signal.reason instanceof StoppedError) return;
-      // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
-      if (replyTo !== undefined)
-        await this.#replies.sendOutput(replyTo, output, { task: name, id, attempts: attempt });
-    };
+    const handle = (message: Delivery<TaskMessage<Input>>): Promise<void> =>
+      this.#attempts.run(name, handler, message);
     const { weight: _, ...others } = own;
     return this.#keep(this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others));
   }
@@ -189,6 +169,23 @@ class QueuedTasks implements Tasks {
     return queue.put({ input }, { ...options, ...time.left });
   }
 
+  async addAll(
+    name: string,
+    inputs: readonly unknown[],
+    options: Omit<PutOptions, "id"> = {},
+  ): Promise<readonly number[]> {
+    checkOptions("addAll", options, "{ priority: 1 }");
+    if (!Array.isArray(inputs))
+      throw new OptionError(`addAll needs a list of inputs, not ${String(inputs)}.`);
+    if (this.#isClosed) throw stopped();
+    const time = new RemainingTime(this.#host.clock, options);
+    const queue = await time.open<TaskMessage<unknown>>(this.#queues, name);
+    return queue.putAll(
+      inputs.map((input) => ({ input })),
+      { ...options, ...time.left },
+    );
+  }
+
   async run<Output, Progress>(
     name: string,
     input: unknown,
@@ -209,31 +206,11 @@ class QueuedTasks implements Tasks {
   every(name: string, pattern: string, input: unknown, options: ScheduleOptions = {}): Disposable {
     checkOptions("every", options, '{ timeZone: "Europe/Vienna" }');
     if (this.#isClosing) throw stopped();
-    // Throws now if the input cannot be encoded, because there is no caller at the scheduled time.
-    inputs.encode(input);
-    const { timeZone } = options;
-    const cancel = schedule(this.#host.clock, pattern, timeZone, (at) => {
-      // Other processes with the same schedule use the same id.
-      const id = `every ${pattern} ${at.toISOString()}`;
-      this.add(name, input, { id, timeoutMs: 60_000 }).catch(() => {});
-    });
-    this.#schedules.set(cancel, () => ({
-      name,
-      pattern,
-      timeZone: timeZone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone,
-      input,
-      nextRun: timesOf(pattern, timeZone)(new Date(this.#host.clock.wall())) ?? undefined,
-    }));
-    return {
-      [Symbol.dispose]: () => {
-        this.#schedules.delete(cancel);
-        cancel();
-      },
-    };
+    return this.#schedules.declare(name, pattern, input, options);
   }
 
   schedules(): readonly ScheduleInfo[] {
-    return [...this.#schedules.values()].map((describe) => describe());
+    return this.#schedules.list();
   }
 
   list<Input>(name: string, options: ListTasksOptions): Promise<TasksPage<Input>> {
@@ -277,12 +254,27 @@ class QueuedTasks implements Tasks {
     const time = new RemainingTime(this.#host.clock, wait);
     this.#isClosing = true;
     this.#replies.limitRetries();
-    for (const cancel of this.#schedules.keys()) cancel();
-    this.#schedules.clear();
-    await Promise.all([...this.#consumers].map((consumer) => consumer.close(time.left)));
+    const { clock } = this.#host;
+    const adding = { ...time.left, timeoutMs: Math.min(addingMsMax, time.timeoutMs) };
+    const added = endsWithin(clock, this.#schedules.stop(), adding);
+    // An explicit `Infinity` tells the consumers not to interrupt their handlers.
+    const left = { timeoutMs: Number.POSITIVE_INFINITY, ...time.left };
+    const ended = Promise.all([...this.#consumers].map((consumer) => consumer.close(left)));
+    if (wait.timeoutMs === undefined && wait.signal === undefined) await this.#abortLongTasks(ended);
+    await Promise.all([added, ended]);
     this.#isClosed = true;
     this.#assigner?.[Symbol.dispose]();
     await this.#replies.dispose(stopped, time);
+  }
+
+  async #abortLongTasks(ended: Promise<unknown>): Promise<void> {
+    const endsInTime = (): Promise<boolean> => endsWithin(this.#host.clock, ended, { timeoutMs: graceMs });
+    if (await endsInTime()) return;
+    this.#attempts.abortSignals();
+    if ((await endsInTime()) || this.#attempts.names.length === 0) return;
+    this.#host.warn?.(
+      `The process is stopping, and still waits for tasks of ${this.#attempts.names.join(", ")}. To limit the wait, let the handlers watch their signal, or call tasks.close({ timeoutMs }).`,
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {

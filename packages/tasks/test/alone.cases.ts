@@ -1,47 +1,8 @@
 // @ts-nocheck
-import { createQueues } from "@coterie/queue";
-import { createRaft } from "@coterie/raft";
-import { World } from "@coterie/simulation";
 import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";
-
-/** Processes in virtual time, of which only the first one has a vote. One of them may be without tasks. */
-async function start(options = {}, nodes = 1, without = undefined) {
-  const warnings = [];
-  const world = new World({
-    seed: "alone",
-    nodes,
-    start: async (host) => {
-      Object.assign(host, { warn: (text) => warnings.push(text) });
-      const votes = host.id === "n1";
-      const queues = await createQueues(host, { log: createRaft, voters: ["n1"], votes, leaseMs: 3_000 });
-      if (host.id === without) return { host, queues };
-      return { host, queues, tasks: createTasks(host, queues, options[host.id] ?? options) };
-    },
-  });
-  await world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
-  /** Starts something at a node. */
-  const begin = (act, at = "n1") => {
-    const ending = {};
-    world.on(at, (node) => {
-      (async () => act(node))().then(
-        (value) => Object.assign(ending, { isOver: true, value }),
-        (error) => Object.assign(ending, { isOver: true, error }),
-      );
-    });
-    return ending;
-  };
-  const ask = async (act, at) => {
-    const ending = begin(act, at);
-    await world.until(() => ending.isOver, 60_000);
-    if (!ending.isOver) throw new Error("it has not ended");
-    if (ending.error) throw ending.error;
-    return ending.value;
-  };
-  const sleep = (host, ms) => new Promise((resolve) => host.clock.wake(host.clock.now() + ms, resolve));
-  return { world, warnings, begin, ask, sleep };
-}
+import { start } from "./small-world.ts";
 
 test("a task gets its input and attempt, and its caller the latest progress and the output", async (t) => {
   const { world, ask, sleep } = await start();
@@ -187,7 +148,7 @@ test("closing waits for running tasks, which may still add others, and leaves no
       await tasks[Symbol.asyncDispose]();
       order.push("closed");
       await t.throwsAsync(tasks.add("job", 1), { name: "StoppedError" });
-      t.deepEqual((await queues.names()).sort(), ["idle", "job", "replies.n1", "tick"]);
+      t.deepEqual((await queues.names()).sort(), ["coterie.schedules", "idle", "job", "replies.n1", "tick"]);
     });
   });
   await world.runFor(300);

@@ -1,8 +1,10 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./alone.cases.ts";
 import "./assignment.cases.ts";
+import "./attempts.cases.ts";
 import "./balancer.cases.ts";
 import "./controller.cases.ts";
+import "./every.cases.ts";
 import "./policies.cases.ts";
 import "./readme.cases.ts";
 import "./schedule.cases.ts";

@@ -1,6 +1,6 @@
 // @ts-nocheck
 import test from "ava";
-import { schedule } from "../src/schedule.ts";
+import { CronTimes, schedule } from "../src/schedule.ts";
 
 const minute = 60_000;
 
@@ -69,14 +69,42 @@ test("a schedule follows adjustments of the wall clock", (t) => {
   t.deepEqual(runs, [60, 0]);
 });
 
-test("a suspended process makes up for a run that was due within the last minute, and skips older ones", (t) => {
+test("a time is not repeated when the clock is set back to just before it", (t) => {
   const { clock, runs } = start("0 * * * *");
-  clock.pass(50 * minute + 59_000, true);
-  t.deepEqual(runs, [60]);
-  clock.pass(61 * minute + 2_000, true);
+  clock.pass(51 * minute);
+  clock.offset -= 30 * minute;
+  clock.pass(90 * minute);
+  t.deepEqual(runs, [60, 120]);
+});
+
+test("a suspended process is told the first time that it has missed", (t) => {
+  const { clock, runs } = start("0 * * * *");
+  clock.pass(115 * minute, true);
   t.deepEqual(runs, [60]);
   clock.pass(60 * minute);
   t.deepEqual(runs, [60, 180]);
+});
+
+test("when the clocks change, fixed times run once, and intervals keep their pace", (t) => {
+  const runs = (pattern, zone, from, hours) =>
+    new CronTimes(pattern, zone)
+      .between(Date.parse(from), Date.parse(from) + hours * 60 * minute, 100)
+      .map((at) => new Date(at).toISOString().slice(11, 16));
+  for (const pattern of ["30 2 * * *", "30 2,14 * * *"]) {
+    t.deepEqual(runs(pattern, "Europe/Vienna", "2026-10-24T22:00Z", 8), ["00:30"]);
+    t.deepEqual(runs(pattern, "Europe/Vienna", "2026-10-25T01:10Z", 8), [], "started in the repeated hour");
+    t.deepEqual(runs(pattern, "Europe/Vienna", "2026-03-28T22:00Z", 8), ["01:00"]);
+  }
+  t.deepEqual(runs("0 0 * * *", "America/Santiago", "2026-09-05T22:00Z", 12), ["04:00"]);
+  for (const night of ["2026-10-25T00:00Z", "2026-03-29T00:00Z"])
+    t.deepEqual(runs("*/30 * * * *", "Europe/Vienna", night, 2), ["00:30", "01:00", "01:30", "02:00"]);
+});
+
+test("of too many times, the latest are kept", (t) => {
+  const times = new CronTimes("* * * * * *", "UTC");
+  t.deepEqual(times.between(1_000, 3_000, 2), [2_000, 3_000]);
+  t.deepEqual(times.between(0, 3_000, 2), [2_000, 3_000]);
+  t.deepEqual(times.between(0, 3_999, 1), [3_000]);
 });
 
 test("times are those of the given zone", (t) => {
@@ -85,5 +113,7 @@ test("times are those of the given zone", (t) => {
   t.deepEqual(runs, [24 * 60]);
   t.throws(() => start("* * * * *", "Nowhere"), { name: "OptionError" });
   t.throws(() => start("often"), { name: "OptionError", message: /"often" is not a valid schedule/ });
-  t.deepEqual(start("0 0 30 2 *").clock.alarms.size, 0, "such a day never comes");
+  t.throws(() => start("0 0 30 2 *"), { name: "OptionError", message: /No date matches/ });
+  t.throws(() => start("2030-01-01T09:00:00Z"), { name: "OptionError", message: /the option at/ });
+  t.throws(() => start(5), { name: "OptionError", message: /not a string/ });
 });

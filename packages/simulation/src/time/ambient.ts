@@ -30,12 +30,20 @@ function thrower(name: string): () => never {
   };
 }
 
+/**
+ * croner, which calculates the schedules of @coterie/tasks, creates the current date even if its caller gives the date to start
+ * from, and then does not use it. So croner gets a constant date. Matches a stack whose second frame is in croner.
+ */
+const cronerCaller = /^[^\n]*\n[^\n]*\n[^\n]*[\\/]croner[\\/]/;
+
 /** `new Date(ms)` still works. Everything that returns the current date throws. */
 function guardedDate(): DateConstructor {
   return new Proxy(Date, {
     construct(target, parameters, newTarget): Date {
-      if (parameters.length === 0) throw new AmbientUseError("new Date()");
-      return Reflect.construct(target, parameters, newTarget) as Date;
+      if (parameters.length > 0) return Reflect.construct(target, parameters, newTarget) as Date;
+      const error = new AmbientUseError("new Date()");
+      if (!cronerCaller.test(error.stack ?? "")) throw error;
+      return new target(0);
     },
     apply: thrower("Date()"),
     get(target, key, receiver): unknown {

@@ -1,0 +1,106 @@
+import { StoppedError } from "@coterie/host";
+import type { Delivery } from "@coterie/queue";
+import type { Replies } from "./replies.ts";
+import type { TaskMessage } from "./stored-tasks.ts";
+
+/** A task, as passed to its handler. */
+export interface Task<Input = unknown> {
+  readonly input: Input;
+  /** The task's id, which is the same for every attempt. Use the id to make the work idempotent. */
+  readonly id: number;
+  /** The number of the attempt, starting at 1. */
+  readonly attempt: number;
+  /**
+   * Aborted when the task may have been redelivered to another worker, or when the process stops. If the handler has read
+   * this property, its result is then ignored, and the task is done again.
+   */
+  readonly signal: AbortSignal;
+  /** Reports progress to the caller of `run`. If there are many reports, only the latest are sent. */
+  readonly progress: (progress: unknown) => void;
+  /** For a task of a schedule with `catchUp`: the time of the pattern that the task was added for. */
+  readonly scheduledAt?: Date;
+}
+
+export type TaskHandler<Input, Output = unknown> = (task: Task<Input>) => Output | Promise<Output>;
+
+/** The signal of one attempt. It is created when the handler reads it: only such a handler can stop early. */
+class AttemptSignal {
+  readonly #message: Delivery;
+  #stopped: AbortController | undefined;
+  #isStopped = false;
+  signal: AbortSignal | undefined;
+
+  constructor(message: Delivery) {
+    this.#message = message;
+  }
+
+  read(): AbortSignal {
+    this.#stopped ??= new AbortController();
+    this.signal ??= AbortSignal.any([this.#message.signal, this.#stopped.signal]);
+    if (this.#isStopped) this.stop();
+    return this.signal;
+  }
+
+  stop(): void {
+    const { id, queue } = this.#message;
+    this.#isStopped = true;
+    this.#stopped?.abort(new StoppedError(`The process stops. Task ${id} of ${queue} will be done again.`));
+  }
+}
+
+/** Calls the handlers of this process, and sends their progress and outputs. */
+export class Attempts {
+  readonly #replies: Replies;
+  readonly #running: Map<AttemptSignal, string> = new Map();
+
+  constructor(replies: Replies) {
+    this.#replies = replies;
+  }
+
+  /** The names of the running tasks. */
+  get names(): string[] {
+    return [...new Set(this.#running.values())];
+  }
+
+  /** Throws the handler's error. The caller acknowledges or rejects the message, unless this method has requeued it. */
+  async run<Input>(
+    name: string,
+    handler: TaskHandler<Input>,
+    message: Delivery<TaskMessage<Input>>,
+  ): Promise<void> {
+    const { id, attempt, body } = message;
+    const { input, replyTo, scheduledAt } = body;
+    const own = new AttemptSignal(message);
+    const reports = replyTo && this.#replies.reportsTo(replyTo);
+    const task: Task<Input> = {
+      input,
+      id,
+      attempt,
+      get signal() {
+        return own.read();
+      },
+      progress: (latest) => reports?.add(latest),
+      ...(scheduledAt && { scheduledAt }),
+    };
+    let output: unknown;
+    this.#running.set(own, name);
+    try {
+      output = await handler(task);
+    } catch (error) {
+      if (!(own.signal?.reason instanceof StoppedError)) throw error;
+    } finally {
+      this.#running.delete(own);
+      reports?.close();
+    }
+    // The handler may have returned early, so the task is not done.
+    if (own.signal?.aborted) return void message.requeue().catch(() => {});
+    if (replyTo === undefined || message.signal.reason instanceof StoppedError) return;
+    // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
+    await this.#replies.sendOutput(replyTo, output, { task: name, id, attempts: attempt });
+  }
+
+  /** Aborts the signals of the running tasks. Each task stays with this process until its handler has ended. */
+  abortSignals(): void {
+    for (const own of this.#running.keys()) own.stop();
+  }
+}

@@ -1,0 +1,21 @@
+import { createHash } from "node:crypto";
+
+/** A short text that is the same for equal values, in any process and release. The order of properties does not count. */
+export function fingerprintOf(value: unknown): string {
+  return createHash("sha256").update(textOf(value, [])).digest("base64url").slice(0, 22);
+}
+
+function textOf(value: unknown, parents: readonly unknown[]): string {
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "bigint") return `${value}n`;
+  if (typeof value !== "object" || value === null) return String(value);
+  if (parents.includes(value)) return `parent ${parents.indexOf(value)}`;
+  if (value instanceof Date) return `date ${value.getTime()}`;
+  if (value instanceof Uint8Array) return `bytes(${value.join()})`;
+  const path = [...parents, value];
+  const textsOf = (items: Iterable<unknown>): string[] => Array.from(items, (item) => textOf(item, path));
+  if (Array.isArray(value)) return `[${textsOf(value)}]`;
+  if (value instanceof Set) return `set(${textsOf(value).sort()})`;
+  if (value instanceof Map) return `map(${textsOf(value).sort()})`;
+  return `{${textsOf(Object.entries(value)).sort()}}`;
+}

@@ -1,0 +1,110 @@
+import type { Clock } from "@coterie/host";
+import type { Queue, Queues } from "@coterie/queue";
+
+/** A message in `lastRunsQueue`: the schedule has added all its tasks up to this time. */
+interface LastRun {
+  readonly schedule: string;
+  readonly at: number;
+}
+
+/** The records of each schedule, with the numbers of their messages. */
+type LastRuns = Map<string, (LastRun & { readonly id: number })[]>;
+
+const ownersQueue = "coterie.schedules";
+const lastRunsQueue = "coterie.last-runs";
+const dayMs = 86_400_000;
+const pageMax = 1_000;
+
+/** What the schedules of all processes share. The records are messages in two queues that have no consumers. */
+export class ScheduleRecords {
+  readonly #clock: Clock;
+  readonly #queues: Queues;
+  readonly #owners: Map<string, string | undefined> = new Map();
+  #reading: Promise<unknown> = Promise.resolve();
+  #nextRead: Promise<LastRuns> | undefined;
+  #isDeleting = false;
+  readonly #outdated: Set<number> = new Set();
+
+  constructor(clock: Clock, queues: Queues) {
+    this.#clock = clock;
+    this.#queues = queues;
+  }
+
+  /** Returns the schedule that was first proposed for `slot`, by any process. The answer never changes. */
+  async ownerOf(slot: string, proposed: string): Promise<string | undefined> {
+    if (!this.#owners.has(slot)) {
+      const queue = await this.#queues.open<string>(ownersQueue, {
+        rememberMs: 36_500 * dayMs,
+        deadLetters: null,
+      });
+      const first = await this.#queues.inspect(await queue.put(proposed, { id: slot }));
+      this.#owners.set(slot, first?.body as string | undefined);
+    }
+    return this.#owners.get(slot);
+  }
+
+  /** The latest recorded time of a schedule. Also deletes the older records. */
+  async lastRunOf(schedule: string): Promise<number | undefined> {
+    const records = (await this.#read()).get(schedule) ?? [];
+    // A process whose clock was far ahead must not silence the schedule until that date.
+    const plausible = records.filter(({ at }) => at <= this.#clock.wall() + dayMs);
+    const latest = plausible.sort((a, b) => b.at - a.at || b.id - a.id)[0];
+    if (latest !== undefined) for (const { id } of records) if (id < latest.id) this.#outdated.add(id);
+    void this.#deleteOutdated();
+    return latest?.at;
+  }
+
+  /** Records when a new schedule was declared. If several processes do so on the same day, the first counts. */
+  recordStart(schedule: string, at: number): Promise<void> {
+    return this.#record(schedule, at, `start ${Math.floor(at / dayMs)}`);
+  }
+
+  recordRun(schedule: string, at: number): Promise<void> {
+    return this.#record(schedule, at, String(at));
+  }
+
+  async #record(schedule: string, at: number, label: string): Promise<void> {
+    await (await this.#lastRuns()).put({ schedule, at }, { id: `${schedule} ${label}` });
+  }
+
+  #lastRuns(): Promise<Queue<LastRun>> {
+    return this.#queues.open<LastRun>(lastRunsQueue, { deadLetters: null });
+  }
+
+  /** Schedules that are due together share one read, which starts after all their calls. */
+  #read(): Promise<LastRuns> {
+    this.#nextRead ??= this.#reading.then(() => {
+      this.#nextRead = undefined;
+      const read = this.#list();
+      this.#reading = read.catch(() => {});
+      return read;
+    });
+    return this.#nextRead;
+  }
+
+  async #list(): Promise<LastRuns> {
+    const queue = await this.#lastRuns();
+    const all = [];
+    for (let after: string | undefined = ""; after !== undefined; ) {
+      const page = await queue.list({ after, limit: pageMax });
+      for (const { id, body } of page.messages) all.push({ ...body, id });
+      after = page.next;
+    }
+    return Map.groupBy(all, ({ schedule }) => schedule);
+  }
+
+  async #deleteOutdated(): Promise<void> {
+    if (this.#isDeleting) return;
+    this.#isDeleting = true;
+    try {
+      while (this.#outdated.size > 0) {
+        const ids = [...this.#outdated].slice(0, pageMax);
+        await this.#queues.existing(lastRunsQueue).delete(ids);
+        for (const id of ids) this.#outdated.delete(id);
+      }
+    } catch {
+      // There is no majority, or a member runs an earlier release. The next run tries again.
+    }
+    this.#isDeleting = false;
+  }
+}

@@ -1,0 +1,180 @@
+import { BusyError, type Cancel, type Clock, StoppedError, TimeoutError } from "@coterie/host";
+import { type Queue, type Queues, reasonOf } from "@coterie/queue";
+import { ChangeWaiter } from "@coterie/service-kit";
+import type { ChosenSchedule } from "../options.ts";
+import { CronTimes, schedule } from "../schedule.ts";
+import type { TaskMessage } from "../stored-tasks.ts";
+import { fingerprintOf } from "./identity.ts";
+import type { ScheduleRecords } from "./records.ts";
+
+/** The arguments of `every`. */
+export interface Declaration extends ChosenSchedule {
+  readonly name: string;
+  readonly pattern: string;
+  readonly input: unknown;
+}
+
+export interface ScheduleParts {
+  readonly clock: Clock;
+  readonly queues: Queues;
+  readonly records: ScheduleRecords;
+  readonly warn: (text: string) => void;
+  /** The first schedule of this process with the same name and pattern, and without an `id`. */
+  readonly firstLike: (declaration: Declaration) => ScheduledRuns | undefined;
+}
+
+/** A run that is at most this late is added, whatever the queue's `rememberMs`. */
+const lateMsMin = 60_000;
+const retryMs = 1_000;
+const catchUpMax = { latest: 1, all: 1_000 } as const;
+/** The queue's limit for an id, less the other parts of a shared id. */
+const patternLengthMax = 224;
+
+/** Adds the tasks of one schedule, in order. Every process that declares the schedule does so, with the same ids. */
+export class ScheduledRuns {
+  readonly declaration: Declaration;
+  readonly times: CronTimes;
+  /** The same in all processes that declare this schedule. */
+  readonly identity: string;
+  readonly #parts: ScheduleParts;
+  readonly #declaredAt: number;
+  readonly #cancel: Cancel;
+  readonly #stopping: AbortController = new AbortController();
+  /** The earliest run that has not been added. With `catchUp`: the time from which the records must be checked. */
+  #due: number | undefined;
+  /** Resolves when no task is being added. */
+  idle: Promise<void> = Promise.resolve();
+
+  /** Throws `OptionError`. */
+  constructor(parts: ScheduleParts, declaration: Declaration) {
+    const { name, pattern, input, timeZone, key, id, catchUp } = declaration;
+    this.#parts = parts;
+    this.declaration = declaration;
+    this.times = new CronTimes(pattern, timeZone);
+    this.identity = fingerprintOf(id === undefined ? [name, pattern, input, timeZone, key] : [name, id]);
+    this.#declaredAt = parts.clock.wall();
+    this.#cancel = schedule(parts.clock, pattern, timeZone, (at) => this.#onDue(at.getTime()));
+    if (catchUp !== "none") this.#onDue(this.#declaredAt);
+    if (this.times.after(this.#declaredAt) === undefined)
+      this.#warn("has no further run: its last year is over.");
+  }
+
+  #onDue(at: number): void {
+    if (this.#due !== undefined) return;
+    this.#due = at;
+    this.idle = this.#addDue();
+  }
+
+  async #addDue(): Promise<void> {
+    const { clock } = this.#parts;
+    const { signal } = this.#stopping;
+    let hasWarned = false;
+    while (this.#due !== undefined && !signal.aborted)
+      try {
+        const { catchUp } = this.declaration;
+        const doneUntil = await (catchUp === "none" ? this.#addIfRecent(this.#due) : this.#catchUp(catchUp));
+        const next = this.times.after(doneUntil);
+        this.#due = next !== undefined && next <= clock.wall() ? next : undefined;
+      } catch (error) {
+        if (error instanceof StoppedError) this.stop();
+        else if (!(hasWarned || error instanceof TimeoutError || error instanceof BusyError)) {
+          hasWarned = true;
+          this.#warn(`cannot add its task, and keeps trying: ${reasonOf(error)}`);
+        }
+        await new ChangeWaiter(clock).next([signal], clock.now() + retryMs);
+      }
+    if (this.#due !== undefined && this.declaration.catchUp === "none")
+      this.#warn(`was stopped before its run of ${iso(this.#due)} was stored. ${lostAdvice}`);
+    this.#due = undefined;
+  }
+
+  /** Skips runs whose ids the queue may have forgotten: other processes may have added them. Returns the time reached. */
+  async #addIfRecent(at: number): Promise<number> {
+    const { clock, queues } = this.#parts;
+    const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
+    const id = await this.#idOf(at);
+    if (clock.wall() - at > lateMsMin) {
+      const { rememberMs } = await queue.options({ consistency: "stale" });
+      const oldest = clock.wall() - Math.max(lateMsMin, rememberMs / 2);
+      if (at < oldest) {
+        this.#warn(
+          `has skipped its runs from ${iso(at)} to ${iso(oldest)} in this process. The process had no majority, was suspended, or its clock was set forward. ${lostAdvice}`,
+        );
+        return oldest;
+      }
+    }
+    await this.#add(queue, id, {});
+    return at;
+  }
+
+  /** Adds the runs since the last recorded run of any process. Returns the time reached. */
+  async #catchUp(catchUp: keyof typeof catchUpMax): Promise<number> {
+    const { clock, queues, records } = this.#parts;
+    const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
+    let last = await records.lastRunOf(this.identity);
+    if (last === undefined) {
+      last = this.#declaredAt;
+      await records.recordStart(this.identity, last);
+    }
+    const now = clock.wall();
+    const runs = this.times.between(last, now, catchUpMax[catchUp]);
+    if (catchUp === "all" && runs.length > 0 && runs[0] !== this.times.after(last))
+      this.#warn(`catches up on its last ${runs.length} runs, and skips those before ${iso(runs[0]!)}.`);
+    for (const at of runs) {
+      if (this.#stopping.signal.aborted) break;
+      if (at <= last) continue;
+      await this.#add(queue, await this.#idOf(at), { scheduledAt: new Date(at) });
+      await records.recordRun(this.identity, at);
+      // Other processes may be further by now.
+      last = (await records.lastRunOf(this.identity)) ?? at;
+    }
+    return now;
+  }
+
+  async #add(queue: Queue<TaskMessage<unknown>>, id: string, about: { scheduledAt?: Date }): Promise<void> {
+    const { input, overlap, priority, ttlMs, key: given } = this.declaration;
+    const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
+    if (overlap === "skip" && (await hasKey(queue, key!))) return;
+    await queue.put({ input, ...about }, { id, key, priority, ttlMs });
+  }
+
+  /**
+   * Earlier releases build the id from the pattern and the time alone. One schedule for each name and pattern keeps this id, so
+   * that its tasks are added once while processes of both releases run.
+   */
+  async #idOf(at: number): Promise<string> {
+    const { records, firstLike } = this.#parts;
+    const { name, pattern, id } = this.declaration;
+    const mayShare = id === undefined && pattern.length <= patternLengthMax;
+    const proposed = (firstLike(this.declaration) ?? this).identity;
+    const owner = mayShare && (await records.ownerOf(fingerprintOf([name, pattern]), proposed));
+    return `every ${owner === this.identity ? pattern : this.identity} ${iso(at)}`;
+  }
+
+  #warn(what: string): void {
+    const { name, pattern } = this.declaration;
+    this.#parts.warn(`The schedule ${JSON.stringify(pattern)} of ${name} ${what}`);
+  }
+
+  /** A task that is being added may still be stored. */
+  stop(): void {
+    this.#cancel();
+    this.#stopping.abort();
+  }
+}
+
+const lostAdvice =
+  "Unless another process has added a run, the run is lost. To add missed runs, pass catchUp to every.";
+
+function iso(time: number): string {
+  return new Date(time).toISOString();
+}
+
+async function hasKey(queue: Queue, key: string): Promise<boolean> {
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page = await queue.list({ after, limit: 1_000 });
+    if (page.messages.some((message) => message.key === key)) return true;
+    after = page.next;
+  }
+  return false;
+}

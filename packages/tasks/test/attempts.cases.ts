@@ -1,0 +1,137 @@
+// @ts-nocheck
+import test from "ava";
+import { leastLoaded } from "../src/index.ts";
+import { start } from "./small-world.ts";
+
+const aborted = (signal) => new Promise((resolve) => signal.addEventListener("abort", resolve));
+
+function revokedProxy() {
+  const { proxy, revoke } = Proxy.revocable({}, {});
+  revoke();
+  return proxy;
+}
+
+for (const [how, options] of Object.entries({
+  "any worker": {},
+  "assigned workers": { assign: leastLoaded },
+})) {
+  test(`${how}: whatever a task throws, it fails alone, with a warning`, async (t) => {
+    const { world, ask, warnings } = await start(options);
+    const thrown = [
+      new Error("x".repeat(2_000_000)),
+      undefined,
+      Symbol("s"),
+      Object.create(null),
+      revokedProxy(),
+      "\ud800",
+    ];
+    await ask(async ({ queues, tasks }) => {
+      await queues.open("job", { attemptsMax: 1 });
+      await tasks.work("job", ({ input }) => {
+        if (input < thrown.length) throw thrown[input];
+        return "done";
+      });
+      await tasks.addAll("job", [...thrown.keys()]);
+    });
+    t.is(await ask(({ tasks }) => tasks.run("job", thrown.length)), "done");
+    t.like(await ask(({ tasks }) => tasks.counts("job")), { failed: thrown.length });
+    t.true(warnings.length > 1 && warnings.every(({ length }) => length < 10_000));
+    t.deepEqual(world.failures, []);
+  });
+
+  test(`${how}: disposing aborts the signals of long tasks, and waits for all handlers`, async (t) => {
+    const { world, ask, begin, sleep, warnings } = await start(options);
+    const ended = [];
+    await ask(async ({ host, tasks }) => {
+      const handlers = {
+        short: ({ signal }) => sleep(host, 4_000).then(() => signal.throwIfAborted()),
+        returns: ({ signal }) => aborted(signal).then(() => sleep(host, 1_000)),
+        throws: (task) => sleep(host, 8_000).then(() => task.signal.throwIfAborted()),
+        deaf: () => sleep(host, 12_000),
+      };
+      for (const [name, handler] of Object.entries(handlers)) {
+        await tasks.work(name, (task) => handler(task).finally(() => ended.push(name)));
+        await tasks.add(name, null);
+      }
+      await sleep(host, 200);
+    });
+    const closed = begin(({ tasks }) => tasks[Symbol.asyncDispose]());
+    await world.runFor(11_000);
+    t.falsy(closed.isOver);
+    t.true(await world.until(() => closed.isOver, 2_000));
+    t.deepEqual(ended, ["short", "returns", "throws", "deaf"]);
+    t.is(warnings.length, 1);
+    t.regex(warnings[0], /still waits for tasks of deaf\./);
+    await world.runFor(100);
+    const left = await ask(({ queues }) =>
+      Promise.all(ended.map(async (name) => (await queues.existing(name).list()).messages)),
+    );
+    t.deepEqual(
+      left.map((messages) => messages.map(({ state, failures }) => `${state} ${failures}`).join()),
+      ["", "ready 0", "ready 0", ""],
+    );
+  });
+}
+
+test("a limit of close replaces the five seconds of disposing", async (t) => {
+  const { world, ask, begin } = await start();
+  const seen = [];
+  await ask(async ({ tasks }) => {
+    await tasks.work("job", ({ signal }) => seen.push(signal) && aborted(signal));
+    await tasks.add("job", null);
+  });
+  await world.runFor(100);
+  begin(({ tasks }) => tasks.close({ timeoutMs: 8_000 }));
+  await world.runFor(7_000);
+  t.false(seen[0].aborted);
+  await world.runFor(2_000);
+  t.true(seen[0].aborted);
+});
+
+test("a handler that returns early because its task was lost gives the caller no output", async (t) => {
+  const { world, ask, begin } = await start({}, 2);
+  await ask(
+    ({ tasks }) =>
+      tasks.work("job", ({ attempt, signal }) =>
+        attempt > 1 ? "whole" : aborted(signal).then(() => "half"),
+      ),
+    "n2",
+  );
+  const output = begin(({ tasks }) => tasks.run("job", null));
+  await world.runFor(1_000);
+  const heal = world.partition(["n1"], ["n2"]);
+  await world.runFor(4_000);
+  heal();
+  await world.until(() => output.isOver, 30_000);
+  t.is(output.value, "whole");
+});
+
+test("large progress is sent less often, expires, and ends with its task", async (t) => {
+  const { world, ask, sleep } = await start();
+  let report = () => {};
+  await ask(async ({ host, queues, tasks }) => {
+    await tasks.work("job", async ({ progress }) => {
+      report = progress;
+      for (let i = 0; i < 25; i++) await sleep(host, 100).then(() => progress("x".repeat(100_000)));
+    });
+    await queues.existing("job").put({ input: 1, replyTo: { queue: "replies.gone", epoch: 1, call: 1 } });
+    await sleep(host, 3_000);
+    report("too late");
+    await sleep(host, 100);
+  });
+  const count = async () => (await ask(({ queues }) => queues.existing("replies.gone").counts())).ready;
+  t.is(await count(), 5, "three reports, the last one, and the output");
+  await world.runFor(11_000);
+  t.is(await count(), 1);
+});
+
+test("an output whose getter throws an unreadable value is done once", async (t) => {
+  const { ask } = await start();
+  const output = {
+    get total() {
+      throw revokedProxy();
+    },
+  };
+  await ask(({ tasks }) => tasks.work("job", () => output));
+  t.like(await t.throwsAsync(ask(({ tasks }) => tasks.run("job", 1))), { isDone: true, attempts: 1 });
+});

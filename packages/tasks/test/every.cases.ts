@@ -1,0 +1,221 @@
+// @ts-nocheck
+import test from "ava";
+import { fingerprintOf } from "../src/schedules/identity.ts";
+import { start } from "./small-world.ts";
+
+const minute = 60_000;
+const utc = { timeZone: "UTC" };
+
+/** A world in which no worker runs, so all tasks of the name `job` stay in their queue. */
+async function startIdle(nodes = 1) {
+  const small = await start({}, nodes);
+  const { world, ask } = small;
+  const messages = async (name = "job") =>
+    (await ask(({ queues }) => queues.existing(name).list({ limit: 1_000 }))).messages;
+  const inputs = async () => (await messages()).map(({ body }) => body.input);
+  const every = (at, ...rest) => ask(({ tasks }) => tasks.every("job", ...rest), at);
+  /** All processes are down for this time. Only the wall clock moves, which is quicker. */
+  const restartAfter = async (ms) => {
+    world.crash("n1");
+    world.jump("n1", ms);
+    world.start("n1");
+    await world.until(() => world.node("n1") !== undefined, 10_000);
+  };
+  return { ...small, messages, inputs, every, restartAfter };
+}
+
+test("equal values have the same fingerprint in every release, and different values have different ones", (t) => {
+  const cycle = { list: [] };
+  cycle.list.push(cycle);
+  const all = [
+    null,
+    undefined,
+    "null",
+    1,
+    "1",
+    1n,
+    [],
+    {},
+    [1, 2],
+    [2, 1],
+    ["1,2"],
+    { a: 1 },
+    { b: 1 },
+    cycle,
+  ];
+  all.push(
+    new Date(1),
+    new Date(2),
+    new Set([1, 2]),
+    new Map([["a", 1]]),
+    Uint8Array.of(1, 2),
+    Uint8Array.of(1),
+  );
+  t.is(new Set(all.map(fingerprintOf)).size, all.length);
+  const [ab, ba] = [
+    { a: 1, b: 2 },
+    { b: 2, a: 1 },
+  ].map((value) => {
+    const entries = Object.entries(value);
+    return fingerprintOf([value, new Map(entries), new Set(entries)]);
+  });
+  t.is(ab, ba);
+  t.is(ab, "yPdP6p4CoQ2gU7hejdNrVP");
+});
+
+test("each schedule adds one task, whichever processes declare it, and in whichever order", async (t) => {
+  const { world, inputs, every, warnings } = await startIdle(2);
+  for (const input of ["ann", "bob"]) await every("n1", "*/10 * * * * *", input);
+  for (const input of ["cleo", "bob", "ann"]) await every("n2", "*/10 * * * * *", input);
+  await every("n1", "*/10 * * * * *", "ann", { key: "other" });
+  await every("n1", "*/10 * * * * *", "dan", { id: "dan" });
+  await every("n2", "0,10 * * * * *", "dan", { id: "dan" });
+  await every("n2", `${"10,".repeat(80)}10 * * * * *`, "eve");
+  await world.run(12_000);
+  t.deepEqual((await inputs()).sort(), ["ann", "ann", "bob", "cleo", "dan", "eve"]);
+  t.deepEqual(warnings, []);
+});
+
+test("a process of an earlier release adds no second task for the first schedule of a pattern", async (t) => {
+  const { world, ask, inputs, every } = await startIdle();
+  await every("n1", "*/10 * * * * *", "with an id", { id: "first" });
+  for (const input of ["ann", "bob"]) await every("n1", "*/10 * * * * *", input);
+  const addAsBefore = (second) =>
+    ask(({ tasks }) =>
+      tasks.add("job", "ann", { id: `every */10 * * * * * 2020-01-01T00:00:${second}.000Z` }),
+    );
+  await addAsBefore(10);
+  await world.run(21_000);
+  await addAsBefore(20);
+  t.deepEqual((await inputs()).sort(), ["ann", "ann", "bob", "bob", "with an id", "with an id"]);
+});
+
+test("runs that fall due without a majority are added afterwards, in order", async (t) => {
+  const { world, inputs, every, warnings } = await startIdle(2);
+  await every("n2", "*/20 * * * * *", 1);
+  const heal = world.partition(["n1"], ["n2"]);
+  await world.run(90_000);
+  heal();
+  await world.run(119_000);
+  t.is((await inputs()).length, 5);
+  t.deepEqual(warnings, []);
+});
+
+test("runs that are later than half of rememberMs are skipped with one warning", async (t) => {
+  const { world, ask, inputs, every, warnings } = await startIdle();
+  await every("n1", "* * * * *", 1, utc);
+  world.jump("n1", 30.5 * minute);
+  await world.run(minute + 5_000);
+  t.is((await inputs()).length, 5);
+  t.is(warnings.length, 1);
+  t.regex(
+    warnings[0],
+    /"\* \* \* \* \*" of job has skipped its runs from 2020-01-01T00:01:00.000Z to .*00:26:30.*catchUp/,
+  );
+  await ask(({ queues }) => queues.open("job", { rememberMs: 1_000 }));
+  world.jump("n1", 10.25 * minute);
+  await world.runFor(30_000);
+  t.is((await inputs()).length, 6, "a run may always be a minute late");
+});
+
+test("a schedule reports a task that cannot be stored, a run that is cut off, and a year that is over", async (t) => {
+  const { world, ask, every, warnings } = await startIdle();
+  await ask(({ queues }) => queues.open("job", { bytesMax: 10 }));
+  await every("n1", "*/2 * * * * *", 1);
+  await world.runFor(6_000);
+  await every("n1", "0 0 0 1 1 * 2019", 1);
+  await ask(({ tasks }) => tasks.close());
+  t.deepEqual(
+    warnings.map((text) => /cannot add its task|no further run|stopped before its run/.exec(text)?.[0]),
+    ["cannot add its task", "no further run", "stopped before its run"],
+  );
+});
+
+for (const [catchUp, minutes] of Object.entries({ none: [0], latest: [1, 21], all: [1, 11, 21] }))
+  test(`catchUp "${catchUp}" after all processes were down`, async (t) => {
+    const { world, messages, every, restartAfter, warnings } = await startIdle();
+    const declare = () => every("n1", "1-59/10 * * * *", 1, { ...utc, catchUp });
+    await declare();
+    world.jump("n1", 30_000);
+    await world.run(62_000);
+    for (const ms of [22 * minute, 0]) {
+      await restartAfter(ms);
+      await declare();
+      await declare();
+      await world.runFor(3_000);
+    }
+    t.deepEqual(
+      (await messages()).map(({ body }) => body.scheduledAt?.getUTCMinutes() ?? 0),
+      minutes,
+    );
+    if (catchUp !== "none")
+      t.is((await messages("coterie.last-runs")).length, 1, "older records are deleted");
+    t.deepEqual(warnings, []);
+  });
+
+test("catchUp begins with the first declaration, tells the handler the time, and survives a clock that was years ahead", async (t) => {
+  const { world, ask, every, restartAfter } = await startIdle();
+  const times = [];
+  const startAfter = async (ms) => {
+    await restartAfter(ms);
+    await every("n1", "0 8 * * *", 1, { ...utc, catchUp: "latest" });
+    await ask(({ tasks }) =>
+      tasks.work("job", ({ scheduledAt }) => void times.push(scheduledAt.toISOString())),
+    );
+    await world.runFor(2_000);
+  };
+  for (const days of [1, 1, 366, -365, 1]) await startAfter(days * 24 * 60 * minute);
+  t.deepEqual(times.slice(0, 2), ["2020-01-02T08:00:00.000Z", "2021-01-02T08:00:00.000Z"]);
+  t.deepEqual(times.slice(2), ["2020-01-04T08:00:00.000Z"]);
+});
+
+for (const [overlap, expected] of Object.entries({ allow: [3, 9], wait: [1, 9], skip: [1, 3] }))
+  test(`overlap "${overlap}" with a task that takes longer than the interval`, async (t) => {
+    const { world, ask, every, sleep } = await startIdle(2);
+    let [running, most] = [0, 0];
+    await world.run(3_500);
+    await ask(async ({ host, tasks }) => {
+      const handler = async () => {
+        most = Math.max(most, ++running);
+        await sleep(host, 2_500);
+        running--;
+      };
+      await tasks.work("job", handler, { concurrency: 9 });
+      await tasks.add("job", "unrelated", { key: "other", delayMs: minute });
+    });
+    for (const id of world.ids) await every(id, "* * * * * *", 1, { overlap });
+    await world.run(12_500);
+    const { put } = await ask(({ queues }) => queues.existing("job").counts());
+    t.deepEqual([most, put - 1], expected);
+  });
+
+test("every passes its options to the tasks, and refuses invalid ones at once", async (t) => {
+  const { world, messages, every, ask } = await startIdle();
+  for (const wrong of [
+    { overlap: true },
+    { catchUp: 1 },
+    { key: 5 },
+    { id: "x".repeat(256) },
+    { priority: 0.5 },
+    { ttlMs: 0 },
+  ])
+    await t.throwsAsync(every("n1", "* * * * *", 1, wrong), { name: "OptionError" });
+  await t.throwsAsync(
+    ask(({ tasks }) => tasks.every("", "* * * * *", 1)),
+    { name: "OptionError" },
+  );
+  await t.throwsAsync(
+    every("n1", "* * * * *", () => {}),
+    { name: "NotKeptError" },
+  );
+  const warned = new Promise((resolve) =>
+    process.on("warning", ({ message }) => message.includes('"tz"') && resolve(message)),
+  );
+  await every("n1", "*/3 * * * * *", 1, { key: "k", priority: 7, ttlMs: 2_000, tz: "Asia/Tokyo" });
+  t.regex(await warned, /^every has no option "tz".*timeZone/);
+  await world.run(7_000);
+  t.deepEqual(
+    (await messages()).map(({ key, priority }) => [key, priority]),
+    [["k", 7]],
+  );
+});
