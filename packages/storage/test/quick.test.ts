@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./atomic-file.cases.ts";
+import "./broken-disks.cases.ts";
 import "./checksum.cases.ts";
 import "./compacting-journal.cases.ts";
 import "./concurrent-writes.cases.ts";
