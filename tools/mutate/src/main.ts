@@ -156,7 +156,12 @@ async function tryAll(
           id,
           options.testMs,
         ),
-      () => "(the tests cannot be loaded)",
+      async () => {
+        // Rejects if the tests cannot be loaded without the mutant either.
+        using plain = new Worker(suite);
+        await plain.load();
+        return "(the tests cannot be loaded)";
+      },
     );
     if (test !== undefined) failed.set(id, test);
   });
