@@ -8,4 +8,5 @@ import "./kademlia-parts.cases.ts";
 import "./multicast.cases.ts";
 import "./rebalancing.cases.ts";
 import "./replica-limits.cases.ts";
+import "./routing.cases.ts";
 import "./storage.cases.ts";
