@@ -6,6 +6,7 @@ import "./dissemination/plumtree-core.cases.ts";
 import "./dissemination/residue.cases.ts";
 import "./dissemination/rumor-core.cases.ts";
 import "./failure-detector/failure-detectors.cases.ts";
+import "./limits.cases.ts";
 import "./map/anti-entropy-core.cases.ts";
 import "./map/full.cases.ts";
 import "./map/map-core.cases.ts";
