@@ -6,7 +6,9 @@ import { allKeys, contains, oneKey, overlaps } from "../src/core/key-range.ts";
 import { Machine } from "../src/core/machine.ts";
 import { OwnedRanges } from "../src/core/owned-ranges.ts";
 import { placeReplicas } from "../src/core/placement.ts";
-import { stateLimits } from "../src/core/state.ts";
+import { headOf } from "../src/core/snapshot.ts";
+import { State, stateLimits } from "../src/core/state.ts";
+import { MemoryVersionStore } from "../src/core/version-store.ts";
 
 const put = (keys, value = "", lease = 0) => ({
   type: "transaction",
@@ -158,4 +160,40 @@ test("a shard gives nothing away if it has no history, or only keys that are too
   t.is(nextMove(all, machine.state, 1_000), undefined);
   run(machine, put(["c"]));
   t.deepEqual(nextMove(all, machine.state, 1_000), { keys: { from: "b\0", to: null }, to: 1 });
+});
+
+test("a snapshot has the earliest format that holds the state, so that earlier releases can read it", (t) => {
+  const machine = new Machine();
+  const formats = [put(["a"]), { type: "advance", revision: 9 }, { type: "keep", kept: "" }].map(
+    (command) => {
+      run(machine, command);
+      return headOf(machine.state).format;
+    },
+  );
+  t.deepEqual(formats, [1, 2, 3]);
+});
+
+test("compaction discards deleted keys, and may end at a revision that another shard made", (t) => {
+  const versions = new MemoryVersionStore();
+  const machine = new State(stateLimits, 0, { versions });
+  const remove = (key) => ({ ...put([]), do: [{ type: "delete", keys: oneKey(key) }] });
+  for (const command of [
+    put(["a", "b", "c"]),
+    remove("a"),
+    remove("b"),
+    { type: "advance", revision: 50 },
+    put(["b"]),
+  ])
+    run(machine, command);
+  run(machine, { type: "compact", revision: 40 });
+  t.deepEqual(
+    [...versions.from("")].map(({ key }) => key),
+    ["b", "c"],
+  );
+  t.is(versions.get("a"), undefined);
+  t.deepEqual(machine.read({ ...put([]), revision: 39 }), {
+    refused: "compacted",
+    revision: 39,
+    compacted: 40,
+  });
 });
