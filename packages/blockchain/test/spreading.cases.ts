@@ -158,3 +158,11 @@ test("a restarted node has its blocks, and sends its own pending payments again"
   nodes.settle();
   t.deepEqual(nodes.all("pending"), [1, 1, 1]);
 });
+
+test("a node does not fetch the blocks of a branch without more work", (t) => {
+  const nodes = new Nodes();
+  nodes.cut = "a";
+  nodes.mine("b", ben);
+  nodes.cut = "";
+  t.deepEqual(nodes.mine("a"), ["a changed", "a headers b", "a headers c"]);
+});

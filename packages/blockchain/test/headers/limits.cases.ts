@@ -117,3 +117,10 @@ test("a drawing keeps the characters of its title, and reuses a row for forks th
   const width = Number(/width="(\d+)"/.exec(svg)[1]);
   t.true([...svg.matchAll(/class="work" x="(\d+)"/g)].every(([, x]) => Number(x) + 100 < width));
 });
+
+test("after an invalid block, the remaining branch with the most work is the best", (t) => {
+  const chain = new HeaderChain(regtest);
+  const tips = [1, 4, 3, 2].map((length, i) => branch(chain, chain.first, length, variant(`${i}`)));
+  chain.condemn(chain.at(1).hash);
+  t.is(chain.best, tips[2]);
+});

@@ -108,3 +108,19 @@ test("a draft takes the largest of the oldest thousand coins, and more coins onl
   t.is(draft(1_019).inputs.length, 1_001);
   t.is(t.throws(() => draft(1_019, 1)).reason, "amount");
 });
+
+test("a miner gets a chain of payments in its order, although the last one has the highest fee", (t) => {
+  const pool = poolOf([100, 100]);
+  let input = coin(0);
+  for (const [i, amount] of [99, 97, 50].entries()) {
+    input = {
+      transaction: pool.add(payment([input], 0, { outputs: [{ owner: ben, amount }] }), () => true).id,
+      output: 0,
+    };
+    if (i === 0) pool.add(payment([coin(1)], 10), () => true);
+  }
+  t.deepEqual(
+    [...pool.byFee()].map(({ fee }) => fee),
+    [1, 2, 47, 10],
+  );
+});
