@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./blocks.cases.ts";
 import "./cometbft.cases.ts";
 import "./draw.cases.ts";
 import "./elections.cases.ts";
