@@ -21,11 +21,15 @@ export async function measure(runner: Runner, test: string, msMax: number): Prom
   return outcome === "passed" ? { test, ms, hits } : undefined;
 }
 
-async function passes(runner: Runner, baseline: Baseline, mutants: readonly string[]): Promise<boolean> {
+function run(runner: Runner, baseline: Baseline, mutants: readonly string[]): Promise<Verdict> {
   const hitsMax = 10_000 + 100 * Math.max(0, ...mutants.map((id) => baseline.hits[id] ?? 0));
   // In a new process, a test is much slower than after others have warmed up the same code.
   const msMax = 1_500 + 4 * baseline.ms;
-  return (await runner.run({ test: baseline.test, mutants, hitsMax, msMax })).outcome === "passed";
+  return runner.run({ test: baseline.test, mutants, hitsMax, msMax });
+}
+
+async function passes(runner: Runner, baseline: Baseline, mutants: readonly string[]): Promise<boolean> {
+  return (await run(runner, baseline, mutants)).outcome === "passed";
 }
 
 /** Checks that the mutant is the cause of a failure: the test fails with it again, and then passes without it. */
@@ -42,14 +46,20 @@ async function isCause(runner: Runner, baseline: Baseline, mutant: string): Prom
 
 /**
  * Resolves with the mutants that make the test fail. Most mutants do not, so the test runs with all of them at once, and with
- * each half only after a failure. A mutant that hides another one can lower the score, but never raise it.
+ * each half only after a failure. A mutant that undoes another one can lower the score, but never raise it.
  */
 export async function search(
   runner: Runner,
   baseline: Baseline,
   mutants: readonly string[],
 ): Promise<string[]> {
-  if (mutants.length === 0 || (await passes(runner, baseline, mutants))) return [];
+  if (mutants.length === 0) return [];
+  const { outcome, hits } = await run(runner, baseline, mutants);
+  if (outcome === "passed") {
+    // A mutant may have kept the test from reaching others, for example those within the same expression.
+    const hidden = mutants.filter((id) => !(id in hits));
+    return hidden.length < mutants.length ? search(runner, baseline, hidden) : [];
+  }
   if (mutants.length === 1) return (await isCause(runner, baseline, mutants[0]!)) ? [...mutants] : [];
   const half = mutants.length >> 1;
   return [

@@ -62,3 +62,11 @@ test("a changed constant is tried with the quickest tests, within a budget", asy
   t.is(await searchLoaded(runner, baselines, "1", 30), "c");
   t.is(await searchLoaded(runner, baselines, "1", 29), undefined);
 });
+
+test("a mutant that another one keeps from running is tried without it", async (t) => {
+  const run = async ({ mutants: [outermost] }) => ({
+    outcome: outermost === "3" ? "failed" : "passed",
+    hits: { [outermost]: 1 },
+  });
+  t.deepEqual(await search({ run }, baseline, ["1", "2", "3"]), ["3"]);
+});
