@@ -6,6 +6,7 @@ import test from "ava";
 import { MemoryMachine } from "../src/core/machine.ts";
 import { packMessages } from "../src/core/message.ts";
 import { latestRules } from "../src/core/rules.ts";
+import { timedRecords } from "../src/core/snapshot.ts";
 import { metadataRecords } from "../src/core/snapshot-metadata.ts";
 import { declare, Harness, operation, RecordedOutput, subscribe } from "./harness.ts";
 
@@ -34,7 +35,8 @@ class Machine extends MemoryMachine {
       [...queues.values()].flatMap(({ name: of, lanes }) =>
         lanes.flatMap((contents, lane) => {
           const returned = contents.parts.returned;
-          const others = [...contents.messages()].slice(returned.length);
+          const early = new Set(contents.early.toArray());
+          const others = [...contents.messages()].filter((one) => !early.has(one)).slice(returned.length);
           return [
             [true, returned],
             [false, others],
@@ -48,7 +50,7 @@ class Machine extends MemoryMachine {
         }),
       ),
     );
-    return [...metadataRecords(state), ...lanes].map((record) => {
+    return [...metadataRecords(state), ...timedRecords(state), ...lanes].map((record) => {
       const bytes = records.encode(record);
       const length = Buffer.alloc(4);
       length.writeUInt32BE(bytes.length);
@@ -59,6 +61,7 @@ class Machine extends MemoryMachine {
 
 /** What must hold after each request, whatever clients do. */
 function checkState({ state }) {
+  ok(state.nextDelayed > state.time, "no delayed message is overdue");
   const unacked = new Map();
   for (const { connections } of state.nodes.values())
     for (const { channels } of connections.values())
@@ -90,6 +93,9 @@ function checkState({ state }) {
           "messages keep their order",
         );
       }
+      if (queue.settings.deadLetterExchange !== undefined)
+        for (const { expiresAt, returns } of messages)
+          ok(returns > 0 || expiresAt > state.time, "no expired message waits behind another");
       const { lengthMax, bytesMax, overflow } = queue.settings;
       ok(
         overflow !== "drop-head" || (queue.size <= lengthMax && queue.bytes <= bytesMax),
@@ -141,7 +147,7 @@ const queueArguments = {
   temporary: [],
 };
 const queues = Object.keys(queueArguments);
-const exchanges = { x: "topic", y: "headers", z: "direct" };
+const exchanges = { x: "topic", y: "headers", z: "direct", later: "x-delayed-message" };
 
 const noMethod = { classId: 0, methodId: 0 };
 
@@ -198,7 +204,10 @@ function drawOperation(random, machine, node, at) {
               ["CC", ["plain"]],
               ["BCC", ["urgent"]],
             ]
-          : [["a", random.between(1, 2)]],
+          : [
+              ["a", random.between(1, 2)],
+              ["x-delay", random.between(-100, 2_000)],
+            ],
       ),
       ...(chance(0.2) && { expiration: `${random.between(0, 200)}` }),
       ...(replyTo && chance(0.5) && { replyTo }),
@@ -213,7 +222,12 @@ function drawOperation(random, machine, node, at) {
   };
   const declaringExchange = () => {
     const settings = { type: exchanges[exchange], autoDelete: exchange === "z", internal: false };
-    return operation(at, "exchange.declare", { ...declare, exchange, ...settings });
+    return operation(at, "exchange.declare", {
+      ...declare,
+      exchange,
+      ...settings,
+      arguments: new Map([["x-delayed-type", "fanout"]]),
+    });
   };
   const usual = [
     publishing,
@@ -278,6 +292,7 @@ function drawOperation(random, machine, node, at) {
 
 test("whatever clients do, queues count their messages, and restored members send the same", async (t) => {
   let delivered = 0;
+  const most = { delayed: 0, early: 0 };
   await t.notThrowsAsync(
     checkStateMachine({
       seeds: 3,
@@ -310,10 +325,14 @@ test("whatever clients do, queues count their messages, and restored members sen
         );
         return { ...about, operations };
       },
-      inspect: (machine) => checkState(machine),
+      inspect: (machine) => {
+        checkState(machine);
+        for (const record of timedRecords(machine.state)) most["early" in record ? "early" : "delayed"]++;
+      },
     }),
   );
   t.true(delivered > 200);
+  t.true(most.delayed > 0 && most.early > 0, JSON.stringify(most));
 });
 
 const at = [1, 1];

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./amqp1-ends.cases.ts";
 import "./connections.cases.ts";
+import "./delays.cases.ts";
 import "./deliveries.cases.ts";
 import "./delivery-limit.cases.ts";
 import "./disk-machine.cases.ts";

@@ -28,10 +28,28 @@ function draw(random: Random, machine: MemoryMachine, node: string, published: (
   const tag = held.length === 0 || random.float() < 0.01 ? 0 : pick(random, held);
   const flag = random.float() < 0.3;
   const key = pick(random, [queue, "a.b", "a"]);
-  const content = { body: published(), properties: { priority: random.between(0, 2), deliveryMode: 2 } };
+  const content = {
+    body: published(),
+    properties: {
+      priority: random.between(0, 2),
+      deliveryMode: 2,
+      expiration: `${random.between(0, 2_000)}`,
+      headers: new Map([["x-delay", random.between(-500, 1_500)]]),
+    },
+  };
   const binding = { queue, exchange: "x", key: pick(random, ["a.*", "#", "a"]), nowait: true };
   const choices: (() => Operation)[] = [
     () => operation(at, "exchange.declare", { ...declare, exchange: "x", type: "topic", internal: false }),
+    () => {
+      const delayed = { type: "x-delayed-message", arguments: new Map([["x-delayed-type", "direct"]]) };
+      return operation(at, "exchange.declare", {
+        ...declare,
+        ...delayed,
+        exchange: "later",
+        internal: false,
+      });
+    },
+    () => operation(at, "queue.bind", { ...binding, exchange: "later", key: queue, arguments: empty }),
     () => operation(at, "queue.declare", { ...declare, queue, arguments: queueArguments.get(queue)! }),
     () => operation(at, "queue.bind", { ...binding, arguments: empty }),
     () => operation(at, "basic.qos", { size: 0, count: random.between(0, 3), global: flag }),
@@ -41,7 +59,12 @@ function draw(random: Random, machine: MemoryMachine, node: string, published: (
   ];
   const usual: (() => Operation)[] = [
     () => {
-      const publish = { exchange: pick(random, ["", "x"]), key, mandatory: flag, immediate: false };
+      const publish = {
+        exchange: pick(random, ["", "x", ...(connection.vhost.exchanges.has("later") ? ["later"] : [])]),
+        key,
+        mandatory: flag,
+        immediate: false,
+      };
       return operation(at, "basic.publish", publish, content);
     },
     () => operation(at, "basic.ack", { tag, multiple: flag || tag === 0 }),

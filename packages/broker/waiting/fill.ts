@@ -35,7 +35,7 @@ export async function fill(directory: string, queue: string, count: number, byte
   for (let number = 0; number < count; number++) {
     const body = Buffer.alloc(bytes);
     body.writeUInt32BE(number);
-    long.push({ ...about, ...fresh, body });
+    long.push({ ...about, ...fresh, body }, false);
     if (number % 100_000 === 0) await overflow.written();
   }
   await machine.sync();

@@ -1,5 +1,7 @@
 import { type Properties, readProperties, writeProperties } from "../amqp/properties.ts";
 import { shortened, type Table, type Value } from "../amqp/table.ts";
+import { delay, delayedBytesMax } from "./delaying.ts";
+import type { Exchange } from "./exchange.ts";
 import type { Message } from "./message.ts";
 import type { Queue } from "./model.ts";
 import { enqueue, type Publish, route } from "./routing.ts";
@@ -35,7 +37,11 @@ export function deadLetter(state: State, queue: Queue, message: DeadLetter, reas
   const key = deadLetterKey ?? message.key;
   const keys = deadLetterKey === undefined ? [key, ...carbonCopies(headers)] : [key];
   const letter = { exchange: deadLetterExchange, key, properties, body: message.body };
-  for (const target of route(queue.vhost, exchange, keys, () => headers)) {
+  // A dead letter cannot be refused. If there is no room to delay it, it is routed at once.
+  const delaying: Exchange[] | undefined = state.delayed.bytes < delayedBytesMax ? [] : undefined;
+  const targets = route(queue.vhost, exchange, keys, () => headers, delaying);
+  for (const delayed of delaying ?? []) delay(state, queue.vhost, delayed, letter, keys);
+  for (const target of targets) {
     // Drops the message if it would otherwise circulate between queues forever.
     if (isCycle(deathsNow, target.name)) continue;
     enqueue(state, target, letter, {

@@ -1,6 +1,6 @@
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments } from "../amqp/methods.ts";
-import { Exchange, type ExchangeType, exchangeTypes } from "./exchange.ts";
+import { delayedType, Exchange, type ExchangeType, exchangeTypes } from "./exchange.ts";
 import { isSameTable } from "./headers.ts";
 import { type Channel, type Connection, Queue } from "./model.ts";
 import { queueSettings } from "./queue-settings.ts";
@@ -25,6 +25,7 @@ function checkEquivalent(what: string, properties: readonly (readonly [string, u
 // --- Exchanges -----------------------------------------------------------------------------------------------------------
 
 export function declareExchange(
+  { rules }: State,
   { connection: { vhost, node } }: Channel,
   args: Arguments<"exchange.declare">,
 ): void {
@@ -32,8 +33,15 @@ export function declareExchange(
   if (passive) return void exchangeOf(vhost, name);
   refuseDefault(name);
   const what = named("exchange", name, vhost);
-  if (!exchangeTypes.includes(type as ExchangeType))
-    throw new AmqpError(406, `invalid exchange type '${type}'`);
+  const isDelayed = type === delayedType && rules >= 2;
+  const routing = isDelayed ? args.arguments.get("x-delayed-type") : type;
+  if (!exchangeTypes.some((known) => known === routing))
+    throw new AmqpError(
+      406,
+      isDelayed
+        ? `invalid arg 'x-delayed-type' for ${what}: it must be one of ${exchangeTypes.join(", ")}`
+        : `invalid exchange type '${type}'`,
+    );
   const known = vhost.exchanges.get(name);
   const settings = { type: type as ExchangeType, durable, autoDelete, internal, arguments: args.arguments };
   if (known === undefined) {
@@ -50,6 +58,8 @@ export function declareExchange(
     ["internal", internal, current.internal],
     ["alternate-exchange", args.arguments.get("alternate-exchange"), known.alternate],
   ]);
+  if (isDelayed)
+    checkEquivalent(what, [["x-delayed-type", routing, current.arguments.get("x-delayed-type")]]);
 }
 
 export function dropExchange(

@@ -40,10 +40,10 @@ export function processChanges(state: State): void {
   }
 }
 
-/** Dead-letters expired messages at the head of the queue. As in RabbitMQ, later messages stay until they reach the head. */
+/** Dead-letters expired messages. Without a dead-letter exchange, messages stay until they reach the head, as in RabbitMQ. */
 export function expire(state: State, queue: Queue, by: number): void {
-  for (let first = queue.first; first !== undefined && first.expiresAt <= by; first = queue.first)
-    deadLetter(state, queue, queue.shift(), "expired");
+  for (let next = state.nextToExpire(queue); next && next.expiresAt <= by; next = state.nextToExpire(queue))
+    deadLetter(state, queue, queue.remove(next), "expired");
 }
 
 function dropExcess(state: State, queue: Queue): void {

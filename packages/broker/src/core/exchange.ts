@@ -3,7 +3,10 @@ import type { Table } from "../amqp/table.ts";
 import { isSameTable, matchesHeaders } from "./headers.ts";
 
 export const exchangeTypes = ["direct", "fanout", "topic", "headers"] as const;
-export type ExchangeType = (typeof exchangeTypes)[number];
+type RoutingType = (typeof exchangeTypes)[number];
+/** Delays messages, and then routes them like the type in its argument `x-delayed-type`. */
+export const delayedType = "x-delayed-message";
+export type ExchangeType = RoutingType | typeof delayedType;
 
 /** A queue or an exchange. */
 export interface BindingTarget {
@@ -35,6 +38,7 @@ export class Exchange implements BindingTarget {
   /** Bindings from this exchange. */
   readonly bindings: Set<Binding> = new Set();
   readonly incoming: Set<Binding> = new Set();
+  readonly #routing: RoutingType;
   readonly #byKey: Map<string, Set<Binding>> = new Map();
   readonly #topics: Topics<Binding> = new Topics();
 
@@ -42,6 +46,8 @@ export class Exchange implements BindingTarget {
     this.name = name;
     this.settings = settings;
     this.node = node;
+    const { type, arguments: table } = settings;
+    this.#routing = type === delayedType ? (table.get("x-delayed-type") as RoutingType) : type;
   }
 
   /** The alternate exchange, for messages that match no binding. */
@@ -60,7 +66,7 @@ export class Exchange implements BindingTarget {
     this.bindings.add(binding);
     const same = this.#byKey.get(binding.key) ?? new Set();
     this.#byKey.set(binding.key, same.add(binding));
-    if (this.settings.type === "topic") this.#topics.add(binding.key, binding);
+    if (this.#routing === "topic") this.#topics.add(binding.key, binding);
   }
 
   delete(binding: Binding): void {
@@ -68,12 +74,12 @@ export class Exchange implements BindingTarget {
     const same = this.#byKey.get(binding.key)!;
     same.delete(binding);
     if (same.size === 0) this.#byKey.delete(binding.key);
-    if (this.settings.type === "topic") this.#topics.delete(binding.key, binding);
+    if (this.#routing === "topic") this.#topics.delete(binding.key, binding);
   }
 
   /** The bindings that match a message. `headers` is called only if the exchange routes by headers. */
   route(key: string, headers: () => Table): Iterable<Binding> {
-    switch (this.settings.type) {
+    switch (this.#routing) {
       case "direct":
         return this.#byKey.get(key) ?? [];
       case "fanout":

@@ -33,3 +33,14 @@ export function isSame(a: Value, b: Value): boolean {
 export function isSameTable(a: Table, b: Table): boolean {
   return a.size === b.size && [...a].every(([name, value]) => b.has(name) && isSame(value, b.get(name)!));
 }
+
+/** Later times could not be stored exactly. This is more than 30,000 years. */
+const delayMsMax = 1e15;
+
+/** The header `x-delay` in whole milliseconds. Like RabbitMQ's plugin, it accepts any number, and digits in a string. */
+export function delayOf(headers: Table): number {
+  const given = headers.get("x-delay") ?? 0;
+  const value = given instanceof FloatValue ? given.value : given;
+  const isNumber = isInteger(value) || (typeof value === "string" && /^\d+$/.test(value));
+  return isNumber ? Math.min(Math.trunc(Number(value)) || 0, delayMsMax) : 0;
+}

@@ -1,9 +1,13 @@
 import { Fifo } from "./fifo.ts";
 import { type Message, packMessages, sizeOf, unpackMessages } from "./message.ts";
 import type { Overflow, Segment } from "./overflow.ts";
+import { earlierOf, TimedMessages } from "./timed-messages.ts";
 
 /** A tail below this size is not packed, because storing its messages in a checkpoint is cheap. */
 const tailBytesMin = 16_384;
+
+/** The memory for a lane's early messages. Further ones wait their turn. All members must have the same limit. */
+export const earlyBytesMax = 33_554_432;
 
 export interface PackedSegment {
   readonly segment: Segment;
@@ -22,20 +26,41 @@ export class Lane {
   #back: Message[] = [];
   #backBytes = 0;
   #packedCount = 0;
+  /** Messages that expire before a message ahead of them. They stay in memory, because segments cannot be changed. */
+  readonly early: TimedMessages = new TimedMessages();
+  /** The latest expiry in front, segments and tail since they were last empty. */
+  latestExpiry = 0;
 
   constructor(overflow: Overflow) {
     this.#overflow = overflow;
   }
 
   get size(): number {
-    return this.#requeued.size + this.#front.size + this.#packedCount + this.#back.length;
+    return this.#requeued.size + this.#inLine + this.early.size;
+  }
+
+  get #inLine(): number {
+    return this.#front.size + this.#packedCount + this.#back.length;
   }
 
   get first(): Message | undefined {
-    return this.#requeued.first ?? this.#refill().first;
+    const first = this.#requeued.first ?? this.#refill().first;
+    const early = this.early.first;
+    return early !== undefined && (first === undefined || early.position < first.position) ? early : first;
   }
 
-  push(message: Message): void {
+  /** The message that expires first, of those that `remove` can take. */
+  get earliest(): Message | undefined {
+    return earlierOf(earlierOf(this.#requeued.first, this.#refill().first), this.early.earliest);
+  }
+
+  push(message: Message, expiresInAnyOrder: boolean): void {
+    if (expiresInAnyOrder) {
+      if (this.#inLine === 0) this.latestExpiry = 0;
+      if (message.expiresAt < this.latestExpiry && this.early.bytes < earlyBytesMax)
+        return this.early.add(message);
+      this.latestExpiry = Math.max(this.latestExpiry, message.expiresAt);
+    }
     if (this.#front.size === 0 && this.#back.length === 0 && this.#packedCount === 0)
       return this.#front.push(message);
     this.#back.push(message);
@@ -44,7 +69,16 @@ export class Lane {
   }
 
   shift(): Message | undefined {
-    return this.#requeued.shift() ?? this.#refill().shift();
+    const { first } = this;
+    if (first !== undefined) this.remove(first);
+    return first;
+  }
+
+  /** Removes the message `first` or `earliest`. */
+  remove(message: Message): void {
+    if (message === this.#requeued.first) this.#requeued.shift();
+    else if (message === this.#front.first) this.#front.shift();
+    else this.early.remove(message);
   }
 
   /** Returns a message to its original position. */
@@ -82,6 +116,16 @@ export class Lane {
 
   /** All messages in order. The messages stay in the queue. */
   *messages(): Iterable<Message> {
+    const early = this.early.toArray();
+    let at = 0;
+    for (const message of this.#withoutEarly()) {
+      while (at < early.length && early[at]!.position < message.position) yield early[at++]!;
+      yield message;
+    }
+    yield* early.slice(at);
+  }
+
+  *#withoutEarly(): Iterable<Message> {
     yield* this.#requeued.toArray();
     yield* this.#front.toArray();
     for (const { segment } of this.#packed.toArray()) yield* unpackMessages(this.#overflow.read(segment));
@@ -90,13 +134,13 @@ export class Lane {
 
   clear(): void {
     for (const { segment } of this.#packed.toArray()) this.#overflow.release(segment);
-    for (const part of [this.#requeued, this.#front, this.#packed]) part.clear();
+    for (const part of [this.#requeued, this.#front, this.#packed, this.early]) part.clear();
     this.#packedCount = 0;
     this.#back = [];
     this.#backBytes = 0;
   }
 
-  /** A copy of the current contents, in order. Segments stay packed. */
+  /** A copy of the current contents except the early messages, in order. Segments stay packed. */
   get parts(): Parts {
     return {
       returned: this.#requeued.toArray(),

@@ -4,6 +4,7 @@ import { type Entry, entries } from "./entries.ts";
 import type { ClientOutput, Node } from "./model.ts";
 import type { Overflow } from "./overflow.ts";
 import { perform } from "./perform.ts";
+import { publishDelayed } from "./publishing.ts";
 import { deleteQueue, endNode } from "./removing.ts";
 import { latestRules } from "./rules.ts";
 import { writeSnapshot } from "./snapshot.ts";
@@ -13,7 +14,7 @@ import { State } from "./state.ts";
 /** How long a node may be silent, in log time, before it is declared lost. */
 export const leaseMs = 10_000;
 
-/** The largest number of queue timers that one entry handles. The limit keeps the time to apply an entry short. */
+/** The largest number of queue timers, and of delayed messages, that one entry handles. The limit keeps the time to apply an entry short. */
 const timersMax = 1_000;
 
 /** The broker's state machine. It produces all responses and deliveries to clients, in order. */
@@ -37,15 +38,22 @@ export abstract class BrokerMachine {
     const { state } = this;
     if (entry.rules !== undefined) {
       state.rules = Math.max(state.rules, entry.rules);
+      // A member that is restored from a snapshot sets its timers by the new rules, so the others must do the same.
+      if (entry.rules >= 2) state.scheduleAll();
       return null;
     }
     state.time = time;
     state.wall = Math.max(state.wall, entry.wall);
+    if (state.rules >= 2) state.wallOffset = Math.max(state.wallOffset, Math.floor(entry.wall - time));
     const node = this.#senderOf(entry);
     for (const other of state.nodes.values())
       if (!other.isOver && other.expiresAt <= time) endNode(state, other);
     this.#runTimers();
     processChanges(state);
+    for (let i = 0; i < timersMax && state.nextDelayed <= time; i++) {
+      publishDelayed(state);
+      processChanges(state);
+    }
     if (node !== undefined)
       for (const operation of entry.operations) {
         perform(state, node, operation);

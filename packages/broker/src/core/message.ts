@@ -19,6 +19,12 @@ export interface Message {
   readonly failures: number;
 }
 
+/** A message that waits in a delayed exchange. `expiresAt` is the time when it is due: log time plus `State.wallOffset`. */
+export interface DelayedMessage extends Message {
+  /** The exchange that delays the message, and the routing keys including those of CC and BCC. */
+  readonly place: readonly [vhost: string, exchange: string, keys: readonly string[]];
+}
+
 /** Estimated overhead of a message in memory. */
 const overheadBytes = 200;
 

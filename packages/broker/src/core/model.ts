@@ -6,6 +6,7 @@ import { Lane, type PackedSegment } from "./lane.ts";
 import type { Message } from "./message.ts";
 import type { Overflow } from "./overflow.ts";
 import type { QueueSettings } from "./queue-settings.ts";
+import { earlierOf } from "./timed-messages.ts";
 
 // Clients and queues are defined in one file, because their types refer to each other.
 
@@ -182,6 +183,13 @@ export class Queue implements BindingTarget {
     return this.size === 0 ? undefined : this.lanes.find((lane) => lane.size > 0)?.first;
   }
 
+  /** The message that expires first, of those that `remove` can take. */
+  get earliest(): Message | undefined {
+    let found: Message | undefined;
+    for (const lane of this.lanes) if (lane.size > 0) found = earlierOf(found, lane.earliest);
+    return found;
+  }
+
   /** Returns the first `count` messages without removing them. */
   peek(count: number): Message[] {
     const found: Message[] = [];
@@ -193,10 +201,22 @@ export class Queue implements BindingTarget {
     return found;
   }
 
-  push(message: Omit<Message, "position">): void {
+  push(message: Omit<Message, "position">, expiresInAnyOrder: boolean): void {
     const placed = { ...message, position: ++this.lastPosition };
     this.#count(placed, 1);
-    this.laneOf(placed.priority).push(placed);
+    this.laneOf(placed.priority).push(placed, expiresInAnyOrder);
+  }
+
+  /** Restores a message that expires before messages ahead of it. */
+  addEarly(message: Message): void {
+    this.#count(message, 1);
+    this.laneOf(message.priority).early.add(message);
+  }
+
+  /** Removes the message `first` or `earliest`. */
+  remove(message: Message): Message {
+    this.laneOf(message.priority).remove(message);
+    return this.#taken(message);
   }
 
   requeue(message: Message): void {

@@ -161,7 +161,7 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
     case "basic.recover-async":
       return recover(state, channel, method.args);
     case "exchange.declare":
-      declareExchange(channel, method.args);
+      declareExchange(state, channel, method.args);
       return answer("exchange.declare-ok", {});
     case "exchange.delete":
       dropExchange(channel, method.args);

@@ -5,8 +5,10 @@ import { type Properties, readProperties, writeProperties } from "../amqp/proper
 import type { Table } from "../amqp/table.ts";
 import { convertedFor } from "./conversion.ts";
 import { deadLetter } from "./dead-letters.ts";
+import { checkRoomToDelay, delay } from "./delaying.ts";
 import type { Operation } from "./entries.ts";
-import { type Channel, type Content, costOf } from "./model.ts";
+import type { Exchange } from "./exchange.ts";
+import { type Channel, type Content, costOf, type Queue } from "./model.ts";
 import { enqueue, type Publish, route } from "./routing.ts";
 import { exchangeOf, named, type State } from "./state.ts";
 
@@ -55,20 +57,21 @@ export function publish(
   const message: Publish = { exchange: name, key, properties, body };
 
   const listener = name === "" ? state.replyConsumers.get(key) : undefined;
+  const keys = listener === undefined ? keysOf(key, known) : [];
+  const delaying: Exchange[] = [];
   const queues =
-    listener === undefined ? route(vhost, exchange, keysOf(key, known), () => known.headers ?? empty) : [];
+    listener === undefined ? route(vhost, exchange, keys, () => known.headers ?? empty, delaying) : [];
+  if (delaying.length > 0) checkRoomToDelay(state);
+  for (const delayed of delaying) delay(state, vhost, delayed, message, keys);
   let isAccepted = true;
-  let reached = 0;
+  let reached = delaying.length;
   for (const queue of queues) {
     reached++;
     const wanted =
       queue.settings.contentType === undefined ? message : convertedFor(state, queue, message, content);
     const about = { expiryMs, priority: known.priority ?? 0 };
     if (wanted === "dead") continue;
-    if (wanted !== "refused" && enqueue(state, queue, wanted, about)) continue;
-    isAccepted = false;
-    if (wanted !== "refused" && queue.settings.overflow === "reject-publish-dlx" && state.rules > 0)
-      deadLetter(state, queue, { ...wanted, priority: about.priority }, "maxlen");
+    if (wanted === "refused" || !offer(state, queue, wanted, about)) isAccepted = false;
   }
   if (listener !== undefined) {
     const { connection, number: to, lastTag } = listener.channel;
@@ -85,6 +88,31 @@ export function publish(
       message,
     );
   if (number > 0) state.output.confirm(channel, number, isAccepted);
+}
+
+/** Adds a published message to a queue. Returns false if the queue has rejected it. */
+function offer(
+  state: State,
+  queue: Queue,
+  message: Publish,
+  about: { readonly expiryMs: number; readonly priority: number },
+): boolean {
+  if (enqueue(state, queue, message, about)) return true;
+  if (queue.settings.overflow === "reject-publish-dlx" && state.rules > 0)
+    deadLetter(state, queue, { ...message, priority: about.priority }, "maxlen");
+  return false;
+}
+
+/** Routes the delayed message that is due first, by the current bindings of its exchange. */
+export function publishDelayed(state: State): void {
+  const message = state.delayed.remove(state.delayed.earliest!);
+  const [name, through, keys] = message.place;
+  const vhost = state.vhost(name);
+  const exchange = vhost.exchanges.get(through);
+  if (exchange === undefined) return;
+  const known = readProperties(message.properties);
+  const about = { expiryMs: expiryOf(known), priority: message.priority };
+  for (const queue of route(vhost, exchange, keys, () => known.headers!)) offer(state, queue, message, about);
 }
 
 /** Throws `AmqpError`. */

@@ -1,17 +1,19 @@
 import type { Table } from "../amqp/table.ts";
-import { Exchange } from "./exchange.ts";
+import { delayedType, Exchange } from "./exchange.ts";
+import { delayOf } from "./headers.ts";
 import type { Message } from "./message.ts";
 import type { Queue, Vhost } from "./model.ts";
 import type { State } from "./state.ts";
 
 export type Publish = Pick<Message, "exchange" | "key" | "properties" | "body">;
 
-/** The queues that a message is routed to, without duplicates. */
+/** The queues that a message is routed to, without duplicates. Exchanges that delay the message are added to `delaying`. */
 export function route(
   vhost: Vhost,
   from: Exchange,
   keys: readonly string[],
   headers: () => Table,
+  delaying?: Exchange[],
 ): Iterable<Queue> {
   // The most common case: the default exchange and one queue.
   if (from.name === "" && keys.length === 1) {
@@ -22,6 +24,10 @@ export function route(
   // The loop also visits exchanges that are added while it runs. Even in a cycle, each exchange is visited only once.
   const exchanges = new Set([from]);
   for (const exchange of exchanges) {
+    if (delaying !== undefined && exchange.settings.type === delayedType && delayOf(headers()) > 0) {
+      delaying.push(exchange);
+      continue;
+    }
     let isRouted = false;
     for (const key of keys) {
       // Every queue is bound to the default exchange by its name.
@@ -51,16 +57,19 @@ export function enqueue(
   const { overflow, lengthMax, bytesMax, ttlMs, priorityMax } = queue.settings;
   const isFull = queue.size >= lengthMax || queue.bytes + body.length > bytesMax;
   if (isFull && overflow !== "drop-head") return false;
-  queue.push({
-    exchange,
-    key,
-    properties,
-    body,
-    priority: Math.min(priority, priorityMax),
-    expiresAt: state.time + Math.min(ttlMs, expiryMs),
-    returns: 0,
-    failures: 0,
-  });
+  queue.push(
+    {
+      exchange,
+      key,
+      properties,
+      body,
+      priority: Math.min(priority, priorityMax),
+      expiresAt: state.time + Math.min(ttlMs, expiryMs),
+      returns: 0,
+      failures: 0,
+    },
+    state.expiresInAnyOrder(queue),
+  );
   queue.totals.published++;
   state.changedQueues.add(queue);
   return true;

@@ -14,7 +14,8 @@ import type { State } from "./state.ts";
 
 /** Records of the whole state except the queued messages. */
 export function metadataRecords(state: State): readonly StoredRecord[] {
-  const metadata: StoredRecord[] = [{ format: 1, time: state.time, wall: state.wall, rules: state.rules }];
+  const { time, wall, rules, wallOffset } = state;
+  const metadata: StoredRecord[] = [{ format: 1, time, wall, rules, ...(rules >= 2 && { wallOffset }) }];
   const vhosts = [...state.vhosts.values()];
   const queues = vhosts.flatMap((vhost) => [...vhost.queues.values()]);
   for (const node of state.nodes.values()) metadata.push(nodeRecord(node));
@@ -68,6 +69,7 @@ function nodeRecord(node: Node): StoredNode {
 
 function queueRecord(queue: Queue): StoredRecord {
   const { name, vhost, node, owner, flags, lastPosition, usedAt, totals } = queue;
+  const latestExpiries = queue.lanes.map(({ latestExpiry }) => latestExpiry);
   return {
     queue: name,
     vhost: vhost.name,
@@ -77,6 +79,7 @@ function queueRecord(queue: Queue): StoredRecord {
     lastPosition,
     usedAt,
     totals: { ...totals },
+    ...(latestExpiries.some((at) => at > 0) && { latestExpiries }),
   };
 }
 

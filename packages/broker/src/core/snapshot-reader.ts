@@ -34,7 +34,8 @@ export async function readSnapshot(
     if ("format" in record) {
       if (record.format !== 1)
         throw new Error(`This snapshot has format ${String(record.format)}: run the release that wrote it.`);
-      Object.assign(state, { time: record.time, wall: record.wall, rules: record.rules ?? 0 });
+      const { time, wall, rules = 0, wallOffset = 0 } = record;
+      Object.assign(state, { time, wall, rules, wallOffset });
       isBegun = true;
     } else if ("node" in record && "connections" in record) restoreNode(state, record);
     else if ("exchange" in record) {
@@ -46,12 +47,17 @@ export async function readSnapshot(
     else if ("held" in record) restoreUnacked(state, record);
     else if ("consumer" in record) restoreConsumer(state, record, seats);
     else if ("messages" in record) restoreMessages(state, record);
+    else if ("early" in record)
+      for (const message of unpackMessages(record.early)) laneQueue(state, record).addEarly(message);
+    else if ("delayed" in record)
+      for (const [i, message] of unpackMessages(record.delayed).entries())
+        state.delayed.add({ ...message, place: record.places[i]! });
     else restoreSegments(state, record, overflow!);
   }
   if (!isBegun) throw new Error("The snapshot has no header: it is damaged.");
   for (const [queue, consumers] of seats)
     for (const consumer of consumers) if (consumer !== undefined) queue.readyConsumers.push(consumer);
-  for (const { queues } of state.vhosts.values()) for (const queue of queues.values()) state.schedule(queue);
+  state.scheduleAll();
   return state;
 }
 
@@ -97,6 +103,7 @@ function restoreQueue(state: State, record: StoredQueue): void {
   const queue = new Queue(vhost, name, { flags, settings, owner, node }, state.overflow);
   Object.assign(queue, { lastPosition, usedAt });
   Object.assign(queue.totals, totals);
+  for (const [i, at] of record.latestExpiries?.entries() ?? []) queue.lanes[i]!.latestExpiry = at;
   vhost.queues.set(name, queue);
   if (settings.contentType !== undefined) state.queuesWithFormat.add(queue);
   owner?.queues.add(queue);

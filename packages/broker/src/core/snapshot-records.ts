@@ -1,4 +1,5 @@
 import type { ExchangeSettings } from "./exchange.ts";
+import type { DelayedMessage } from "./message.ts";
 import type { Channel, Connection, Consumer, Node, Queue, QueueFlags } from "./model.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a header, nodes with their clients, exchanges,
@@ -12,6 +13,8 @@ interface SnapshotHeader {
   readonly wall: number;
   /** Missing in snapshots of the first releases. */
   readonly rules?: number;
+  /** Since version 2 of the rules. */
+  readonly wallOffset?: number;
 }
 
 /** Identifies a channel. Channel 0 is the connection itself. */
@@ -46,6 +49,8 @@ export interface StoredQueue {
   readonly lastPosition: number;
   readonly usedAt: number;
   readonly totals: Queue["totals"];
+  /** `latestExpiry` of each lane, if any is set. Since version 2 of the rules. */
+  readonly latestExpiries?: readonly number[];
 }
 
 export interface StoredBinding {
@@ -99,7 +104,22 @@ export interface StoredSegments {
   readonly parcels: Uint8Array;
 }
 
+/** Messages of a queue that expire before messages ahead of them. Since version 2 of the rules. */
+interface StoredEarly {
+  readonly of: string;
+  readonly vhost: string;
+  readonly early: Uint8Array;
+}
+
+/** Messages in delayed exchanges. Since version 2 of the rules. */
+interface StoredDelayed {
+  readonly places: readonly DelayedMessage["place"][];
+  readonly delayed: Uint8Array;
+}
+
 export type StoredRecord =
+  | StoredEarly
+  | StoredDelayed
   | SnapshotHeader
   | StoredNode
   | StoredExchange

@@ -1,8 +1,8 @@
 import { values } from "@coterie/state-machine";
 import { Writer } from "../amqp/writer.ts";
 import { bodyBytes, type PackedSegment, type Parts } from "./lane.ts";
-import { type Message, packMessages } from "./message.ts";
-import type { DurableOverflow, Segment } from "./overflow.ts";
+import { type Message, packMessages, sizeOf } from "./message.ts";
+import { type DurableOverflow, defaultSegmentBytes, type Segment } from "./overflow.ts";
 import { metadataRecords } from "./snapshot-metadata.ts";
 import type { StoredMessages, StoredRecord } from "./snapshot-records.ts";
 import type { State } from "./state.ts";
@@ -12,6 +12,7 @@ const records = values<StoredRecord>();
 /** A snapshot of the state as of this call. The state may change while the snapshot is being written. */
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const metadata = metadataRecords(state).map(framed);
+  const timed = timedRecords(state);
   const lanes = lanesOf(state);
   const { overflow } = state;
   const retained = new Set<Segment>(lanes.flatMap(({ parts }) => parts.packed.map(({ segment }) => segment)));
@@ -19,6 +20,7 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
   return (function* () {
     try {
       yield Buffer.concat(metadata);
+      for (const record of timed) yield framed(record);
       for (const { parts, ...lane } of lanes) {
         yield* messagesRecord(lane, true, parts.returned);
         yield* messagesRecord(lane, false, parts.front);
@@ -39,12 +41,14 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
 /** A checkpoint for this node. Segments are stored by their location in the durable overflow store, without their contents. */
 export function writeCheckpoint(state: State, overflow: DurableOverflow): Iterable<Uint8Array> {
   const metadata = metadataRecords(state).map(framed);
+  const timed = timedRecords(state);
   const lanes = lanesOf(state).map((lane) => ({
     ...lane,
     parcels: locationsOf(lane.parts.packed, overflow),
   }));
   return (function* () {
     yield Buffer.concat(metadata);
+    for (const record of timed) yield framed(record);
     for (const { parts, parcels, ...lane } of lanes) {
       yield* messagesRecord(lane, true, parts.returned);
       yield* messagesRecord(lane, false, parts.front);
@@ -52,6 +56,33 @@ export function writeCheckpoint(state: State, overflow: DurableOverflow): Iterab
       yield* messagesRecord(lane, false, parts.back);
     }
   })();
+}
+
+/** Records of the delayed and the early messages as of this call. */
+export function timedRecords(state: State): Iterable<StoredRecord> {
+  const delayed = state.delayed.toArray();
+  const queues = [...state.vhosts.values()].flatMap(({ name: vhost, queues }) =>
+    [...queues.values()].map(({ name: of, lanes }) => ({
+      of,
+      vhost,
+      messages: lanes.flatMap(({ early }) => early.toArray()),
+    })),
+  );
+  return (function* () {
+    for (const some of inBatches(delayed))
+      yield { places: some.map(({ place }) => place), delayed: packMessages(some) };
+    for (const { messages, ...queue } of queues)
+      for (const some of inBatches(messages)) yield { ...queue, early: packMessages(some) };
+  })();
+}
+
+function* inBatches<Item extends Message>(messages: readonly Item[]): Iterable<Item[]> {
+  for (let at = 0; at < messages.length; ) {
+    const from = at;
+    for (let bytes = 0; at < messages.length && bytes < defaultSegmentBytes; at++)
+      bytes += sizeOf(messages[at]!);
+    yield messages.slice(from, at);
+  }
 }
 
 function locationsOf(packed: readonly PackedSegment[], overflow: DurableOverflow): Uint8Array {

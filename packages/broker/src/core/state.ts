@@ -2,8 +2,10 @@
 import btree from "sorted-btree";
 import { AmqpError } from "../amqp/codes.ts";
 import { Exchange, type ExchangeType } from "./exchange.ts";
+import type { DelayedMessage, Message } from "./message.ts";
 import type { ClientOutput, Consumer, Node, Queue, Vhost } from "./model.ts";
 import type { Overflow } from "./overflow.ts";
+import { TimedMessages } from "./timed-messages.ts";
 
 const given: readonly (readonly [string, ExchangeType])[] = [
   ["", "direct"],
@@ -14,7 +16,7 @@ const given: readonly (readonly [string, ExchangeType])[] = [
   ["amq.match", "headers"],
 ];
 
-/** The time at which a queue or its first message expires. */
+/** The time at which a queue or its next message expires. */
 interface Timer {
   readonly at: number;
   readonly queue: Queue;
@@ -26,6 +28,8 @@ export class State {
   time = 0;
   /** The clock of the node that wrote the last entry, in milliseconds since 1970. */
   wall = 0;
+  /** The most that a node's clock has been ahead of log time. Log time stops without a leader, but delays must go on. */
+  wallOffset = 0;
   /** The version of the broker's rules that applies: see `latestRules`. */
   rules = 0;
   readonly nodes: Map<string, Node> = new Map();
@@ -36,6 +40,8 @@ export class State {
   readonly changedQueues: Set<Queue> = new Set();
   /** Queues with an `x-content-type`. */
   readonly queuesWithFormat: Set<Queue> = new Set();
+  /** The messages in all delayed exchanges. */
+  readonly delayed: TimedMessages<DelayedMessage> = new TimedMessages();
   readonly overflow: Overflow;
   output: ClientOutput;
   readonly #timers = new btree.default<Timer, undefined>(
@@ -61,16 +67,35 @@ export class State {
     return vhost;
   }
 
-  /** The log time at which the next queue timer is due. */
+  /** The log time at which the next queue timer or delayed message is due. */
   get nextDue(): number {
-    return this.#timers.minKey()?.at ?? Number.POSITIVE_INFINITY;
+    return Math.min(this.#timers.minKey()?.at ?? Number.POSITIVE_INFINITY, this.nextDelayed);
+  }
+
+  /** The log time at which the next delayed message is due. */
+  get nextDelayed(): number {
+    return (this.delayed.earliest?.expiresAt ?? Number.POSITIVE_INFINITY) - this.wallOffset;
+  }
+
+  /** Whether messages expire behind the queue's head too. That takes memory, and matters only if they become dead letters. */
+  expiresInAnyOrder(queue: Queue): boolean {
+    return this.rules >= 2 && queue.settings.deadLetterExchange !== undefined;
+  }
+
+  nextToExpire(queue: Queue): Message | undefined {
+    return this.expiresInAnyOrder(queue) ? queue.earliest : queue.first;
+  }
+
+  /** Sets the timers of all queues. */
+  scheduleAll(): void {
+    for (const { queues } of this.vhosts.values()) for (const queue of queues.values()) this.schedule(queue);
   }
 
   /** Sets the queue's timer. Call this after each change to the queue. */
   schedule(queue: Queue): void {
     const isUsed = queue.consumers.size > 0;
     const at = Math.min(
-      queue.first?.expiresAt ?? Number.POSITIVE_INFINITY,
+      this.nextToExpire(queue)?.expiresAt ?? Number.POSITIVE_INFINITY,
       isUsed ? Number.POSITIVE_INFINITY : queue.usedAt + queue.settings.expiresMs,
     );
     if (at === queue.dueAt) return;

@@ -229,7 +229,7 @@ export class Server implements Broker, ClientOutput {
   }
 
   #measure(): void {
-    let bytes = 0;
+    let { bytes } = this.machine.state.delayed;
     for (const { queues } of this.machine.state.vhosts.values())
       for (const queue of queues.values()) bytes += queue.bytes;
     this.#isOverLimit = bytes > this.settings.bytesMax;
@@ -353,7 +353,12 @@ export class Server implements Broker, ClientOutput {
     const sum = { messages: 0, held: 0, bytes: 0, consumers: 0, published: 0, delivered: 0, acknowledged: 0 };
     const names = Object.keys(sum) as (keyof typeof sum)[];
     for (const queue of queues) for (const name of names) sum[name] += queue[name];
-    return { connections: this.#connections.size, queues: queues.length, ...sum };
+    return {
+      connections: this.#connections.size,
+      queues: queues.length,
+      delayed: this.machine.state.delayed.size,
+      ...sum,
+    };
   }
 
   [Symbol.asyncDispose](): Promise<void> {
