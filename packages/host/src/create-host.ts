@@ -160,6 +160,9 @@ class RealHost implements Host {
   }
 
   fail(error: Error): void {
+    if (this.failed.aborted) return;
+    // A process that only waits for jobs makes no call that could report the failure.
+    this.warn(`Node ${this.id} has stopped. Remove the cause, then start it again: ${error?.message}`);
     this.#failure.abort(error);
   }
 

@@ -2,6 +2,7 @@ import { constants, fdatasync, readSync, writeSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { Disk, DiskFile } from "@coterie/ports";
+import { lacksDescriptor, withDescriptor } from "./descriptors.ts";
 import { DiskError, type DiskFault, DiskFullError, FileNotFoundError } from "./errors.ts";
 import { makeFolder, syncNames, syncPathTo } from "./folders.ts";
 import { checkPath } from "./path.ts";
@@ -49,6 +50,10 @@ function failure(call: string, at: string, cause: unknown): DiskError {
   const text = `${call} failed: ${message}${message.includes(at) ? "" : ` (${at})`}`;
   if (code === "ENOSPC" || code === "EDQUOT")
     return new DiskFullError(`${text}. Free some space there, or raise the quota.`, { cause });
+  if (lacksDescriptor(cause))
+    return new DiskError(`${text}. Raise the limit (ulimit -n), or find out what keeps files open.`, {
+      cause,
+    });
   if (code === "ENOTDIR")
     return new FileNotFoundError(`${text}. A part of the path is a file, not a folder: give another path.`, {
       cause,
@@ -186,7 +191,7 @@ class RealDisk implements Disk {
     const at = this.#locate(path);
     return attempt(`open of ${path}`, at, async () => {
       const flags = constants.O_RDWR | (create ? constants.O_CREAT : 0);
-      return new RealFile(path, at, await open(at, flags, 0o644), this.#synced);
+      return new RealFile(path, at, await withDescriptor(() => open(at, flags, 0o644)), this.#synced);
     });
   }
 
@@ -194,7 +199,7 @@ class RealDisk implements Disk {
     const at = this.#locate(folder);
     return attempt(`list of ${folder}`, at, async () => {
       try {
-        return (await readdir(at)).sort();
+        return (await withDescriptor(() => readdir(at))).sort();
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
         throw error;

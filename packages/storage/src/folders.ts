@@ -1,15 +1,14 @@
 import { constants } from "node:fs";
 import { mkdir, open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { lacksDescriptor, withDescriptor } from "./descriptors.ts";
 
 /** Makes the names in a folder durable. On Windows that works only on some file systems, and failures are ignored. */
 export async function syncNames(path: string): Promise<void> {
   const isWindows = process.platform === "win32";
   try {
-    await using handle = await open(
-      path,
-      isWindows ? constants.O_RDWR : constants.O_RDONLY | constants.O_DIRECTORY,
-    );
+    const flags = isWindows ? constants.O_RDWR : constants.O_RDONLY | constants.O_DIRECTORY;
+    await using handle = await withDescriptor(() => open(path, flags));
     await handle.sync();
   } catch (error) {
     if (!isWindows) throw error;
@@ -48,7 +47,7 @@ export async function syncPathTo(path: string): Promise<void> {
     try {
       await syncNames(dirname(at));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EIO") throw error;
+      if ((error as NodeJS.ErrnoException).code === "EIO" || lacksDescriptor(error)) throw error;
     }
   }
 }

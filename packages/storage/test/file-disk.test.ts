@@ -147,3 +147,14 @@ test("a file whose call has failed carries out the next calls, in order", (t) =>
     void file.write(0, [Uint8Array.of(5)]);
     t.deepEqual(file.readNow!(0, 1), Uint8Array.of(5));
   }));
+
+test.serial("calls wait for a free file descriptor, and the process warns once", (t) =>
+  folder(async (root) => {
+    if (process.platform === "win32") return t.pass("Windows has no ulimit");
+    const program = join(import.meta.dirname, "support/starved-disk.ts");
+    const node = [process.execPath, "--conditions=@coterie/source", program, root];
+    const run = spawnSync("sh", ["-c", 'ulimit -n 200 && exec "$@"', "sh", ...node], { encoding: "utf8" });
+    t.is(run.stdout, "stored\n", run.stderr);
+    t.is(run.stderr.match(/no free file descriptor/g)?.length, 1);
+  }),
+);

@@ -80,7 +80,7 @@ export class Segments {
       if (!isDiskFull(cause)) throw cause;
       const bytes = this.#settings.segmentBytes;
       throw new JournalFullError(
-        `the disk has no space for another segment of ${bytes} bytes: trim the journal or free space, then append again`,
+        `the disk has no space for another segment of ${bytes} bytes, and earlier records are safe: ${(cause as Error).message}`,
         { cause },
       );
     }
