@@ -106,7 +106,7 @@ test("after any calls and restarts, a ledger has the same entries, roots and pro
   }
 });
 
-test("public files are written after publishMs, and outdated partial ones are removed", async (t) => {
+test("public files are written after publishMs, and partial ones stay until their tile is full", async (t) => {
   const [disk, clock] = [memoryDisk(), new TestClock()];
   const ledger = await open(disk, clock);
   for (let i = 0; i < 260; i++) {
@@ -119,8 +119,8 @@ test("public files are written after publishMs, and outdated partial ones are re
   await ledger.publish();
   await ledger[Symbol.asyncDispose]();
   const partial = (await filesIn(disk, "public")).filter((path) => path.includes(".p/"));
-  // Those of the last two checkpoints.
-  t.true(partial.length <= 8 && partial.includes("public/tile/entries/001.p/4"), partial.join());
+  const widths = (level: string) => [1, 2, 3, 4].map((width) => `public/tile/${level}/001.p/${width}`);
+  t.deepEqual(partial.sort(), [...widths("0"), "public/tile/1/000.p/1", ...widths("entries")]);
   t.is(clock.alarms.size, 0, "no timer is left");
 });
 

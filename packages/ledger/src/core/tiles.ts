@@ -99,3 +99,14 @@ export function partialPaths(size: number): string[] {
   }
   return paths;
 }
+
+/** Returns the folders with the partial versions of the last full tile of each level. */
+export function completedFolders(size: number): string[] {
+  const folders: string[] = [];
+  for (let level = 0; hashesAt(level + 1, size) > 0; level++) {
+    const index = hashesAt(level + 1, size) - 1;
+    folders.push(`${tilePath(level, index)}.p`);
+    if (level === 0) folders.push(`${tilePath("entries", index)}.p`);
+  }
+  return folders;
+}

@@ -93,7 +93,9 @@ export class PublicFiles {
     return readFile(this.#disk, `${publicFolder}/${path}`);
   }
 
-  async remove(paths: readonly string[]): Promise<void> {
-    for (const path of paths) await this.#disk.remove(`${publicFolder}/${path}`);
+  /** Removes all files in these folders. */
+  async empty(folders: readonly string[]): Promise<void> {
+    for (const folder of folders.map((name) => `${publicFolder}/${name}`))
+      for (const name of await this.#disk.list(folder)) await this.#disk.remove(`${folder}/${name}`);
   }
 }

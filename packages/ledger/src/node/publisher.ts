@@ -2,10 +2,10 @@ import type { Cancel, Clock } from "@coterie/node-kit";
 import { checkpointText, type SignedCheckpoint } from "../core/checkpoint.ts";
 import type { Signer } from "../core/keys.ts";
 import { signNote } from "../core/note.ts";
-import { partialPaths, tilePath, tileWidth } from "../core/tiles.ts";
+import { completedFolders, partialPaths, tilePath, tileWidth } from "../core/tiles.ts";
 import type { LedgerSettings } from "../options.ts";
 import type { MerkleLog } from "./merkle-log.ts";
-import type { PublicFile } from "./public-files.ts";
+import { type PublicFile, parentOf } from "./public-files.ts";
 import { WitnessClients } from "./witness-clients.ts";
 import type { Writer } from "./writer.ts";
 
@@ -37,9 +37,9 @@ export class Publisher {
   /** The last checkpoint that all witnesses have signed, and the witness errors for the latest checkpoint. */
   #cosigned: SignedCheckpoint | undefined;
   #missing: readonly Error[] = [];
-  /** Partial tiles of the last checkpoint, and of the checkpoint before it. */
+  /** The folders with the partial tiles of the last checkpoint, and the folders of tiles that it has completed. */
   #partial: readonly string[];
-  #outdated: readonly string[] = [];
+  #outdated: readonly string[];
   #unpublishedBytes = 0;
   #growth: PromiseWithResolvers<void> = Promise.withResolvers();
   #running: Promise<void> | undefined;
@@ -50,7 +50,8 @@ export class Publisher {
     this.#parts = parts;
     this.#published = parts.published;
     this.#witnesses = new WitnessClients(parts.clock, parts.merkleLog.tree, parts.settings);
-    this.#partial = partialPaths(parts.published.size);
+    this.#partial = partialPaths(parts.published.size).map(parentOf);
+    this.#outdated = completedFolders(parts.published.size);
     parts.writer.onDurable = (bytes) => this.#onDurable(bytes);
     parts.writer.waitForRoom = () => this.#waitForRoom();
     if (parts.writer.durable > parts.published.size) this.#schedule();
@@ -168,12 +169,11 @@ export class Publisher {
     await this.#removeOutdated(signed.size);
   }
 
-  /** Removes outdated partial tiles. Keeps those of the previous checkpoint, because clients may still read them. */
+  /** Removes the partial versions of full tiles. Keeps those of the previous checkpoint, because clients may still read them. */
   async #removeOutdated(size: number): Promise<void> {
-    const partial = partialPaths(size);
-    const kept = new Set([...partial, ...this.#partial]);
-    await this.#parts.merkleLog.files.remove(this.#outdated.filter((path) => !kept.has(path)));
-    this.#outdated = this.#partial;
+    const partial = partialPaths(size).map(parentOf);
+    await this.#parts.merkleLog.files.empty(this.#outdated);
+    this.#outdated = this.#partial.filter((folder) => !partial.includes(folder));
     this.#partial = partial;
   }
 
