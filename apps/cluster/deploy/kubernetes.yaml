@@ -74,7 +74,7 @@ spec:
         prometheus.io/port: "7101"
         prometheus.io/path: /metrics
     spec:
-      terminationGracePeriodSeconds: 20
+      terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -110,10 +110,18 @@ spec:
           ports:
             - { name: http, containerPort: 7101 }
             - { name: nodes, containerPort: 7201 }
+          # A pod leaves its services while it stops, not before. Needs Kubernetes 1.30.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A node listens only once it has read its data. It gets ten minutes for that.
+          startupProbe:
+            httpGet: { path: /livez, port: http }
+            periodSeconds: 2
+            failureThreshold: 300
+            timeoutSeconds: 2
           # /livez does not fail when there is no majority, since restarting nodes would not help.
           livenessProbe:
             httpGet: { path: /livez, port: http }
-            initialDelaySeconds: 10
             timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: http }

@@ -86,7 +86,7 @@ test("kubernetes.yaml starts pods that find each other through their service", a
     [settings.http.port, 7201],
   );
   t.is(Number(new URL(settings.listen).port), 7201);
-  for (const { httpGet } of [container.livenessProbe, container.readinessProbe]) {
+  for (const { httpGet } of [container.startupProbe, container.livenessProbe, container.readinessProbe]) {
     t.is(httpGet.port, "http");
     t.true(await isServed(httpGet.path));
   }

@@ -419,3 +419,24 @@ test("metrics are Prometheus text: the store's numbers, the keys, and requests b
   t.false(answer.body.includes("secret-key"));
   t.regex((await server.inject({ url: "/metrics" })).body, /^coterie_raft_elections_total 2$/m);
 });
+
+test("a server that closes answers the write under way, and refuses new requests", async (t) => {
+  const { store, server } = serve();
+  const [begun, committed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const execute = store.execute.bind(store);
+  store.execute = async (command, wait) => {
+    begun.resolve();
+    await committed.promise;
+    return execute(command, wait);
+  };
+  const origin = await server.listen({ host: "127.0.0.1", port: 0 });
+  const put = fetch(`${origin}/kv/a`, { method: "PUT", body: "1" });
+  await begun.promise;
+  const closed = server.close();
+  let refused = await fetch(`${origin}/livez`);
+  while (refused.ok) refused = await fetch(`${origin}/livez`);
+  t.like(await refused.json(), { error: { code: "NODE_STOPPING", mayHaveHappened: false } });
+  committed.resolve();
+  t.deepEqual(await (await put).json(), { revision: 1 });
+  await closed;
+});

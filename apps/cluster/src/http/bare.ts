@@ -58,6 +58,8 @@ export function createBareServer(logger?: FastifyBaseLogger): FastifyInstance {
     // Keys that are too long must reach the handler, which reports them.
     routerOptions: { maxParamLength: 1 << 16 },
     forceCloseConnections: true,
+    // The framework's own response would not have the format of our errors.
+    return503OnClosing: false,
     logController: new LogController({ disableRequestLogging: true }),
     clientErrorHandler: answerClientError,
     frameworkErrors: (error, _request, reply) => {

@@ -4,6 +4,7 @@ import type { Members } from "../node/members.ts";
 import { type ReplicatedStore, restoringMessage } from "../node/replicated-store.ts";
 import { backupRoutes } from "./backup.ts";
 import { createBareServer, refuseUnknownRoutes } from "./bare.ts";
+import { drainOnClose } from "./draining.ts";
 import { keyRoutes } from "./keys.ts";
 import { type LockParts, lockRoutes } from "./locks.ts";
 import { manyKeysRoutes } from "./many-keys.ts";
@@ -55,6 +56,7 @@ export function createServer(store: ReplicatedStore, options: ServerOptions): Fa
   const server = createBareServer(options.logger);
   traceRequests(server);
   traceStore(store);
+  drainOnClose(server);
   const unknownRoute = refuseUnknownRoutes(server, routes);
   const { cluster, members, extension, metrics = createMetrics() } = options;
   extension?.addPage?.(server, {
