@@ -424,10 +424,10 @@ test("a server that closes answers the write under way, and refuses new requests
   const { store, server } = serve();
   const [begun, committed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const execute = store.execute.bind(store);
-  store.execute = async (command, wait) => {
+  store.execute = async (command) => {
     begun.resolve();
     await committed.promise;
-    return execute(command, wait);
+    return execute(command);
   };
   const origin = await server.listen({ host: "127.0.0.1", port: 0 });
   const put = fetch(`${origin}/kv/a`, { method: "PUT", body: "1" });
