@@ -171,3 +171,35 @@ test("finished work leaves no listener on the caller's signal", async (t) => {
   await group.ask("n1", (node) => node.barrier("x", 1, { signal }));
   t.is(listeners, 0);
 });
+
+test("a node can hold more than 1,024 locks at a time", async (t) => {
+  const group = await Group.open("many", false, ["n1"]);
+  const all = Promise.withResolvers<void>();
+  let held = 0;
+  const work = (): Promise<void> => {
+    if (++held === 1_100) all.resolve();
+    return all.promise;
+  };
+  const ends = await group.ask("n1", (node) =>
+    Promise.all(Array.from({ length: 1_100 }, (_, i) => node.withLock(`${i}`, work))),
+  );
+  t.is(ends.length, 1_100);
+});
+
+test("lead with a signal warns of an error of its work, but not of the end that the signal asked for", async (t) => {
+  const group = await Group.open("warnings", false, ["n1"]);
+  const warnings: string[] = [];
+  Object.assign(group.world.host("n1")!, { warn: (text: string) => warnings.push(text) });
+  const stop = new AbortController();
+  const fail = (): never => {
+    throw new Error("the database is away");
+  };
+  const heed = ({ signal }: Holding): void => {
+    stop.abort();
+    signal.throwIfAborted();
+  };
+  for (const work of [fail, heed])
+    await group.ask("n1", (node) => node.lead("report", work, { signal: stop.signal }).catch(() => {}));
+  t.is(warnings.length, 1);
+  t.regex(warnings[0]!, /lead\("report"\) has failed: Error: the database is away/);
+});

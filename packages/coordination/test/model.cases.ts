@@ -13,6 +13,7 @@ function lowerLimits(t) {
     filesMax: 9,
     sessionsMax: 4,
     requestsMax: 3,
+    manyRequestsMax: 5,
     cachesMax: 2,
     pageMax: 2,
     changesMax: 12,
@@ -61,6 +62,7 @@ function drawCommand(random, machine, { index }) {
     mayWait: isLikely(0.7),
     places: pick([1, 2, Number.POSITIVE_INFINITY]),
     delayMs: pick([0, 300]),
+    ...(isLikely(0.3) && { isOneOfMany: true }),
   });
   const write = () => ({ type: "write", path, content, expected, session: owner, holding });
   const command = pick([

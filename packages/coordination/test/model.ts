@@ -127,11 +127,12 @@ export class CoordinationModel {
     if (holders.length === 0) this.locks.delete(name);
   }
 
-  acquire({ session, request, name, mayWait, places, delayMs }) {
+  acquire({ session, request, name, mayWait, places, delayMs, isOneOfMany }) {
     const { requests } = this.sessions.get(session);
     // A repeated request changes nothing, even if it names another lock.
     if (!requests.has(request)) {
-      if (requests.size >= limits.requestsMax) return refused("full");
+      if (requests.size >= (isOneOfMany ? limits.manyRequestsMax : limits.requestsMax))
+        return refused("full");
       const lock = this.locks.get(name) ?? { token: 0, holders: [], waiting: [], client: "", freeAt: 0 };
       this.locks.set(name, lock);
       lock.waiting.push({ session, request, places, delayMs });

@@ -9,6 +9,8 @@ export const limits = {
   sessionsMax: 10_000,
   /** Locks that one session holds or waits for. */
   requestsMax: 1_024,
+  /** The same limit for requests of version 4. */
+  manyRequestsMax: 10_000,
   /** Folders that one session caches. */
   cachesMax: 100,
   /** Changes in one transaction. */

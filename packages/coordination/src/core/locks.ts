@@ -55,10 +55,11 @@ export function acquire(
   mayWait: boolean,
   time: number,
   granted: Granted,
+  requestsMax: number = limits.requestsMax,
 ): Acquired {
   const { requests } = state.sessions.get(claim.session)!;
   if (!requests.has(claim.request)) {
-    if (requests.size >= limits.requestsMax) return { refused: "full" };
+    if (requests.size >= requestsMax) return { refused: "full" };
     const lock = state.locks.get(name) ?? { token: 0, holders: [], waiting: [], client: "", freeAt: 0 };
     state.locks.set(name, lock);
     lock.waiting.push(claim);

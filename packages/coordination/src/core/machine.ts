@@ -1,6 +1,7 @@
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import { type Awaited, awaitCopies, cache, guardCopy, isSettled } from "./caches.ts";
 import { type Changes, changesAfter, forgetOld } from "./history.ts";
+import { limits } from "./limits.ts";
 import { type Acquired, acquire, type Granted, release } from "./locks.ts";
 import { type News, newsOf } from "./news.ts";
 import { type OverviewQuery, overview } from "./overview.ts";
@@ -34,7 +35,12 @@ export type Order =
   | { readonly type: "open"; readonly client: string; readonly ttlMs: number }
   | ({ readonly type: "keep-alive"; readonly session: number } & Renewal)
   | { readonly type: "close"; readonly session: number }
-  | ({ readonly type: "acquire"; readonly name: string; readonly mayWait: boolean } & Claim)
+  | ({
+      readonly type: "acquire";
+      readonly name: string;
+      readonly mayWait: boolean;
+      readonly isOneOfMany?: true;
+    } & Claim)
   | ({ readonly type: "release" } & Request)
   | ({ readonly type: "cache"; readonly folder: string } & Request)
   | ({ readonly type: "write"; readonly content: Content; readonly session: number | null } & Target)
@@ -138,7 +144,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
   let offsetMs = Number.NEGATIVE_INFINITY;
   return stateMachine<State, Command, Result, Query, Answer>({
     initial: emptyState,
-    version: 3,
+    version: 4,
     versionOf,
     apply(state, command, { index, time }) {
       offsetMs = time - now();
@@ -161,8 +167,10 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
   });
 }
 
-/** Caches need version 1, rights version 2, and revocations version 3. */
-function versionOf({ type, as }: Command | Revocation): number {
+/** Caches need version 1, rights version 2, revocations version 3, and more than 1,024 locks of a session version 4. */
+function versionOf(command: Command | Revocation): number {
+  const { type, as } = command;
+  if (type === "acquire" && command.isOneOfMany) return 4;
   if (type === "revoke") return 3;
   return as !== undefined || type === "acl" ? 2 : type === "cache" ? 1 : 0;
 }
@@ -203,7 +211,8 @@ function apply(
       return { done: true };
     case "acquire": {
       const { name, mayWait, session, request, places, delayMs } = command;
-      return acquire(state, name, { session, request, places, delayMs }, mayWait, time, granted);
+      const requestsMax = command.isOneOfMany ? limits.manyRequestsMax : limits.requestsMax;
+      return acquire(state, name, { session, request, places, delayMs }, mayWait, time, granted, requestsMax);
     }
     case "release":
       release(state, command, time, granted);

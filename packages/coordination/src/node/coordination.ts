@@ -3,6 +3,7 @@ import {
   type Chosen,
   type Clock,
   Events,
+  errorText,
   type Host,
   type NodeId,
   StoppedError,
@@ -70,7 +71,8 @@ export interface Coordination extends AsyncDisposable {
   withLock<Result>(name: string, work: Work<Result>, options?: LockOptions): Promise<Result>;
   /**
    * Waits without limit until this node is the leader, and does the work. If the node loses the leadership, it waits to become
-   * the leader again and restarts the work. Resolves once the work has finished while this node was the leader.
+   * the leader again and restarts the work. Resolves once the work has finished while this node was the leader. If the
+   * call has a signal, or the leadership was lost, an error of the work is also printed as a warning.
    */
   lead<Result>(name: string, work: Work<Result>, options?: Pick<Wait, "signal">): Promise<Result>;
   /** Lists the locks that are held or not free yet, in pages of at most 1,000. */
@@ -91,6 +93,8 @@ export interface Coordination extends AsyncDisposable {
     listener: (event: CoordinationEvents[Name]) => void,
   ): () => void;
 }
+
+const warningLengthMax = 8_000;
 
 export class CoordinationNode implements Coordination {
   readonly log: CoordinationLog;
@@ -236,9 +240,23 @@ export class CoordinationNode implements Coordination {
   async lead<Result>(name: string, work: Work<Result>, options: Pick<Wait, "signal"> = {}): Promise<Result> {
     warnOfUnknownOptions("lead", options);
     const { signal } = options;
+    checkLock(name, work, {});
+    const watched: Work<Result> = async (holding) => {
+      try {
+        return await work(holding);
+      } catch (error) {
+        // `lead` itself drops the error after a lost leadership. A caller that passes a signal often drops all errors.
+        const mayBeDropped = signal !== undefined || holding.signal.aborted || !this.#sessions.isAlive;
+        if (mayBeDropped && !isAbortOf(holding.signal, error))
+          this.#host.warn?.(
+            `The work of lead(${JSON.stringify(name)}) has failed: ${errorText(error, "stack").slice(0, warningLengthMax)}`,
+          );
+        throw error;
+      }
+    };
     for (;;) {
       try {
-        return await this.withLock(name, work, { signal, timeoutMs: Number.POSITIVE_INFINITY });
+        return await this.withLock(name, watched, { signal, timeoutMs: Number.POSITIVE_INFINITY });
       } catch (error) {
         if (!(error instanceof LockLostError)) throw error;
         signal?.throwIfAborted();
@@ -307,4 +325,12 @@ function isFinal(error: unknown): boolean {
   if (error instanceof StoppedError) return true;
   const { mayCommit } = error as { mayCommit?: boolean };
   return !(error instanceof TimeoutError || error instanceof BusyError || mayCommit === true);
+}
+
+/** Whether the work has only stopped as its signal told it to. */
+function isAbortOf({ aborted, reason }: AbortSignal, error: unknown): boolean {
+  return (
+    aborted &&
+    (error === reason || (error instanceof Error && (error.cause === reason || error.name === "AbortError")))
+  );
 }

@@ -81,7 +81,13 @@ export class Locker {
     if (this.#held.has(number)) return;
     const { name, mayWait, places, delayMs } = request;
     const command = { type: "acquire", session, request: number, name, mayWait, places, delayMs } as const;
-    const result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
+    const wait = { timeoutMs: this.#timeoutMs };
+    let result = await this.#log.propose(command, wait);
+    // Only requests beyond the first limit need all members to have this release.
+    if (isFull(result) && this.#requests.get(number))
+      result = await this.#log.propose({ ...command, isOneOfMany: true }, wait);
+    // The request is sent again after the next renewal.
+    if (isFull(result) && mayWait) throw new FullError("this node has too many requests for locks");
     if ("token" in result) this.#onToken(number, result.token);
     else if ("heldBy" in result) {
       request.holder = result.heldBy;
@@ -131,4 +137,8 @@ export class Locker {
     this.#tokens.refuseAll(() => error);
     for (const { lost } of this.#held.values()) lost.abort(error);
   }
+}
+
+function isFull(result: object): boolean {
+  return "refused" in result && result.refused === "full";
 }
