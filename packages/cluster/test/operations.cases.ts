@@ -128,7 +128,7 @@ for (const kind of ["task", "message"])
     const from = nodes.world.now;
     await nodes.ask("a", (cluster) => cluster.close({ timeoutMs: 4_000 }));
     const took = nodes.world.now - from;
-    t.true(took <= 4_000 && (kind === "message" || took >= 2_000), `${took} ms of virtual time`);
+    t.true(took <= 4_000 && took >= 2_000, `${took} ms of virtual time`);
     await nodes.world.runFor(500);
     t.deepEqual(seen, ["aborted", "done"]);
     t.is(await nodes.ask("a", (cluster) => codeOf(cluster.store())), "COTERIE_STOPPED");

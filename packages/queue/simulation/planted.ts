@@ -77,7 +77,7 @@ export const planted: readonly PlantedBug[] = [
     "keys-overtake",
     "The next message of a key comes while an earlier one is under way.",
     "core/state.ts",
-    { find: 'isBehind: here.key !== "" && keys.has(here.key)', replace: "isBehind: false" },
+    { find: "!isAside && keys.has(here.key);", replace: "!isAside && keys.size < 0;" },
     5,
   ),
   bug(

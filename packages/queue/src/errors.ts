@@ -15,12 +15,18 @@ export class QueueFullError extends Error {
   readonly code = "QUEUE_FULL";
   override readonly name = "QueueFullError";
   readonly mayCommit = false;
-  constructor(queue: string, what: "queue" | "group", limit: number) {
+  constructor(queue: string, what: "queue" | "group" | "dead-letters", limit: number) {
     const advice =
       what === "queue"
         ? "raise its bytesMax, or add consumers"
-        : "all its queues share this limit: add consumers, purge queues, or open another group";
-    const full = what === "queue" ? `The queue ${queue} is` : "The group is";
+        : what === "dead-letters"
+          ? "retry or purge them, or raise the bytesMax of their queue"
+          : "all its queues share this limit: add consumers, purge queues, or open another group";
+    const full = {
+      queue: `The queue ${queue} is`,
+      group: "The group is",
+      "dead-letters": `The dead-letter queue of ${queue} is`,
+    }[what];
     super(`${full} full: its messages may take ${limit} bytes. The message was not added: ${advice}.`);
   }
 }

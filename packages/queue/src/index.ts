@@ -9,13 +9,15 @@ export {
   QueueFullError,
   QueueInUseError,
 } from "./errors.ts";
-export type { Delivery } from "./node/delivery.ts";
+export type { ChildOutcome, Delivery } from "./node/delivery.ts";
 export type { Counts, MessageInfo, MessagesPage, QueueInfo, QueuesPage } from "./node/inspector.ts";
 export type { Queue, WaitingMessage } from "./node/named-queue.ts";
 export { createQueues, type Queues } from "./node/queues.ts";
-export { reasonOf } from "./node/reason.ts";
+export { reasonOf, rejectionOf } from "./node/reason.ts";
 export type { Consumer, Handler } from "./node/worker.ts";
 export type {
+  Flow,
+  FlowOptions,
   ListMessagesOptions,
   ListQueuesOptions,
   NotifyOptions,

@@ -1,5 +1,4 @@
 import {
-  type Chosen,
   chooseOptions,
   type Host,
   type NodeId,
@@ -13,6 +12,7 @@ import type * as kit from "@coterie/service-kit";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import type { MessageState } from "./core/inspection.ts";
 import { limits } from "./core/limits.ts";
+import { type QueueSettings, unlimited } from "./core/queue.ts";
 
 /** The replicated log of the queues. */
 export type QueuesLog = FollowedLog<Command, Result, Query, Answer>;
@@ -43,8 +43,8 @@ export interface QueuesOptions {
   /** The initial members of the group, including this node unless it has no vote. */
   readonly voters: readonly NodeId[];
   /**
-   * `false`: this node has no vote. It keeps a copy of the queues in memory, writes no files, and sends its commands to
-   * members. Default: true.
+   * `false`: this node has no vote. It keeps a copy of the queues in memory, stores only the group's voters, and sends its
+   * commands to members. Default: true.
    */
   readonly votes?: boolean;
   /** The name of the group. Default: `queues`. */
@@ -112,10 +112,18 @@ export interface QueueOptions {
   readonly bytesMax?: number;
   /** The queue for messages that have failed too often; null deletes them. Default: the queue's name followed by `.dead`. */
   readonly deadLetters?: string | null;
-  /** The minimum time for which the ids of puts are remembered. Default: 600,000. */
+  /** The minimum time for which the id of a put is remembered, even if its message has left the queue. Default: 600,000. */
   readonly rememberMs?: number;
   /** Subjects that the queue subscribes to: words separated by dots; `*` matches one word, `#` any number. Default: none. */
   readonly subjects?: readonly string[];
+  /** How many messages all consumers together may hold at a time. Default: no limit. */
+  readonly concurrencyMax?: number;
+  /** How many messages are delivered within any `rateWindowMs`, to all consumers together. Default: no limit. */
+  readonly rateMax?: number;
+  /** The period of `rateMax`. Default: 1,000. */
+  readonly rateWindowMs?: number;
+  /** A message that has waited for this time counts as one priority higher, after twice the time two. Default: no ageing. */
+  readonly ageingMs?: number;
 }
 
 const isName = (value: unknown): boolean =>
@@ -136,19 +144,25 @@ export const queueTable: OptionTable<QueueOptions> = {
   deadLetters: { is: [(value) => value === null || isName(value), `be ${name}, or null`] },
   rememberMs: { default: 600_000 },
   subjects: { default: [], is: [areSubjects, `be a list of at most ${limits.subjectsMax} subjects`] },
+  concurrencyMax: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
+  rateMax: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
+  rateWindowMs: { default: 1_000, min: 1, max: 86_400_000 },
+  ageingMs: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY },
 };
 
 /** The given options, and the complete options of a new queue. Throws `OptionError`. */
 export function chooseQueueOptions(
   queue: string,
   given: QueueOptions,
-): { readonly settings: QueueOptions; readonly defaults: Chosen<QueueOptions> } {
+): { readonly settings: QueueOptions; readonly defaults: QueueSettings } {
   const deadLetters = given?.deadLetters === undefined ? `${queue}.dead` : given.deadLetters;
-  const defaults = chooseOptions("open", { ...given, deadLetters }, queueTable);
+  const chosen = Object.entries(chooseOptions("open", { ...given, deadLetters }, queueTable));
   const settings = Object.fromEntries(
-    Object.entries(defaults).filter(([name]) => given[name as keyof QueueOptions] !== undefined),
+    chosen.filter(([name]) => given[name as keyof QueueOptions] !== undefined),
   );
-  return { settings, defaults };
+  // Without the settings of version 3, members of earlier releases can apply the command.
+  const defaults = Object.fromEntries(chosen.filter(([name]) => !(name in unlimited)));
+  return { settings, defaults: defaults as unknown as QueueSettings };
 }
 
 /** Options of a put. Durations in milliseconds. */
@@ -159,6 +173,10 @@ export interface PutOptions extends Wait {
   readonly priority?: number | undefined;
   /** How long the message waits before it can be delivered. Default: 0. */
   readonly delayMs?: number | undefined;
+  /** When the message can be delivered, instead of `delayMs`. Default: at once. */
+  readonly at?: Date | undefined;
+  /** When a delayed message takes its place among the messages of its key: at its `put`, or when it is `due`. Default: `put`. */
+  readonly keyOrder?: "put" | "due" | undefined;
   /** How long the message may wait before it is deleted. Default: the queue's `ttlMs`. */
   readonly ttlMs?: number | undefined;
   /** Makes the put idempotent: a message with the same id is added only once. Default: none. */
@@ -167,7 +185,29 @@ export interface PutOptions extends Wait {
   readonly whenFull?: "wait" | "refuse" | undefined;
 }
 
-const putNames = ["key", "priority", "delayMs", "ttlMs", "id", "whenFull", "signal", "timeoutMs"] as const;
+/** A message and the messages that it waits for. */
+export interface Flow extends Omit<PutOptions, keyof Wait | "whenFull"> {
+  readonly queue: string;
+  readonly body: unknown;
+  /** The message is delivered once each of its children has been acknowledged, has become a dead letter, or was deleted. */
+  readonly children?: readonly Flow[] | undefined;
+}
+
+/** Options of `putFlow`. `id` is the id of the root of a single flow. */
+export type FlowOptions = Pick<PutOptions, keyof Wait | "whenFull" | "id">;
+
+const putNames = [
+  "key",
+  "priority",
+  "delayMs",
+  "at",
+  "keyOrder",
+  "ttlMs",
+  "id",
+  "whenFull",
+  "signal",
+  "timeoutMs",
+] as const;
 
 const waitNames = ["signal", "timeoutMs"] as const;
 
@@ -185,10 +225,21 @@ export function checkPut(options: PutOptions): void {
   if (!Number.isSafeInteger(priority))
     throw new OptionError(`priority must be a whole number, not ${String(priority)}.`);
   checkDelay(delayMs);
+  checkKeyOrder(options.keyOrder);
+  if (options.at !== undefined) {
+    if (!(options.at instanceof Date && Number.isFinite(options.at.getTime())))
+      throw new OptionError(`at must be a valid Date, not ${String(options.at)}.`);
+    if (options.delayMs !== undefined) throw new OptionError("Pass either at or delayMs, not both.");
+  }
   if (ttlMs !== undefined && !(typeof ttlMs === "number" && ttlMs > 0))
     throw new OptionError(`ttlMs must be a number above 0, not ${String(ttlMs)}.`);
   if (!["wait", "refuse"].includes(whenFull))
     throw new OptionError(`whenFull must be "wait" or "refuse", not ${String(whenFull)}.`);
+}
+
+export function checkKeyOrder(keyOrder: unknown = "put"): void {
+  if (keyOrder !== "put" && keyOrder !== "due")
+    throw new OptionError(`keyOrder must be "put" or "due", not ${String(keyOrder)}.`);
 }
 
 export function checkName(queue: unknown): void {
@@ -249,9 +300,11 @@ export interface NotifyOptions<Message> {
   readonly prefetch?: number;
   /** Called with each error of the handler, before the message is rejected. Default: the process prints a warning. */
   readonly onError?: (error: unknown, message: Message) => void;
+  /** Chooses the delay after each failure. `Infinity` makes the message a dead letter. Default: the queue's back-off. */
+  readonly retryAfterMs?: (error: unknown, message: Message) => number | undefined;
 }
 
-export const notifyTable: OptionTable<Omit<NotifyOptions<never>, "onError">> = {
+export const notifyTable: OptionTable<Omit<NotifyOptions<never>, "onError" | "retryAfterMs">> = {
   concurrency: { default: 1, min: 1, max: limits.prefetchMax, whole: true },
   prefetch: { default: 1, min: 1, max: limits.prefetchMax, whole: true },
 };
@@ -271,6 +324,8 @@ export interface ListQueuesOptions extends PageOptions, ReadOptions {
 export interface ListMessagesOptions extends PageOptions, ReadOptions {
   /** Lists only messages in these states, in the order of delivery. Default: all messages, by id. */
   readonly state?: MessageState | readonly MessageState[] | undefined;
+  /** Lists only messages with this key. The call may read all messages of the queue to find them. Default: all messages. */
+  readonly key?: string | undefined;
 }
 
 const isText = [(value: unknown): boolean => typeof value === "string", "be a string"] as const;

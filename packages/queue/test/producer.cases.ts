@@ -130,3 +130,37 @@ test("a put into a full queue fails at once after the queues were closed", async
   await waiting;
   await t.throwsAsync(puts.put("after"), { message: "closed" });
 });
+
+test("a burst of puts waits for its turn, in order, and the default timeout does not end while puts succeed", async (t) => {
+  const puts = new Puts();
+  puts.scene.open("q", { bytesMax: 1e9 });
+  const held = [];
+  puts.onPropose = () => new Promise((resolve) => held.push(resolve));
+  const all = Promise.all(Array.from({ length: 7_000 }, (_, i) => puts.put(i)));
+  const rounds = [];
+  for (await tick(); held.length > 0; await tick()) {
+    rounds.push(held.length);
+    await puts.clock.pass(900);
+    for (const resolve of held.splice(0)) resolve();
+  }
+  t.deepEqual(rounds, [2_048, 2_048, 2_048, 856]);
+  t.true((await all).every(([id], i) => id === i + 1));
+});
+
+test("a queue whose dead letters are full takes no messages until they have room", async (t) => {
+  const puts = new Puts();
+  puts.scene.open("q.dead");
+  puts.scene.open("other", { deadLetters: null });
+  const dead = puts.scene.machine.state.queues.get("q.dead");
+  dead.bytes = limits.bytesMax / 4;
+  await t.throwsAsync(puts.put("x", { whenFull: "refuse" }), {
+    code: "QUEUE_FULL",
+    message: /dead-letter queue of q/,
+  });
+  const waiting = puts.put("waits");
+  t.deepEqual(await puts.producer.put("other", ["x"], {}), [1]);
+  await tick();
+  dead.bytes--;
+  puts.scene.pass(1);
+  t.deepEqual(await waiting, [2]);
+});

@@ -1,3 +1,4 @@
+export { Admission, type AdmissionOptions } from "./admission.ts";
 export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
 export { ChangeWaiter } from "./change-waiter.ts";
 export { endsWithin } from "./ends-within.ts";

@@ -384,7 +384,11 @@ export class ClusterNode implements Cluster {
     const reserveMs = Math.min(afterJobsMs, timeoutMs / 2);
     this.#keeper[Symbol.dispose]();
     const closeServices = async (): Promise<void> => {
+      const { clock } = this.host;
+      const until = clock.now() + timeoutMs - reserveMs;
+      // Tasks need the queues until they have ended.
       await this.#tasks?.close({ signal, timeoutMs: timeoutMs - reserveMs });
+      await this.#services.closeQueues({ signal, timeoutMs: Math.max(0, until - clock.now()) });
       await this.#services[Symbol.asyncDispose]();
     };
     try {

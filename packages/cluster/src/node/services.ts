@@ -1,8 +1,8 @@
 import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
 import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
-import { errorText, type Host, type NodeId } from "@coterie/host";
+import { errorText, type Host, type NodeId, type Wait } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
-import { createQueues, type QueuesOptions } from "@coterie/queue";
+import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import type { GroupOptions } from "@coterie/service-kit";
 import { createStore, type StoreOptions } from "@coterie/store";
@@ -95,6 +95,11 @@ export class Services implements AsyncDisposable {
       await raft.close(name);
       throw error;
     }
+  }
+
+  /** Lets the consumers of queues finish their messages, while they can still use the other services. */
+  async closeQueues(wait: Wait): Promise<void> {
+    if (this.#names.has("queues")) await ((await this.#opening.get("queues")) as Queues).close(wait);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

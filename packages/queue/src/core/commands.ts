@@ -11,6 +11,8 @@ export interface Put {
   /** Messages with the same id are added only once. */
   readonly id?: string;
   readonly subject?: string;
+  /** In version 3: a delayed message takes its place among the messages of its key only when it is due. */
+  readonly isAside?: true;
 }
 
 /** A message that is forwarded to another cluster. */
@@ -42,7 +44,10 @@ export interface Ending {
   readonly how: "acknowledged" | "refused" | "released";
   /** For a rejected message: null uses the queue's back-off, Infinity makes the message a dead letter. */
   readonly retryAfterMs?: number | null;
+  /** Why the message was rejected, or why an acknowledgement lacks its result. */
   readonly reason?: string;
+  /** For the parent of an acknowledged message. Only commands of version 3 add messages that have a parent. */
+  readonly result?: Uint8Array;
 }
 
 export type Command =
@@ -60,11 +65,23 @@ export type Command =
   /** Without `version`, messages with a key may stay in an index and be delivered again, as in earlier releases. */
   | { readonly type: "purge"; readonly queue: string; readonly version?: 1 }
   | { readonly type: "move"; readonly queue: string; readonly to: string; readonly version?: 1 }
-  | { readonly type: "open"; readonly client: string; readonly epoch: number; readonly leaseMs: number }
-  | { readonly type: "renew" | "close"; readonly session: number }
+  /** `supports` is the version of the client's state machine. Earlier releases ignore it. */
+  | {
+      readonly type: "open";
+      readonly client: string;
+      readonly epoch: number;
+      readonly leaseMs: number;
+      readonly supports?: number;
+    }
+  | { readonly type: "renew" | "close"; readonly session: number; readonly supports?: number }
   | ({ readonly type: "consume"; readonly session: number; readonly consumer: number } & Wanted)
   | { readonly type: "cancel"; readonly session: number; readonly consumer: number }
-  | { readonly type: "settle"; readonly session: number; readonly endings: readonly Ending[] }
+  | {
+      readonly type: "settle";
+      readonly session: number;
+      readonly endings: readonly Ending[];
+      readonly at?: number;
+    }
   /** Messages that another cluster forwards, in the order of their numbers. */
   | {
       readonly type: "receive";
@@ -104,7 +121,7 @@ export type Query =
 export interface BasicCounts extends Readonly<Totals> {
   /** Messages that can be delivered now. */
   readonly ready: number;
-  /** Messages that wait for a delay, or for an earlier message with the same key. */
+  /** Messages that wait for a delay, for an earlier message with the same key, or for their children. */
   readonly waiting: number;
   /** Messages that consumers hold. */
   readonly held: number;

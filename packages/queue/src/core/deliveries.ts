@@ -1,3 +1,4 @@
+import { type Body, bodyOf } from "./body.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
 import { addConsumer, dispatch, removeConsumer, settled } from "./dispatch.ts";
 import { limits } from "./limits.ts";
@@ -34,11 +35,10 @@ export function settle(state: State, session: Session, endings: readonly Ending[
   return { values: [] };
 }
 
-function end(state: State, message: Message, { how, retryAfterMs, reason }: Ending): void {
+function end(state: State, message: Message, { how, retryAfterMs, reason, result }: Ending): void {
   if (how === "refused") return refuse(state, message, reason ?? "refused", retryAfterMs ?? null);
   if (how === "released") return state.change(message, { ...message, ...unheld });
-  state.queues.get(message.queue)!.totals.acknowledged++;
-  state.change(message, undefined);
+  state.acknowledge(message, result ? bodyOf(result) : ("" as Body), reason ?? "");
 }
 
 /** Rejects a message as a failure. `retryAfterMs`: null uses the queue's back-off, Infinity makes the message a dead letter. */
@@ -50,9 +50,8 @@ function refuse(state: State, message: Message, reason: string, retryAfterMs: nu
   const delayMs = retryAfterMs ?? Math.min(settings.backoffMs * 2 ** (failures - 1), settings.backoffMsMax);
   if (failures >= settings.attemptsMax || delayMs === Number.POSITIVE_INFINITY)
     return state.bury(message, reason);
-  const availableAt = delayMs > 0 ? state.time + delayMs : 0;
   // The consumer was able to reject the message, so the message did not crash the consumer.
-  const failed = { ...message, ...unheld, isSuspect: false, failures, availableAt };
+  const failed = { ...message, ...unheld, isSuspect: false, failures, ...state.after(delayMs) };
   state.change(message, { ...failed, reason: reason.slice(0, limits.reasonLengthMax) });
 }
 
@@ -62,9 +61,10 @@ export function endTimers(state: State): void {
     const message = state.due;
     if (message === undefined) return;
     if (message.session !== 0) {
+      state.overdue.push(message);
       refuse(state, message, "held for too long", null);
       settled(state, state.sessions.get(message.session)!, message);
     } else if (isExpired(message, state.time)) state.expire(message);
-    else state.change(message, { ...message, availableAt: 0 });
+    else state.update(message, state.after(0));
   }
 }

@@ -1,3 +1,4 @@
+import { tellParents } from "./flows.ts";
 import { isExpired, type Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
 import type { Consumer, Session } from "./sessions.ts";
@@ -30,6 +31,7 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
   };
   state.change(message, delivered);
   state.delivered.push(delivered);
+  queue.rate.add(state.time, queue.settings);
   session.held.add(message.id);
   // The takers are sorted by turn, so the consumer is removed before its turn changes.
   queue.takers.delete(consumer);
@@ -41,19 +43,29 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
 
 /** Delivers messages as long as consumers are available. This is the last step of every command. */
 export function dispatch(state: State): void {
+  tellParents(state);
+  if (state.limited.size > 0) touchOpened(state);
   for (const queue of state.touched) {
     state.touched.delete(queue);
     if (queue.isPaused) continue;
     trySuspect(state, queue);
     deliverReady(state, queue);
+    // Children may have expired.
+    tellParents(state);
   }
+}
+
+/** Finds queues whose limits allow deliveries again. Sorts them, because their order may differ after restoring a snapshot. */
+function touchOpened(state: State): void {
+  const opened = [...state.limited].filter((queue) => queue.hasDemand && queue.opensAt <= state.time);
+  for (const queue of opened.sort((a, b) => (a.name < b.name ? -1 : 1))) state.touched.add(queue);
 }
 
 function deliverReady(state: State, queue: Queue): void {
   for (;;) {
-    const message = queue.places.ready.minKey();
+    const message = queue.next;
     const consumer = queue.takers.minKey();
-    if (message === undefined || consumer === undefined) return;
+    if (message === undefined || consumer === undefined || queue.opensAt > state.time) return;
     if (isExpired(message, state.time)) state.expire(message);
     else deliver(state, message, consumer);
   }
@@ -70,7 +82,7 @@ function trySuspect(state: State, queue: Queue): void {
     state.expire(suspect);
     suspect = queue.places.suspect.minKey();
   }
-  if (suspect === undefined || queue.judge !== 0) return;
+  if (suspect === undefined || queue.judge !== 0 || queue.opensAt > state.time) return;
   const consumer = idleTaker(state, queue) ?? queue.takers.minKey();
   if (consumer === undefined) return;
   const session = state.sessions.get(consumer.session)!;

@@ -5,7 +5,7 @@ import { type Message, type Place, placeOf } from "./message.ts";
 import type { Queue, QueueSettings } from "./queue.ts";
 import type { State } from "./state.ts";
 
-/** `delayed`: waits for its delay or for a retry. `blocked`: waits for an earlier message with the same key. */
+/** `delayed`: waits for its delay or for a retry. `blocked`: waits for an earlier message with the same key, or for its children. */
 export type MessageState = "ready" | "delayed" | "blocked" | "held";
 
 export const states: Readonly<Record<Place, MessageState>> = {
@@ -14,6 +14,7 @@ export const states: Readonly<Record<Place, MessageState>> = {
   ready: "ready",
   delayed: "delayed",
   behind: "blocked",
+  parent: "blocked",
 };
 
 /** The order in which the places are listed. */
@@ -34,6 +35,7 @@ export type Inspection =
       readonly queue: string;
       /** Undefined: all messages, by id. */
       readonly wanted: readonly MessageState[] | undefined;
+      readonly key?: string | undefined;
       readonly after: Cursor | undefined;
       readonly limit: number;
     };
@@ -81,14 +83,19 @@ export function inspect(state: State, query: Inspection): Findings[keyof Finding
   const queue = state.queues.get(query.queue);
   if (queue === undefined) return null;
   if (query.type === "describe") return describe(state, queue);
-  const { wanted, after, limit } = query;
-  return pageOf(state, wanted ? inStates(queue, wanted, after) : byId(state, queue, after), limit);
+  const { wanted, key, after, limit } = query;
+  const all = wanted ? inStates(queue, wanted, after) : byId(state, queue, after);
+  return pageOf(state, key === undefined ? all : withKey(all, key), limit);
+}
+
+function* withKey(all: Iterable<Message>, key: string): Iterable<Message> {
+  for (const message of all) if ((message.onward ?? message).key === key) yield message;
 }
 
 export function countsOf({ places, consumers, bytes, totals }: Queue): BasicCounts {
   return {
     ready: places.ready.size + places.suspect.size,
-    waiting: places.delayed.size + places.behind.size,
+    waiting: places.delayed.size + places.behind.size + places.parent.size,
     held: places.held.size,
     consumers,
     bytes,

@@ -29,4 +29,8 @@ export const limits = {
   pageBytes: 4_194_304,
   /** Characters of the reason for a rejection. */
   reasonLengthMax: 1_000,
+  /** The size of one child's result. */
+  resultBytesMax: 262_144,
+  /** The size of the results and reasons that one parent keeps. */
+  outcomesBytesMax: 16_777_216,
 } as const;

@@ -8,7 +8,14 @@ import { countsOf, type Inspection, inspect, isInspection } from "./inspection.t
 import { closeSession, endSessions, openSession, renew } from "./leases.ts";
 import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
-import { isOperation, type Operation, operate } from "./operations.ts";
+import {
+  type Addition,
+  isAddition,
+  isOperation,
+  type Operation,
+  operate,
+  performAddition,
+} from "./operations.ts";
 import { move, openQueue, publish, purge, put, removeQueue } from "./puts.ts";
 import type { Queue } from "./queue.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
@@ -19,28 +26,36 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
   readonly restoresInPieces = true;
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. */
-  readonly version = 2;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Version 3: `Addition`. */
+  readonly version = 3;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
   #reported = 0;
   /** Called once for each delivery that has not ended by the time this member learns of it. */
   onDelivered: (message: Message) => void = () => {};
+  /** Called when a delivery has ended because it took longer than `holdMsMax`. */
+  onOverdue: (message: Message) => void = () => {};
+  /** Called when the state was replaced. Deliveries may have ended without a call of `onOverdue`. */
+  onRestored: () => void = () => {};
   /** Called after each command, and when the state was replaced. */
   onChange: () => void = () => {};
 
-  versionOf(command: Command | Operation): number {
+  versionOf(command: Command | Operation | Addition): number {
     return "version" in command ? command.version! : 0;
   }
 
-  apply(command: Command | Operation, { index, time }: LogPosition): Result {
+  apply(command: Command | Operation | Addition, { index, time }: LogPosition): Result {
     const state = this.state;
     state.time = time;
+    state.wall = ("at" in command && command.at) || 0;
+    state.isUpgraded ||= this.versionOf(command) >= 3;
     state.delivered = [];
+    state.overdue = [];
     endSessions(state);
     endTimers(state);
-    const result = isOperation(command) ? operate(state, command) : perform(state, command, index);
+    const result = performAny(state, command, index);
     dispatch(state);
+    for (const message of state.overdue) this.onOverdue(message);
     this.#report(state.delivered);
     this.onChange();
     return result;
@@ -61,6 +76,7 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.state = await readSnapshot(chunks);
+    this.onRestored();
     const held = [...this.state.queues.values()].flatMap(({ places }) => places.held.keysArray());
     this.#report(held.sort((a, b) => a.turn - b.turn));
     this.onChange();
@@ -75,12 +91,18 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   }
 }
 
+function performAny(state: State, command: Command | Operation | Addition, index: number): Result {
+  if (isAddition(command)) return performAddition(state, command);
+  return isOperation(command) ? operate(state, command) : perform(state, command, index);
+}
+
 function perform(state: State, command: Command, index: number): Result {
   if (command.type === "open-queue") return openQueue(state, command);
   if (command.type === "receive") return receive(state, command);
   if (command.type === "open") {
     // The log index serves as a unique session id.
     const session = openSession(state, index, command);
+    if (session && command.supports) session.supports = command.supports;
     return session
       ? { values: [session.id] }
       : { refused: "full", what: "sessions", limit: limits.sessionsMax };
@@ -119,6 +141,7 @@ function performInSession(state: State, command: Extract<Command, { readonly ses
   switch (command.type) {
     case "renew":
       renew(state, session);
+      if (command.supports) session.supports = command.supports;
       // The node compares this number with its own copy of the state, to notice that the copy has fallen behind.
       return { values: [state.turn] };
     case "close":

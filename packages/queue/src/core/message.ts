@@ -15,6 +15,25 @@ export interface Onward extends Pick<Message, "priority" | "key" | "availableAt"
   readonly hops: number;
 }
 
+/** How a child of a flow has ended. */
+export interface Outcome {
+  readonly id: number;
+  readonly isDone: boolean;
+  /** "": none. */
+  readonly result: Body;
+  /** Why the child has failed, or why its result was not kept; "": neither. */
+  readonly reason: string;
+}
+
+/** What a parent knows of its children. */
+export interface Children {
+  /** How many children have not ended. */
+  readonly left: number;
+  readonly outcomes: readonly Outcome[];
+  /** The size of the outcomes. */
+  readonly bytes: number;
+}
+
 /** A message. Each change creates a new record, because snapshots need the old one. Snapshots contain these field names. */
 export interface Message {
   /** The message's number, in the order of the puts. Changes only if the message moves to a queue of another cluster. */
@@ -46,7 +65,19 @@ export interface Message {
   readonly subject: string;
   /** The fields for the other cluster; null if the message is in a queue of this cluster. */
   readonly onward: Onward | null;
+  // Only commands of version 3, and queues with settings of version 3, set the following fields.
+  /** The id of the put, which the queue remembers as long as it has the message; "": none. */
+  readonly putId: string;
+  /** Whether the message takes no place among the messages of its key, until its delay and its children have ended. */
+  readonly isAside: boolean;
+  /** In a queue with ageing, the log time from which the message ages; 0: since the queue has ageing. */
+  readonly agesFrom: number;
+  /** The message that waits for this message; 0: none. */
+  readonly parent: number;
+  readonly children: Children | null;
   // Earlier releases do not record the following fields, so no command may depend on them.
+  /** The wall-clock time at which the delay ends; 0: unknown. */
+  readonly dueWall: number;
   /** The wall-clock time of the put; 0: unknown. */
   readonly putAt: number;
   /** The reason for the latest rejection in this queue; "": none. */
@@ -56,10 +87,11 @@ export interface Message {
 /** Fields of a message that no consumer holds. */
 export const unheld = { session: 0, consumer: 0, turn: 0, availableAt: 0 } as const;
 
-export type Place = "ready" | "suspect" | "delayed" | "behind" | "held";
+export type Place = "ready" | "suspect" | "delayed" | "behind" | "parent" | "held";
 
-export function placeOf({ session, isBehind, availableAt, isSuspect }: Message): Place {
+export function placeOf({ session, isBehind, availableAt, isSuspect, children }: Message): Place {
   if (session !== 0) return "held";
+  if (children?.left) return "parent";
   if (isBehind) return "behind";
   if (availableAt !== 0) return "delayed";
   return isSuspect ? "suspect" : "ready";
@@ -75,8 +107,13 @@ export function isExpired({ expiresAt }: Message, time: number): boolean {
   return expiresAt !== 0 && expiresAt <= time;
 }
 
-export function sizeOf({ body }: Pick<Message, "body">): number {
-  return body.length + limits.messageBytes;
+export function sizeOf({ body, children }: Pick<Message, "body" | "children">): number {
+  return body.length + limits.messageBytes + (children?.bytes ?? 0);
+}
+
+/** Whether other messages with the same key wait for this message. */
+export function holdsKey({ key, isBehind, isAside }: Message): boolean {
+  return key !== "" && !isBehind && !isAside;
 }
 
 /** The order of delivery. */
@@ -97,12 +134,15 @@ type Placed = Omit<Message, "isBehind">;
 
 const plain: Pick<Message, "priority" | "key" | "availableAt"> = { priority: 0, key: "", availableAt: 0 };
 
+/** Flows and ids do not reach into other clusters. */
+export const unrelated = { putId: "", isAside: false, agesFrom: 0, parent: 0, children: null } as const;
+
 /** Prepares a message for another cluster. Fields that apply only there, such as the priority, move to `onward`. */
 export function asOutgoing(message: Placed, hops = 0): Placed {
   if (message.onward !== null) return message;
   const { priority, key, availableAt } = message;
   const onward: Onward = { priority, key, availableAt, hops };
-  return { ...message, ...plain, onward };
+  return { ...message, ...plain, ...unrelated, onward };
 }
 
 /** Restores these fields when the message enters the queue from which it will be consumed. */

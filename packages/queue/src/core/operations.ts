@@ -1,4 +1,5 @@
 import type { Result } from "./commands.ts";
+import { type FlowPut, putFlows } from "./flows.ts";
 import type { Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
 import { fresh, type State } from "./state.ts";
@@ -11,8 +12,64 @@ export type Operation = { readonly queue: string; readonly version: 2 } & (
   | { readonly type: "pause"; readonly isPaused: boolean }
   | { readonly type: "delete-messages"; readonly ids: readonly number[] }
   | { readonly type: "move-messages"; readonly ids: readonly number[]; readonly to: string }
-  | { readonly type: "reschedule"; readonly ids: readonly number[]; readonly delayMs: number }
+  | {
+      readonly type: "reschedule";
+      readonly ids: readonly number[];
+      readonly delayMs: number;
+      readonly at?: number;
+    }
 );
+
+/** A delay that ends earlier than the log time says, unless the message has another `availableAt` by now. */
+export type Shortened = readonly [id: number, availableAt: number, leftMs: number];
+
+/**
+ * The other commands of version 3. In addition, `put`, `publish` and `open-queue` may have `version: 3`. `upgrade` only records
+ * that all members support this version.
+ */
+export type Addition = { readonly version: 3 } & (
+  | { readonly type: "upgrade" }
+  | { readonly type: "put-flows"; readonly flows: readonly (readonly FlowPut[])[]; readonly at: number }
+  | { readonly type: "shorten-delays"; readonly delays: readonly Shortened[] }
+  /** Like `reschedule`, but the message leaves its place among those of its key until it is due. */
+  | {
+      readonly type: "set-aside";
+      readonly queue: string;
+      readonly id: number;
+      readonly delayMs: number;
+      readonly at: number;
+    }
+);
+
+export function isAddition(command: { readonly type: string }): command is Addition {
+  return ["upgrade", "put-flows", "shorten-delays", "set-aside"].includes(command.type);
+}
+
+export function performAddition(state: State, command: Addition): Result {
+  switch (command.type) {
+    case "upgrade":
+      return { values: [] };
+    case "put-flows":
+      return putFlows(state, command.flows, command.at);
+    case "shorten-delays":
+      for (const [id, availableAt, leftMs] of command.delays) {
+        const message = state.messages.get(id);
+        if (message?.session !== 0 || message.availableAt !== availableAt) continue;
+        state.update(message, { availableAt: leftMs > 0 ? Math.min(availableAt, state.time + leftMs) : 0 });
+      }
+      return { values: [] };
+    case "set-aside": {
+      const queue = state.queues.get(command.queue);
+      if (queue === undefined) return { refused: "no-queue", queue: command.queue };
+      if (queue.settings.forwards !== undefined) return { refused: "elsewhere", queue: queue.name };
+      const delay = state.after(command.delayMs);
+      return changeWaiting(state, queue, [command.id], (message) => {
+        if (delay.availableAt === 0) state.update(message, delay);
+        else state.add(message, { ...message, ...delay, isAside: true });
+      });
+    }
+  }
+}
 
 export function isOperation(command: object): command is Operation {
   return "version" in command && command.version === 2;
@@ -31,7 +88,7 @@ export function operate(state: State, operation: Operation): Result {
       state.touched.add(queue);
       return { values: [] };
     case "delete-messages":
-      return changeWaiting(state, queue, operation.ids, (message) => state.change(message, undefined));
+      return changeWaiting(state, queue, operation.ids, (message) => state.delete(message));
     case "move-messages": {
       const { to, ids } = operation;
       if (!state.queues.has(to)) return { refused: "no-queue", queue: to };
@@ -40,10 +97,8 @@ export function operate(state: State, operation: Operation): Result {
       );
     }
     case "reschedule": {
-      const availableAt = operation.delayMs > 0 ? state.time + operation.delayMs : 0;
-      return changeWaiting(state, queue, operation.ids, (message) =>
-        state.change(message, { ...message, availableAt }),
-      );
+      const delay = state.after(operation.delayMs);
+      return changeWaiting(state, queue, operation.ids, (message) => state.update(message, delay));
     }
   }
 }

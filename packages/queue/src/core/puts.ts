@@ -1,30 +1,47 @@
 import { bodyOf } from "./body.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { limits } from "./limits.ts";
-import type { Message } from "./message.ts";
+import { type Message, unrelated } from "./message.ts";
 import type { Queue } from "./queue.ts";
 import { fresh, type State } from "./state.ts";
 
 /** Puts all messages or none. Returns their numbers. If an id was used before, returns the number of the earlier message. */
-export function put(state: State, queue: Queue, { messages, at }: CommandOf<"put">): Result {
-  return refusalOf(state, [queue], messages) ?? { values: messages.map((put) => add(state, queue, put, at)) };
-}
-
-/** Puts a copy into each subscribed queue. If one of these queues is full, puts no copies. Returns the copies' numbers. */
-export function publish(state: State, { message, at }: CommandOf<"publish">): Result {
-  const queues = state.queuesFor(message.subject);
+export function put(state: State, queue: Queue, command: CommandOf<"put">): Result {
+  const { messages, at } = command;
   return (
-    refusalOf(state, queues, [message]) ?? { values: queues.map((queue) => add(state, queue, message, at)) }
+    refusalOf(state, [[queue, messages]]) ?? {
+      values: messages.map((put) => add(state, queue, put, at, fieldsOf(put, command))),
+    }
   );
 }
 
-/** Checks that there is room for all messages in each of the queues. */
-function refusalOf(state: State, queues: readonly Queue[], messages: readonly Put[]): Refusal | undefined {
+/** The fields that a message gets from a command of version 3. */
+export function fieldsOf({ id = "", isAside }: Put, command: object): Partial<Message> | undefined {
+  return "version" in command ? { putId: id, isAside: isAside === true } : undefined;
+}
+
+/** Puts a copy into each subscribed queue. If one of these queues is full, puts no copies. Returns the copies' numbers. */
+export function publish(state: State, command: CommandOf<"publish">): Result {
+  const { message, at } = command;
+  const queues = state.queuesFor(message.subject);
+  return (
+    refusalOf(
+      state,
+      queues.map((queue) => [queue, [message]]),
+    ) ?? { values: queues.map((queue) => add(state, queue, message, at, fieldsOf(message, command))) }
+  );
+}
+
+/** Checks that there is room in each queue for its messages. */
+export function refusalOf(
+  state: State,
+  puts: Iterable<readonly [Queue, readonly Put[]]>,
+): Refusal | undefined {
   let sum = 0;
-  for (const queue of queues) {
+  for (const [queue, messages] of puts) {
     let bytes = 0;
     for (const { id, body } of messages)
-      if (id === undefined || queue.ids.get(id) === undefined) bytes += body.length + limits.messageBytes;
+      if (queue.numberOf(id) === undefined) bytes += body.length + limits.messageBytes;
     if (bytes > 0 && queue.bytes + bytes > queue.settings.bytesMax)
       return { refused: "full", what: "queue", limit: queue.settings.bytesMax, queue: queue.name };
     sum += bytes;
@@ -34,10 +51,10 @@ function refusalOf(state: State, queues: readonly Queue[], messages: readonly Pu
 }
 
 /** Adds a message to a queue. Returns its number. */
-export function add(state: State, queue: Queue, put: Put, putAt = 0): number {
+export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Partial<Message>): number {
   const { body, priority, key, delayMs, ttlMs, id, subject = "" } = put;
   // Two messages of one command may have the same id.
-  const known = id === undefined ? undefined : queue.ids.get(id);
+  const known = queue.numberOf(id);
   if (known !== undefined) return known;
   const number = ++state.lastId;
   if (id !== undefined) queue.ids.add(id, number, state.time, queue.settings.rememberMs);
@@ -45,6 +62,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0): number {
   const lifeMs = ttlMs ?? queue.settings.ttlMs;
   state.add(undefined, {
     ...fresh,
+    ...unrelated,
     id: number,
     queue: queue.name,
     body: bodyOf(body),
@@ -52,11 +70,13 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0): number {
     key: key ?? "",
     expiresAt: lifeMs === Number.POSITIVE_INFINITY ? 0 : state.time + lifeMs,
     availableAt: delayMs ? state.time + delayMs : 0,
+    dueWall: state.after(delayMs ?? 0).dueWall,
     attempt: 0,
     death: null,
     subject,
     onward: null,
     putAt,
+    ...fields,
   });
   return number;
 }
@@ -75,6 +95,7 @@ export function openQueue(
       ...queue.settings,
       ...settings,
       ...(forwards !== undefined && { forwards }),
+      ...(!queue.ages && Number.isFinite(settings.ageingMs) && { ageingSince: state.time }),
     });
   } else if (state.queues.size >= limits.queuesMax)
     return { refused: "full", what: "queues", limit: limits.queuesMax };
@@ -92,7 +113,7 @@ export function removeQueue(state: State, queue: Queue): Result {
 /** Deletes waiting messages, up to the limit for one command. Returns their number. */
 export function purge(state: State, queue: Queue, version = 0): Result {
   const messages = queue.waiting(limits.stepMax);
-  for (const message of messages) state.change(current(state, message, version), undefined);
+  for (const message of messages) state.delete(current(state, message, version));
   return { values: [messages.length] };
 }
 

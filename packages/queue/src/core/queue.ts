@@ -1,5 +1,6 @@
-import { byKey, byTurn, type Message, type Place, placeOf, sizeOf } from "./message.ts";
+import { byKey, byTurn, holdsKey, type Message, type Place, placeOf, sizeOf } from "./message.ts";
 import { PutIds } from "./put-ids.ts";
+import { Rate } from "./rate.ts";
 import type { Consumer } from "./sessions.ts";
 import { type Tree, tree } from "./tree.ts";
 
@@ -17,6 +18,27 @@ export interface QueueSettings {
   readonly forwards?: string | undefined;
   /** Subject patterns. The queue gets a copy of each message that is published under a matching subject. */
   readonly subjects?: readonly string[] | undefined;
+  // Only commands of version 3 have the following settings.
+  readonly concurrencyMax?: number | undefined;
+  readonly rateMax?: number | undefined;
+  readonly rateWindowMs?: number | undefined;
+  readonly ageingMs?: number | undefined;
+  /** The log time at which the queue got its ageing. */
+  readonly ageingSince?: number | undefined;
+}
+
+/** The settings of version 3, with the values that apply if a queue does not have them. */
+export const unlimited: Readonly<Record<"concurrencyMax" | "rateMax" | "rateWindowMs" | "ageingMs", number>> =
+  {
+    concurrencyMax: Number.POSITIVE_INFINITY,
+    rateMax: Number.POSITIVE_INFINITY,
+    rateWindowMs: 1_000,
+    ageingMs: Number.POSITIVE_INFINITY,
+  };
+
+/** Whether the settings limit deliveries over all consumers. */
+export function hasLimits({ concurrencyMax, rateMax }: QueueSettings): boolean {
+  return Number.isFinite(concurrencyMax) || Number.isFinite(rateMax);
 }
 
 /** Totals since the queue was created. */
@@ -31,14 +53,20 @@ export interface Totals {
 /** A queue. There is one sorted tree of messages for each `Place`, and one of consumers. So a delivery takes O(log n). */
 export class Queue {
   readonly name: string;
-  settings: QueueSettings;
+  #settings!: QueueSettings;
   readonly places: Readonly<Record<Place, Tree<Message>>> = {
     ready: tree(byTurn),
     suspect: tree(byTurn),
     delayed: tree(byTurn),
     behind: tree(byKey),
+    parent: tree(byTurn),
     held: tree(byTurn),
   };
+  /** In a queue with ageing, the ready messages in the order of delivery. */
+  #aged: Tree<Message> | undefined;
+  readonly rate: Rate = new Rate();
+  /** The number of the message with each `putId`. */
+  readonly #putIds: Map<string, number> = new Map();
   /** The ids of all messages, oldest first. `State` updates them, because they do not change with a message's place. */
   readonly numbers: Tree<number> = tree((a, b) => a - b);
   /** Consumers that can get a message. The consumer that has waited longest comes first. */
@@ -59,16 +87,65 @@ export class Queue {
     this.settings = settings;
   }
 
+  get settings(): QueueSettings {
+    return this.#settings;
+  }
+
+  set settings(settings: QueueSettings) {
+    const { ageingMs = unlimited.ageingMs, ageingSince = 0 } = settings;
+    const isSame = settings.ageingMs === this.#settings?.ageingMs;
+    this.#settings = settings;
+    if (isSame) return;
+    // All messages age at the same speed, so their order does not change with time.
+    const rank = ({ agesFrom, priority }: Message): number => (agesFrom || ageingSince) - priority * ageingMs;
+    this.#aged = Number.isFinite(ageingMs) ? tree((a, b) => rank(a) - rank(b) || byTurn(a, b)) : undefined;
+    if (this.#aged) for (const message of this.places.ready.keys()) this.#aged.set(message, undefined);
+  }
+
+  get ages(): boolean {
+    return this.#aged !== undefined;
+  }
+
+  /** The ready message that is delivered next. */
+  get next(): Message | undefined {
+    return (this.#aged ?? this.places.ready).minKey();
+  }
+
+  /** The log time from which the limits allow a delivery. Infinite while consumers hold `concurrencyMax` messages. */
+  get opensAt(): number {
+    const { concurrencyMax = unlimited.concurrencyMax } = this.#settings;
+    if (this.places.held.size >= concurrencyMax) return Number.POSITIVE_INFINITY;
+    return this.rate.opensAt(this.#settings);
+  }
+
+  /** Whether a consumer could get a message now, if the queue had no limits. */
+  get hasDemand(): boolean {
+    const { ready, suspect } = this.places;
+    const hasMessage = ready.size > 0 || (suspect.size > 0 && this.judge === 0);
+    return hasMessage && this.takers.size > 0 && !this.isPaused;
+  }
+
+  /** The number of the message that was put with this id; undefined if the id is unknown. */
+  numberOf(id: string | undefined): number | undefined {
+    return id === undefined ? undefined : (this.#putIds.get(id) ?? this.ids.get(id));
+  }
+
   enter(message: Message): void {
-    this.places[placeOf(message)].set(message, undefined);
+    const place = placeOf(message);
+    this.places[place].set(message, undefined);
+    if (place === "ready") this.#aged?.set(message, undefined);
+    if (message.putId !== "") this.#putIds.set(message.putId, message.id);
     this.bytes += sizeOf(message);
-    if (message.key !== "" && !message.isBehind) this.keys.add(message.key);
+    if (holdsKey(message)) this.keys.add(message.key);
   }
 
   leave(message: Message): void {
-    this.places[placeOf(message)].delete(message);
+    const place = placeOf(message);
+    this.places[place].delete(message);
+    if (place === "ready") this.#aged?.delete(message);
+    if (message.putId !== "") this.#putIds.delete(message.putId);
     this.bytes -= sizeOf(message);
-    if (message.key !== "" && !message.isBehind) this.keys.delete(message.key);
+    if (holdsKey(message)) this.keys.delete(message.key);
   }
 
   /** The next waiting message with this key. */
@@ -80,7 +157,7 @@ export class Queue {
   /** Messages that no consumer holds, at most `count`, in the order of delivery. */
   waiting(count: number): Message[] {
     const found: Message[] = [];
-    for (const place of ["suspect", "ready", "delayed", "behind"] as const)
+    for (const place of ["suspect", "ready", "delayed", "behind", "parent"] as const)
       for (const message of this.places[place].keys()) {
         if (found.length === count) return found;
         found.push(message);

@@ -26,4 +26,6 @@ export interface Session {
   readonly held: Set<number>;
   /** If not null, the session tries this queue's suspects one by one. It always holds a suspect, and gets no other messages. */
   judges: string | null;
+  /** The version of the client's state machine. Earlier releases do not record it, so no command may depend on it. */
+  supports?: number;
 }

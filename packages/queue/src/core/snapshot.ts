@@ -1,8 +1,9 @@
 import { values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
 import { addConsumer } from "./dispatch.ts";
-import { type Message, sizeOf } from "./message.ts";
+import { type Message, sizeOf, unrelated } from "./message.ts";
 import type { QueueSettings, Totals } from "./queue.ts";
+import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import { State } from "./state.ts";
 import type { Tree } from "./tree.ts";
@@ -16,6 +17,7 @@ interface Head {
   readonly lastId: number;
   readonly turn: number;
   readonly nextExpiry: number;
+  readonly isUpgraded?: true;
 }
 
 interface StoredQueue {
@@ -25,6 +27,7 @@ interface StoredQueue {
   readonly judge: number;
   readonly idsSince: number;
   readonly isPaused?: true;
+  readonly rate?: readonly RateEntry[];
 }
 
 interface StoredSession extends Omit<Session, "consumers" | "held"> {
@@ -78,18 +81,23 @@ const usual: Omit<Message, "id" | "queue" | "body"> = {
   onward: null,
   putAt: 0,
   reason: "",
+  dueWall: 0,
+  ...unrelated,
 };
 
 const fields = Object.keys(usual) as (keyof typeof usual)[];
 
 /** Writes the state at the time of the call, even if the state changes while the snapshot is being written. */
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
-  const { time, lastId, turn, nextExpiry } = state;
-  const heads: StoredRecord[] = [{ format: 1, time, lastId, turn, nextExpiry }];
+  const { time, lastId, turn, nextExpiry, isUpgraded } = state;
+  const heads: StoredRecord[] = [
+    { format: 1, time, lastId, turn, nextExpiry, ...(isUpgraded && { isUpgraded }) },
+  ];
   const ids: [string, StoredIds["generation"], Tree<string, number>][] = [];
-  for (const { name, settings, totals, judge, ids: remembered, isPaused } of state.queues.values()) {
+  for (const { name, settings, totals, judge, ids: remembered, isPaused, rate } of state.queues.values()) {
     const stored = { queue: name, settings, totals: { ...totals }, judge, idsSince: remembered.since };
-    heads.push(isPaused ? { ...stored, isPaused } : stored);
+    const { entries } = rate;
+    heads.push({ ...stored, ...(isPaused && { isPaused }), ...(entries.length > 0 && { rate: entries }) });
     for (const generation of ["older", "recent"] as const)
       if (remembered[generation].size > 0) ids.push([name, generation, remembered[generation].clone()]);
   }
@@ -150,8 +158,8 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<S
   for await (const record of read(chunks)) {
     if ("format" in record) {
       if (record.format !== 1) throw new Error(`The snapshot has format ${String(record.format)}, not 1.`);
-      const { time, lastId, turn, nextExpiry } = record;
-      Object.assign(state, { time, lastId, turn, nextExpiry });
+      const { time, lastId, turn, nextExpiry, isUpgraded = false } = record;
+      Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded });
       isBegun = true;
     } else take(state, record);
   }
@@ -183,6 +191,7 @@ function take(state: State, record: Exclude<StoredRecord, Head>): void {
     const queue = state.queue(record.queue, record.settings);
     queue.judge = record.judge;
     queue.isPaused = record.isPaused ?? false;
+    queue.rate.entries = record.rate ?? [];
     queue.ids.since = record.idsSince;
     Object.assign(queue.totals, record.totals);
   }

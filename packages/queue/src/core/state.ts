@@ -1,4 +1,5 @@
 import { Topics } from "@coterie/state-machine";
+import type { Body } from "./body.ts";
 import { limits } from "./limits.ts";
 import {
   asIncoming,
@@ -7,11 +8,12 @@ import {
   type Death,
   dueAt,
   type Message,
+  type Outcome,
   placeOf,
   sizeOf,
   unheld,
 } from "./message.ts";
-import { Queue, type QueueSettings } from "./queue.ts";
+import { hasLimits, Queue, type QueueSettings, unlimited } from "./queue.ts";
 import type { Session } from "./sessions.ts";
 import { type Tree, tree } from "./tree.ts";
 
@@ -19,6 +21,10 @@ import { type Tree, tree } from "./tree.ts";
 export class State {
   /** Log time of the latest command. */
   time = 0;
+  /** The wall-clock time that the current command carries; 0: none. No command may depend on it. */
+  wall = 0;
+  /** Whether a command of version 3 was applied, which shows that all members support such commands. */
+  isUpgraded = false;
   lastId = 0;
   /** Counts all deliveries. */
   turn = 0;
@@ -27,6 +33,8 @@ export class State {
   readonly #subjects: Topics<Queue> = new Topics();
   /** Queues of other clusters. */
   readonly outgoing: Set<Queue> = new Set();
+  /** Queues that limit their deliveries. */
+  readonly limited: Set<Queue> = new Set();
   /** The highest number that was received from each queue of another cluster, by the queue's origin name. */
   readonly received: Map<string, number> = new Map();
   readonly sessions: Map<number, Session> = new Map();
@@ -39,11 +47,28 @@ export class State {
   readonly touched: Set<Queue> = new Set();
   /** Messages that the current command has delivered. */
   delivered: Message[] = [];
+  /** Deliveries that the current command has ended, because they took too long. */
+  overdue: Message[] = [];
+  /** Children whose parents have not been told of their end. Empty between commands. */
+  readonly ended: { readonly parent: number; readonly outcome: Outcome }[] = [];
 
-  /** The log time at which the next lease, delay, expiry or time limit ends. */
+  /** The log time at which the next lease, delay, expiry or time limit ends, or a rate allows the next delivery. */
   get nextDue(): number {
     const timer = this.#timers.minKey();
-    return Math.min(this.nextExpiry, timer ? dueAt(timer) : Number.POSITIVE_INFINITY);
+    let next = Math.min(this.nextExpiry, timer ? dueAt(timer) : Number.POSITIVE_INFINITY);
+    for (const queue of this.limited) if (queue.hasDemand) next = Math.min(next, queue.opensAt);
+    return next;
+  }
+
+  /** Messages with a delay, expiry or time limit, the earliest first. Later changes do not affect the result. */
+  timed(): Iterable<Message> {
+    return this.#timers.clone().keys();
+  }
+
+  /** The fields of a message that can be delivered after this delay. */
+  after(delayMs: number): Pick<Message, "availableAt" | "dueWall"> {
+    if (!(delayMs > 0)) return { availableAt: 0, dueWall: 0 };
+    return { availableAt: this.time + delayMs, dueWall: this.wall && this.wall + delayMs };
   }
 
   /** The next message whose delay, expiry or time limit is over, if there is one. */
@@ -89,14 +114,41 @@ export class State {
 
   /** Adds a message to a queue, or moves it there. The message waits behind earlier messages with the same key. */
   add(before: Message | undefined, message: Omit<Message, "isBehind">): void {
-    const { settings, keys } = this.queues.get(message.queue)!;
+    const { settings, keys, ages } = this.queues.get(message.queue)!;
     if (settings.forwards !== undefined) return this.#addOutgoing(before, message);
     const here = asIncoming(message);
-    this.change(before, { ...here, isBehind: here.key !== "" && keys.has(here.key) });
+    const isAside = here.isAside && (here.availableAt !== 0 || Boolean(here.children?.left));
+    const isBehind = here.key !== "" && !isAside && keys.has(here.key);
+    const agesFrom = ages ? Math.max(this.time, here.availableAt) : 0;
+    this.change(before, { ...here, isAside, isBehind, agesFrom });
+  }
+
+  /** Changes what a message waits for. A message that was aside takes its place among those of its key once it waits no more. */
+  update(before: Message, changes: Partial<Message>): void {
+    if (before.isAside) this.add(before, { ...before, ...changes });
+    else this.change(before, { ...before, ...changes });
+  }
+
+  /** Deletes a message. */
+  delete(message: Message, reason = "deleted"): void {
+    this.#tellParent(message, { isDone: false, result: "" as Body, reason });
+    this.change(message, undefined);
+  }
+
+  /** Removes a message that was processed. */
+  acknowledge(message: Message, result: Body, reason: string): void {
+    this.queues.get(message.queue)!.totals.acknowledged++;
+    this.#tellParent(message, { isDone: true, result, reason });
+    this.change(message, undefined);
+  }
+
+  #tellParent({ id, parent }: Pick<Message, "id" | "parent">, outcome: Omit<Outcome, "id">): void {
+    if (parent !== 0) this.ended.push({ parent, outcome: { id, ...outcome } });
   }
 
   /** The receiving cluster relies on increasing numbers, so a message that comes from another queue gets a new number. */
   #addOutgoing(before: Message | undefined, message: Omit<Message, "isBehind">): void {
+    this.#tellParent(message, { isDone: false, result: "" as Body, reason: "moved to another cluster" });
     if (before !== undefined) this.change(before, undefined);
     const id = before === undefined ? message.id : ++this.lastId;
     this.change(undefined, { ...asOutgoing(message), id, isBehind: false });
@@ -111,6 +163,9 @@ export class State {
     const { forwards, subjects = [] } = queue.settings;
     this.queues.set(queue.name, queue);
     if (forwards !== undefined) this.outgoing.add(queue);
+    if (hasLimits(queue.settings)) this.limited.add(queue);
+    // A limit may have ended.
+    else if (this.limited.delete(queue)) this.touched.add(queue);
     for (const subject of subjects) this.#subjects.add(subject, queue);
     return queue;
   }
@@ -125,6 +180,7 @@ export class State {
     this.#forgetSubjects(queue);
     this.queues.delete(queue.name);
     this.outgoing.delete(queue);
+    this.limited.delete(queue);
   }
 
   #forgetSubjects(queue: Queue): void {
@@ -141,35 +197,44 @@ export class State {
   bury(message: Message, reason: string): void {
     const { name, settings, totals } = this.queues.get(message.queue)!;
     totals.died++;
-    if (settings.deadLetters === null) return this.change(message, undefined);
-    this.queue(settings.deadLetters, forDeadLetters(settings));
     const death: Death = {
       queue: name,
       reason: reason.slice(0, limits.reasonLengthMax),
       attempts: message.attempt,
     };
-    this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death });
+    if (settings.deadLetters === null) return this.delete(message, death.reason);
+    this.queue(settings.deadLetters, forDeadLetters(settings));
+    this.#tellParent(message, { isDone: false, result: "" as Body, reason: death.reason });
+    this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death, parent: 0 });
   }
 
   expire(message: Message): void {
     this.queues.get(message.queue)!.totals.expired++;
-    this.change(message, undefined);
+    this.delete(message, "expired");
   }
 }
 
 /** Fields that are reset when a message enters another queue. */
-export const fresh: Pick<Message, keyof typeof unheld | "failures" | "isSuspect" | "expiresAt" | "reason"> = {
+export const fresh: Pick<
+  Message,
+  keyof typeof unheld | "failures" | "isSuspect" | "expiresAt" | "reason" | "putId" | "dueWall"
+> = {
   ...unheld,
   failures: 0,
   isSuspect: false,
   expiresAt: 0,
   reason: "",
+  putId: "",
+  dueWall: 0,
 };
 
 /** The settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */
 function forDeadLetters(settings: QueueSettings): QueueSettings {
+  const inherited = Object.entries(settings).filter(
+    ([name]) => !(name in unlimited || name === "ageingSince"),
+  );
   return {
-    ...settings,
+    ...(Object.fromEntries(inherited) as unknown as QueueSettings),
     attemptsMax: Number.POSITIVE_INFINITY,
     ttlMs: Number.POSITIVE_INFINITY,
     holdMsMax: Number.POSITIVE_INFINITY,

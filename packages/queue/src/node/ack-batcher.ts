@@ -77,7 +77,8 @@ export class AckBatcher {
     const endings = batch.map(({ ending }) => ending);
     const wait = { timeoutMs: this.#timeoutMs };
     try {
-      const result = await this.#log.propose({ type: "settle", session, endings }, wait);
+      const at = endings.some(({ how }) => how === "refused") && { at: Math.round(this.#clock.wall()) };
+      const result = await this.#log.propose({ type: "settle", session, endings, ...at }, wait);
       if (result.refused === undefined)
         for (const { number } of batch) this.#callers.answer(number, undefined);
       else {
@@ -98,12 +99,16 @@ export class AckBatcher {
     }
   }
 
-  /** Halves the next batch or, for a single rejection, the reason text. Returns false if nothing can be halved. */
+  /** Halves the next batch or, for a single delivery, drops the result or halves the reason. Returns false if it cannot. */
   #makeSmaller(batch: readonly Ack[]): boolean {
     this.#countMax = Math.max(1, Math.floor(batch.length / 2));
     if (batch.length > 1) return true;
     const ack = batch[0]!;
-    const { reason } = ack.ending;
+    const { reason, result, ...rest } = ack.ending;
+    if (result !== undefined) {
+      ack.ending = { ...rest, reason: "the result is too large for the log" };
+      return true;
+    }
     if (!reason) return false;
     ack.ending = { ...ack.ending, reason: reason.slice(0, reason.length / 2).toWellFormed() };
     return true;

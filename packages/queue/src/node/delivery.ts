@@ -2,11 +2,22 @@ import { StoppedError, type Wait } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
-import type { Death, Message } from "../core/message.ts";
+import { limits } from "../core/limits.ts";
+import type { Death, Message, Outcome } from "../core/message.ts";
 import { DeliveryLostError } from "../errors.ts";
 import { checkRejection, type RejectOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
 import { reasonOf } from "./reason.ts";
+
+/** How a child of a flow has ended. */
+export interface ChildOutcome {
+  readonly id: number;
+  /** Whether the child was acknowledged. */
+  readonly isDone: boolean;
+  readonly result: unknown;
+  /** The reason of a dead letter, `expired` or `deleted`. For a child that is done: why its result was not kept. */
+  readonly reason: string | undefined;
+}
 
 /**
  * A message that this process holds until it acknowledges, rejects or requeues it. In the meantime, no other consumer gets the
@@ -19,6 +30,12 @@ export interface Delivery<Body = unknown> {
   readonly body: Body;
   /** The number of the delivery attempt, starting at 1. */
   readonly attempt: number;
+  /** How many earlier deliveries in this queue have failed. */
+  readonly failures: number;
+  /** The id of the message that waits for this message. */
+  readonly parent: number | undefined;
+  /** How the children of this message have ended, in the order of the flow. */
+  readonly children: readonly ChildOutcome[];
   readonly key: string | undefined;
   readonly priority: number;
   /** The subject under which the message was published; undefined if it was put. */
@@ -27,8 +44,11 @@ export interface Delivery<Body = unknown> {
   readonly death: Death | undefined;
   /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, or by `interrupt`. */
   readonly signal: AbortSignal;
-  /** Removes the message, and resolves once a majority has confirmed this. Throws `DeliveryLostError` or `TimeoutError`. */
-  acknowledge(wait?: Wait): Promise<void>;
+  /**
+   * Removes the message, and resolves once a majority has confirmed this. The message's parent, if it has one, gets the
+   * `result`. Throws `DeliveryLostError` or `TimeoutError`.
+   */
+  acknowledge(options?: Wait & { readonly result?: unknown }): Promise<void>;
   /**
    * Reports that processing has failed. The message is redelivered later, or becomes a dead letter after `attemptsMax`
    * failures. Throws the same errors as `acknowledge`.
@@ -57,6 +77,11 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly subject: string | undefined;
   readonly death: Death | undefined;
   readonly #session: number;
+  readonly #failures: number;
+  readonly #parent: number;
+  readonly #outcomes: readonly Outcome[];
+  #children: readonly ChildOutcome[] | undefined;
+  #isOverdue = false;
   readonly #acks: AckBatcher;
   readonly #settling: (message: HeldMessage<Body>) => void;
   /** Created on demand: most deliveries end before their signal is used. */
@@ -75,6 +100,9 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.subject = message.subject || undefined;
     this.death = message.death ?? undefined;
     this.#session = message.session;
+    this.#failures = message.failures;
+    this.#parent = message.parent;
+    this.#outcomes = message.children?.outcomes ?? [];
     this.#acks = acks;
     this.#settling = settling;
     try {
@@ -88,8 +116,22 @@ export class HeldMessage<Body> implements Delivery<Body> {
     }
   }
 
+  get failures(): number {
+    return this.#failures;
+  }
+
+  get parent(): number | undefined {
+    return this.#parent || undefined;
+  }
+
+  get children(): readonly ChildOutcome[] {
+    this.#children ??= this.#outcomes.map(childOutcomeOf).sort((a, b) => a.id - b.id);
+    return this.#children;
+  }
+
   // Handlers destructure messages: `({ body, reject }) => ...`.
-  readonly acknowledge = (wait?: Wait): Promise<void> => this.#settle({ how: "acknowledged" }, wait);
+  readonly acknowledge = (options?: Wait & { readonly result?: unknown }): Promise<void> =>
+    this.#settle({ how: "acknowledged", ...(this.#parent !== 0 && encoded(options?.result)) }, options);
 
   readonly reject = async (options: RejectOptions & Wait = {}): Promise<void> => {
     checkRejection(options);
@@ -120,6 +162,11 @@ export class HeldMessage<Body> implements Delivery<Body> {
     return this.#isLost;
   }
 
+  /** Whether the group has taken the message back, because this process held it for longer than `holdMsMax`. */
+  get isOverdue(): boolean {
+    return this.#isOverdue;
+  }
+
   get signal(): AbortSignal {
     this.#lost ??= new AbortController();
     if (this.#isLost) this.#lost.abort(this.#error());
@@ -135,9 +182,14 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #settle(ending: Omit<Ending, "id" | "attempt">, wait?: Wait): Promise<void> {
     if (this.#ending === undefined) this.#settling(this);
     this.#ending ??= { id: this.id, attempt: this.attempt, ...ending };
-    this.#settled ??= this.#acks
-      .settle(this.#session, this.queue, this.#ending, wait)
-      .catch((error) => this.#fail(error));
+    if (this.#isOverdue) return Promise.reject(this.#error());
+    this.#settled ??= this.#acks.settle(this.#session, this.queue, this.#ending, wait).then(
+      () => {
+        // The group skips the ending of a delivery that it has ended before.
+        if (this.#isOverdue) throw this.#error();
+      },
+      (error) => this.#fail(error),
+    );
     return this.#settled;
   }
 
@@ -152,7 +204,29 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#lost?.abort(this.#error());
   }
 
+  timeOut(): void {
+    this.#isOverdue = true;
+    this.lose();
+  }
+
   #error(): Error {
     return new DeliveryLostError(this.queue, this.id, this.attempt, false);
+  }
+}
+
+function childOutcomeOf({ id, isDone, result, reason }: Outcome): ChildOutcome {
+  const value = result === "" ? undefined : bodies.decode(bytesOf(result));
+  return { id, isDone, result: value, reason: isDone && reason === "" ? undefined : reason };
+}
+
+/** Work that was done counts as done, even if its result cannot be sent. */
+function encoded(value: unknown): Pick<Ending, "result" | "reason"> {
+  if (value === undefined) return {};
+  try {
+    const result = bodies.encode(value);
+    if (result.length <= limits.resultBytesMax) return { result };
+    return { reason: `the result has ${result.length} bytes, more than ${limits.resultBytesMax}` };
+  } catch (error) {
+    return { reason: reasonOf(error) };
   }
 }

@@ -1,8 +1,9 @@
-import { type Chosen, type Clock, type Host, StoppedError } from "@coterie/host";
-import { SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
+import { type Chosen, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
+import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
 import type { Wanted } from "../core/commands.ts";
 import type { Machine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
+import type { QueueSettings } from "../core/queue.ts";
 import { errorOf } from "../errors.ts";
 import type { QueuesLog, QueuesOptions, Sessions } from "../options.ts";
 import { AckBatcher, closingMs } from "./ack-batcher.ts";
@@ -14,9 +15,13 @@ export interface Receiver extends Wanted {
   readonly receive: (message: HeldMessage<unknown>) => void;
   /** Called if the queue has no message now. */
   readonly none?: () => void;
+  /** Called if the group has taken a message back from this receiver, because it was held for too long. */
+  readonly overdue?: (message: HeldMessage<unknown>) => void;
   /** Called if there will be no more messages. */
   readonly fail: (error: Error) => void;
 }
+
+const timedMin = 100;
 
 /**
  * Receives this node's messages. Each receiver is announced to the group once per session. The group then delivers messages as
@@ -31,6 +36,15 @@ export class Inbox {
   readonly #receivers: SessionRequests<Receiver>;
   readonly acks: AckBatcher;
   readonly #held: Map<number, HeldMessage<unknown>> = new Map();
+  /** Deliveries with a time limit, until the group has ended them. */
+  readonly #timed: Map<number, { readonly held: HeldMessage<unknown>; readonly receiver: Receiver }> =
+    new Map();
+  /** The size of `#timed` at which the deliveries that have ended are removed from it. */
+  #timedMax = timedMin;
+  /** Reports that a held message was settled or lost. */
+  readonly #released: ChangeWaiter;
+  /** The consumers of `notify` that are open, or whose handlers still run. */
+  readonly consumers: Set<{ close(wait: Wait): Promise<void>; stop(): void }> = new Set();
   /** Messages that were delivered while this node did not know whether its session still existed. */
   #late: Message[] = [];
   #last = 0;
@@ -45,15 +59,18 @@ export class Inbox {
     this.#machine = machine;
     this.#log = log;
     this.#timeoutMs = timeoutMs;
+    this.#released = new ChangeWaiter(clock);
+    const supports = machine.version;
     this.#sessions = new SessionKeeper({
       log,
       clock,
       leaseMs,
       commands: {
-        open: () => ({ type: "open", client, epoch, leaseMs }),
+        open: () => ({ type: "open", client, epoch, leaseMs, supports }),
         opened: (result) => (result.refused === undefined ? result.values[0]! : errorOf(result, "")),
         // If this node's state is outdated, the node does not see its deliveries. So it lets its lease expire.
-        renew: (session) => (machine.state.turn >= this.#delivered ? { type: "renew", session } : undefined),
+        renew: (session) =>
+          machine.state.turn >= this.#delivered ? { type: "renew", session, supports } : undefined,
         renewed: (result) => (result.refused === undefined ? result.values[0]! : undefined),
         close: (session) => ({ type: "close", session }),
       },
@@ -68,6 +85,8 @@ export class Inbox {
         },
         ended: () => {
           this.#held.clear();
+          this.#timed.clear();
+          this.#released.onChange();
           this.#late = [];
         },
         refused: (error) => {
@@ -107,6 +126,10 @@ export class Inbox {
     return this.#held.size;
   }
 
+  settingsOf(queue: string): QueueSettings | undefined {
+    return this.#machine.state.queues.get(queue)?.settings;
+  }
+
   warn(text: string): void {
     this.#host.warn?.(text);
   }
@@ -122,6 +145,7 @@ export class Inbox {
   }
 
   async #announce(session: number, consumer: number, receiver: Receiver): Promise<void> {
+    if (this.#failure) return;
     const { queue, prefetch, wants, mayWait } = receiver;
     const command = { type: "consume", session, consumer, queue, prefetch, wants, mayWait } as const;
     const result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
@@ -151,6 +175,39 @@ export class Inbox {
     else this.#late.push(message);
   }
 
+  /** Must be called when the group has taken a message back from any node. */
+  onOverdue({ id, attempt }: Pick<Message, "id" | "attempt">): void {
+    const { held, receiver } = this.#timed.get(id) ?? {};
+    if (held?.attempt !== attempt) return;
+    this.#timed.delete(id);
+    this.#release(held);
+    held.timeOut();
+    receiver?.overdue?.(held);
+  }
+
+  /** Must be called when the state was replaced. */
+  onRestored(): void {
+    for (const { held } of this.#timed.values())
+      if (!held.isSettled && !this.#isCurrent(held)) this.onOverdue(held);
+  }
+
+  #isCurrent({ id, attempt }: HeldMessage<unknown>): boolean {
+    const message = this.#machine.state.messages.get(id);
+    return message?.attempt === attempt && message.session !== 0;
+  }
+
+  #release(message: HeldMessage<unknown>): void {
+    if (this.#held.get(message.id) === message) this.#held.delete(message.id);
+    this.#released.onChange();
+  }
+
+  #watch(held: HeldMessage<unknown>, receiver: Receiver): void {
+    this.#timed.set(held.id, { held, receiver });
+    if (this.#timed.size < this.#timedMax) return;
+    for (const [id, timed] of this.#timed) if (!this.#isCurrent(timed.held)) this.#timed.delete(id);
+    this.#timedMax = timedMin + 2 * this.#timed.size;
+  }
+
   /** Accepts late deliveries after a renewal, which confirms that messages still held by this session are valid. */
   #receiveLate(): void {
     for (const message of this.#late.splice(0)) {
@@ -161,9 +218,7 @@ export class Inbox {
 
   #receive(message: Message): void {
     const receiver = this.#receivers.get(message.consumer);
-    const held = new HeldMessage(message, this.acks, (ended) => {
-      if (this.#held.get(ended.id) === ended) this.#held.delete(ended.id);
-    });
+    const held = new HeldMessage(message, this.acks, (ended) => this.#release(ended));
     if (receiver === undefined) {
       // The receiver gave up before the message arrived. The group does not know this yet, or the `cancel` command was lost.
       void held.requeue().catch(() => {});
@@ -171,6 +226,7 @@ export class Inbox {
       return;
     }
     this.#held.set(message.id, held);
+    if (message.availableAt !== 0) this.#watch(held, receiver);
     if (receiver.wants === 1) this.#receivers.delete(message.consumer);
     receiver.receive(held);
   }
@@ -190,13 +246,35 @@ export class Inbox {
     );
   }
 
+  /** Takes no more messages, and waits until the held messages are settled. Interrupts those that remain after the wait. */
+  async drain({ signal, timeoutMs }: Wait & { readonly timeoutMs: number }, error: Error): Promise<void> {
+    const deadline = this.clock.now() + timeoutMs;
+    const closed = [...this.consumers].map((consumer) => consumer.close({ signal, timeoutMs }));
+    this.#failure ??= error;
+    for (const number of [...this.#receivers.numbers]) {
+      const receiver = this.#receivers.get(number)!;
+      void this.cancel(number);
+      receiver.fail(error);
+    }
+    await Promise.all(closed);
+    // The remaining messages came from `get`, `poll` or a loop.
+    while (this.#held.size > 0 && !signal?.aborted && this.clock.now() < deadline)
+      await this.#released.next([signal], deadline);
+    for (const message of [...this.#held.values()]) message.interrupt().catch(() => {});
+  }
+
   async close(error: () => Error): Promise<void> {
     this.#failure = error();
     this.#failAll(this.#failure);
+    for (const consumer of this.consumers) consumer.stop();
     // Tries to settle the remaining deliveries, for as long as an election may take.
     const settlingMs = Math.min(2 * closingMs, this.#timeoutMs);
     await waitForGroup(this.#host, this.#log, settlingMs, () => this.acks.sent(), settlingMs);
     this.acks.close(error);
+    // Other nodes get the remaining messages now.
+    for (const message of this.#held.values()) message.lose();
+    this.#held.clear();
+    this.#released.onChange();
     await waitForGroup(this.#host, this.#log, closingMs, () => this.#sessions.close(closingMs));
   }
 }

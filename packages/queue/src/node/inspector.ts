@@ -14,6 +14,7 @@ import {
   states,
 } from "../core/inspection.ts";
 import { type Death, placeOf } from "../core/message.ts";
+import { unlimited } from "../core/queue.ts";
 import { NoQueueError } from "../errors.ts";
 import {
   checkId,
@@ -59,6 +60,10 @@ export interface MessageInfo<Body = unknown> {
   readonly dueInMs: number | undefined;
   /** The node that holds the message. */
   readonly heldBy: string | undefined;
+  /** For a child in a flow: the id of the message that waits for it. */
+  readonly parent?: number;
+  /** For a parent in a flow: how many of its children have not ended. */
+  readonly childrenLeft?: number;
 }
 
 export interface MessagesPage<Body = unknown> {
@@ -105,8 +110,13 @@ export class Inspector {
   }
 
   async options(queue: string, read: ReadOptions): Promise<Required<QueueOptions>> {
-    const { subjects = [], forwards: _, ...settings } = (await this.#describe(queue, read)).settings;
-    return { ...settings, subjects: [...subjects] };
+    const {
+      subjects = [],
+      forwards: _,
+      ageingSince: __,
+      ...settings
+    } = (await this.#describe(queue, read)).settings;
+    return { ...unlimited, ...settings, subjects: [...subjects] } as Required<QueueOptions>;
   }
 
   async queues({ after, limit, search, ...read }: ListQueuesOptions): Promise<QueuesPage> {
@@ -126,10 +136,12 @@ export class Inspector {
 
   async messages(
     queue: string,
-    { state, after, limit, ...read }: ListMessagesOptions,
+    { state, key, after, limit, ...read }: ListMessagesOptions,
   ): Promise<MessagesPage> {
     const page = chooseOptions("list", { after, limit }, pageTable);
-    const query = { queue, wanted: statesOf(state), after: cursorOf(page.after), limit: page.limit };
+    if (key !== undefined && typeof key !== "string")
+      throw new OptionError(`key must be a string, not ${String(key)}.`);
+    const query = { queue, key, wanted: statesOf(state), after: cursorOf(page.after), limit: page.limit };
     const found = await this.#read({ type: "list-messages", ...query }, read);
     if (found === null) throw new NoQueueError(queue);
     const { messages, next } = found;
@@ -176,6 +188,8 @@ export class Inspector {
       putAt: putAt === 0 ? undefined : new Date(putAt),
       dueInMs: state === "held" || availableAt === 0 ? undefined : leftMs,
       heldBy,
+      ...(message.parent !== 0 && { parent: message.parent }),
+      ...(message.children !== null && { childrenLeft: message.children.left }),
     };
   }
 }

@@ -1,13 +1,15 @@
 import { OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { endsWithin } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
 import type { Command, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import type { Operation } from "../core/operations.ts";
+import type { Addition, Operation } from "../core/operations.ts";
 import { NoQueueError, valuesOf } from "../errors.ts";
 import {
   checkDelay,
   checkId,
+  checkKeyOrder,
   checkName,
   checkWait,
   type ListMessagesOptions,
@@ -20,6 +22,7 @@ import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
 import type { Producer } from "./producer.ts";
+import type { Upgrade } from "./upgrade.ts";
 import { type Consumer, type Handler, Worker } from "./worker.ts";
 
 /** A message that `peek` has found. */
@@ -61,7 +64,7 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
   /** Moves up to 1,000 messages to another queue, where they have no failures. Skips and returns ids like `delete`. */
   move(ids: readonly number[], to: string, wait?: Wait): Promise<readonly number[]>;
   /** Makes a message due after `delayMs` from now. Returns false if the message is held or not in this queue. */
-  reschedule(id: number, delayMs: number, wait?: Wait): Promise<boolean>;
+  reschedule(id: number, delayMs: number, options?: Wait & Pick<PutOptions, "keyOrder">): Promise<boolean>;
   /** Deletes all waiting messages, and returns their number. Messages that consumers hold are not affected. */
   purge(wait?: Wait): Promise<number>;
   /** Moves all waiting messages to another queue, for instance to retry dead letters, and returns their number. */
@@ -77,6 +80,7 @@ export interface QueueParts {
   readonly inbox: Inbox;
   readonly producer: Producer;
   readonly inspector: Inspector;
+  readonly upgrade: Upgrade;
   readonly timeoutMs: number;
 }
 
@@ -149,7 +153,11 @@ export class NamedQueue<Body> implements Queue<Body> {
       const message = (await this.get()) as HeldMessage<Body>;
       try {
         yield message;
-        if (!message.isSettled) await message.acknowledge();
+        // A step that took too long fails its message, not the loop.
+        if (!message.isSettled)
+          await message.acknowledge().catch((error) => {
+            if (!message.isOverdue) throw error;
+          });
       } finally {
         if (!message.isSettled) await message.reject({ reason: "the loop was left" }).catch(() => {});
       }
@@ -204,10 +212,30 @@ export class NamedQueue<Body> implements Queue<Body> {
     return this.#operate({ type: "move-messages", queue: this.name, version: 2, ids, to }, wait);
   }
 
-  async reschedule(id: number, delayMs: number, wait: Wait = {}): Promise<boolean> {
+  async reschedule(
+    id: number,
+    delayMs: number,
+    options: Wait & Pick<PutOptions, "keyOrder"> = {},
+  ): Promise<boolean> {
+    const { keyOrder, signal, timeoutMs = this.#parts.timeoutMs } = options;
+    checkId(id);
     checkDelay(delayMs);
-    const operation: Operation = { type: "reschedule", queue: this.name, version: 2, ids: [id], delayMs };
-    return (await this.#operate(operation, wait)).length > 0;
+    checkKeyOrder(keyOrder);
+    const {
+      log,
+      upgrade,
+      inbox: { clock },
+    } = this.#parts;
+    const deadline = clock.now() + timeoutMs;
+    const attempt = keyOrder === "due" ? upgrade.request() : undefined;
+    if (attempt) await endsWithin(clock, attempt, { signal, timeoutMs });
+    const about = { queue: this.name, delayMs, at: Math.round(clock.wall()) };
+    const command: Operation | Addition =
+      keyOrder === "due" && upgrade.isDone
+        ? { type: "set-aside", version: 3, id, ...about }
+        : { type: "reschedule", version: 2, ids: [id], ...about };
+    const wait = { signal, timeoutMs: attempt ? Math.max(0, deadline - clock.now()) : timeoutMs };
+    return valuesOf(await log.propose(command as unknown as Command, wait), this.name).length > 0;
   }
 
   async #operate(operation: Operation, wait: Wait): Promise<readonly number[]> {

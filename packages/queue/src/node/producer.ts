@@ -1,33 +1,33 @@
-import { type Clock, TimeoutError, type Wait, Waiting } from "@coterie/host";
+import { type Clock, TimeoutError, type Wait } from "@coterie/host";
 import type { ReplicatedLog, Session } from "@coterie/log-engine";
-import { ChangeWaiter } from "@coterie/service-kit";
-import { SessionExpiredError, values } from "@coterie/state-machine";
+import { Admission, ChangeWaiter } from "@coterie/service-kit";
+import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Machine } from "../core/machine.ts";
 import { QueueFullError, valuesOf } from "../errors.ts";
-import { checkPut, type PutOptions, type QueuesLog } from "../options.ts";
+import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
+import { afterWait, flowPutsOf, type PutCommand, putsOf } from "./put-commands.ts";
+import { type Lack, Room } from "./room.ts";
+import { Upgrade } from "./upgrade.ts";
 
-const bodies = values<unknown>();
-
-/** Throws `OptionError`, and an error if a body cannot be encoded. */
-function putsOf(all: readonly unknown[], options: PutOptions): Put[] {
-  checkPut(options);
-  const { key, priority, delayMs, ttlMs, id } = options;
-  const about = { key, priority, delayMs, ttlMs, id };
-  const given = Object.fromEntries(Object.entries(about).filter(([, value]) => value !== undefined));
-  return all.map((body) => ({ ...given, body: bodies.encode(body) }));
-}
+/** How many puts this node passes to the log at a time, and their size. The others wait here. */
+const running = { countMax: 2_048, bytesMax: 8_388_608 };
+const waitingMax = 1_000_000;
 
 /** The remaining time of a put. */
 type LeftWait = Wait & { readonly timeoutMs: number };
 
 type SessionsLog = ReplicatedLog<Command, Result, Query, Answer>;
 
-/** A put that waits for room. */
-interface Waiter {
-  readonly number: number;
-  readonly bytes: number;
+/** A call that adds messages. */
+interface Call {
+  /** The queue or subject, for errors. */
+  readonly name: string;
+  readonly command: PutCommand;
+  readonly messages: readonly (Put & { readonly queue?: string })[];
+  /** The queues that get messages. */
+  readonly queues: () => Iterable<string>;
 }
 
 /**
@@ -39,65 +39,114 @@ export class Producer {
   readonly #machine: Machine;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  readonly #room: Waiting<void>;
-  readonly #waiters: Map<string, Waiter[]> = new Map();
+  readonly #upgrade: Upgrade;
+  readonly #admission: Admission;
+  readonly #room: Room;
   #session: Session<Command, Result> | undefined;
   #isOpening = false;
   /** Reports that an attempt to open the session has ended. */
   readonly #opened: ChangeWaiter;
-  #last = 0;
-  #closed: (() => Error) | undefined;
 
-  constructor(log: QueuesLog, machine: Machine, clock: Clock, timeoutMs: number) {
+  constructor(
+    log: QueuesLog,
+    machine: Machine,
+    clock: Clock,
+    timeoutMs: number,
+    upgrade: Upgrade = new Upgrade(log, machine, clock, timeoutMs),
+  ) {
     this.#log = log;
     this.#machine = machine;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
-    this.#room = new Waiting(clock);
+    this.#upgrade = upgrade;
+    const timedOut = (ms: number): Error =>
+      new TimeoutError(
+        `The put was not sent within ${Math.round(ms)} ms: is a majority of the voters up? Nothing was added.`,
+        { mayCommit: false },
+      );
+    this.#admission = new Admission(clock, { ...running, waitingMax, timeoutMs, timedOut });
+    this.#room = new Room(machine, clock);
     this.#opened = new ChangeWaiter(clock);
   }
 
   /** Resolves with the messages' numbers once a majority has them on disk. */
   put(queue: string, all: readonly unknown[], options: PutOptions): Promise<readonly number[]> {
-    const messages = putsOf(all, options);
-    return this.#whenThereIsRoom(
-      { type: "put", queue, messages, at: this.#wall() },
-      messages,
-      queue,
-      options,
-    );
+    const at = this.#wall();
+    const messages = putsOf(all, options, at);
+    const command = { type: "put", queue, messages, at } as const;
+    return this.#whenThereIsRoom({ name: queue, command, messages, queues: () => [queue] }, options);
   }
 
   /** Puts one message into all queues that subscribe to its subject. */
   publish(subject: string, body: unknown, options: PutOptions): Promise<readonly number[]> {
-    const [put] = putsOf([body], options);
-    const message = { ...put!, subject };
-    return this.#whenThereIsRoom({ type: "publish", message, at: this.#wall() }, [message], subject, options);
+    const at = this.#wall();
+    const message = { ...putsOf([body], options, at)[0]!, subject };
+    const command = { type: "publish", message, at } as const;
+    const queues = (): string[] => this.#machine.state.queuesFor(subject).map(({ name }) => name);
+    return this.#whenThereIsRoom({ name: subject, command, messages: [message], queues }, options);
+  }
+
+  /** `nameHere` returns the name that a queue has in this cluster. */
+  putFlows(
+    all: readonly Flow[],
+    options: PutOptions,
+    nameHere: (queue: string) => string,
+  ): Promise<readonly number[]> {
+    checkPut(options);
+    const at = this.#wall();
+    const flows = flowPutsOf(all, at).map((flow) =>
+      flow.map((put) => ({ ...put, queue: nameHere(put.queue) })),
+    );
+    const messages = flows.flat();
+    const command = { type: "put-flows", version: 3, flows, at } as const;
+    const queues = (): Set<string> => new Set(messages.map(({ queue }) => queue));
+    return this.#whenThereIsRoom({ name: messages[0]!.queue, command, messages, queues }, options);
   }
 
   #wall(): number {
     return Math.round(this.#clock.wall());
   }
 
-  async #whenThereIsRoom(
-    command: Command,
-    messages: readonly Put[],
-    name: string,
-    { signal, timeoutMs = this.#timeoutMs, whenFull }: PutOptions,
-  ): Promise<readonly number[]> {
-    const deadline = this.#clock.now() + timeoutMs;
+  async #whenThereIsRoom(call: Call, options: PutOptions): Promise<readonly number[]> {
+    const { signal, timeoutMs = this.#timeoutMs, whenFull } = options;
+    const { name, messages } = call;
+    const since = this.#clock.now();
+    let deadline = since + timeoutMs;
     const left = (): LeftWait => ({ signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) });
-    const bytes = messages.reduce((sum, { body }) => sum + body.length + limits.messageBytes, 0);
-    for (;;) {
-      const result = await this.#propose(command, left).catch((error) => {
+    const attempt = async (until: number): Promise<Result | Lack> => {
+      deadline = until;
+      return (
+        this.#room.lackForDeadLetters(call.queues()) ??
+        this.#propose(this.#commandOf(call, this.#clock.now() - since), left)
+      );
+    };
+    this.#prepare(messages);
+    for (let wait: Wait = options; ; wait = left()) {
+      const result = await this.#admission.run(attempt, bytesOf(messages), wait).catch((error) => {
         // The next put may use the room that this one has waited for.
         this.onChange();
         return advise(error, timeoutMs);
       });
-      const isFull = result.refused === "full" && result.what === "queue" && bytes <= result.limit;
-      if (!isFull || whenFull === "refuse") return valuesOf(result, name);
-      await this.#waitForRoom(result.queue ?? name, bytes, result.limit, left());
+      const lack = "lacks" in result ? result : lackOf(result, call);
+      if (lack === undefined) return valuesOf(result as Result, name);
+      if (whenFull === "refuse") throw new QueueFullError(lack.queue, lack.lacks, lack.limit);
+      await this.#room.wait(lack, left());
     }
+  }
+
+  /** Ids, delays and `keyOrder` work better with version 3. All puts wait for the upgrade, so that they stay in order. */
+  #prepare(messages: readonly Put[]): void {
+    if (this.#upgrade.isDone || !messages.some(({ id, delayMs }) => id !== undefined || delayMs)) return;
+    const attempt = this.#upgrade.request();
+    if (attempt === undefined) return;
+    this.#admission.pause();
+    void attempt.then(() => this.#admission.resume());
+  }
+
+  #commandOf({ command: original, messages }: Call, waitedMs: number): Command {
+    const command = waitedMs >= 1 ? afterWait(original, Math.floor(waitedMs)) : original;
+    const isNew = this.#upgrade.isDone && messages.some(({ id, isAside }) => id !== undefined || isAside);
+    return (isNew ? { ...command, version: 3 } : command) as Command;
   }
 
   async #propose(command: Command, left: () => LeftWait): Promise<Result> {
@@ -136,45 +185,27 @@ export class Producer {
     }
   }
 
-  async #waitForRoom(queue: string, bytes: number, limit: number, wait: LeftWait): Promise<void> {
-    if (this.#closed) throw this.#closed();
-    const number = ++this.#last;
-    const waiters = this.#waiters.get(queue) ?? [];
-    this.#waiters.set(queue, waiters);
-    const waiter = { number, bytes };
-    waiters.push(waiter);
-    const timedOut = (): Error => new QueueFullError(queue, "queue", limit);
-    try {
-      const room = this.#room.wait(number, wait, wait.timeoutMs, { timedOut });
-      // There may already be room again.
-      this.onChange();
-      await room;
-    } finally {
-      const at = waiters.indexOf(waiter);
-      if (at >= 0) waiters.splice(at, 1);
-      if (waiters.length === 0) this.#waiters.delete(queue);
-      // The next put may need less room.
-      else if (at >= 0) this.onChange();
-    }
-  }
-
   /** Must be called whenever the state has changed. */
   onChange(): void {
-    for (const [name, waiters] of this.#waiters) {
-      const queue = this.#machine.state.queues.get(name);
-      let room = queue === undefined ? Number.POSITIVE_INFINITY : queue.settings.bytesMax - queue.bytes;
-      while (waiters.length > 0 && waiters[0]!.bytes <= room) {
-        const { number, bytes } = waiters.shift()!;
-        room -= bytes;
-        this.#room.answer(number, undefined);
-      }
-    }
+    this.#room.onChange();
   }
 
   close(error: () => Error): void {
-    this.#closed = error;
-    this.#room.refuseAll(error);
+    this.#admission.close(error);
+    this.#room.close(error);
   }
+}
+
+function bytesOf(messages: readonly Put[]): number {
+  return messages.reduce((sum, { body }) => sum + body.length + limits.messageBytes, 0);
+}
+
+/** Undefined unless the call was refused for lack of room, and would fit into an empty queue. */
+function lackOf(result: Result, { name, messages }: Call): Lack | undefined {
+  if (result.refused !== "full" || (result.what !== "queue" && result.what !== "group")) return undefined;
+  const { what, limit, queue = name } = result;
+  const bytes = bytesOf(messages.filter((put) => what === "group" || (put.queue ?? queue) === queue));
+  return bytes <= limit ? { lacks: what, queue, limit, bytes } : undefined;
 }
 
 /** Replaces the advice in a log error, which is about commands, not messages. The error keeps its class and its code. */

@@ -3,6 +3,7 @@ import {
   chooseOptions,
   Events,
   type Host,
+  OptionError,
   StoppedError,
   type Wait,
   Waiting,
@@ -11,12 +12,16 @@ import type { ReadOptions } from "@coterie/log-engine";
 import { LogClock, openGroup } from "@coterie/service-kit";
 import type { Found } from "../core/commands.ts";
 import { Machine } from "../core/machine.ts";
-import { valuesOf } from "../errors.ts";
+import { unlimited } from "../core/queue.ts";
+import { QueueElsewhereError, valuesOf } from "../errors.ts";
 import {
+  checkClose,
   checkId,
   checkName,
   checkSubject,
   chooseQueueOptions,
+  type Flow,
+  type FlowOptions,
   type ListQueuesOptions,
   type PutOptions,
   type QueueOptions,
@@ -25,11 +30,13 @@ import {
   queuesTable,
 } from "../options.ts";
 import { Clusters } from "./clusters.ts";
+import { Downtime } from "./downtime.ts";
 import { Forwarder } from "./forwarder.ts";
 import { Inbox } from "./inbox.ts";
 import { Inspector, type MessageInfo, type QueuesPage } from "./inspector.ts";
 import { NamedQueue, type Queue, type QueueParts } from "./named-queue.ts";
 import { Producer } from "./producer.ts";
+import { Upgrade } from "./upgrade.ts";
 
 /** One node's access to the queues of a group. */
 export interface Queues extends AsyncDisposable {
@@ -47,6 +54,11 @@ export interface Queues extends AsyncDisposable {
    * the numbers of the copies once a majority has them on disk; the list is empty if no queue matches. Throws like `put`.
    */
   publish(subject: string, body: unknown, options?: PutOptions): Promise<readonly number[]>;
+  /**
+   * Puts a message with the messages that it waits for, or a list of such flows: all or none. Resolves with the numbers of the
+   * messages, each parent before its children. The queues must exist. Throws like `put`.
+   */
+  putFlow(flow: Flow | readonly Flow[], options?: FlowOptions): Promise<readonly number[]>;
   /** Finds a message; null if it was acknowledged or deleted. */
   find(id: number, options?: ReadOptions): Promise<Found | null>;
   /** Returns a message with its body and state; null if it was acknowledged or deleted. */
@@ -58,6 +70,12 @@ export interface Queues extends AsyncDisposable {
   /** Calls the listener whenever this node has applied a change to the queues. Returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
   metrics(): Readonly<Record<string, number>>;
+  /**
+   * Takes no more messages, waits until this node has finished those that it holds, and disposes of the queues. After
+   * `timeoutMs`, or when the signal is aborted, it aborts the signals of the remaining messages and requeues them without a
+   * failure. The default timeout is that of `createQueues`. Disposing does not wait for handlers.
+   */
+  close(wait?: Wait): Promise<void>;
 }
 
 /**
@@ -85,6 +103,7 @@ export class QueuesNode implements Queues {
   readonly #logClock: LogClock<{ readonly type: "tick" }>;
   readonly #clusters: Clusters;
   readonly #forwarder: Forwarder;
+  readonly #downtime: Downtime;
   readonly #followers: Disposable | undefined;
   readonly #measured: () => void;
   readonly #events: Events<{ change: undefined }> = new Events();
@@ -104,14 +123,20 @@ export class QueuesNode implements Queues {
     this.#machine = machine;
     this.#followers = followers;
     const inbox = new Inbox(host, machine, log, options);
-    const producer = new Producer(log, machine, clock, timeoutMs);
+    const upgrade = new Upgrade(log, machine, clock, timeoutMs);
+    const producer = new Producer(log, machine, clock, timeoutMs, upgrade);
     const inspector = new Inspector(log, clock, machine.state.time);
-    this.#parts = { log, gets: new Waiting(clock), inbox, producer, inspector, timeoutMs };
+    this.#parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
     this.#logClock = new LogClock(host, log, { type: "tick" }, () => machine.state);
     this.#clusters = new Clusters(host, log, options);
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => inbox.onDelivered(message);
+    machine.onOverdue = (message) => inbox.onOverdue(message);
+    machine.onRestored = () => inbox.onRestored();
+    this.#downtime = new Downtime(host, machine, log, upgrade);
+    if (options.votes) void this.#downtime.start();
     machine.onChange = () => {
+      this.#downtime.onChange();
       producer.onChange();
       inspector.onChange(machine.state.time);
       this.#logClock.onChange();
@@ -133,10 +158,30 @@ export class QueuesNode implements Queues {
       await this.open(settings.deadLetters, wait);
     if (!this.#has(name, settings)) {
       const complete = { ...defaults, ...this.#clusters.forwardingOf(name) };
-      const command = { type: "open-queue", queue: name, settings, defaults: complete } as const;
+      const command = {
+        type: "open-queue",
+        queue: name,
+        defaults: complete,
+        ...this.#versioned(name, settings),
+      } as const;
       valuesOf(await this.log.propose(command, wait), name);
     }
     return new NamedQueue<Body>(name, this.#parts);
+  }
+
+  /** Settings of version 3 need all members. So the command has them only if it changes them. */
+  #versioned(
+    name: string,
+    settings: QueueOptions,
+  ): { readonly settings: QueueOptions; readonly version?: 3 } {
+    const { isUpgraded } = this.#machine.state;
+    const added = Object.entries(settings).filter(([option]) => option in unlimited);
+    const isUsed = added.some(([option, value]) => value !== unlimited[option as keyof typeof unlimited]);
+    if (isUsed && this.#clusters.isElsewhere(name)) throw new QueueElsewhereError(name);
+    if (added.length > 0 && (isUsed || isUpgraded)) return { settings, version: 3 };
+    return {
+      settings: Object.fromEntries(Object.entries(settings).filter(([option]) => !(option in unlimited))),
+    };
   }
 
   existing<Body>(name: string): Queue<Body> {
@@ -149,13 +194,26 @@ export class QueuesNode implements Queues {
     return this.#parts.producer.publish(subject, body, options);
   }
 
+  async putFlow(
+    flow: Flow | readonly Flow[],
+    { id, ...options }: FlowOptions = {},
+  ): Promise<readonly number[]> {
+    const isList = Array.isArray(flow);
+    if (isList && id !== undefined)
+      throw new OptionError("A list of flows takes no id: give each flow its own.");
+    const flows: readonly Flow[] = isList ? flow : [id === undefined ? flow : { ...flow, id }];
+    if (flows.length === 0) return [];
+    return this.#parts.producer.putFlows(flows, options, (name) => this.#clusters.nameHere(name));
+  }
+
   /** Whether the queue already exists with these settings, so that no command is needed. */
   #has(name: string, settings: QueueOptions): boolean {
     const current = this.#machine.state.queues.get(name)?.settings;
     if (current === undefined || (current.forwards === undefined && this.#clusters.isElsewhere(name)))
       return false;
+    const complete = { ...unlimited, ...current };
     return Object.entries(settings).every(
-      ([option, value]) => JSON.stringify(current[option as keyof QueueOptions]) === JSON.stringify(value),
+      ([option, value]) => JSON.stringify(complete[option as keyof QueueOptions]) === JSON.stringify(value),
     );
   }
 
@@ -202,13 +260,21 @@ export class QueuesNode implements Queues {
     return { ...this.log.metrics(), ...this.#numbers() };
   }
 
+  async close(wait: Wait = {}): Promise<void> {
+    checkClose(wait);
+    const { signal, timeoutMs = this.#parts.timeoutMs } = wait;
+    if (this.#closing === undefined) await this.#parts.inbox.drain({ signal, timeoutMs }, closedError());
+    await this[Symbol.asyncDispose]();
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
   }
 
   async #close(): Promise<void> {
-    const error = (): Error => new StoppedError("The queues were closed on this node.");
+    const error = closedError;
+    this.#downtime.close();
     this.#logClock.close();
     this.#forwarder.close();
     this.#clusters[Symbol.dispose]();
@@ -219,4 +285,8 @@ export class QueuesNode implements Queues {
     this.#followers?.[Symbol.dispose]();
     await this.log[Symbol.asyncDispose]();
   }
+}
+
+function closedError(): Error {
+  return new StoppedError("The queues were closed on this node.");
 }

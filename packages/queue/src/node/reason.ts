@@ -1,5 +1,6 @@
-import { errorText } from "@coterie/host";
+import { errorText, guarded, OptionError } from "@coterie/host";
 import { limits } from "../core/limits.ts";
+import type { NotifyOptions, RejectOptions } from "../options.ts";
 
 /** The maximum length of a thrown error's text in a warning. */
 const warningLengthMax = 8_000;
@@ -19,4 +20,24 @@ export function warningOf(thrown: unknown): string {
   const text = errorText(thrown, "stack");
   const half = warningLengthMax / 2;
   return text.length > 2 * half ? `${text.slice(0, half)} … ${text.slice(-half)}` : text;
+}
+
+/**
+ * The options of `reject` for an error of a handler. If `retryAfterMs` throws or returns no delay, the process prints a warning,
+ * and the queue's back-off applies.
+ */
+export function rejectionOf<Message>(
+  error: unknown,
+  message: Message,
+  retryAfterMs?: NotifyOptions<Message>["retryAfterMs"],
+): RejectOptions {
+  let chosen: number | undefined;
+  guarded("retryAfterMs", () => {
+    const ms: unknown = retryAfterMs?.(error, message);
+    if (ms instanceof Promise) ms.catch(() => {});
+    if (ms !== undefined && !(typeof ms === "number" && ms >= 0))
+      throw new OptionError(`retryAfterMs must return a number from 0 on or undefined, not ${String(ms)}.`);
+    chosen = ms;
+  });
+  return { reason: reasonOf(error), retryAfterMs: chosen };
 }

@@ -1,9 +1,13 @@
-import { chooseOptions, guarded, OptionError, StoppedError, type Wait } from "@coterie/host";
+import { type Cancel, chooseOptions, guarded, OptionError, StoppedError, type Wait } from "@coterie/host";
 import { endsWithin } from "@coterie/service-kit";
+import { hasLimits } from "../core/queue.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
-import { reasonOf, warningOf } from "./reason.ts";
+import { rejectionOf, warningOf } from "./reason.ts";
+
+/** The longest time for which a message with a time limit waits on this node for a handler to end. */
+const patienceMs = 1_000;
 
 /** Processes a message. */
 export type Handler<Body> = (message: Delivery<Body>) => unknown;
@@ -33,7 +37,15 @@ export class Worker<Body> implements Consumer {
   readonly #handler: Handler<Body>;
   readonly #concurrency: number;
   readonly #onError: NotifyOptions<Delivery<Body>>["onError"];
-  readonly #number: number;
+  readonly #retryAfterMs: NotifyOptions<Delivery<Body>>["retryAfterMs"];
+  readonly #queue: string;
+  readonly #prefetch: number;
+  /** The current receiver. */
+  #number: number | undefined;
+  /** Whether the worker asks for one message at a time, because a handler runs whose message the group no longer counts. */
+  #isCrowded = false;
+  /** Cancels the return of messages that cannot be started. */
+  #keep: Cancel | undefined;
   readonly #running: Map<Promise<void>, HeldMessage<Body>> = new Map();
   #waiting: HeldMessage<Body>[] = [];
   readonly #ended = Promise.withResolvers<void>();
@@ -44,7 +56,11 @@ export class Worker<Body> implements Consumer {
   #warned = "";
 
   constructor(inbox: Inbox, queue: string, handler: Handler<Body>, options: NotifyOptions<Delivery<Body>>) {
-    const { onError, ...numbers } = options;
+    const { onError, retryAfterMs, ...numbers } = options;
+    if (retryAfterMs !== undefined && typeof retryAfterMs !== "function")
+      throw new OptionError(
+        `retryAfterMs must be a function that returns a delay, not ${String(retryAfterMs)}.`,
+      );
     if (typeof handler !== "function")
       throw new OptionError(`The handler must be a function, not ${String(handler)}.`);
     const { concurrency, prefetch } = chooseOptions("notify", numbers, notifyTable);
@@ -52,22 +68,76 @@ export class Worker<Body> implements Consumer {
     this.#handler = handler;
     this.#concurrency = concurrency;
     this.#onError = onError;
-    this.#number = inbox.add({
-      queue,
-      prefetch: Math.max(concurrency, prefetch),
-      wants: Number.POSITIVE_INFINITY,
+    this.#retryAfterMs = retryAfterMs;
+    this.#queue = queue;
+    this.#prefetch = Math.max(concurrency, prefetch);
+    inbox.consumers.add(this);
+    this.#ask();
+  }
+
+  /** Adds a receiver if there is none, and the worker can take a message. */
+  #ask(): void {
+    if (this.#isCrowded && this.#running.size === 0) {
+      this.#isCrowded = false;
+      void this.#cancel();
+    }
+    if (this.#number !== undefined || this.#cancelled || this.#running.size >= this.#concurrency) return;
+    const isSingle = this.#isCrowded;
+    // The time of a message that waits on this node would run, or the message would count against a limit.
+    const settings = this.#inbox.settingsOf(this.#queue);
+    const isLimited = settings !== undefined && (Number.isFinite(settings.holdMsMax) || hasLimits(settings));
+    const prefetch = isLimited ? this.#concurrency : this.#prefetch;
+    this.#number = this.#inbox.add({
+      queue: this.#queue,
+      prefetch: isSingle ? 1 : prefetch,
+      wants: isSingle ? 1 : Number.POSITIVE_INFINITY,
       mayWait: true,
       receive: (message) => {
-        this.#waiting.push(message as HeldMessage<Body>);
-        this.#next();
+        if (isSingle) this.#number = undefined;
+        this.#receive(message as HeldMessage<Body>);
       },
+      overdue: ({ id }) =>
+        this.#warn(
+          "overdue",
+          `The handler of ${this.#queue} has exceeded holdMsMax with message ${id}, which counts as a failure. The handler counts against concurrency until it ends: make it stop when its signal is aborted.`,
+        ),
       fail: (error) => {
-        if (!(error instanceof StoppedError)) return this.#ended.reject(error);
-        // Other nodes get the messages now, so the handlers must be told to stop.
-        this.#interrupt();
-        this.#ended.resolve();
+        if (error instanceof StoppedError) return this.stop();
+        this.#cancelled ??= Promise.resolve();
+        if (this.#running.size === 0) this.#inbox.consumers.delete(this);
+        this.#ended.reject(error);
       },
     });
+  }
+
+  #receive(message: HeldMessage<Body>): void {
+    this.#waiting.push(message);
+    this.#next();
+    if (this.#waiting.length === 0) return;
+    const holdMsMax = this.#inbox.settingsOf(this.#queue)?.holdMsMax ?? Number.POSITIVE_INFINITY;
+    if (holdMsMax === Number.POSITIVE_INFINITY) return;
+    // The time of waiting messages runs. They go back to the queue, unless a handler is about to end.
+    const { clock } = this.#inbox;
+    this.#keep ??= clock.wake(clock.now() + Math.min(patienceMs, holdMsMax / 20), () => {
+      this.#isCrowded = true;
+      void this.#cancel();
+    });
+  }
+
+  /** Removes the receiver, and requeues the messages that have not been started. */
+  async #cancel(): Promise<void> {
+    const number = this.#number;
+    const waiting = this.#waiting.splice(0);
+    this.#number = undefined;
+    this.#stopTimer();
+    const cancelled = number === undefined ? undefined : this.#inbox.cancel(number);
+    for (const message of waiting) message.requeue().catch(() => {});
+    await cancelled;
+  }
+
+  #stopTimer(): void {
+    this.#keep?.();
+    this.#keep = undefined;
   }
 
   get running(): number {
@@ -83,6 +153,8 @@ export class Worker<Body> implements Consumer {
       });
       this.#running.set(handled, message);
     }
+    if (this.#waiting.length === 0) this.#stopTimer();
+    this.#ask();
   }
 
   /** Does not wait for acknowledgements: `AckBatcher` repeats them until the group has applied them. */
@@ -93,35 +165,56 @@ export class Worker<Body> implements Consumer {
     // While the message waited on this node, it may have been redelivered to another node.
     if (message.isLost || !this.#inbox.isAlive) return void message.requeue().catch(() => {});
     try {
-      await this.#handler(message);
-      if (!message.isSettled) message.acknowledge().catch(() => {});
+      const result = await this.#handler(message);
+      if (!message.isSettled) message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
-      if (this.#onError === undefined) this.#warn(error, message);
-      else guarded("onError", () => this.#onError?.(error, message));
-      if (!message.isSettled) message.reject({ reason: reasonOf(error) }).catch(() => {});
+      this.#report(error, message);
+      if (!message.isSettled) message.reject(rejectionOf(error, message, this.#retryAfterMs)).catch(() => {});
     }
   }
 
-  /** Warns only once about a handler that keeps failing in the same way. */
-  #warn(error: unknown, { queue, id }: Delivery<Body>): void {
+  #report(error: unknown, message: Delivery<Body>): void {
+    const onError = this.#onError;
+    // A promise of `onError` that rejects must not end the process.
+    if (onError !== undefined)
+      return void (async () => onError(error, message))().catch((thrown) =>
+        guarded("onError", () => {
+          throw thrown;
+        }),
+      );
+    const { queue, id } = message;
     const what = warningOf(error);
-    if (what === this.#warned) return;
-    this.#warned = what;
-    this.#inbox.warn(
+    this.#warn(
+      what,
       `The handler of ${queue} threw an error for message ${id}, which is rejected. Pass onError to notify to handle each error. ${what}`,
     );
+  }
+
+  /** Warns only once about a handler that keeps failing in the same way. */
+  #warn(what: string, text: string): void {
+    if (what === this.#warned) return;
+    this.#warned = what;
+    this.#inbox.warn(text);
   }
 
   /** Stops receiving messages, requeues messages that have not been started, and waits for the running handlers. */
   async close(wait: Wait = {}): Promise<void> {
     checkClose(wait);
-    this.#cancelled ??= this.#inbox.cancel(this.#number);
-    for (const message of this.#waiting.splice(0)) message.requeue().catch(() => {});
+    this.#cancelled ??= this.#cancel();
     const done = Promise.all([this.#cancelled, ...this.#running.keys()]);
     // Another call may interrupt the handlers first.
     if (!(await endsWithin(this.#inbox.clock, Promise.race([done, this.#interrupted.promise]), wait)))
       this.#interrupt();
+    this.#inbox.consumers.delete(this);
+    this.#ended.resolve();
+  }
+
+  /** Ends the consumer because the queues have stopped. Other nodes get the messages now, so the handlers must be told. */
+  stop(): void {
+    this.#cancelled ??= this.#cancel();
+    this.#interrupt();
+    this.#inbox.consumers.delete(this);
     this.#ended.resolve();
   }
 

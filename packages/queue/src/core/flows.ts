@@ -1,0 +1,81 @@
+import type { Body } from "./body.ts";
+import type { Put, Result } from "./commands.ts";
+import { limits } from "./limits.ts";
+import type { Outcome } from "./message.ts";
+import { add, refusalOf } from "./puts.ts";
+import type { Queue } from "./queue.ts";
+import type { State } from "./state.ts";
+
+/** A message of a flow. */
+export interface FlowPut extends Put {
+  readonly queue: string;
+  /** The position of the parent in the flow, which is before that of the child. The root has no parent. */
+  readonly parent?: number;
+}
+
+/** The overhead of an outcome in addition to its result and reason. */
+const outcomeBytes = 50;
+
+/** Puts all flows or none. Skips a flow if its queue knows the id of its root. Returns the numbers of all messages. */
+export function putFlows(state: State, flows: readonly (readonly FlowPut[])[], at: number): Result {
+  const added = new Map<Queue, FlowPut[]>();
+  for (const flow of flows) {
+    const isKnown = state.queues.get(flow[0]!.queue)?.numberOf(flow[0]!.id) !== undefined;
+    for (const put of flow) {
+      const queue = state.queues.get(put.queue);
+      if (queue === undefined) return { refused: "no-queue", queue: put.queue };
+      if (queue.settings.forwards !== undefined && flow.length > 1)
+        return { refused: "elsewhere", queue: put.queue };
+      if (!added.has(queue)) added.set(queue, []);
+      if (!isKnown) added.get(queue)!.push(put);
+    }
+  }
+  return refusalOf(state, added) ?? { values: flows.flatMap((flow) => addFlow(state, flow, at)) };
+}
+
+/** The messages of a flow have consecutive numbers. */
+function addFlow(state: State, flow: readonly FlowPut[], at: number): number[] {
+  const known = state.queues.get(flow[0]!.queue)!.numberOf(flow[0]!.id);
+  if (known !== undefined) return flow.map((_, i) => known + i);
+  const first = state.lastId + 1;
+  const counts = flow.map(() => 0);
+  for (const { parent } of flow) if (parent !== undefined) counts[parent]!++;
+  return flow.map((put, i) => {
+    const left = counts[i]!;
+    return add(state, state.queues.get(put.queue)!, put, at, {
+      putId: put.id ?? "",
+      // A parent that held its key would wait for ever for a child with the same key.
+      isAside: left > 0 || put.isAside === true,
+      parent: put.parent === undefined ? 0 : first + put.parent,
+      children: left > 0 ? { left, outcomes: [], bytes: 0 } : null,
+    });
+  });
+}
+
+/** Records the outcomes of children in their parents. A separate step, because commands work on lists of message records. */
+export function tellParents(state: State): void {
+  if (state.ended.length === 0) return;
+  for (const [id, ended] of Map.groupBy(state.ended.splice(0), ({ parent }) => parent)) {
+    const parent = state.messages.get(id);
+    if (!parent?.children) continue;
+    let { bytes } = parent.children;
+    const outcomes = parent.children.outcomes.concat(
+      ended.map(({ outcome }) => {
+        const kept = bytes + sizeOf(outcome) <= limits.outcomesBytesMax ? outcome : withoutDetails(outcome);
+        bytes += sizeOf(kept);
+        return kept;
+      }),
+    );
+    state.update(parent, { children: { left: parent.children.left - ended.length, outcomes, bytes } });
+  }
+}
+
+function sizeOf({ result, reason }: Outcome): number {
+  return outcomeBytes + result.length + reason.length;
+}
+
+function withoutDetails(outcome: Outcome): Outcome {
+  if (outcome.result === "" && outcome.reason === "") return outcome;
+  // This text is part of the replicated state, so all releases must write the same text.
+  return { ...outcome, result: "" as Body, reason: "the outcomes of the children are too large" };
+}

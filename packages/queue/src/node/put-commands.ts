@@ -1,0 +1,58 @@
+import { OptionError } from "@coterie/host";
+import { values } from "@coterie/state-machine";
+import type { CommandOf, Put } from "../core/commands.ts";
+import type { FlowPut } from "../core/flows.ts";
+import { limits } from "../core/limits.ts";
+import type { Addition } from "../core/operations.ts";
+import { checkName, checkPut, type Flow, type PutOptions } from "../options.ts";
+
+/** The commands that add messages. */
+export type PutCommand = CommandOf<"put" | "publish"> | Extract<Addition, { readonly type: "put-flows" }>;
+
+const bodies = values<unknown>();
+
+/** `wall` is the time of the put. Throws `OptionError`, and an error if a body cannot be encoded. */
+export function putsOf(all: readonly unknown[], options: PutOptions, wall: number): Put[] {
+  checkPut(options);
+  const { key, priority, at, ttlMs, id, keyOrder } = options;
+  const delayMs = at === undefined ? options.delayMs : Math.max(0, at.getTime() - wall);
+  const isAside = keyOrder === "due" && key !== undefined && delayMs ? true : undefined;
+  const about = { key, priority, delayMs, ttlMs, id, isAside };
+  const given = Object.fromEntries(Object.entries(about).filter(([, value]) => value !== undefined));
+  return all.map((body) => ({ ...given, body: bodies.encode(body) }));
+}
+
+/** Lists the messages of each flow, each parent before its children. Throws like `putsOf`. */
+export function flowPutsOf(flows: readonly Flow[], wall: number): FlowPut[][] {
+  let count = 0;
+  return flows.map((root) => {
+    const puts: FlowPut[] = [];
+    const todo: [Flow, number | undefined][] = [[root, undefined]];
+    for (let next = todo.pop(); next !== undefined; next = todo.pop()) {
+      const [flow, parent] = next;
+      if (typeof flow !== "object" || flow === null)
+        throw new OptionError(`A flow must be an object with a queue and a body, not ${String(flow)}.`);
+      const { queue, body, children = [], ...options } = flow;
+      checkName(queue);
+      if (!Array.isArray(children))
+        throw new OptionError(`children must be a list, not ${String(children)}.`);
+      if (++count + todo.length + children.length > limits.putMax)
+        throw new OptionError(`putFlow takes at most ${limits.putMax} messages.`);
+      if (parent !== undefined && options.id !== undefined)
+        throw new OptionError("Only the root of a flow can have an id, which covers its children.");
+      for (const child of children.toReversed()) todo.push([child, puts.length]);
+      puts.push({ ...putsOf([body], options, wall)[0]!, queue, ...(parent !== undefined && { parent }) });
+    }
+    return puts;
+  });
+}
+
+/** Delays count from the call, so the time for which the call has waited is subtracted. */
+export function afterWait(command: PutCommand, waitedMs: number): PutCommand {
+  const shortened = <One extends Put>(put: One): One =>
+    put.delayMs ? { ...put, delayMs: Math.max(0, put.delayMs - waitedMs) } : put;
+  const at = command.at! + waitedMs;
+  if (command.type === "put") return { ...command, at, messages: command.messages.map(shortened) };
+  if (command.type === "publish") return { ...command, at, message: shortened(command.message) };
+  return { ...command, at, flows: command.flows.map((flow) => flow.map(shortened)) };
+}

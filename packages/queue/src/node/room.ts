@@ -1,0 +1,98 @@
+import { type Clock, type Wait, Waiting } from "@coterie/host";
+import { limits } from "../core/limits.ts";
+import type { Machine } from "../core/machine.ts";
+import { QueueFullError } from "../errors.ts";
+
+/** The room that a put needs. */
+export interface Lack {
+  /** What is full: the queue, the group, or the queue's dead-letter queue. */
+  readonly lacks: "queue" | "group" | "dead-letters";
+  readonly queue: string;
+  readonly limit: number;
+  readonly bytes: number;
+}
+
+/** A dead-letter queue inherits `bytesMax`. A small queue must not stop because of a few dead letters. */
+const deadLettersBytesMin = limits.bytesMax / 4;
+
+/** Lets puts wait for room, first come, first served. */
+export class Room {
+  readonly #machine: Machine;
+  readonly #callers: Waiting<void>;
+  /** The waiting puts by their numbers, for each thing that is full. */
+  readonly #lines: Map<string, Map<number, Lack>> = new Map();
+  #last = 0;
+  #closed: (() => Error) | undefined;
+
+  constructor(machine: Machine, clock: Clock) {
+    this.#machine = machine;
+    this.#callers = new Waiting(clock);
+  }
+
+  /**
+   * The group never refuses a dead letter, because that would lose it. So a queue takes no more messages while its dead-letter
+   * queue is full. Otherwise, the dead letters of one queue would take the room of all queues.
+   */
+  lackForDeadLetters(queues: Iterable<string>): Lack | undefined {
+    for (const queue of queues) {
+      const { bytes, limit } = this.#deadLettersOf(queue);
+      if (bytes >= limit) return { lacks: "dead-letters", queue, limit, bytes: 1 };
+    }
+    return undefined;
+  }
+
+  #deadLettersOf(queue: string): { readonly bytes: number; readonly limit: number } {
+    const { queues } = this.#machine.state;
+    const dead = queues.get(queues.get(queue)?.settings.deadLetters ?? "");
+    return { bytes: dead?.bytes ?? 0, limit: Math.max(deadLettersBytesMin, dead?.settings.bytesMax ?? 0) };
+  }
+
+  #freeBytes({ lacks, queue: name }: Lack): number {
+    const { state } = this.#machine;
+    if (lacks === "group") return limits.bytesMax - state.bytes;
+    if (lacks === "dead-letters") {
+      const { bytes, limit } = this.#deadLettersOf(name);
+      return limit - bytes;
+    }
+    const queue = state.queues.get(name);
+    return queue === undefined ? Number.POSITIVE_INFINITY : queue.settings.bytesMax - queue.bytes;
+  }
+
+  /** Resolves when there may be room. Throws `QueueFullError` after the timeout. */
+  async wait(lack: Lack, wait: Wait & { readonly timeoutMs: number }): Promise<void> {
+    if (this.#closed) throw this.#closed();
+    const number = ++this.#last;
+    const name = lack.lacks === "group" ? "" : `${lack.lacks} ${lack.queue}`;
+    const line = this.#lines.get(name) ?? new Map<number, Lack>();
+    this.#lines.set(name, line.set(number, lack));
+    const timedOut = (): Error => new QueueFullError(lack.queue, lack.lacks, lack.limit);
+    try {
+      const room = this.#callers.wait(number, wait, wait.timeoutMs, { timedOut });
+      // There may already be room again.
+      this.onChange();
+      await room;
+    } finally {
+      // The next put may need less room.
+      if (line.delete(number)) this.onChange();
+    }
+  }
+
+  /** Must be called whenever the state has changed. */
+  onChange(): void {
+    for (const [name, line] of this.#lines) {
+      let free: number | undefined;
+      for (const [number, lack] of line) {
+        free = (free ?? this.#freeBytes(lack)) - lack.bytes;
+        if (free < 0) break;
+        line.delete(number);
+        this.#callers.answer(number, undefined);
+      }
+      if (line.size === 0) this.#lines.delete(name);
+    }
+  }
+
+  close(error: () => Error): void {
+    this.#closed = error;
+    this.#callers.refuseAll(error);
+  }
+}

@@ -1,0 +1,72 @@
+// @ts-nocheck
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { Machine } from "../src/core/machine.ts";
+import { openQueues } from "../src/node/queues.ts";
+
+const voters = ["n1", "n2", "n3"];
+
+/** Three members, which record when they get each message. `versions` makes members report an earlier version. */
+async function began(versions = {}) {
+  const got = {};
+  const world = new World({
+    seed: "delays",
+    nodes: 3,
+    async start(host) {
+      const machine = Object.assign(new Machine(), { version: versions[host.id] ?? 3 });
+      const queues = await openQueues(host, { log: createRaft, voters }, machine);
+      const receive = ({ body }) => {
+        got[body] = Math.round(world.now / 1_000);
+      };
+      queues.open("q", { timeoutMs: Number.POSITIVE_INFINITY }).then(
+        (queue) => queue.notify(receive),
+        () => {},
+      );
+      return queues;
+    },
+  });
+  await world.run(5_000);
+  const put = (id, body, options) => world.on(id, (queues) => void queues.existing("q").put(body, options));
+  return { world, got, put };
+}
+
+test("delays count through a time in which all nodes were down, even if one stays down", async (t) => {
+  const { world, got, put } = await began();
+  put("n1", "overdue", { delayMs: 20_000 });
+  put("n2", "later", { delayMs: 95_000 });
+  await world.run(7_000);
+  for (const id of voters) world.crash(id);
+  await world.run(60_000);
+  for (const id of ["n1", "n2"]) world.start(id);
+  await world.run(110_000);
+  t.true(got.overdue >= 60 && got.overdue <= 75, `${got.overdue}`);
+  t.is(got.later, 100);
+});
+
+test("delays count through a time without a majority, and no step of a wall clock shortens them", async (t) => {
+  const { world, got, put } = await began();
+  put("n1", "x", { delayMs: 95_000 });
+  await world.run(7_000);
+  const heal = world.partition(...voters.map((id) => [id]));
+  await world.run(40_000);
+  heal();
+  await world.run(50_000);
+  for (const id of voters) world.jump(id, 3_600_000);
+  await world.run(150_000);
+  t.true(got.x >= 100 && got.x <= 101, `${got.x}`);
+});
+
+test("ids, delays and keyOrder work as before while a member has an earlier release", async (t) => {
+  const { world, got } = await began({ n3: 2 });
+  world.on("n1", (queues) => {
+    const queue = queues.existing("q");
+    for (const body of ["first", "again"])
+      void queue.put(body, { id: "x", key: "k", delayMs: 5_000, keyOrder: "due" });
+    void queue.put("second", { key: "k" });
+  });
+  await world.run(15_000);
+  t.deepEqual(Object.keys(got), ["first", "second"]);
+  t.true(got.first >= 10 && got.first <= 11, `${got.first}`);
+  t.deepEqual(world.failures, []);
+});
