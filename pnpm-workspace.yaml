@@ -48,6 +48,7 @@ catalog:
   fastify: 5.12.8
   lit-html: ^3.3.0
   marked: ^18.4.0
+  mysql2: ^3.11.0
   nx: 24.0.6
   "@types/pg": ^8.15.0
   pg: ^8.16.0

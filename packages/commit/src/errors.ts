@@ -6,7 +6,7 @@ export class ConflictError extends Error {
 
   constructor(participant: string) {
     super(
-      `An older transaction needed a lock that this one held in ${participant}. Try again, or set attemptsMax to retry automatically.`,
+      `An older transaction needed a lock that this one held in ${participant}. Set attemptsMax to call the work function again.`,
     );
   }
 }
@@ -35,6 +35,18 @@ export class UnavailableError extends Error {
     super(
       `${participant} is not available. Check that it is among the participants of createCoordinator on its node, and that the node can be reached.${why}`,
       options,
+    );
+  }
+}
+
+/** A participant has lost a prepared transaction that was committed. `commit` rejects with this error, and is not retried. */
+export class LostError extends Error {
+  readonly code = "COMMIT_LOST";
+  override readonly name = "LostError";
+
+  constructor(transaction: string, participant: string) {
+    super(
+      `${participant} has lost its part of the committed transaction ${transaction}, through a failover to a replica that lagged or a manual rollback. Repair its data.`,
     );
   }
 }

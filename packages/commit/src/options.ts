@@ -68,7 +68,11 @@ export interface TransactionOptions extends Wait {
    * transactions may briefly see the old state. Default: `everywhere`.
    */
   readonly answer?: "everywhere" | "decided" | undefined;
-  /** Maximum number of attempts when the transaction conflicts with others. Each attempt runs the work again. Default: 1. */
+  /**
+   * Maximum number of attempts when the transaction conflicts with others. Each attempt calls the work function again. By
+   * default, there are up to 20 attempts. Unless there is a `key`, they repeat the recorded operations instead of the function,
+   * and succeed only if these return the same results.
+   */
   readonly attemptsMax?: number | undefined;
 }
 
@@ -135,7 +139,8 @@ const transactionTable: OptionTable<Omit<TransactionOptions, "signal">> = {
   timeoutMs: { default: 10_000 },
 };
 
-export interface TransactionLimits extends Chosen<Omit<TransactionOptions, "signal">> {
+export interface TransactionLimits extends Chosen<Omit<TransactionOptions, "signal" | "attemptsMax">> {
+  readonly attemptsMax: number | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -144,5 +149,9 @@ export function chooseTransactionOptions(options: TransactionOptions, timeoutMs:
   if (signal !== undefined && !(signal instanceof AbortSignal))
     throw new OptionError("signal must be an AbortSignal.");
   const limits = { ...given, timeoutMs: given.timeoutMs ?? timeoutMs };
-  return { ...chooseOptions("transaction", limits, transactionTable), signal };
+  return {
+    ...chooseOptions("transaction", limits, transactionTable),
+    attemptsMax: given.attemptsMax,
+    signal,
+  };
 }

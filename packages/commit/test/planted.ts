@@ -156,8 +156,8 @@ export const planted = [
     name: "triggers-count-twice",
     what: "runs triggers again when SQLite's changes are applied",
     file: "src/participants/sqlite/replay-changes.ts",
-    find: "isNeeded ? [] : schema",
-    replace: "isNeeded ? [] : schema.slice(0, 0)",
+    find: 'type === "trigger" && !isNeeded(sql)',
+    replace: "false",
     test: "test/quick.test.ts",
   },
   {

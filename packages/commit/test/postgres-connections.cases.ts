@@ -8,6 +8,7 @@ import { transactionId } from "../src/core/transaction-id.ts";
 import { createCoordinator, keyValues, type Participant, type PostgresPool, postgres } from "../src/index.ts";
 import { type Break, brokenPool } from "./support/broken-pool.ts";
 import { diskHost } from "./support/disk-host.ts";
+import { pgbouncer, startPgbouncer } from "./support/pgbouncer.ts";
 import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
 /** Real servers may be slow on a busy machine. */
@@ -150,29 +151,13 @@ if (postgresPrograms !== undefined) {
     t.deepEqual(await Promise.all(committed), [true, true]);
   });
 
-  test.serial(
-    "behind a pooler that hides the server processes, an abandoned query keeps no lock",
-    async (t) => {
+  if (pgbouncer === undefined)
+    test("PgBouncer is skipped: it was not found (Debian: install pgbouncer)", (t) => t.pass());
+  else
+    test.serial("behind PgBouncer, an abandoned query keeps no lock", async (t) => {
       const { pool } = await withServer(t);
-      const pooler: PostgresPool = {
-        async connect() {
-          const client = await pool.connect();
-          let hasBegun = false;
-          const query = (text: string, values?: unknown[]) => {
-            hasBegun ||= text === "BEGIN";
-            return (hasBegun ? client : pool).query(text, values);
-          };
-          return new Proxy(client, {
-            get(target, name) {
-              if (name === "processID") return 7;
-              if (name === "query") return query;
-              const value: unknown = Reflect.get(target, name, target);
-              return typeof value === "function" ? value.bind(target) : value;
-            },
-          });
-        },
-        query: (text, values) => pool.query(text, values),
-      };
+      const { pool: pooler, stop } = await startPgbouncer((await sharedServers())[0]);
+      t.teardown(stop);
       const participant = await open(pooler);
       const id = next();
       await participant.perform(id, { text: "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE" });
@@ -184,22 +169,109 @@ if (postgresPrograms !== undefined) {
       t.true(await run(participant, next(), "UPDATE account SET money = 2 WHERE id = 1", "commit"));
       const { rows } = await pool.query("SELECT 1 FROM pg_stat_activity WHERE query LIKE '%pg_sleep(1000)'");
       t.deepEqual(rows, []);
-    },
-  );
+    });
 
   test.serial("queries that PostgreSQL cannot prepare are rejected", async (t) => {
     const { pool } = await withServer(t);
     const participant = await open(pool);
     const notifying = next();
+    await participant.perform(notifying, { text: "UPDATE account SET money = 1 WHERE id = 1" });
     await participant.perform(notifying, { text: "SELECT pg_notify('orders', 'paid')" });
     await t.throwsAsync(participant.prepare(notifying, []), { message: /NOTIFY/ });
     await participant.abort(notifying);
     const ending = next();
     await participant.perform(ending, { text: "UPDATE account SET money = 1 WHERE id = 1" });
-    for (const text of ["COMMIT", "/* so */ rollback", "PREPARE TRANSACTION 'x'"])
+    const harmless = `SELECT '; COMMIT', E'\\'; END', $a$; END $a$ AS "; END"; -- ; END\n SELECT 2 AS last`;
+    t.deepEqual(await participant.perform(ending, { text: harmless }), { rows: [{ last: 2 }], rowCount: 1 });
+    for (const text of [
+      "COMMIT",
+      "/* so */ rollback",
+      "PREPARE TRANSACTION 'x'",
+      "SELECT ';'; COMMIT; SELECT 1",
+    ])
       await t.throwsAsync(participant.perform(ending, { text }), { code: "COTERIE_OPTION" }, text);
     await participant.abort(ending);
     t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 100);
+  });
+
+  test.serial("notifications without changes are sent on commit, and never after an abort", async (t) => {
+    const { pool } = await withServer(t);
+    await pool.query(
+      "CREATE FUNCTION tell(text) RETURNS void LANGUAGE sql AS $$ SELECT pg_notify('orders', $1) $$",
+    );
+    const listener = await pool.connect();
+    t.teardown(() => listener.release(true));
+    const heard: unknown[] = [];
+    listener.on("notification", ({ payload }) => heard.push(payload));
+    await listener.query("LISTEN orders");
+    const participant = await open(pool);
+    for (const end of ["abort", "commit"] as const)
+      for (const text of [
+        `NOTIFY orders, '${end}'`,
+        `SELECT pg_notify('orders', '${end}')`,
+        `SELECT Tell('${end}')`,
+      ])
+        await run(participant, next(), text, end);
+    while (heard.length < 3) await pause(10);
+    t.deepEqual(heard, ["commit", "commit", "commit"]);
+    const counting = next();
+    await participant.perform(counting, {
+      text: "SET LOCAL lock_timeout = 100; SELECT count(*) FROM account",
+    });
+    t.is(await participant.prepare(counting, []), "read-only");
+  });
+
+  test.serial("weak durability settings are overridden or cause a warning", async (t) => {
+    const { pool } = await withServer(t);
+    await pool.query(`CREATE FUNCTION durable() RETURNS trigger LANGUAGE plpgsql AS
+        $$ BEGIN ASSERT current_setting('synchronous_commit') <> 'off'; RETURN NULL; END $$;
+      CREATE CONSTRAINT TRIGGER checked AFTER UPDATE ON account DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION durable()`);
+    const warnings: string[] = [];
+    const participant = postgres({ name: "weak", pool });
+    await participant.recover({ ...diskHost(), warn: (text) => warnings.push(text) });
+    t.regex(warnings.join("\n"), /^weak can lose .* fsync = on.*$/);
+    const text = "SET LOCAL synchronous_commit = off; UPDATE account SET money = 1 WHERE id = 1";
+    t.true(await run(participant, next(), text, "alone"));
+  });
+
+  test.serial("a prepared transaction that the server has lost is reported as damage", async (t) => {
+    const { pool } = await withServer(t);
+    const directory = await mkdtemp(join(tmpdir(), "commit-"));
+    t.teardown(() => rm(directory, { recursive: true, force: true }));
+    await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
+    const west = postgres({ name: "west", pool });
+    const commit = west.commit.bind(west);
+    west.commit = (id) => pool.query(`ROLLBACK PREPARED 'coterie:shop:west:${id}'`).then(() => commit(id));
+    const other = keyValues({ name: "other" });
+    await using coordinator = await createCoordinator(host, { participants: [west, other] });
+    const damaged: string[] = [];
+    coordinator.on("damage", ({ participant }) => damaged.push(participant));
+    const outcome = await coordinator.transaction(async (tx) => {
+      await tx.on(west).query("UPDATE account SET money = 1 WHERE id = 1");
+      tx.on(other).put("x", 1);
+    });
+    t.like(outcome, { status: "committed", heuristic: [{ node: "shop", name: "west" }] });
+    t.deepEqual(damaged, ["west"]);
+  });
+
+  test.serial("serialization failures on one row are retried without calling the work again", async (t) => {
+    const { pool } = await withServer(t);
+    const directory = await mkdtemp(join(tmpdir(), "commit-"));
+    t.teardown(() => rm(directory, { recursive: true, force: true }));
+    await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
+    const west = postgres({ name: "west", pool });
+    await using coordinator = await createCoordinator(host, { participants: [west], timeoutMs: patienceMs });
+    let calls = 0;
+    const increment = () =>
+      coordinator.transaction(async (tx) => {
+        calls++;
+        await tx.on(west).query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+        await tx.on(west).query("UPDATE account SET money = money + 1 WHERE id = 1");
+      });
+    await Promise.all(Array.from({ length: 20 }, increment));
+    t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 120);
+    t.is(calls, 20);
+    t.log(`${coordinator.metrics().aborted_total} retries`);
   });
 
   test.serial("after a failover that lost the transaction, it counts as not committed", async (t) => {

@@ -37,7 +37,12 @@ async function checkBooks(t: ExecutionContext, pools: readonly Pool[], after: st
 }
 
 function runTeller(folder: string, servers: readonly PostgresServer[], ...trap: string[]): Promise<string> {
-  const options = [...process.execArgv, join(import.meta.dirname, "support/teller.ts"), folder];
+  const options = [
+    ...process.execArgv,
+    "--no-warnings",
+    join(import.meta.dirname, "support/teller.ts"),
+    folder,
+  ];
   const folders = servers.map(({ folder }) => folder);
   return new Promise((resolve) => {
     execFile(process.execPath, [...options, ...folders, ...trap], (error, output, errors) =>

@@ -2,6 +2,7 @@
 import test from "ava";
 import "./postgres-connections.cases.ts";
 import "./postgres-contract.cases.ts";
+import "./postgres-failover.cases.ts";
 import "./postgres-killed.cases.ts";
 import { postgresPrograms, stopSharedServers } from "./support/postgres-server.ts";
 

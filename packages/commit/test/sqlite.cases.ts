@@ -304,3 +304,34 @@ test("prepared changes overwrite those of the program", async (t) => {
     [4, 1],
   ]);
 });
+
+test("temporary triggers, and triggers next to a full-text index, run once", async (t) => {
+  const { participant, query, rows } = await open(
+    t,
+    `CREATE TABLE x (id INTEGER PRIMARY KEY);
+     CREATE VIRTUAL TABLE words USING fts5(word);
+     CREATE TABLE audit (id TEXT PRIMARY KEY DEFAULT (hex(randomblob(8))), note);
+     CREATE TRIGGER stored AFTER INSERT ON x BEGIN INSERT INTO audit (note) VALUES ('stored'); END;
+     CREATE TEMP TRIGGER passing AFTER INSERT ON x BEGIN INSERT INTO audit (note) VALUES ('temporary'); END`,
+  );
+  for (const serial of [1, 2]) {
+    await query(serial, "INSERT INTO x VALUES (?)", [serial]);
+    await participant.prepare(id(serial), []);
+    await participant.commit(id(serial));
+  }
+  t.deepEqual(rows("SELECT count(*) FROM audit GROUP BY note"), [[2], [2]]);
+});
+
+test("a new user_version is rejected, as it would be lost", async (t) => {
+  const { participant, query } = await open(t, "CREATE TABLE x (id INTEGER PRIMARY KEY)");
+  await query(1, "PRAGMA user_version = 2");
+  await t.throwsAsync(participant.prepare(id(1), []), { message: /user_version/ });
+});
+
+test("a database file with its journal in memory causes a warning", async (t) => {
+  const warnings: string[] = [];
+  const host = { ...diskHost(), warn: (text: string) => warnings.push(text) };
+  await (await open(t, "")).participant.recover(host);
+  await (await whileRead(t, "PRAGMA journal_mode = MEMORY")).participant.recover(host);
+  t.regex(warnings.join("\n"), /^A crash can corrupt shop.*$/);
+});

@@ -22,7 +22,7 @@ export type Ending =
       readonly transaction: TransactionId;
       /** Participants that have not yet confirmed the commit. They will commit without any action on your part. */
       readonly unfinished: readonly Site[];
-      /** Heuristic outcomes: participants where an operator aborted before the decision arrived. Their changes are lost. */
+      /** Heuristic outcomes: participants whose changes are lost, because an operator aborted them or a failover lost them. */
       readonly heuristic: readonly Site[];
     }
   | {

@@ -31,11 +31,12 @@ import type { Coordinator, CoordinatorEvents, Outcome } from "./coordinator.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import { withCrashPoints } from "./crash-points.ts";
 import { Operations } from "./operations.ts";
-import { RunningTransaction, type Transaction } from "./running-transaction.ts";
+import { Retries } from "./retries.ts";
+import { RunningTransaction, type WorkFunction } from "./running-transaction.ts";
 import { Subordinate } from "./subordinate.ts";
 import { isConflict, TaskRunner } from "./task-runner.ts";
 
-type WorkFunction<Result> = (transaction: Transaction) => Result | Promise<Result>;
+type AttemptWork<Result> = (attempt: RunningTransaction) => Result | Promise<Result>;
 
 interface NodeParts {
   readonly core: CommitCore;
@@ -65,7 +66,7 @@ export class CoordinatorNode implements Coordinator {
   readonly #byKey: Map<string, Promise<Outcome<unknown>>> = new Map();
   readonly #endings: { [Status in Ending["status"]]: number } = { committed: 0, aborted: 0, "in-doubt": 0 };
   readonly #decisionLog: DecisionLog | undefined;
-  #stopped = false;
+  readonly #retries: Retries;
 
   constructor(
     host: Host,
@@ -79,6 +80,7 @@ export class CoordinatorNode implements Coordinator {
     this.#log = log;
     this.#waiting = new Waiting(host.clock);
     this.#decisionLog = decisionLog;
+    this.#retries = new Retries(host.clock);
     this.#subordinate = new Subordinate({
       core: core.coordinator,
       now: () => host.clock.now(),
@@ -161,20 +163,17 @@ export class CoordinatorNode implements Coordinator {
   }
 
   /** Retries after conflicts. Each attempt keeps the age of the first attempt, so that the transaction eventually wins. */
-  async #retry<Result>(work: WorkFunction<Result>, limits: TransactionLimits): Promise<Outcome<Result>> {
+  #retry<Result>(work: WorkFunction<Result>, limits: TransactionLimits): Promise<Outcome<Result>> {
     const { clock } = this.#host;
     const startedAt = Math.max(0, Math.floor(clock.wall()));
     const deadline = clock.now() + limits.timeoutMs;
-    for (let attempt = 1; ; attempt++) {
-      const outcome = await this.#attempt(work, limits, startedAt, deadline);
-      const isConflicting = outcome.status === "aborted" && outcome.reason === "conflict";
-      if (!isConflicting || attempt >= limits.attemptsMax || clock.now() >= deadline || this.#stopped)
-        return outcome;
-    }
+    return this.#retries.run(work, limits, deadline, (next) =>
+      this.#attempt(next, limits, startedAt, deadline),
+    );
   }
 
   async #attempt<Result>(
-    work: WorkFunction<Result>,
+    work: AttemptWork<Result>,
     { key, signal, timeoutMs, answer }: TransactionLimits,
     startedAt: number,
     deadline: number,
@@ -216,7 +215,7 @@ export class CoordinatorNode implements Coordinator {
 
   /** Runs the work function, then asks for the votes. Resolves with the work's result; never rejects. */
   async #run<Result>(
-    work: WorkFunction<Result>,
+    work: AttemptWork<Result>,
     running: RunningTransaction,
     terminateAt: number,
     resolveEarly: boolean,
@@ -362,7 +361,7 @@ export class CoordinatorNode implements Coordinator {
   }
 
   #stop(error: StoppedError): void {
-    this.#stopped = true;
+    this.#retries.stop();
     this.#tasks.stop();
     this.#operations[Symbol.dispose]();
     this.#waiting.refuseAll(() => error);

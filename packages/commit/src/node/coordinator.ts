@@ -20,7 +20,7 @@ export interface CoordinatorEvents {
     readonly transaction: TransactionId | undefined;
     readonly error: unknown;
   };
-  /** An operator's decision differs from the final decision. The participant's data is inconsistent and must be repaired. */
+  /** An operator's decision differs from the final decision, or a database has lost prepared changes. The data must be repaired. */
   damage: {
     readonly participant: string;
     readonly transaction: TransactionId;

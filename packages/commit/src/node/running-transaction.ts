@@ -1,7 +1,7 @@
 import { OptionError } from "@coterie/host";
 import type { TransactionId } from "../core/transaction-id.ts";
 import { EndedError } from "../errors.ts";
-import type { Target } from "../participants/participant.ts";
+import type { Perform, Target } from "../participants/participant.ts";
 
 /** The argument of the work function. */
 export interface Transaction {
@@ -10,6 +10,17 @@ export interface Transaction {
   readonly signal: AbortSignal;
   /** Returns a session with a participant. A failed operation aborts the whole transaction, even if the error is caught. */
   on<Session>(target: Target<Session>): Session;
+}
+
+export type WorkFunction<Result> = (transaction: Transaction) => Result | Promise<Result>;
+
+/** Implements `tx.on`. */
+export function sessionOf<Session>(target: Target<Session>, perform: Perform): Session {
+  if (typeof target?.session !== "function")
+    throw new OptionError(
+      `tx.on expects a participant, such as keyValues({ name: "orders" }), not ${JSON.stringify(target)}.`,
+    );
+  return target.session(perform);
 }
 
 /** Carries out one operation at a participant, and counts it. */
@@ -38,14 +49,10 @@ export class RunningTransaction implements Transaction {
   }
 
   on<Session>(target: Target<Session>): Session {
-    if (typeof target?.session !== "function")
-      throw new OptionError(
-        `tx.on expects a participant, such as keyValues({ name: "orders" }), not ${JSON.stringify(target)}.`,
-      );
-    return target.session((operation) => this.#perform(target, operation));
+    return sessionOf(target, (operation) => this.perform(target, operation));
   }
 
-  #perform(target: Target<unknown>, operation: unknown): Promise<unknown> {
+  perform(target: Target<unknown>, operation: unknown): Promise<unknown> {
     const result = this.#ended ? Promise.reject(new EndedError(this.id)) : this.#operate(target, operation);
     this.#pending.add(result);
     // The work function may ignore the returned promise; `settled` waits for it and `failure` keeps its error.

@@ -1,6 +1,7 @@
 import type { Host } from "@coterie/host";
 import type { Task } from "../core/effects.ts";
 import type { ParticipantsCore } from "../core/two-phase/participants-core.ts";
+import { LostError } from "../errors.ts";
 import type { Participant } from "../participants/participant.ts";
 
 export interface TaskRunnerParts {
@@ -12,8 +13,15 @@ export interface TaskRunnerParts {
   readonly trouble: (name: string, transaction: string | undefined, error: unknown) => void;
 }
 
-/** Error codes of conflicts: this package's, and PostgreSQL's for serialization failures and deadlocks. */
-const conflicts: ReadonlySet<unknown> = new Set(["COMMIT_CONFLICT", "40001", "40P01"]);
+/** Error codes of conflicts: this package's, and those of PostgreSQL and MySQL for serialization failures and deadlocks. */
+const conflicts: ReadonlySet<unknown> = new Set([
+  "COMMIT_CONFLICT",
+  "40001",
+  "40P01",
+  "ER_LOCK_DEADLOCK",
+  "ER_XA_RBDEADLOCK",
+  "ER_CHECKREAD",
+]);
 
 /** Returns whether the error, from this node or another, is a conflict: the same work may succeed when it is retried. */
 export function isConflict(error: unknown): boolean {
@@ -71,7 +79,13 @@ export class TaskRunner {
       }));
       return () => core.prepared(name, transaction, vote, host.clock.now());
     }
-    await (task.type === "commit" ? participant.commit(transaction) : participant.abort(transaction));
+    try {
+      await (task.type === "commit" ? participant.commit(transaction) : participant.abort(transaction));
+    } catch (error) {
+      if (!(error instanceof LostError)) throw error;
+      host.warn?.(error.message);
+      return () => core.followed(name, transaction, host.clock.now(), true);
+    }
     return () => core.followed(name, transaction, host.clock.now());
   }
 

@@ -21,6 +21,9 @@ export interface PreparedTransaction {
   readonly participants?: readonly Site[] | undefined;
 }
 
+/** The parts of its node's host that a participant can use. */
+export type ParticipantHost = Pick<Host, "id" | "clock"> & Partial<Pick<Host, "warn">>;
+
 /** @deprecated Use `PreparedTransaction`. */
 export type Promised = PreparedTransaction;
 
@@ -43,7 +46,7 @@ export interface Participant<Session = unknown> extends Target<Session> {
    * Called before the other methods, and repeated until it succeeds. Resolves with the undecided transactions that were
    * prepared before a restart. Their locks must be held again before it resolves. `host` has the node's id and clock.
    */
-  recover(host: Pick<Host, "id" | "clock">): Promise<readonly PreparedTransaction[]>;
+  recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]>;
   /** Carries out one operation. The first operation begins the transaction. Other transactions must not see its changes. */
   perform(transaction: TransactionId, operation: unknown): Promise<unknown>;
   /**

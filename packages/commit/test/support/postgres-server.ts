@@ -1,9 +1,9 @@
 import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chownSync, existsSync, globSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { chownSync, existsSync, globSync, realpathSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { Pool } from "pg";
 
@@ -19,7 +19,7 @@ export const postgresPrograms: string | undefined = folders.find(
 
 /** PostgreSQL refuses to run as root, so the files belong to an unprivileged user. */
 const unprivileged = { uid: 65_534, gid: 65_534 };
-const user: Partial<typeof unprivileged> = process.getuid?.() === 0 ? unprivileged : {};
+export const user: Partial<typeof unprivileged> = process.getuid?.() === 0 ? unprivileged : {};
 
 /** A PostgreSQL server in a temporary folder that listens only on a socket there. */
 export class PostgresServer implements AsyncDisposable {
@@ -56,6 +56,25 @@ export class PostgresServer implements AsyncDisposable {
     return server;
   }
 
+  /** Returns a standby that has the server's current data and receives no further changes. */
+  async laggingReplica(): Promise<PostgresServer> {
+    const folder = await mkdtemp(join(tmpdir(), "pg-"));
+    if (process.getuid?.() === 0) chownSync(folder, unprivileged.uid, unprivileged.gid);
+    const options = ["-h", this.folder, "-U", "coterie", "-D", "data", "-N", "-c", "fast", "--no-manifest"];
+    const programs = dirname(realpathSync(join(postgresPrograms!, "initdb")));
+    await execute(join(programs, "pg_basebackup"), options, { ...user, cwd: folder });
+    await writeFile(join(folder, "data/standby.signal"), "");
+    if (process.getuid?.() === 0)
+      chownSync(join(folder, "data/standby.signal"), unprivileged.uid, unprivileged.gid);
+    const replica = new PostgresServer(folder, this.#fsync);
+    await replica.start();
+    return replica;
+  }
+
+  get pid(): number {
+    return this.#process!.pid!;
+  }
+
   async start(): Promise<void> {
     const settings = {
       listen_addresses: "",
@@ -67,12 +86,16 @@ export class PostgresServer implements AsyncDisposable {
     };
     const options = Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
     const program = join(postgresPrograms!, "postgres");
-    this.#process = spawn(program, ["-D", join(this.folder, "data"), ...options], {
-      ...user,
-      cwd: this.folder,
-      stdio: "ignore",
-    });
+    this.#process = undefined;
     for (let tries = 0; ; tries++) {
+      // The server refuses to start while processes of a killed server are still running.
+      if (this.#process?.exitCode !== null)
+        this.#process = spawn(program, ["-D", join(this.folder, "data"), ...options], {
+          ...user,
+          cwd: this.folder,
+          stdio: "ignore",
+        });
+      await new Promise((resolve) => setTimeout(resolve, 100));
       const pool = new Pool(this.address);
       pool.on("error", () => {});
       try {
@@ -80,7 +103,6 @@ export class PostgresServer implements AsyncDisposable {
         return;
       } catch (error) {
         if (tries === 600) throw error;
-        await new Promise((resolve) => setTimeout(resolve, 100));
       } finally {
         await pool.end();
       }
@@ -106,12 +128,12 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   /** Stops the server without a shutdown, so that it recovers from its log when it starts again. */
-  async kill(): Promise<void> {
+  async kill(signal: "SIGQUIT" | "SIGKILL" = "SIGQUIT"): Promise<void> {
     const server = this.#process;
     this.#process = undefined;
-    if (server === undefined || server.exitCode !== null) return;
+    if (server === undefined || server.exitCode !== null || server.signalCode !== null) return;
     const gone = once(server, "exit");
-    server.kill("SIGQUIT");
+    server.kill(signal);
     await gone;
   }
 

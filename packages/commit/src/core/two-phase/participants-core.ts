@@ -281,12 +281,13 @@ export class ParticipantsCore {
     }
   }
 
-  /** Called when the participant has carried out the decision. */
-  followed(name: string, transaction: TransactionId, now: number): void {
+  /** Called when the participant has carried out the decision, or has found that its prepared changes are lost. */
+  followed(name: string, transaction: TransactionId, now: number, isLost: boolean = false): void {
     const branch = this.#branchOf(name, transaction);
     if (branch?.phase === "committing") {
       this.#end(branch, "committed");
-      this.#messages.done(name, transaction, false);
+      if (isLost) this.#emit({ type: "damage", name, transaction, commit: true });
+      this.#messages.done(name, transaction, isLost);
     } else if (branch?.phase === "aborting") this.#end(branch, "aborted");
     else if (branch?.phase === "forcing") {
       this.#enter(branch, "forced");

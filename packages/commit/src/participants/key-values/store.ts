@@ -1,9 +1,10 @@
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";
-import type { Participant, PreparedTransaction } from "../participant.ts";
+import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { addBytes, type KeyValueSession, keyValueSession, parse, validate } from "./key-value-session.ts";
 import { type Deadlocks, Locks } from "./locks.ts";
+import { ReadTurns } from "./read-turns.ts";
 import { applyChanges, type StoreJournal, type StoreState } from "./store-journal.ts";
 
 /** A key-value store that takes part in transactions. */
@@ -46,6 +47,7 @@ export class Store implements KeyValues {
   readonly #prepared: StoreState["prepared"];
   readonly #works: Map<TransactionId, Work> = new Map();
   readonly #locks: Locks;
+  #turns: ReadTurns | undefined;
 
   constructor(options: StoreOptions, state: StoreState, journal?: StoreJournal) {
     this.name = options.name;
@@ -69,7 +71,10 @@ export class Store implements KeyValues {
     return parse(this.#data.get(key)) as Value | undefined;
   }
 
-  async recover(): Promise<readonly PreparedTransaction[]> {
+  async recover(host?: ParticipantHost): Promise<readonly PreparedTransaction[]> {
+    // Deadlock detection would not see a reader that waits for its turn.
+    if (host !== undefined && this.#options.deadlocks === "wound-wait")
+      this.#turns ??= new ReadTurns(host.clock);
     return [...this.#prepared].map(([transaction, { participants }]) => ({ transaction, participants }));
   }
 
@@ -78,7 +83,14 @@ export class Store implements KeyValues {
     const { op, key, text } = checked;
     const work = getOrCreate(this.#works, id, () => newWork());
     if (work.wounded) throw new ConflictError(this.name);
+    const turn = this.#turns?.enter(id, key, op !== "get");
+    if (turn !== undefined) {
+      await turn;
+      if (work.wounded || this.#works.get(id) !== work) throw new ConflictError(this.name);
+    }
+    if (op !== "get") this.#turns?.writes(id, key);
     await this.#locks.acquire(id, key, op !== "get");
+    this.#turns?.hasRead(id, key);
     if (work.wounded || this.#works.get(id) !== work) throw new ConflictError(this.name);
     if (op === "get") return parse(work.changes.has(key) ? work.changes.get(key) : this.#data.get(key));
     addBytes(work, checked, this.#options);
@@ -91,6 +103,7 @@ export class Store implements KeyValues {
     const work = this.#works.get(id);
     if (work === undefined || work.isPrepared) return false;
     work.wounded = true;
+    this.#turns?.leave(id);
     this.#locks.release(id, new ConflictError(this.name));
     return true;
   }
@@ -98,6 +111,7 @@ export class Store implements KeyValues {
   #end(id: TransactionId): void {
     this.#works.delete(id);
     this.#prepared.delete(id);
+    this.#turns?.leave(id);
     this.#locks.release(id, new ConflictError(this.name));
   }
 

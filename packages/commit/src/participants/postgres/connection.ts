@@ -1,6 +1,7 @@
 import type { TransactionId } from "../../core/transaction-id.ts";
+import { ignore } from "../time-limits.ts";
 import type { PostgresClient, PostgresPool, PostgresResult } from "./postgres-pool.ts";
-import { type Backend, ignore, isServerError } from "./server.ts";
+import { type Backend, isServerError, type Mark } from "./server.ts";
 
 /** The server session of each connection; undefined behind a pooler that uses a different session for each transaction. */
 const backends: WeakMap<PostgresClient, Backend | undefined> = new WeakMap();
@@ -15,8 +16,14 @@ export class Connection {
   #busy = 0;
   /** The connection does not respond, so the result of its last query is unknown. */
   isLost = false;
-  /** A statement other than SELECT has run, so the transaction is assumed to have changes. */
-  wrote = false;
+  /** A statement such as NOTIFY or CALL has run. PostgreSQL does not show whether a notification is pending. */
+  mayNotify = false;
+  /** Names of the functions that the queries may have called. */
+  readonly called: Set<string> = new Set();
+  /** The transaction has no changes, but stays open until the decision because COMMIT would send its notifications. */
+  isHeld = false;
+  /** Undefined until the transaction is prepared. */
+  mark: Mark | undefined;
   /** PREPARE TRANSACTION was sent: the server may have prepared the transaction, or may still do so. */
   prepareSent = false;
   /** Undefined until the transaction has begun. */

@@ -1,19 +1,17 @@
-import {
-  chooseOptions,
-  type Host,
-  isNodeId,
-  OptionError,
-  type OptionTable,
-  TimeoutError,
-} from "@coterie/host";
+import { chooseOptions, isNodeId, OptionError, type OptionTable, TimeoutError } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
-import { originOf, type TransactionId } from "../../core/transaction-id.ts";
-import type { Participant, PreparedTransaction } from "../participant.ts";
+import type { TransactionId } from "../../core/transaction-id.ts";
+import { LostError } from "../../errors.ts";
+import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
+import { RecoverySchedule } from "../recovery-schedule.ts";
+import { ignore } from "../time-limits.ts";
 import { Connection } from "./connection.ts";
 import type { PostgresPool, PostgresResult } from "./postgres-pool.ts";
 import { type PostgresSession, postgresSession, type QueryResult } from "./postgres-session.ts";
-import { ignore, Server } from "./server.ts";
+import { type Mark, Server } from "./server.ts";
+import { warningsAbout } from "./settings.ts";
+import { calledNames, checkStatements } from "./statements.ts";
 
 export interface PostgresOptions {
   /** The participant's name on its node: 1 to 64 characters of `[A-Za-z0-9._-]`. Must never change for a database. */
@@ -33,8 +31,8 @@ const table: OptionTable<PostgresOptions> = {
 /** Maximum length of a prepared transaction's name, in bytes. */
 const gidLengthMax = 199;
 const undefinedObject = "42704";
-/** Minimum interval between queries for transactions that were prepared late. */
-const recoverAgainMs = 1_000;
+/** Statements that can send a notification without naming a function. */
+const notifying: ReadonlySet<string> = new Set(["NOTIFY", "DO", "CALL"]);
 
 /** Makes a PostgreSQL database a participant. The server stores prepared transactions (`PREPARE TRANSACTION`). */
 export function postgres(options: PostgresOptions): Participant<PostgresSession> {
@@ -49,13 +47,9 @@ class Postgres implements Participant<PostgresSession> {
   readonly recoversAgain = true;
   readonly #pool: PostgresPool;
   readonly #connections: Map<TransactionId, Connection> = new Map();
-  #host: Pick<Host, "id" | "clock"> | undefined;
+  #host: ParticipantHost | undefined;
   #server: Server | undefined;
-  /** The latest time at which the server may have prepared a transaction unknown to this node. Undefined before `recover`. */
-  #unsureSince: number | undefined;
-  #recoverAt = Number.NEGATIVE_INFINITY;
-  /** Transactions that ended while `recover` queried the server. The result may still include them. */
-  #endedDuringQuery: Set<TransactionId> = new Set();
+  #schedule: RecoverySchedule | undefined;
 
   constructor(name: string, pool: PostgresPool) {
     this.name = name;
@@ -77,59 +71,50 @@ class Postgres implements Participant<PostgresSession> {
     return `'${gid}'`;
   }
 
-  async recover(host: Pick<Host, "id" | "clock">): Promise<readonly PreparedTransaction[]> {
+  recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
     this.#host = host;
     this.#server ??= new Server(this.name, this.#pool, host.clock);
-    const now = host.clock.now();
-    if (now < this.#recoverAt) return [];
-    const isFirst = this.#unsureSince === undefined;
-    // The pauses between these queries grow, so that an idle database can be suspended.
-    if (!isFirst) this.#recoverAt = now + Math.max(recoverAgainMs, (now - this.#unsureSince!) / 4);
+    this.#schedule ??= new RecoverySchedule(host.clock);
+    const server = this.#server;
     const prefix = this.#prefix;
-    // A PREPARE TRANSACTION from before a restart may still be running and holding locks. Terminates its session.
-    if (isFirst)
-      await this.#server.ask(
-        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'active' AND left(query, length($1)) = $1",
-        [`PREPARE TRANSACTION '${prefix}`],
+    return this.#schedule.search(async (isFirst) => {
+      if (isFirst) {
+        // A PREPARE TRANSACTION from before a restart may still be running and holding locks. Terminates its session.
+        await server.ask(
+          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'active' AND left(query, length($1)) = $1",
+          [`PREPARE TRANSACTION '${prefix}`],
+        );
+        await server.probe();
+        for (const warning of await warningsAbout(this.name, server)) host.warn?.(warning);
+      }
+      const { rows } = await server.ask(
+        "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() AND left(gid, length($1)) = $1",
+        [prefix],
       );
-    const ended = new Set<TransactionId>();
-    this.#endedDuringQuery = ended;
-    const { rows } = await this.#server.ask(
-      "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() AND left(gid, length($1)) = $1",
-      [prefix],
-    );
-    if (isFirst) this.#scheduleRecovery();
-    return rows
-      .map(({ gid }) => ({ transaction: (gid as string).slice(prefix.length) }))
-      .filter(({ transaction }) => originOf(transaction) !== undefined && !ended.has(transaction));
-  }
-
-  /** From now on, the server may prepare a transaction that this node does not track. */
-  #scheduleRecovery(): void {
-    this.#unsureSince = this.#host!.clock.now();
-    this.#recoverAt = this.#unsureSince + recoverAgainMs;
+      return rows.map(({ gid }) => (gid as string).slice(prefix.length));
+    });
   }
 
   async perform(id: TransactionId, operation: unknown): Promise<QueryResult<unknown>> {
     const { text, values } = checkQuery(operation);
+    checkStatements(text);
+    this.#schedule!.began();
     const connection = getOrCreate(this.#connections, id, () => new Connection(this.#pool, id));
-    const { command, rows, rowCount } = await connection.query(text, values);
-    // A notification counts as a change, but cannot be detected before COMMIT sends it.
-    if (command !== "SELECT" || /\bpg_notify\b/i.test(text)) connection.wrote = true;
+    // For a text with several statements, `pg` returns a list of results.
+    const results = [await connection.query(text, values)].flat();
+    connection.mayNotify ||= results.some(({ command }) => notifying.has(command));
+    for (const name of calledNames(text)) connection.called.add(name);
+    const { rows, rowCount } = results.at(-1)!;
     return { rows, rowCount };
   }
 
   /** Sends a query that may take a long time. Rejects if there is no result and the server is not working on the query. */
-  async #send(connection: Connection, text: string): Promise<PostgresResult> {
+  async #send(connection: Connection, text: string, values?: unknown[]): Promise<PostgresResult> {
     const server = this.#server!;
-    const answer = connection.query(text);
-    for (;;) {
-      try {
-        return await server.within(answer);
-      } catch (error) {
-        if (!(error instanceof TimeoutError)) throw error;
-      }
-      if (await server.isBusy(connection.backend!)) continue;
+    try {
+      return await server.whileBusy(connection.query(text, values), () => server.isBusy(connection.backend!));
+    } catch (error) {
+      if (!(error instanceof TimeoutError)) throw error;
       connection.isLost = true;
       throw new Error(`The connection to ${this.name} was lost.`);
     }
@@ -137,7 +122,10 @@ class Postgres implements Participant<PostgresSession> {
 
   async prepare(id: TransactionId): Promise<"yes" | "read-only"> {
     const connection = this.#connection(id);
-    if (!connection.wrote && (await this.#xidOf(connection)) === null) {
+    connection.mark = await this.#markOf(connection);
+    if (connection.mark === undefined) {
+      connection.isHeld = await this.#mayNotify(connection);
+      if (connection.isHeld) return "yes";
       await this.#send(connection, "COMMIT");
       this.#end(id);
       return "read-only";
@@ -150,6 +138,18 @@ class Postgres implements Participant<PostgresSession> {
     return "yes";
   }
 
+  /** Of PostgreSQL's own functions, only `pg_notify` notifies. Any volatile function of the user may call it. */
+  async #mayNotify(connection: Connection): Promise<boolean> {
+    if (connection.mayNotify || connection.called.has("pg_notify")) return true;
+    if (connection.called.size === 0) return false;
+    const { rows } = await this.#send(
+      connection,
+      "SELECT 1 FROM pg_proc WHERE proname = ANY($1::name[]) AND provolatile = 'v' AND pronamespace <> 'pg_catalog'::regnamespace",
+      [[...connection.called]],
+    );
+    return rows.length > 0;
+  }
+
   #connection(id: TransactionId): Connection {
     const connection = this.#connections.get(id);
     if (connection === undefined || connection.isLost)
@@ -157,25 +157,37 @@ class Postgres implements Participant<PostgresSession> {
     return connection;
   }
 
-  /** PostgreSQL assigns a transaction id once the transaction has changed or locked a row. */
-  async #xidOf(connection: Connection): Promise<string | null> {
-    const { rows } = await this.#send(connection, "SELECT txid_current_if_assigned()::text AS xid");
-    return rows[0].xid;
+  /** Returns undefined if the transaction has neither changed nor locked a row. */
+  async #markOf(connection: Connection): Promise<Mark | undefined> {
+    const { rows } = await this.#send(connection, this.#server!.markQuery);
+    return rows[0].xid === null ? undefined : rows[0];
   }
 
   async commit(id: TransactionId): Promise<void> {
-    await this.#finish(id, `COMMIT PREPARED ${this.#gid(id)}`);
+    const connection = this.#connections.get(id);
+    if (connection?.isHeld) {
+      // Notifications are not durable, so there is nothing to retry if this fails.
+      await this.#send(connection, "COMMIT").catch(() => this.abort(id));
+      return this.#end(id);
+    }
+    const wasKnown = await this.#finish(id, `COMMIT PREPARED ${this.#gid(id)}`);
+    const mark = connection?.mark;
+    const outcome = wasKnown || mark === undefined ? "committed" : await this.#server!.outcomeOf(mark);
+    if (outcome === "unknown")
+      throw new Error(
+        `The outcome of ${id} at ${this.name} is not known yet. Check that the pool reaches the primary.`,
+      );
+    this.#end(id);
+    if (outcome === "aborted") throw new LostError(id, this.name);
   }
 
   async abort(id: TransactionId): Promise<void> {
     const connection = this.#connections.get(id);
     if (connection === undefined || connection.prepareSent) {
       // The server may still complete the PREPARE TRANSACTION.
-      if (connection?.isLost) {
-        this.#scheduleRecovery();
-        await this.#endSession(connection);
-      }
-      return this.#finish(id, `ROLLBACK PREPARED ${this.#gid(id)}`);
+      if (connection?.isLost) await this.#endSession(connection);
+      await this.#finish(id, `ROLLBACK PREPARED ${this.#gid(id)}`);
+      return this.#end(id);
     }
     if (!connection.isBusy && !connection.isLost)
       try {
@@ -190,14 +202,19 @@ class Postgres implements Participant<PostgresSession> {
 
   /** Ends a session on the server, which would otherwise finish a disconnected client's query and keep its locks. */
   async #endSession(connection: Connection): Promise<void> {
+    this.#schedule!.searchSoon();
     connection.release();
     if (connection.backend !== undefined) await this.#server!.end(connection.backend);
   }
 
-  /** Ends a prepared transaction on its own connection if possible, so that an exhausted pool does not block it. */
-  async #finish(id: TransactionId, command: string): Promise<void> {
+  /**
+   * Ends a prepared transaction on its own connection if possible, so that an exhausted pool does not block it. Returns false
+   * if the server does not know the transaction, usually because an earlier attempt has ended it and its result was lost.
+   */
+  async #finish(id: TransactionId, command: string): Promise<boolean> {
     const connection = this.#connections.get(id);
     const server = this.#server!;
+    if (connection?.isLost) connection.release();
     try {
       if (connection === undefined || connection.isLost) await server.ask(command);
       else
@@ -206,29 +223,32 @@ class Postgres implements Participant<PostgresSession> {
           // The command is idempotent, so it is sent again.
           connection.isLost = true;
           connection.release();
+          this.#schedule!.searchSoon();
           return server.ask(command);
         });
+      return true;
     } catch (error) {
-      // No such transaction: an earlier attempt has ended it, and its result was lost.
       if ((error as { code?: unknown }).code !== undefinedObject) throw error;
+      // The caller may need another connection of the pool.
+      if (connection !== undefined) connection.isLost = true;
+      connection?.release();
+      return false;
     }
-    this.#endedDuringQuery.add(id);
-    this.#end(id);
   }
 
   async commitAlone(id: TransactionId): Promise<void> {
     try {
       const connection = this.#connection(id);
       // If the result of COMMIT is lost, the transaction id shows the outcome.
-      const xid = await this.#xidOf(connection);
+      const mark = await this.#markOf(connection);
       try {
         const { command } = await this.#send(connection, "COMMIT");
         if (command !== "COMMIT")
           throw new Error("A query failed earlier, so the transaction was rolled back.");
       } catch (error) {
-        if (!connection.isLost || xid === null) throw error;
+        if (!connection.isLost || mark === undefined) throw error;
         connection.release();
-        if (!(await this.#server!.wasCommitted(xid, connection.backend!))) throw error;
+        if (!(await this.#server!.wasCommitted(mark, connection.backend!))) throw error;
       }
       this.#end(id);
     } catch (error) {
@@ -240,5 +260,6 @@ class Postgres implements Participant<PostgresSession> {
   #end(id: TransactionId): void {
     this.#connections.get(id)?.release();
     this.#connections.delete(id);
+    this.#schedule?.ended(id);
   }
 }

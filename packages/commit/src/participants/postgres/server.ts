@@ -1,4 +1,5 @@
-import { type Host, TimeoutError } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { connectMs, ignore, pauseMs, TimeLimits } from "../time-limits.ts";
 import type { PostgresPool, PostgresResult } from "./postgres-pool.ts";
 
 /** Identifies the server's session of one transaction. */
@@ -13,55 +14,53 @@ export interface Backend {
 const sessionFilter =
   "FROM pg_stat_activity WHERE (pid = $1 AND extract(epoch FROM backend_start)::text = $2) OR application_name = $3";
 
-export const ignore = (): void => {};
+/** Identifies a transaction that has changes, so that the server can report its outcome later. */
+export interface Mark {
+  readonly xid: string;
+  /** The end of the write-ahead log before the transaction was prepared or committed. Null if the server does not report it. */
+  readonly position: string | null;
+  /** The position at which the server's last recovery had ended. */
+  readonly recoveredTo: string | null;
+}
 
-/** Time limit for short queries. */
-const answerMs = 5_000;
-/** Time limit for getting a connection from the pool, which may be busy. */
-const connectMs = 10_000;
-const pauseMs = 100;
 const pauseMsMax = 5_000;
 
 /** Uses another connection of the pool to ask the server about transactions whose own connection does not respond. */
-export class Server {
+export class Server extends TimeLimits {
   readonly #name: string;
   readonly #pool: PostgresPool;
-  readonly #clock: Host["clock"];
+  /** Some hosted servers, such as Aurora, do not report positions in the write-ahead log. */
+  #hasPositions = false;
 
   constructor(name: string, pool: PostgresPool, clock: Host["clock"]) {
+    super(name, clock);
     this.#name = name;
     this.#pool = pool;
-    this.#clock = clock;
   }
 
-  /** Rejects with `TimeoutError` if `answer` takes longer than `ms`. A later result is passed to `late`. */
-  within<Answer>(
-    answer: Promise<Answer>,
-    ms: number = answerMs,
-    late: (answer: Answer) => void = ignore,
-  ): Promise<Answer> {
-    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
-    let isLate = false;
-    const cancel = this.#clock.wake(this.#clock.now() + ms, () => {
-      isLate = true;
-      reject(new TimeoutError(`${this.#name} did not respond within ${ms} ms.`));
-    });
-    answer.then(
-      (value) => {
-        cancel();
-        if (isLate) late(value);
-        else resolve(value);
-      },
-      (error: unknown) => {
-        cancel();
-        reject(error);
-      },
-    );
-    return promise;
+  /** Finds out which functions `markQuery` can use. */
+  async probe(): Promise<void> {
+    try {
+      await this.ask(
+        "SELECT pg_last_wal_replay_lsn(), CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_insert_lsn() END",
+      );
+      this.#hasPositions = true;
+    } catch (error) {
+      if (!isServerError(error)) throw error;
+    }
   }
 
-  pause(ms: number = pauseMs): Promise<void> {
-    return new Promise((resolve) => void this.#clock.wake(this.#clock.now() + ms, resolve));
+  /**
+   * Returns the `Mark` of the current transaction. Its `xid` is null unless it has changed or locked a row. Also makes COMMIT
+   * wait for the disk, as PREPARE TRANSACTION and COMMIT PREPARED always do.
+   */
+  get markQuery(): string {
+    const positions = this.#hasPositions
+      ? `CASE WHEN txid_current_if_assigned() IS NOT NULL THEN pg_current_wal_insert_lsn()::text END AS position,
+         pg_last_wal_replay_lsn()::text AS "recoveredTo"`
+      : 'NULL AS position, NULL AS "recoveredTo"';
+    return `SELECT txid_current_if_assigned()::text AS xid, ${positions},
+      CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'local', true) END`;
   }
 
   async ask(text: string, values?: unknown[]): Promise<PostgresResult> {
@@ -114,17 +113,38 @@ export class Server {
     throw new Error(`${this.#name} still has the session of an ended transaction. This will be retried.`);
   }
 
+  /** Returns the outcome of a transaction. `unknown`: it may still be running, or the server is a replica that may lag. */
+  async outcomeOf({ xid, position, recoveredTo }: Mark): Promise<"committed" | "aborted" | "unknown"> {
+    const { rows } = await this.ask("SELECT pg_is_in_recovery() AS replica");
+    if (rows[0].replica) return "unknown";
+    // After a crash or a failover, the server gives the ids of lost transactions to new transactions.
+    if (position !== null) {
+      const { rows } = await this.ask(
+        "SELECT 1 FROM pg_last_wal_replay_lsn() AS at WHERE at <= $1::pg_lsn AND at IS DISTINCT FROM $2::pg_lsn",
+        [position, recoveredTo],
+      );
+      if (rows.length > 0) return "aborted";
+    }
+    try {
+      const [{ status }] = (await this.ask("SELECT txid_status($1::bigint) AS status", [xid])).rows;
+      return status === "in progress" ? "unknown" : status === "committed" ? "committed" : "aborted";
+    } catch (error) {
+      // The server has never seen this id.
+      if ((error as { code?: unknown }).code === invalidParameter) return "aborted";
+      throw error;
+    }
+  }
+
   /** Returns whether a transaction was committed although its connection was lost. Retries until the outcome is known. */
-  async wasCommitted(number: string, backend: Backend): Promise<boolean> {
+  async wasCommitted(mark: Mark, backend: Backend): Promise<boolean> {
     for (let ms = pauseMs; ; ms = Math.min(2 * ms, pauseMsMax)) {
       try {
-        const { rows } = await this.ask("SELECT txid_status($1::bigint) AS status", [number]);
-        if (rows[0].status !== "in progress") return rows[0].status === "committed";
+        const outcome = await this.outcomeOf(mark);
+        if (outcome !== "unknown") return outcome === "committed";
         // The COMMIT has not reached the idle session. Ends the session, which could otherwise wait for hours.
         if (!(await this.isBusy(backend))) await this.end(backend);
-      } catch (error) {
-        // After a failover, the new server has never seen this transaction id: the transaction is lost.
-        if ((error as { code?: unknown }).code === invalidParameter) return false;
+      } catch {
+        // The server cannot be reached yet.
       }
       await this.pause(ms);
     }

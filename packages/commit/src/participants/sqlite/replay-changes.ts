@@ -61,13 +61,21 @@ export function rollBack(database: SqliteDatabase): void {
 function withoutTriggers(database: SqliteDatabase, act: () => void): void {
   const schema = database
     .prepare(
-      "SELECT type, name, sql FROM main.sqlite_schema WHERE type IN ('table', 'trigger') ORDER BY rowid",
+      `SELECT 'main' AS home, type, name, sql, rowid AS place FROM main.sqlite_schema WHERE type <> 'index' UNION ALL
+       SELECT 'temp', type, name, sql, rowid FROM temp.sqlite_schema WHERE type = 'trigger' AND name NOT LIKE 'coterie %'
+       ORDER BY home, place`,
     )
     .all();
-  // Changesets do not contain virtual tables, such as full-text indexes, which only triggers keep up to date.
-  const isNeeded = schema.some(({ sql }) => /^CREATE VIRTUAL/i.test(sql));
-  const triggers = isNeeded ? [] : schema.filter(({ type }) => type === "trigger");
-  for (const { name } of triggers) database.exec(`DROP TRIGGER main.${quoted(name)}`);
+  // Changesets do not contain virtual tables, such as full-text indexes. Triggers update them, directly or through a view.
+  const virtual = schema.filter(({ sql }) => /^CREATE VIRTUAL/i.test(sql));
+  const indirect = virtual.length > 0 ? schema.filter(({ type }) => type === "view") : [];
+  const isNeeded = (sql: string): boolean =>
+    [...virtual, ...indirect].some(({ name }) => sql.toLowerCase().includes(name.toLowerCase()));
+  const triggers = schema.filter(({ type, sql }) => type === "trigger" && !isNeeded(sql));
+  for (const { home, name } of triggers) database.exec(`DROP TRIGGER ${home}.${quoted(name)}`);
   act();
-  for (const { sql } of triggers) database.exec(sql.replace(/^CREATE TRIGGER /, "CREATE TRIGGER main."));
+  for (const { home, sql } of triggers)
+    database.exec(
+      sql.replace(/^CREATE TRIGGER /, home === "main" ? "CREATE TRIGGER main." : "CREATE TEMP TRIGGER "),
+    );
 }

@@ -3,7 +3,7 @@ import { getOrCreate } from "../../core/maps.ts";
 import { type Site, siteKey, siteOf, type TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";
 import { Locks } from "../key-values/locks.ts";
-import type { Participant, PreparedTransaction } from "../participant.ts";
+import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { type PostgresSession, postgresSession, type QueryResult } from "../postgres/postgres-session.ts";
 import { checkQuery, isBlank } from "../query.ts";
 import { ChangeRecorder } from "./change-recorder.ts";
@@ -41,6 +41,7 @@ interface Work {
   /** The recorded changes, while the transaction is open in SQLite. */
   changes: ChangeRecorder | undefined;
   schema: number;
+  userVersion: number;
   /** SQLite's count of changed rows after the last query. */
   changedRows: number;
   /** Whether the transaction is prepared or preparing. It then keeps its lock on the database. */
@@ -65,10 +66,15 @@ class Sqlite implements Participant<PostgresSession> {
     this.#database = database;
   }
 
-  async recover(): Promise<readonly PreparedTransaction[]> {
+  async recover(host?: ParticipantHost): Promise<readonly PreparedTransaction[]> {
     const [{ journal_mode: journal }] = this.#rows("PRAGMA main.journal_mode");
     if (journal === "off")
       throw new OptionError(`${this.name} needs a rollback journal: PRAGMA journal_mode must not be OFF.`);
+    const [{ file }] = this.#rows("SELECT file FROM pragma_database_list WHERE name = 'main'");
+    if (journal === "memory" && file !== "")
+      host?.warn?.(
+        `A crash can corrupt ${this.name}, because its journal is in memory. Set PRAGMA journal_mode = WAL.`,
+      );
     // With a weaker setting, a power failure could lose prepared or committed changes.
     this.#database.exec("PRAGMA main.synchronous = EXTRA");
     this.#database.exec(
@@ -91,6 +97,7 @@ class Sqlite implements Participant<PostgresSession> {
     return getOrCreate(this.#works, id, () => ({
       changes: undefined,
       schema: -1,
+      userVersion: 0,
       changedRows: 0,
       isPrepared: false,
       failure: undefined,
@@ -134,6 +141,7 @@ class Sqlite implements Participant<PostgresSession> {
     this.#database.exec("BEGIN IMMEDIATE");
     try {
       work.schema = schema;
+      work.userVersion = this.#userVersion();
       work.changedRows = this.#rows("SELECT total_changes() AS total")[0].total;
       work.changes = new ChangeRecorder(this.#database);
     } catch (error) {
@@ -144,6 +152,10 @@ class Sqlite implements Participant<PostgresSession> {
 
   #schemaNow(): number {
     return this.#rows("PRAGMA main.schema_version")[0].schema_version;
+  }
+
+  #userVersion(): number {
+    return this.#rows("PRAGMA main.user_version")[0].user_version;
   }
 
   /** Tries to begin a nested transaction, which SQLite rejects. Older versions of Node have no property for this check. */
@@ -187,6 +199,8 @@ class Sqlite implements Participant<PostgresSession> {
     const work = this.#work(id);
     if (this.#schemaNow() !== work.schema)
       throw new OptionError("A transaction over several participants cannot create, alter or drop tables.");
+    if (this.#userVersion() !== work.userVersion)
+      throw new OptionError("A transaction over several participants cannot set PRAGMA user_version.");
     if (breaksForeignKeys(this.#database)) throw new Error("FOREIGN KEY constraint failed");
     const changeset = changes.changeset();
     this.#rollBack(work);

@@ -1,0 +1,23 @@
+import type { Perform } from "../participant.ts";
+import type { QueryResult } from "../postgres/postgres-session.ts";
+
+/** `rowCount` is the number of rows, or `affectedRows` of `mysql2` for a statement that returns no rows. */
+export interface MysqlResult<Row> extends QueryResult<Row> {
+  /** The first `AUTO_INCREMENT` value that the statement has generated, or 0. Undefined if the statement returns rows. */
+  readonly insertId?: number | string | undefined;
+}
+
+/** Operations on a MySQL or MariaDB database in a transaction. */
+export interface MysqlSession {
+  query<Row = Record<string, unknown>>(
+    text: string,
+    values?: readonly unknown[] | Readonly<Record<string, unknown>>,
+  ): Promise<MysqlResult<Row>>;
+}
+
+/** Creates a session. To reach a database on another node, pass `{ node, name, session: mysqlSession }` to `tx.on`. */
+export function mysqlSession(perform: Perform): MysqlSession {
+  return {
+    query: <Row>(text: string, values?: unknown) => perform({ text, values }) as Promise<MysqlResult<Row>>,
+  };
+}

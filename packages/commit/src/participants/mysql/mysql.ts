@@ -1,0 +1,132 @@
+import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
+import { getOrCreate } from "../../core/maps.ts";
+import type { TransactionId } from "../../core/transaction-id.ts";
+import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
+import { checkQuery } from "../query.ts";
+import { RecoverySchedule } from "../recovery-schedule.ts";
+import { ignore } from "../time-limits.ts";
+import type { MysqlCallbackPool, MysqlPool } from "./mysql-pool.ts";
+import { type MysqlResult, type MysqlSession, mysqlSession } from "./mysql-session.ts";
+import { XaBranch } from "./xa-branch.ts";
+import { XaServer } from "./xa-server.ts";
+import { namesOf, prefixOf } from "./xid.ts";
+
+export interface MysqlOptions {
+  /** The participant's name on its node: 1 to 64 characters of `[A-Za-z0-9._-]`. Must never change for a database. */
+  readonly name: string;
+  /** A `Pool` of npm's `mysql2`, with promises or callbacks. Each transaction holds one connection until it has ended. */
+  readonly pool: MysqlPool | MysqlCallbackPool;
+}
+
+const table: OptionTable<MysqlOptions> = {
+  name: { is: [isNodeId, "be 1 to 64 characters of [A-Za-z0-9._-]"] },
+  pool: { is: [(pool) => typeof (pool as MysqlPool)?.getConnection === "function", "be a Pool of mysql2"] },
+};
+
+/** Makes a MySQL or MariaDB database a participant. The server stores prepared transactions (`XA PREPARE`). */
+export function mysql(options: MysqlOptions): Participant<MysqlSession> {
+  const { name, pool } = chooseOptions("mysql", options, table);
+  return new Mysql(name, "promise" in pool ? pool.promise() : pool);
+}
+
+/** Has no `commitAlone`: if the result of a one-phase commit is lost, the server cannot report the outcome later. */
+class Mysql implements Participant<MysqlSession> {
+  readonly name: string;
+  readonly session: typeof mysqlSession = mysqlSession;
+  readonly recoversAgain = true;
+  readonly #pool: MysqlPool;
+  readonly #branches: Map<TransactionId, XaBranch> = new Map();
+  #prefix = "";
+  #server: XaServer | undefined;
+  #schedule: RecoverySchedule | undefined;
+
+  constructor(name: string, pool: MysqlPool) {
+    this.name = name;
+    this.#pool = pool;
+  }
+
+  recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
+    const prefix = prefixOf(host.id, this.name);
+    this.#prefix = prefix;
+    this.#server ??= new XaServer(this.name, this.#pool, host.clock);
+    this.#schedule ??= new RecoverySchedule(host.clock);
+    const server = this.#server;
+    return this.#schedule.search(async (isFirst) => {
+      const names = await server.prepared();
+      if (isFirst) for (const warning of await server.inspect()) host.warn?.(warning);
+      return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+    });
+  }
+
+  async perform(id: TransactionId, operation: unknown): Promise<MysqlResult<unknown>> {
+    const { text, values } = checkQuery(operation);
+    if (/^\s*XA\s/i.test(text))
+      throw new OptionError("A query must not be an XA statement. The participant sends these itself.");
+    this.#schedule!.began();
+    const begin = (): XaBranch => new XaBranch(this.#pool, namesOf(this.#prefix, id), text);
+    return getOrCreate(this.#branches, id, begin).query(text, values);
+  }
+
+  async prepare(id: TransactionId): Promise<"yes" | "read-only"> {
+    const branch = this.#branches.get(id);
+    if (branch?.failure !== undefined) throw branch.failure;
+    if (!branch?.isUsable) throw new Error(`The connection to ${this.name} was lost.`);
+    const server = this.#server!;
+    const { xid } = branch.names;
+    const isReadOnly = await server.within(branch.isReadOnly());
+    branch.hasEnded = true;
+    await server.within(branch.run(`XA END ${xid}`));
+    const last = isReadOnly ? `XA COMMIT ${xid} ONE PHASE` : `XA PREPARE ${xid}`;
+    await server.whileBusy(branch.run(last), () => server.isBusy(branch.names));
+    if (!isReadOnly) return "yes";
+    await this.#release(id, branch);
+    return "read-only";
+  }
+
+  commit(id: TransactionId): Promise<void> {
+    return this.#finish(id, "COMMIT");
+  }
+
+  abort(id: TransactionId): Promise<void> {
+    return this.#finish(id, "ROLLBACK");
+  }
+
+  /** Ends a transaction on its own connection if possible, so that an exhausted pool does not block it. */
+  async #finish(id: TransactionId, verb: "COMMIT" | "ROLLBACK"): Promise<void> {
+    const branch = this.#branches.get(id);
+    if (branch?.isUsable && (await this.#finishOnOwnConnection(branch, verb)))
+      return this.#release(id, branch);
+    branch?.close();
+    if (branch === undefined || branch.hasSession) {
+      this.#schedule!.searchSoon();
+      await this.#server!.finish(namesOf(this.#prefix, id), verb);
+    }
+    this.#forget(id);
+  }
+
+  async #finishOnOwnConnection(branch: XaBranch, verb: "COMMIT" | "ROLLBACK"): Promise<boolean> {
+    const server = this.#server!;
+    const { xid } = branch.names;
+    try {
+      // XA END fails after a deadlock, but XA ROLLBACK is still needed.
+      if (!branch.hasEnded) await server.within(branch.run(`XA END ${xid}`).catch(ignore));
+      await server.whileBusy(branch.run(`XA ${verb} ${xid}`), () => server.isBusy(branch.names));
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async #release(id: TransactionId, branch: XaBranch): Promise<void> {
+    await this.#server!.within(branch.run(`DO RELEASE_LOCK(${branch.names.lock})`)).then(
+      () => branch.release(),
+      () => branch.close(),
+    );
+    this.#forget(id);
+  }
+
+  #forget(id: TransactionId): void {
+    this.#branches.delete(id);
+    this.#schedule!.ended(id);
+  }
+}

@@ -1,0 +1,102 @@
+import { ignore } from "../time-limits.ts";
+import { errorNumberOf, type MysqlConnection, type MysqlPool, run } from "./mysql-pool.ts";
+import type { MysqlResult } from "./mysql-session.ts";
+import type { Names } from "./xid.ts";
+
+/** One XA transaction, with the connection that it holds from its first query until it has ended. */
+export class XaBranch {
+  readonly names: Names;
+  /** Undefined until the pool has provided a connection. */
+  #connection: MysqlConnection | undefined;
+  readonly #begun: Promise<MysqlConnection>;
+  #released = false;
+  /** Number of statements whose result is still pending. */
+  #busy = 0;
+  /** The session's counters of changed rows at the start. Undefined once a statement has certainly tried to write. */
+  #countersAtStart: string | undefined;
+  /** The connection does not respond, so the result of its last statement is unknown. */
+  isLost = false;
+  /** The first failed query. The server undoes only this statement, but the transaction must not be committed. */
+  failure: unknown;
+  /** Whether XA END was sent. */
+  hasEnded = false;
+
+  constructor(pool: MysqlPool, names: Names, firstQuery: string) {
+    this.names = names;
+    this.#begun = this.#begin(pool, firstQuery);
+    this.#begun.catch(ignore);
+  }
+
+  async #begin(pool: MysqlPool, firstQuery: string): Promise<MysqlConnection> {
+    const connection = await pool.getConnection();
+    if (this.#released) {
+      connection.release();
+      throw new Error("The transaction has ended.");
+    }
+    this.#connection = connection;
+    await run(connection, `DO GET_LOCK(${this.names.lock}, 0)`);
+    if (!writing.test(firstQuery)) this.#countersAtStart = String(await run(connection, counters));
+    await run(connection, `XA START ${this.names.xid}`);
+    return connection;
+  }
+
+  /** Whether the server has received any statement. */
+  get hasSession(): boolean {
+    return this.#connection !== undefined;
+  }
+
+  get isUsable(): boolean {
+    return this.#busy === 0 && !this.isLost && !this.#released;
+  }
+
+  async #use<Result>(act: (connection: MysqlConnection) => Promise<Result>): Promise<Result> {
+    this.#busy++;
+    try {
+      const connection = await this.#begun;
+      if (this.#released) throw new Error("The transaction has ended.");
+      return await act(connection);
+    } catch (error) {
+      if (errorNumberOf(error) === undefined) this.isLost = true;
+      throw error;
+    } finally {
+      this.#busy--;
+    }
+  }
+
+  run(sql: string): Promise<(string | null)[][]> {
+    return this.#use((connection) => run(connection, sql));
+  }
+
+  async query(sql: string, values: unknown): Promise<MysqlResult<unknown>> {
+    try {
+      const [result] = await this.#use((connection) => connection.query({ sql }, values));
+      if (writing.test(sql)) this.#countersAtStart = undefined;
+      if (Array.isArray(result)) return { rows: result, rowCount: result.length };
+      const { affectedRows, insertId } = result as { affectedRows: number; insertId: number | string };
+      return { rows: [], rowCount: affectedRows, insertId };
+    } catch (error) {
+      this.failure ??= error;
+      throw error;
+    }
+  }
+
+  /** Asks the server, because a SELECT can call a function that writes. */
+  async isReadOnly(): Promise<boolean> {
+    return this.#countersAtStart !== undefined && this.#countersAtStart === String(await this.run(counters));
+  }
+
+  /** Returns the connection to the pool. Call this only if its XA transaction has ended and its lock is released. */
+  release(): void {
+    if (!this.#released) this.#connection?.release();
+    this.#released = true;
+  }
+
+  close(): void {
+    if (!this.#released) this.#connection?.destroy();
+    this.#released = true;
+  }
+}
+
+const writing = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE)\b/i;
+const counters =
+  "SHOW SESSION STATUS WHERE Variable_name IN ('Handler_write', 'Handler_update', 'Handler_delete')";

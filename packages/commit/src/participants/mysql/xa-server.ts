@@ -1,0 +1,131 @@
+import { type Host, OptionError } from "@coterie/host";
+import { connectMs, TimeLimits } from "../time-limits.ts";
+import { errorNumberOf, type MysqlPool, run } from "./mysql-pool.ts";
+import { formatId, type Names } from "./xid.ts";
+
+type Ask = (sql: string) => Promise<(string | null)[][]>;
+
+const errors = { noSuchThread: 1094, unknownXid: 1397, rolledBack: 1402 } as const;
+
+/** Uses another connection of the pool to inspect the server, and to end transactions that have lost their connection. */
+export class XaServer extends TimeLimits {
+  readonly #name: string;
+  readonly #pool: MysqlPool;
+
+  constructor(name: string, pool: MysqlPool, clock: Host["clock"]) {
+    super(name, clock);
+    this.#name = name;
+    this.#pool = pool;
+  }
+
+  /** Closes the connection after any failure, so that the next attempt gets another connection. */
+  async #connected<Result>(act: (ask: Ask) => Promise<Result>): Promise<Result> {
+    const connection = await this.within(this.#pool.getConnection(), connectMs, (late) => late.release());
+    const ask: Ask = (sql) => this.within(run(connection, sql));
+    let isReusable = false;
+    try {
+      // Without autocommit, the server does not let a session end the transactions of other sessions.
+      const hasAutocommit = (await ask("SELECT @@autocommit + 0"))[0]![0] === "1";
+      if (!hasAutocommit) await ask("SET autocommit = 1");
+      const result = await act(ask);
+      isReusable = hasAutocommit;
+      return result;
+    } finally {
+      if (isReusable) connection.release();
+      else connection.destroy();
+    }
+  }
+
+  /** Throws `OptionError` if the server cannot keep prepared transactions. Returns warnings about smaller risks. */
+  inspect(): Promise<string[]> {
+    return this.#connected(async (ask) => {
+      const name = this.#name;
+      const [version, flush, hasBinlog, syncBinlog] = (
+        await ask("SELECT VERSION(), @@innodb_flush_log_at_trx_commit, @@log_bin + 0, @@sync_binlog")
+      )[0]!;
+      if (!keepsPrepared(version!))
+        throw new OptionError(
+          `${name} runs ${version}, which rolls back a prepared transaction when its client disconnects. Use MySQL 5.7.7, MariaDB 10.5.2 or newer.`,
+        );
+      if (flush === "0")
+        throw new OptionError(
+          `${name} would lose prepared transactions in a crash. Set innodb_flush_log_at_trx_commit = 1 on the server.`,
+        );
+      const warnings: string[] = [];
+      if (flush === "2" || (hasBinlog === "1" && syncBinlog !== "1"))
+        warnings.push(
+          `${name} can lose its part of a committed transaction in a power failure. Set innodb_flush_log_at_trx_commit = 1 and sync_binlog = 1 on the server.`,
+        );
+      const tables = await ask(
+        `SELECT table_name FROM information_schema.tables JOIN information_schema.engines USING (engine)
+         WHERE table_schema = DATABASE() AND xa = 'NO' ORDER BY 1 LIMIT 10`,
+      );
+      if (tables.length > 0)
+        warnings.push(
+          `${name} cannot roll back changes to these tables: ${tables.join(", ")}. Use ENGINE = InnoDB for tables that transactions change.`,
+        );
+      return warnings;
+    });
+  }
+
+  /** Returns the XA ids of this package's prepared transactions. */
+  prepared(): Promise<string[]> {
+    return this.#connected(listPrepared);
+  }
+
+  /** Returns whether the transaction's session is executing a statement; false if the server cannot be asked. */
+  isBusy({ lock }: Names): Promise<boolean> {
+    const sql = `SELECT 1 FROM information_schema.processlist WHERE id = IS_USED_LOCK(${lock}) AND command <> 'Sleep'`;
+    return this.#connected(async (ask) => (await ask(sql)).length > 0).catch(() => false);
+  }
+
+  /** Ends the transaction's session, and then the transaction if it is prepared. Idempotent. */
+  finish(names: Names, verb: "COMMIT" | "ROLLBACK"): Promise<void> {
+    return this.#connected(async (ask) => {
+      await this.#endSession(ask, names);
+      try {
+        await ask(`XA ${verb} ${names.xid}`);
+      } catch (error) {
+        // MariaDB discards a prepared transaction without changes when its session ends.
+        if (errorNumberOf(error) === errors.rolledBack) return;
+        if (errorNumberOf(error) !== errors.unknownXid) throw error;
+        // The server also reports an unknown id while another session still owns the transaction.
+        if ((await listPrepared(ask)).includes(names.name)) throw this.#stillConnected();
+        // A replica may not have received the transaction yet.
+        if (verb === "COMMIT" && !/^(?:0|OFF)$/.test((await ask("SELECT @@read_only"))[0]![0]!))
+          throw new Error(
+            `${this.#name} is read-only. The commit will be retried until the pool reaches the primary.`,
+          );
+      }
+    });
+  }
+
+  /** The server would otherwise finish a disconnected client's query, and keep its locks and its prepared transaction. */
+  async #endSession(ask: Ask, { lock }: Names): Promise<void> {
+    for (let tries = 0; tries < 10; tries++) {
+      const session = (await ask(`SELECT IS_USED_LOCK(${lock})`))[0]![0];
+      if (session !== null)
+        await ask(`KILL CONNECTION ${Number(session)}`).catch((error: unknown) => {
+          if (errorNumberOf(error) !== errors.noSuchThread) throw error;
+        });
+      // Also pauses after the lock is free: a closing session releases it before InnoDB hands over the prepared transaction.
+      await this.pause();
+      if (session === null) return;
+    }
+    throw this.#stillConnected();
+  }
+
+  #stillConnected(): Error {
+    return new Error(`${this.#name} still has the session of an ended transaction. This will be retried.`);
+  }
+}
+
+async function listPrepared(ask: Ask): Promise<string[]> {
+  const rows = await ask("XA RECOVER");
+  return rows.filter(([format]) => Number(format) === formatId).map((row) => row[3]!);
+}
+
+function keepsPrepared(version: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  return major * 1e6 + minor * 1e3 + patch >= (/MariaDB/i.test(version) ? 10_005_002 : 5_007_007);
+}

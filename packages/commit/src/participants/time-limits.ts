@@ -1,0 +1,63 @@
+import { type Host, TimeoutError } from "@coterie/host";
+
+export const ignore = (): void => {};
+
+/** Time limit for short queries. */
+const answerMs = 5_000;
+/** Time limit for getting a connection from the pool, which may be busy. */
+export const connectMs = 10_000;
+export const pauseMs = 100;
+
+/** Limits the time that a participant waits for its database server. */
+export class TimeLimits {
+  readonly #name: string;
+  readonly #clock: Host["clock"];
+
+  constructor(name: string, clock: Host["clock"]) {
+    this.#name = name;
+    this.#clock = clock;
+  }
+
+  /** Rejects with `TimeoutError` if `answer` takes longer than `ms`. A later result is passed to `late`. */
+  within<Answer>(
+    answer: Promise<Answer>,
+    ms: number = answerMs,
+    late: (answer: Answer) => void = ignore,
+  ): Promise<Answer> {
+    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+    let isLate = false;
+    const cancel = this.#clock.wake(this.#clock.now() + ms, () => {
+      isLate = true;
+      reject(new TimeoutError(`${this.#name} did not respond within ${ms} ms.`));
+    });
+    answer.then(
+      (value) => {
+        cancel();
+        if (isLate) late(value);
+        else resolve(value);
+      },
+      (error: unknown) => {
+        cancel();
+        reject(error);
+      },
+    );
+    return promise;
+  }
+
+  /** Waits for a query that may take a long time. Rejects if there is no result and the server is not working on the query. */
+  async whileBusy<Answer>(answer: Promise<Answer>, isBusy: () => Promise<boolean>): Promise<Answer> {
+    for (;;) {
+      try {
+        return await this.within(answer);
+      } catch (error) {
+        if (!(error instanceof TimeoutError)) throw error;
+      }
+      // The result may have arrived during the check.
+      if (!(await isBusy())) return this.within(answer, pauseMs);
+    }
+  }
+
+  pause(ms: number = pauseMs): Promise<void> {
+    return new Promise((resolve) => void this.#clock.wake(this.#clock.now() + ms, resolve));
+  }
+}
