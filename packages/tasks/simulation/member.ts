@@ -1,5 +1,5 @@
 import type { Host, NodeId } from "@coterie/host";
-import { createQueues, type Queues } from "@coterie/queue";
+import { type Consumer, createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
 import * as policies from "../src/index.ts";
@@ -10,6 +10,8 @@ export interface Job {
   readonly name: string;
   readonly takesMs: number;
   readonly fails: number;
+  /** Whether the task's errors, progress and output are too large to be sent. */
+  readonly isLarge: boolean;
 }
 
 /** A running task. */
@@ -26,11 +28,16 @@ export interface Member {
   /** What was handed over from here, and what was done here. */
   readonly added: string[];
   readonly done: string[];
-  /** Whether the queues have answered. */
-  isWorking: boolean;
+  /** Undefined until the queues have answered, and while the worker restarts. */
+  worker: Consumer | undefined;
+  /** The times of the schedule that have run here, with the ids of their tasks. */
+  readonly ticks: [at: number, id: number][];
 }
 
 export const concurrency = 2;
+
+const tick: Job = { name: "tick", takesMs: 0, fails: 0, isLarge: false };
+const large = "x".repeat(1_100_000);
 
 /** More nodes than these have no vote. */
 const votersMax = 3;
@@ -54,8 +61,18 @@ export async function startMember(
     votes: voters.includes(host.id),
     leaseMs: 3_000,
   });
-  const tasks = createTasks(host, queues, { assign: made[String(policy)]! });
-  const member = { host, queues, tasks, running: new Set<Running>(), added: [], done: [], isWorking: false };
+  const tasks = createTasks(host, queues, { assign: made[String(policy)] ?? null });
+  const member: Member = {
+    host,
+    queues,
+    tasks,
+    running: new Set(),
+    added: [],
+    done: [],
+    ticks: [],
+    worker: undefined,
+  };
+  tasks.every("job", "*/10 * * * * *", tick, { timeZone: "UTC", catchUp: "latest" });
   void begin(member);
   return member;
 }
@@ -63,23 +80,35 @@ export async function startMember(
 /** Works once there is a majority. */
 async function begin(member: Member): Promise<void> {
   const { host, queues, tasks } = member;
-  while (!member.isWorking)
+  while (member.worker === undefined)
     try {
       await queues.open("job", { attemptsMax: 100, backoffMs: 100, backoffMsMax: 400 });
-      await tasks.work<Job, void>("job", (task) => perform(member, task), { concurrency });
-      member.isWorking = true;
+      member.worker = await tasks.work<Job, string>("job", (task) => perform(member, task), { concurrency });
     } catch {
       await new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 100, resolve));
     }
 }
 
-/** Heeds no signal, as most do not. */
-async function perform({ host: { clock }, running, done }: Member, task: Task<Job>): Promise<void> {
-  const { id, attempt, signal, input } = task;
+/** Stops the worker within a limit, as a process does before it ends, and starts another one. */
+export async function restartWorker(member: Member): Promise<void> {
+  const { worker } = member;
+  if (worker === undefined) return;
+  member.worker = undefined;
+  await worker.close({ timeoutMs: 100 });
+  await begin(member);
+}
+
+/** Runs to its end even if its signal is aborted, as most handlers do. */
+async function perform({ host: { clock }, running, done, ticks }: Member, task: Task<Job>): Promise<string> {
+  const { id, attempt, signal, input, scheduledAt, progress } = task;
+  const text = input.isLarge ? large : "as it was told to";
+  if (scheduledAt) ticks.push([scheduledAt.getTime(), id]);
+  progress(text);
   const here: Running = { id, attempt, signal };
   running.add(here);
   await new Promise<void>((resolve) => clock.wake(clock.now() + input.takesMs, resolve));
   running.delete(here);
-  if (attempt <= input.fails) throw new Error("as it was told to");
+  if (attempt <= input.fails) throw new Error(text);
   done.push(input.name);
+  return text;
 }

@@ -41,7 +41,7 @@ export const planted: readonly PlantedBug[] = [
     "A task that throws is not retried.",
     "assigned-worker.ts",
     {
-      find: "message.reject({ reason: reasonOf(error) }).catch(() => {});",
+      find: "message.reject(rejectionOf(error, message, this.#retryAfterMs)).catch(() => {});",
       replace: "message.acknowledge().catch(() => {});",
     },
     5,

@@ -1,8 +1,10 @@
-import type { Invariant, Suite } from "@coterie/simulation";
-import { concurrency, type Job, type Member, startMember } from "./member.ts";
+import { type Invariant, pick, type Suite } from "@coterie/simulation";
+import { concurrency, type Job, type Member, restartWorker, startMember } from "./member.ts";
 
 interface Call extends Job {
-  readonly op: "add";
+  readonly op: "add" | "run" | "flow" | "restart";
+  readonly key?: string;
+  readonly delayMs?: number;
 }
 
 /** A process that had stood still sees to its timers within that time. */
@@ -15,13 +17,25 @@ function invariants(): Invariant<Member>[] {
   const members = new Set<Member>();
   /** The latest attempt at each task that was seen to begin. */
   const latest = new Map<number, number>();
+  const ticks = new Map<number, number>();
   return [
+    {
+      name: "a schedule adds one task for each time",
+      check(member) {
+        for (const [at, id] of member.ticks.splice(0)) {
+          if ((ticks.get(at) ?? id) !== id) return `tasks ${ticks.get(at)} and ${id} are for the same time`;
+          ticks.set(at, id);
+        }
+        return undefined;
+      },
+    },
     {
       name: "no process has more tasks than it does at a time",
       check(member) {
         members.add(member);
         worlds.set(member, members);
-        const { size } = member.running;
+        // The handlers of a worker that was closed may still run.
+        const size = [...member.running].filter(({ signal }) => !signal.aborted).length;
         return size > concurrency ? `${size} tasks run` : undefined;
       },
     },
@@ -41,25 +55,45 @@ function invariants(): Invariant<Member>[] {
   ];
 }
 
-/** Tasks that a controller assigns to five processes, two of them without a vote, while any may die: the controller above all. */
+/** A task is done even if its output was too large. */
+function unlessDone(error: { readonly isDone?: boolean }): void {
+  if (!error.isDone) throw error;
+}
+
+/** Tasks that five processes take, or get from a controller, two of them without a vote, while any may die: the controller above all. */
 export const suite: Suite<Member, Call> = {
   name: "tasks",
   nodes: [3, 5],
-  settings: { policy: ["oneQueue", "leastLoaded", "workStealing", "twoChoices"] },
+  settings: { policy: ["none", "oneQueue", "leastLoaded", "workStealing", "twoChoices"] },
   node: startMember,
   workload: {
     draw: (random, { index }) => ({
-      op: "add",
+      op: random.float() < 0.8 ? "add" : pick(random, ["run", "flow", "restart"] as const),
+      isLarge: random.float() < 0.02,
+      ...(random.float() < 0.1 && { key: "shared" }),
+      ...(random.float() < 0.1 && { delayMs: random.between(0, 3_000) }),
       name: `job ${index}`,
       takesMs: random.float() < 0.9 ? random.between(0, 200) : random.between(0, 4_000),
       fails: random.float() < 0.9 ? 0 : random.between(1, 3),
     }),
-    async perform({ tasks, added }, { op: _, ...job }, wait) {
-      await tasks.add("job", job, { ...wait, id: job.name });
+    async perform(member, { op, key, delayMs, ...job }, wait) {
+      const { tasks, added } = member;
+      if (op === "restart") return void restartWorker(member);
+      const options = { key, delayMs, id: job.name };
+      if (op === "add") await tasks.add("job", job, { ...wait, ...options });
+      else if (op === "run") await tasks.run("job", job, wait).catch(unlessDone);
+      else {
+        const child = { ...job, name: `child of ${job.name}` };
+        await tasks.addFlow(
+          { name: "job", input: job, ...options, children: [{ name: "job", input: child, key }] },
+          wait,
+        );
+        added.push(child.name);
+      }
       added.push(job.name);
     },
     hadNoEffect: (error) => (error as { mayCommit?: boolean }).mayCommit === false,
-    probe: { op: "add", name: "probe", takesMs: 0, fails: 0 },
+    probe: { op: "add", name: "probe", takesMs: 0, fails: 0, isLarge: false },
   },
   invariants,
   // A machine that stands still with its clock cannot know that others have its tasks by now.

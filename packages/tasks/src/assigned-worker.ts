@@ -1,5 +1,5 @@
-import { type Clock, chooseOptions, guarded, StoppedError, type Wait } from "@coterie/host";
-import { type Consumer, type Delivery, NoQueueError, type Queue, reasonOf } from "@coterie/queue";
+import { type Clock, chooseOptions, guarded, OptionError, StoppedError, type Wait } from "@coterie/host";
+import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
 import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import type { Report } from "./assignment/controller.ts";
 import { checkOptions, type WorkOptions, workerTable } from "./options.ts";
@@ -16,6 +16,7 @@ export class AssignedWorker<Body> implements Consumer {
   readonly #concurrency: number;
   readonly #weight: number;
   readonly #onError: WorkOptions["onError"];
+  readonly #retryAfterMs: WorkOptions["retryAfterMs"];
   readonly #send: (report: Report) => void;
   readonly #closing: AbortController = new AbortController();
   readonly #working: Set<Promise<void>> = new Set();
@@ -37,10 +38,15 @@ export class AssignedWorker<Body> implements Consumer {
     clock: Clock,
     queue: Queue<Body>,
     handler: (message: Delivery<Body>) => unknown,
-    { onError, concurrency = 1, weight = 1 }: WorkOptions,
+    { onError, retryAfterMs, concurrency = 1, weight = 1 }: WorkOptions,
     send: (report: Report) => void,
   ) {
     const chosen = chooseOptions("work", { concurrency, weight }, workerTable);
+    if (retryAfterMs !== undefined && typeof retryAfterMs !== "function")
+      throw new OptionError(
+        `retryAfterMs must be a function that returns a delay, not ${String(retryAfterMs)}.`,
+      );
+    this.#retryAfterMs = retryAfterMs;
     this.#clock = clock;
     this.#queue = queue;
     this.#handler = handler;
@@ -140,12 +146,17 @@ export class AssignedWorker<Body> implements Consumer {
     if (this.#isInterrupted) return void message.requeue().catch(() => {});
     this.#started.add(message);
     try {
-      await this.#handler(message);
-      message.acknowledge().catch(() => {});
+      const result = await this.#handler(message);
+      message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
-      guarded("onError", () => this.#onError?.(error, message));
-      message.reject({ reason: reasonOf(error) }).catch(() => {});
+      // A promise of `onError` that rejects must not end the process.
+      (async () => this.#onError?.(error, message))().catch((thrown) =>
+        guarded("onError", () => {
+          throw thrown;
+        }),
+      );
+      message.reject(rejectionOf(error, message, this.#retryAfterMs)).catch(() => {});
     } finally {
       this.#started.delete(message);
     }

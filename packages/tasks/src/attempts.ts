@@ -1,5 +1,6 @@
 import { StoppedError } from "@coterie/host";
 import type { Delivery } from "@coterie/queue";
+import { type ChildResult, childResultOf } from "./flows.ts";
 import type { Replies } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 
@@ -17,6 +18,8 @@ export interface Task<Input = unknown> {
   readonly signal: AbortSignal;
   /** Reports progress to the caller of `run`. If there are many reports, only the latest are sent. */
   readonly progress: (progress: unknown) => void;
+  /** How the children of this task have ended, in the order in which they were given. */
+  readonly children: readonly ChildResult[];
   /** For a task of a schedule with `catchUp`: the time of the pattern that the task was added for. */
   readonly scheduledAt?: Date;
 }
@@ -62,20 +65,27 @@ export class Attempts {
     return [...new Set(this.#running.values())];
   }
 
-  /** Throws the handler's error. The caller acknowledges or rejects the message, unless this method has requeued it. */
+  /** Returns the handler's output, or throws its error. The caller acknowledges or rejects the message, unless this method has settled it. */
   async run<Input>(
     name: string,
     handler: TaskHandler<Input>,
     message: Delivery<TaskMessage<Input>>,
-  ): Promise<void> {
+  ): Promise<unknown> {
     const { id, attempt, body } = message;
-    const { input, replyTo, scheduledAt } = body;
+    const { input, replyTo, scheduledAt, onChildFailure } = body;
+    const children = message.children.map(childResultOf);
+    const failed = onChildFailure === "continue" ? undefined : children.find(({ isDone }) => !isDone);
+    if (failed !== undefined) {
+      const reason = `its child ${failed.id} is not done: ${failed.error}`;
+      return void message.reject({ reason, retryAfterMs: Number.POSITIVE_INFINITY }).catch(() => {});
+    }
     const own = new AttemptSignal(message);
     const reports = replyTo && this.#replies.reportsTo(replyTo);
     const task: Task<Input> = {
       input,
       id,
       attempt,
+      children,
       get signal() {
         return own.read();
       },
@@ -94,9 +104,10 @@ export class Attempts {
     }
     // The handler may have returned early, so the task is not done.
     if (own.signal?.aborted) return void message.requeue().catch(() => {});
-    if (replyTo === undefined || message.signal.reason instanceof StoppedError) return;
+    if (replyTo === undefined || message.signal.reason instanceof StoppedError) return output;
     // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
     await this.#replies.sendOutput(replyTo, output, { task: name, id, attempts: attempt });
+    return output;
   }
 
   /** Aborts the signals of the running tasks. Each task stays with this process until its handler has ended. */

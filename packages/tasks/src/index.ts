@@ -2,6 +2,7 @@ export * from "./assignment/policies.ts";
 export type { Task } from "./attempts.ts";
 export { type Act, type Balancer, createBalancer } from "./balancer.ts";
 export { TaskCancelledError, TaskFailedError } from "./errors.ts";
+export type { AddedTask, ChildResult, NewTask } from "./flows.ts";
 export type {
   BalancerOptions,
   ScheduleOptions,
@@ -18,6 +19,7 @@ export type {
   TaskState,
   TasksPage,
 } from "./stored-tasks.ts";
+export type { AddAllOptions } from "./task-producer.ts";
 export {
   createTasks,
   type RunOptions,

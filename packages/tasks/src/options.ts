@@ -133,7 +133,8 @@ export function checkOptions(call: string, options: unknown, example: string): v
     throw new OptionError(`timeoutMs must be a number, not ${String(timeoutMs)}.`);
 }
 
-export function checkListener(onProgress: unknown): void {
+export function checkedListener(onProgress: unknown): ((progress: unknown) => void) | undefined {
   if (onProgress !== undefined && typeof onProgress !== "function")
     throw new OptionError(`onProgress must be a function, not ${String(onProgress)}.`);
+  return onProgress as ((progress: unknown) => void) | undefined;
 }

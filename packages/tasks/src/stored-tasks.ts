@@ -17,6 +17,7 @@ export interface TaskMessage<Input> {
   readonly input: Input;
   readonly replyTo?: ReplyTo;
   readonly scheduledAt?: Date;
+  readonly onChildFailure?: "continue";
 }
 
 /** `delayed`: waits for its delay or for a retry. `failed`: has used all its attempts. */
@@ -46,6 +47,10 @@ export interface TaskInfo<Input = unknown> {
   readonly dueInMs: number | undefined;
   /** The node that works on the task. */
   readonly worker: string | undefined;
+  /** The task that waits for this task. */
+  readonly parent: number | undefined;
+  /** How many children the task still waits for. */
+  readonly childrenLeft: number;
 }
 
 export interface TasksPage<Input = unknown> {
@@ -136,11 +141,14 @@ export class StoredTasks {
     }
   }
 
-  async reschedule(id: number, delayMs: number, wait: Wait): Promise<boolean> {
+  async reschedule(id: number, due: Date | number, wait: Wait): Promise<boolean> {
+    if (due instanceof Date && Number.isNaN(due.getTime()))
+      throw new OptionError("reschedule got an invalid date.");
     const time = new RemainingTime(this.#clock, wait);
     const message = await this.#find(id, time.left);
     if (message === null || message.death !== undefined) return false;
-    return this.#queues.existing(message.queue).reschedule(id, delayMs, time.left);
+    const delayMs = due instanceof Date ? Math.max(0, due.getTime() - this.#clock.wall()) : due;
+    return this.#queues.existing(message.queue).reschedule(id, delayMs, { ...time.left, keyOrder: "due" });
   }
 
   async retry(id: number, wait: Wait): Promise<boolean> {
@@ -209,5 +217,7 @@ function taskOf({ id, queue, state, body, attempt, reason, death, ...message }: 
     addedAt: message.putAt,
     dueInMs: message.dueInMs,
     worker: message.heldBy,
+    parent: message.parent,
+    childrenLeft: message.childrenLeft ?? 0,
   };
 }

@@ -1,11 +1,12 @@
 import { chooseOptions, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
-import type { Consumer, Delivery, PutOptions, Queues } from "@coterie/queue";
+import type { Consumer, Delivery, PutOptions, QueueOptions, Queues } from "@coterie/queue";
 import { endsWithin } from "@coterie/service-kit";
 import { Assigner } from "./assigner.ts";
 import { Attempts, type TaskHandler } from "./attempts.ts";
+import type { AddedTask, NewTask } from "./flows.ts";
 import {
+  checkedListener,
   checkHandler,
-  checkListener,
   checkOptions,
   checkParts,
   type ScheduleOptions,
@@ -14,7 +15,7 @@ import {
   type WorkOptions,
 } from "./options.ts";
 import { RemainingTime } from "./remaining-time.ts";
-import { Replies, type ReplyTo } from "./replies.ts";
+import { Replies } from "./replies.ts";
 import { type ScheduleInfo, Schedules } from "./schedules/schedules.ts";
 import {
   type ListTasksOptions,
@@ -25,6 +26,7 @@ import {
   type TaskReadOptions,
   type TasksPage,
 } from "./stored-tasks.ts";
+import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
 
 /** How long running tasks may continue before their signals are aborted, if `close` has no limit. */
 const graceMs = 5_000;
@@ -49,12 +51,15 @@ export interface Tasks extends AsyncDisposable {
   ): Promise<Consumer>;
   /** Adds a task, and resolves with its number once the task is stored. Throws the same errors as a queue's `put`. */
   add(name: string, input: unknown, options?: PutOptions): Promise<number>;
-  /** Adds a task for each input, all or none, and resolves with their numbers. Takes at most 10,000 inputs. */
-  addAll(
-    name: string,
-    inputs: readonly unknown[],
-    options?: Omit<PutOptions, "id">,
-  ): Promise<readonly number[]>;
+  /** Adds up to 10,000 tasks, all or none. Each has its own name and options, and may have children. Throws like `add`. */
+  addAll(tasks: readonly NewTask[], options?: AddAllOptions): Promise<readonly AddedTask[]>;
+  /** Adds a task that waits for its children, together with the children. Throws like `add`. */
+  addFlow(task: NewTask, options?: AddAllOptions): Promise<AddedTask>;
+  /** Like `addFlow`, but resolves with the task's output. Throws like `run`. */
+  runFlow<Output, Progress = unknown>(
+    task: Omit<NewTask, "id">,
+    options?: AddAllOptions & Pick<RunOptions<Progress>, "onProgress">,
+  ): Promise<Output>;
   /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
   run<Output, Progress = unknown>(
     name: string,
@@ -66,6 +71,8 @@ export interface Tasks extends AsyncDisposable {
    * once. Throws `OptionError`, and `NotKeptError` if the input cannot be encoded.
    */
   every(name: string, pattern: string, input: unknown, options?: ScheduleOptions): Disposable;
+  /** Sets options of the queue with this name for all processes, such as its attempts and limits. Other options stay. */
+  configure(name: string, options: QueueOptions & Wait): Promise<void>;
   /** The schedules of this process, in the order of their declaration. */
   schedules(): readonly ScheduleInfo[];
   /** Lists the tasks of all processes with this name and state, in pages. Throws `OptionError`, and the log's errors. */
@@ -75,8 +82,8 @@ export interface Tasks extends AsyncDisposable {
   inspect(id: number, options?: TaskReadOptions): Promise<TaskInfo | null>;
   /** Deletes a task that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. */
   cancel(id: number, wait?: Wait): Promise<boolean>;
-  /** Makes a waiting or delayed task due after `delayMs` from now, and returns whether it did. */
-  reschedule(id: number, delayMs: number, wait?: Wait): Promise<boolean>;
+  /** Makes a waiting or delayed task due at a date, or after a delay in milliseconds. Returns whether it did. */
+  reschedule(id: number, due: Date | number, wait?: Wait): Promise<boolean>;
   /** Gives a failed task all its attempts again, and returns whether it did. */
   retry(id: number, wait?: Wait): Promise<boolean>;
   /** Retries all failed tasks with this name, and returns their number. */
@@ -105,6 +112,7 @@ class QueuedTasks implements Tasks {
   readonly #replies: Replies;
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
+  readonly #producer: TaskProducer;
   readonly #attempts: Attempts;
   readonly #schedules: Schedules;
   readonly #assigner: Assigner | null;
@@ -118,6 +126,7 @@ class QueuedTasks implements Tasks {
     this.#queues = queues;
     this.#replies = new Replies(host, queues);
     this.#stored = new StoredTasks(host.clock, queues, this.#replies);
+    this.#producer = new TaskProducer(host.clock, queues, this.#replies);
     this.#attempts = new Attempts(this.#replies);
     this.#schedules = new Schedules(host.clock, queues, (text) => this.#warn(text));
   }
@@ -138,7 +147,7 @@ class QueuedTasks implements Tasks {
     const { startTimeoutMs, ...own } = options;
     const queue = await this.#queues.open<TaskMessage<Input>>(name, { timeoutMs: startTimeoutMs });
     if (this.#isClosing) throw stopped();
-    const handle = (message: Delivery<TaskMessage<Input>>): Promise<void> =>
+    const handle = (message: Delivery<TaskMessage<Input>>): Promise<unknown> =>
       this.#attempts.run(name, handler, message);
     const { weight: _, ...others } = own;
     return this.#keep(this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others));
@@ -162,28 +171,18 @@ class QueuedTasks implements Tasks {
   }
 
   async add(name: string, input: unknown, options: PutOptions = {}): Promise<number> {
-    checkOptions("add", options, "{ delayMs: 1_000 }");
-    if (this.#isClosed) throw stopped();
-    const time = new RemainingTime(this.#host.clock, options);
-    const queue = await time.open<TaskMessage<unknown>>(this.#queues, name);
-    return queue.put({ input }, { ...options, ...time.left });
+    this.#checkAdding("add", options, "{ delayMs: 1_000 }");
+    return this.#producer.add(name, input, options);
   }
 
-  async addAll(
-    name: string,
-    inputs: readonly unknown[],
-    options: Omit<PutOptions, "id"> = {},
-  ): Promise<readonly number[]> {
-    checkOptions("addAll", options, "{ priority: 1 }");
-    if (!Array.isArray(inputs))
-      throw new OptionError(`addAll needs a list of inputs, not ${String(inputs)}.`);
-    if (this.#isClosed) throw stopped();
-    const time = new RemainingTime(this.#host.clock, options);
-    const queue = await time.open<TaskMessage<unknown>>(this.#queues, name);
-    return queue.putAll(
-      inputs.map((input) => ({ input })),
-      { ...options, ...time.left },
-    );
+  async addAll(tasks: readonly NewTask[], options: AddAllOptions = {}): Promise<readonly AddedTask[]> {
+    this.#checkAdding("addAll", options);
+    return this.#producer.addAll(tasks, options);
+  }
+
+  async addFlow(task: NewTask, options: AddAllOptions = {}): Promise<AddedTask> {
+    this.#checkAdding("addFlow", options);
+    return (await this.#producer.addAll([task], options))[0]!;
   }
 
   async run<Output, Progress>(
@@ -191,16 +190,27 @@ class QueuedTasks implements Tasks {
     input: unknown,
     given: RunOptions<Progress> = {},
   ): Promise<Output> {
-    checkOptions("run", given, "{ timeoutMs: 10_000 }");
+    this.#checkAdding("run", given);
     const { onProgress, ...options } = given;
-    checkListener(onProgress);
+    return (await this.#producer.run(name, input, options, checkedListener(onProgress))) as Output;
+  }
+
+  async runFlow<Output, Progress>(task: NewTask, given: RunOptions<Progress> = {}): Promise<Output> {
+    this.#checkAdding("runFlow", given);
+    const { onProgress, ...options } = given;
+    // The output of a known task goes to its first caller.
+    if (task?.id !== undefined) throw new OptionError("runFlow takes no id: add the flow with addFlow.");
+    return (await this.#producer.runFlow(task, options, checkedListener(onProgress))) as Output;
+  }
+
+  #checkAdding(call: string, options: unknown, example = "{ timeoutMs: 10_000 }"): void {
+    checkOptions(call, options, example);
     if (this.#isClosed) throw stopped();
-    const time = new RemainingTime(this.#host.clock, options);
-    const queue = await time.open<TaskMessage<unknown>>(this.#queues, name);
-    const put = (replyTo: ReplyTo): Promise<number> =>
-      queue.put({ input, replyTo }, { ...options, ...time.left });
-    const listener = onProgress as ((progress: unknown) => void) | undefined;
-    return (await this.#replies.ask(name, put, listener, time)) as Output;
+  }
+
+  async configure(name: string, options: QueueOptions & Wait): Promise<void> {
+    checkOptions("configure", options, "{ concurrencyMax: 5 }");
+    await this.#queues.open(name, options);
   }
 
   every(name: string, pattern: string, input: unknown, options: ScheduleOptions = {}): Disposable {
@@ -229,8 +239,8 @@ class QueuedTasks implements Tasks {
     return this.#stored.cancel(id, wait);
   }
 
-  reschedule(id: number, delayMs: number, wait: Wait = {}): Promise<boolean> {
-    return this.#stored.reschedule(id, delayMs, wait);
+  reschedule(id: number, due: Date | number, wait: Wait = {}): Promise<boolean> {
+    return this.#stored.reschedule(id, due, wait);
   }
 
   retry(id: number, wait: Wait = {}): Promise<boolean> {

@@ -31,7 +31,7 @@ for (const [how, options] of Object.entries({
         if (input < thrown.length) throw thrown[input];
         return "done";
       });
-      await tasks.addAll("job", [...thrown.keys()]);
+      await tasks.addAll(thrown.map((_, input) => ({ name: "job", input })));
     });
     t.is(await ask(({ tasks }) => tasks.run("job", thrown.length)), "done");
     t.like(await ask(({ tasks }) => tasks.counts("job")), { failed: thrown.length });

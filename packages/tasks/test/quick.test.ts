@@ -5,6 +5,8 @@ import "./attempts.cases.ts";
 import "./balancer.cases.ts";
 import "./controller.cases.ts";
 import "./every.cases.ts";
+import "./flows.cases.ts";
+import "./limits.cases.ts";
 import "./policies.cases.ts";
 import "./readme.cases.ts";
 import "./schedule.cases.ts";

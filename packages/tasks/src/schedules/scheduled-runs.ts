@@ -134,7 +134,7 @@ export class ScheduledRuns {
   async #add(queue: Queue<TaskMessage<unknown>>, id: string, about: { scheduledAt?: Date }): Promise<void> {
     const { input, overlap, priority, ttlMs, key: given } = this.declaration;
     const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
-    if (overlap === "skip" && (await hasKey(queue, key!))) return;
+    if (overlap === "skip" && (await queue.list({ key, limit: 1 })).messages.length > 0) return;
     await queue.put({ input, ...about }, { id, key, priority, ttlMs });
   }
 
@@ -168,13 +168,4 @@ const lostAdvice =
 
 function iso(time: number): string {
   return new Date(time).toISOString();
-}
-
-async function hasKey(queue: Queue, key: string): Promise<boolean> {
-  for (let after: string | undefined = ""; after !== undefined; ) {
-    const page = await queue.list({ after, limit: 1_000 });
-    if (page.messages.some((message) => message.key === key)) return true;
-    after = page.next;
-  }
-  return false;
 }

@@ -1,0 +1,63 @@
+import { OptionError, type Wait } from "@coterie/host";
+import type { ChildOutcome, Flow, PutOptions } from "@coterie/queue";
+import type { TaskMessage } from "./stored-tasks.ts";
+
+/** A task for `addAll`, `addFlow` or `runFlow`, with the options of `add`. A child cannot have an `id`. */
+export interface NewTask extends Omit<PutOptions, keyof Wait | "whenFull"> {
+  readonly name: string;
+  readonly input?: unknown;
+  /** The task starts when all these tasks have ended, and gets their outputs. */
+  readonly children?: readonly NewTask[] | undefined;
+  /** If a child fails, is cancelled or expires, the task can `fail` without starting, or `continue`. Default: `fail`. */
+  readonly onChildFailure?: "fail" | "continue" | undefined;
+}
+
+/** The ids of a task and its children, in the order in which they were given. */
+export interface AddedTask {
+  readonly id: number;
+  readonly children: readonly AddedTask[];
+}
+
+/** How a child has ended. */
+export interface ChildResult {
+  readonly id: number;
+  readonly isDone: boolean;
+  readonly output: unknown;
+  /** The child's last error, `deleted` or `expired`. If the child is done: why its output could not be sent. */
+  readonly error: string | undefined;
+}
+
+const tasksMax = 10_000;
+const depthMax = 1_000;
+
+/** Converts tasks to messages, and lists their queues. Throws `OptionError`. */
+export function flowsOf(tasks: readonly NewTask[]): { flows: Flow[]; names: Set<string> } {
+  const names = new Set<string>();
+  let count = 0;
+  const convert = (list: readonly NewTask[], depth: number): Flow[] => {
+    if (!Array.isArray(list)) throw new OptionError(`Tasks must be given as a list, not ${String(list)}.`);
+    count += list.length;
+    if (count > tasksMax || (depth > depthMax && list.length > 0))
+      throw new OptionError(`One call takes at most ${tasksMax} tasks, in at most ${depthMax} levels.`);
+    return Array.from(list, (task: NewTask) => {
+      if (typeof task?.name !== "string")
+        throw new OptionError('Each task must have a name: { name: "resize", input }.');
+      const { name, input, children = [], onChildFailure = "fail", keyOrder = "due", ...options } = task;
+      if (onChildFailure !== "fail" && onChildFailure !== "continue")
+        throw new OptionError(`onChildFailure must be "fail" or "continue", not ${String(onChildFailure)}.`);
+      names.add(name);
+      const body: TaskMessage<unknown> = onChildFailure === "fail" ? { input } : { input, onChildFailure };
+      return { ...options, keyOrder, queue: name, body, children: convert(children, depth + 1) };
+    });
+  };
+  return { flows: convert(tasks, 1), names };
+}
+
+/** `ids` has each parent before its children. */
+export function addedTasksOf(flows: readonly Flow[], ids: Iterator<number>): AddedTask[] {
+  return flows.map(({ children = [] }) => ({ id: ids.next().value, children: addedTasksOf(children, ids) }));
+}
+
+export function childResultOf({ id, isDone, result, reason }: ChildOutcome): ChildResult {
+  return { id, isDone, output: result, error: reason };
+}

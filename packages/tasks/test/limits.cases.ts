@@ -1,0 +1,91 @@
+// @ts-nocheck
+import test from "ava";
+import { leastLoaded } from "../src/index.ts";
+import { start } from "./small-world.ts";
+
+test("a task for a date starts then, and holds back no other task with its key", async (t) => {
+  const { world, ask } = await start();
+  const done = [];
+  await ask(async ({ host: { clock }, tasks }) => {
+    const began = clock.wall();
+    const inSeconds = (seconds) => new Date(began + seconds * 1_000);
+    await tasks.add("mail", "at", { key: "ann", at: inSeconds(4) });
+    await tasks.addAll([{ name: "mail", input: "delay", key: "ann", delayMs: 2_000 }]);
+    await tasks.reschedule(await tasks.add("mail", "moved", { key: "ann" }), inSeconds(3));
+    await tasks.reschedule(await tasks.add("mail", "overdue", { at: inSeconds(9) }), inSeconds(-1));
+    await tasks.add("mail", "now", { key: "ann" });
+    await tasks.work(
+      "mail",
+      ({ input }) => void done.push([input, Math.round((clock.wall() - began) / 1_000)]),
+    );
+  });
+  await world.runFor(6_000);
+  t.deepEqual(done, Object.entries({ overdue: 0, now: 0, delay: 2, moved: 3, at: 4 }));
+  await t.throwsAsync(
+    ask(({ tasks }) => tasks.reschedule(1, new Date(Number.NaN))),
+    { name: "OptionError" },
+  );
+});
+
+test("ageing lets a task with a low priority overtake newer tasks", async (t) => {
+  const { world, ask, sleep } = await start();
+  const done = [];
+  await ask(async ({ host, tasks }) => {
+    await tasks.configure("job", { ageingMs: 1_000 });
+    await tasks.add("job", "old");
+    await sleep(host, 3_000);
+    for (const priority of [2, 5]) await tasks.add("job", priority, { priority });
+    await tasks.work("job", ({ input }) => void done.push(input));
+  });
+  await world.runFor(500);
+  t.deepEqual(done, [5, "old", 2]);
+});
+
+for (const [how, options] of Object.entries({
+  "any worker": {},
+  "assigned workers": { assign: leastLoaded },
+})) {
+  test(`${how}: limits hold over all processes`, async (t) => {
+    const { world, ask, sleep } = await start(options, 2);
+    let [running, most] = [0, 0];
+    const starts = [];
+    await ask(({ tasks }) => tasks.configure("job", { concurrencyMax: 2, rateMax: 3 }));
+    for (const id of world.ids)
+      await ask(({ host, tasks }) => {
+        const handler = async () => {
+          starts.push(world.now);
+          most = Math.max(most, ++running);
+          await sleep(host, 100);
+          running--;
+        };
+        return tasks.work("job", handler, { concurrency: 5 });
+      }, id);
+    await ask(({ tasks }) => tasks.addAll(Array(9).fill({ name: "job" })));
+    t.true(await world.until(() => starts.length === 9, 10_000));
+    t.is(most, 2);
+    t.true(starts.slice(3).every((at, i) => at - starts[i] > 950));
+  });
+
+  test(`${how}: retryAfterMs sets the delay of a retry, or ends the attempts`, async (t) => {
+    const { world, ask } = await start(options);
+    const starts = [];
+    const fail = () => Promise.reject(new Error(String(starts.push(world.now))));
+    const retryAfterMs = (_, { failures }) => [3_000, undefined, Number.POSITIVE_INFINITY][failures];
+    const onError = async ({ message }) =>
+      message === "3" && Promise.reject(new Error("a mistake in onError"));
+    await ask(({ tasks }) => tasks.work("job", fail, { retryAfterMs, onError }));
+    await t.throwsAsync(
+      ask(({ tasks }) => tasks.run("job", 1)),
+      { message: /after 3 attempts: 3$/ },
+    );
+    t.deepEqual(
+      starts.map((at) => Math.round((at - starts[0]) / 1_000)),
+      [0, 3, 5],
+    );
+    await t.throwsAsync(
+      ask(({ tasks }) => tasks.work("job", fail, { retryAfterMs: 5 })),
+      { name: "OptionError" },
+    );
+    t.deepEqual(world.failures, []);
+  });
+}
