@@ -711,6 +711,9 @@ importers:
       '@coterie/storage':
         specifier: workspace:^
         version: link:../storage
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1

@@ -3,16 +3,22 @@ import { systemClock } from "@coterie/host";
 import { withApi } from "./api/with-api.ts";
 import { Pages, type Subject } from "./console.ts";
 import { ConsoleOptionError } from "./errors.ts";
+import { type FastifyScope, fastifyPlugin } from "./fastify.ts";
 import { type ConsoleOptions, checkOptions } from "./options.ts";
 import { clusterSubject } from "./panels/cluster.ts";
-import { type Console, serve } from "./serve.ts";
+import { type Handler, serve } from "./serve.ts";
 
 export type { Access } from "./access.ts";
 export type { ActionRecord } from "./action-log.ts";
 export { ConsoleOptionError } from "./errors.ts";
 export type { ConsoleOptions } from "./options.ts";
 export type * from "./panel.ts";
-export type { Console } from "./serve.ts";
+
+/** A handler of requests for node:http and Express, which works below any path. */
+export interface Console extends Handler {
+  /** The same as a plugin for Fastify: `app.register(panel.fastify, { prefix: "/coterie" })`. */
+  readonly fastify: (scope: FastifyScope) => Promise<void>;
+}
 
 /**
  * Creates web pages that show a cluster, and let authorized users act on it. Without a cluster, pass only the options: the
@@ -39,5 +45,6 @@ export function createConsole(
         decisions: () => [],
       };
   const pages = serve(new Pages(subject, options), options.authorize);
-  return cluster ? withApi(pages, cluster, options.authorize) : pages;
+  const handler = cluster ? withApi(pages, cluster, options.authorize) : pages;
+  return Object.assign(handler, { fastify: fastifyPlugin(handler) });
 }

@@ -7,8 +7,8 @@ import type { ConsoleOptions } from "./options.ts";
 import { fromFetch, fromNode, LongFormError } from "./requests.ts";
 import { renderNotice } from "./views/frame.ts";
 
-/** Serves the console in node:http, Express and Fastify; `fetch` serves it in Hono and Next. Works below any path. */
-export interface Console {
+/** Serves the console in node:http and Express; `fetch` serves it in Hono and Next. Works below any path. */
+export interface Handler {
   (request: IncomingMessage, response: ServerResponse): Promise<void>;
   readonly fetch: (request: Request) => Promise<Response>;
 }
@@ -20,7 +20,7 @@ const failure = (status: number, result: string): Answer => ({
 });
 
 /** Serves the pages to any kind of server. */
-export function serve(pages: Pages, authorize: ConsoleOptions["authorize"]): Console {
+export function serve(pages: Pages, authorize: ConsoleOptions["authorize"]): Handler {
   const answer = async (own: ConsoleRequest, original: IncomingMessage | Request): Promise<Answer> => {
     try {
       return await pages.answer(own, authorize ? await authorize(original) : localAccess(own));

@@ -1,4 +1,4 @@
-import type { Console } from "../src/index.ts";
+import type { Handler } from "../src/serve.ts";
 
 type Fields = readonly (readonly [string, string])[];
 
@@ -26,9 +26,9 @@ export class Visitor {
   /** The latest form that was sent. */
   sent: { readonly address: string; readonly fields: Fields } | undefined;
   readonly headers: Record<string, string>;
-  readonly #console: Console;
+  readonly #console: Handler;
 
-  constructor(panel: Console, headers: Record<string, string> = {}) {
+  constructor(panel: Handler, headers: Record<string, string> = {}) {
     this.#console = panel;
     this.headers = headers;
   }

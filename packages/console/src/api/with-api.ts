@@ -4,7 +4,7 @@ import type { Cluster } from "@coterie/cluster";
 import { localAccess } from "../access.ts";
 import type { ConsoleOptions } from "../options.ts";
 import { fromFetch, fromNode } from "../requests.ts";
-import type { Console } from "../serve.ts";
+import type { Handler } from "../serve.ts";
 import { Api, type Arrival } from "./api.ts";
 import { Problem } from "./problem.ts";
 import { readBody } from "./request.ts";
@@ -22,7 +22,7 @@ async function nodeBody(request: IncomingMessage & { readonly body?: unknown }):
 }
 
 /** Adds the HTTP API of the command line to a console. All other requests go to `pages`. */
-export function withApi(pages: Console, cluster: Cluster, authorize: ConsoleOptions["authorize"]): Console {
+export function withApi(pages: Handler, cluster: Cluster, authorize: ConsoleOptions["authorize"]): Handler {
   const api = new Api(cluster);
 
   const handler = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -124,7 +124,7 @@ export function membersPanel(cluster: Cluster): Panel {
         on: "row",
         asksFirst: true,
         explanation:
-          "The node leaves the cluster for good, and other nodes get its votes. To restart a node, just stop it.",
+          "The node leaves the cluster for good, and a spare node gets its vote. Without a spare, three voters become one. To restart a node, just stop it.",
         async run([id], signal) {
           await cluster.remove(id!, { signal });
           return `${id} is out of the cluster, and may be stopped.`;
