@@ -65,6 +65,8 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   try {
     if (scratch) closing.push(() => rm(scratch, { recursive: true, force: true }));
     const id = settings.id ?? (await folderOwner(directory))?.id ?? idOfMachine();
+    const early: string[] = [];
+    let report = (text: string): void => void early.push(text);
     const real: Host = await createHost({
       id,
       cluster,
@@ -74,6 +76,8 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
       transport: {
         // Raft and gossip detect failures. These heartbeats only find stuck connections.
         heartbeatIntervalMs: 4_000,
+        onRefused: ({ peer, reason, by }) =>
+          report(by === "here" ? `${id} refuses ${peer}: ${reason}` : `${peer} refuses ${id}: ${reason}`),
         ...(advertise && { advertise }),
         ...(secret && { security: keysFromSecret(secret) }),
       },
@@ -87,7 +91,13 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
     const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
     const restore = backup === undefined ? undefined : () => readFile(backup);
     const { log = (line: string): void => console.error(`coterie: ${line}`) } = options;
-    return await startCluster(host, membership, { ...options, cluster, founders, restore, log }, close);
+    const hasFixedAddress = !listen.endsWith(":*");
+    const watchProblems = (write: typeof report): void => {
+      report = write;
+      for (const text of early.splice(0)) write(text);
+    };
+    const more = { cluster, founders, restore, log, hasFixedAddress, watchProblems };
+    return await startCluster(host, membership, { ...options, ...more }, close);
   } catch (error) {
     await close();
     throw error;

@@ -70,6 +70,10 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
   const founders = options.founders ?? list("FOUNDERS");
   const listen =
     options.listen ?? text("LISTEN") ?? (secret ? `tcp://0.0.0.0:${defaultPort}` : "tcp://127.0.0.1:*");
+  if (typeof listen !== "string" || !listen.includes("://"))
+    throw new ClusterOptionError(
+      `listen (COTERIE_LISTEN) must be an address such as tcp://127.0.0.1:7201, not ${JSON.stringify(listen)}.`,
+    );
   return {
     id: options.id ?? text("ID"),
     directory: options.directory ?? text("DATA") ?? "data/coterie",

@@ -85,3 +85,17 @@ test("folders without the file origin, as the first release has written them, ke
   t.true(await nodes.up("a", "c"));
   t.is(await nodes.ask("c", greeting), "hello");
 });
+
+test("a first node without seeds that has lost its disk waits for the calls of its cluster", async (t) => {
+  const nodes = new Nodes("no seeds", founders);
+  await nodes.start("a", { founders: ["a"], steadyMs: 0, hasFixedAddress: true });
+  for (const id of ["b", "c"]) await nodes.start(id, { founders: [], seeds: [addressOf("a")] });
+  await nodes.up(...founders);
+  await nodes.ask("a", async (cluster) => (await cluster.store()).put("greeting", "hello"));
+  await nodes.world.runFor(5_000);
+  nodes.world.crash("a");
+  nodes.world.wipe("a");
+  await nodes.start("a");
+  t.true(await nodes.up("a"));
+  t.is(await nodes.ask("a", greeting), "hello");
+});

@@ -134,3 +134,16 @@ test("whatever happens, changes end, and as many voters are alive as possible", 
       if (isAlive && !isLeaving) t.true([...after.voters, ...after.learners].includes(id), about);
   }
 });
+
+test("a voter that leaves waits for a node that cannot vote yet, so that the number of voters stays the same", (t) => {
+  const nodes = [alive("a", { isLeaving: true }), alive("b"), alive("c"), alive("d", { hasLostVote: true })];
+  t.is(nextChange({ voters: ["a", "b", "c"], learners: ["d"] }, nodes, settings), undefined);
+});
+
+test("a node that is far behind gets no vote, and votes move to the nodes that the other groups use", (t) => {
+  const nodes = (more) => [alive("a"), alive("b"), alive("c"), alive("d", more)];
+  const next = (more) =>
+    nextChange({ voters: ["a", "b", "c"], learners: ["d"] }, nodes(more), settings, ["a", "b", "d"]);
+  t.is(next({ hasCaughtUp: false }), undefined);
+  t.like(next(), { type: "voters", voters: ["a", "b", "d"] });
+});

@@ -65,6 +65,7 @@ test("containers are configured by environment variables", (t) => {
   t.like(settingsOf({}, {}), { listen: "tcp://127.0.0.1:*", directory: "data/coterie", seeds: [] });
   for (const wrong of [
     { COTERIE_SEEDS: "app:7201" },
+    { COTERIE_LISTEN: "127.0.0.1" },
     { COTERIE_FOUNDERS: "a,a" },
     { COTERIE_FOUNDERS: "a b" },
   ])
@@ -107,4 +108,16 @@ test("a node whose voters are lost for good goes on alone after a recovery", asy
   t.deepEqual([...lost.keys()].sort(), ["cluster", "store"]);
   await using cluster = await openCluster({ directory, log: () => {} });
   t.is((await (await cluster.store()).get("greeting")).value, "hello");
+});
+
+test("two clusters that find each other keep their data, and report the refusal", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+  await (await openCluster({ id: "b", directory })).close();
+  await using first = await openCluster({ id: "a", inMemory: true, log: () => {} });
+  await (await first.store()).put("greeting", "hello");
+  const { promise: logged, resolve: log } = Promise.withResolvers();
+  await using second = await openCluster({ directory, seeds: [first.host.transport.address], log });
+  t.regex(await logged, /refuses/);
+  t.like(second.status(), { decisions: [{ isProblem: true }], members: [{ id: "b" }] });
+  t.is(await (await second.store()).get("greeting"), null);
 });

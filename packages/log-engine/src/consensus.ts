@@ -43,6 +43,8 @@ export interface LeaderInspection {
    * other members: 0.
    */
   matchIndex(member: NodeId): number;
+  /** On a leader: whether a member has said in its last message that it is unconfirmed. */
+  isUncounted?(member: NodeId): boolean;
 }
 
 /** Options for a membership change. */

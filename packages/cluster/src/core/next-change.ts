@@ -76,6 +76,9 @@ export function nextChange(
     // The leaving node waits, so its vote may go to a node that has just started.
     const [joining] = [...spares, ...idsOf(candidates)];
     if (joining !== undefined) return { type: "replace", leaving, joining, reason };
+    // A node that is up will soon be able to take the vote.
+    if (nodes.some(({ id, isAlive, isLeaving }) => isAlive && !isLeaving && learners.includes(id)))
+      return undefined;
     const staying = voters.filter((id) => !known.get(id)?.isLeaving).sort(byPreference);
     // A voter that is down keeps its vote, unless the number of voters must be made odd.
     const alive = staying.filter((id) => known.get(id)?.isAlive);

@@ -42,6 +42,7 @@ import { addGroup, Services, type ServicesOptions } from "./services.ts";
 
 const defaultWaitMs = 30_000;
 const leaveMs = 120_000;
+const proposeMs = 3_000;
 /** Container platforms kill a process 10 s after they have asked it to stop. */
 const closeMs = 8_000;
 /** The part of the time for closing that is not given to running jobs. */
@@ -244,7 +245,7 @@ export class ClusterNode implements Cluster {
 
   status(): ClusterStatus {
     const { voters, learners } = this.#parts.record.status();
-    const ids = new Set([...this.membership.members().map(({ id }) => id), ...voters, ...learners]);
+    const ids = new Set([this.host.id, ...this.#alive(), ...voters, ...learners]);
     const members = [...ids].map((id): ClusterMember => {
       const { address = "", state = "failed", metadata = {} } = this.membership.member(id) ?? {};
       const [votes, isLeaving] = [voters.includes(id), this.#keeper.isLeaving(id)];
@@ -262,10 +263,13 @@ export class ClusterNode implements Cluster {
     const deadline = this.#begin(wait);
     const { id } = this.host;
     this.#demandMember();
-    await this.#catchUpWithAll(deadline);
-    while ([...this.#groups.values()].some(awaitsVote)) {
-      await deadline.pause(`Node ${id} has caught up, but its vote does not count yet.`);
-      this.#demandOpen();
+    const counts = (): boolean => ![...this.#groups.values()].some(awaitsVote);
+    // The vote must count before the barriers too, because they tell the leaders so.
+    for (;;) {
+      const [counted, groups] = [counts(), this.#groups.size];
+      await this.#catchUpWithAll(deadline);
+      if (counted && groups === this.#groups.size && counts()) break;
+      if (!counts()) await deadline.pause(`Node ${id} has caught up, but its vote does not count yet.`);
     }
     if (!this.#hasAllDocuments) await this.#synchronizeDocuments(deadline);
   }
@@ -288,7 +292,7 @@ export class ClusterNode implements Cluster {
         throw new ClusterMemberError(`No other node could take the data of ${id}. Start another node first.`);
       if (this.#alive().includes(id)) await this.#synchronizeDocuments(deadline);
       const epoch = processOf(this.membership.member(id));
-      await this.#parts.record.propose({ type: "leave", node: id, epoch }, deadline.rest());
+      await this.#proposeLeave(id, epoch, deadline);
     }
     while (!(isSelf ? this.#isRemoved : await this.#isOut(id, deadline))) {
       const text = `Node ${id} could not pass on its votes and data within ${deadline.timeoutMs} ms. Are the other nodes up? It is still leaving: call again.`;
@@ -298,6 +302,19 @@ export class ClusterNode implements Cluster {
     if (!isSelf) return;
     await this.#synchronizeDocuments(deadline);
     await this.membership.leave(deadline.rest(5_000));
+  }
+
+  /** This node may be removed before it learns that its own command was committed, so it also watches for the effect. */
+  async #proposeLeave(node: NodeId, epoch: number, deadline: Deadline): Promise<void> {
+    while (this.#record.leaving[node] !== epoch && !(node === this.host.id && this.#left.size > 0)) {
+      try {
+        await this.#parts.record.propose({ type: "leave", node, epoch }, deadline.rest(proposeMs));
+        return;
+      } catch (error) {
+        if (!(error instanceof TimeoutError)) throw error;
+        await deadline.pause(`Node ${node} could not begin to leave. Are most voters up?`, true);
+      }
+    }
   }
 
   /** Whether the leaders of all groups have committed members without this node. */

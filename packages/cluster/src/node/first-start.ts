@@ -9,7 +9,7 @@ import type { Origin } from "./origin.ts";
 /** How long a node waits for the cluster before it warns, and between two warnings. */
 export const patienceMs = 10_000;
 const warnEveryMs = 60_000;
-/** How long a single founder looks for an existing cluster at its seeds. */
+/** How long a single founder looks for an existing cluster at its seeds, or waits to be called by one. */
 const searchMs = 5_000;
 const answerMs = 1_000;
 const askEveryMs = 200;
@@ -20,6 +20,8 @@ export interface FirstStartParts {
   readonly rpc: Rpc;
   readonly origin: Origin;
   readonly founders: readonly NodeId[];
+  /** Whether nodes of an older cluster may know this node's address. */
+  readonly hasFixedAddress: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -36,10 +38,14 @@ export async function meetOthers(
   const { host, membership, founders, signal } = parts;
   const { clock } = host;
   let warnAt = clock.now() + patienceMs;
+  const searchUntil = clock.now() + searchMs;
   if (founders.length === 1)
     await membership.ready({ signal, timeoutMs: searchMs }).catch((error: unknown) => {
       if (!(error instanceof TimeoutError)) throw error;
     });
+  if (founders.length === 1 && parts.hasFixedAddress)
+    while (clock.now() < searchUntil && membership.alive().length < 2)
+      await sleepUntil(clock, clock.now() + askEveryMs, signal);
   let proposed: Charter | undefined;
   for (;;) {
     const answers = await askAll(parts);

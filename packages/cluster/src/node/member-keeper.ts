@@ -31,6 +31,9 @@ export interface MemberKeeperParts {
 /** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
 export const processOf = (member: Member | undefined): number => Number(member?.metadata["epoch"] ?? 0);
 
+const reportsLoss = (member: Member | undefined, group: string): boolean =>
+  (member?.metadata["lost"] ?? "").split(" ").includes(group);
+
 const isUp = (member: Member | undefined): boolean =>
   member?.state === "alive" || member?.state === "suspect";
 
@@ -129,7 +132,9 @@ export class MemberKeeper implements Disposable {
         isAlive,
         forMs: now - at,
         isLeaving: this.isLeaving(id),
-        hasLostVote: !isRestored && (metadata["lost"] ?? "").split(" ").includes(name),
+        // Gossip may be outdated, and restoring a vote that counts would leave the group with one voter less for a moment.
+        hasLostVote:
+          !isRestored && reportsLoss(membership.member(id), name) && inspection.isUncounted?.(id) === true,
         hasCaughtUp: inspection.matchIndex(id) >= committed,
       };
     });
@@ -140,9 +145,8 @@ export class MemberKeeper implements Disposable {
     const { voters, learners, isChanging } = statusOf(group);
     if (isChanging) return;
     const nodes = this.#nodes(name, group);
-    // A learner with an empty disk does not know the leader, and a quiet leader does not contact it. A read wakes the group.
-    if (nodes.some(({ id, isAlive, hasLostVote }) => isAlive && hasLostVote && learners.includes(id)))
-      void group.barrier().catch(() => {});
+    // A node with an empty disk does not know the leader, and a quiet leader does not contact it. A read wakes the group.
+    if (membership.alive().some((member) => reportsLoss(member, name))) void group.barrier().catch(() => {});
     const removed = nodes.filter(({ id }) => !voters.includes(id) && !learners.includes(id));
     for (const { id, isAlive, isLeaving } of removed)
       if (isAlive && isLeaving) this.#left.send(id, `${name} ${this.#parts.leaving()[id]}`);

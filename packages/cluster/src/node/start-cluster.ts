@@ -42,6 +42,10 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
   readonly cluster?: string | undefined;
   /** A backup from which the only founder begins the cluster. Only used at the node's first start. */
   readonly restore?: BackupSource | undefined;
+  /** If true, a single founder with an empty disk first waits 5 s for calls from a cluster that exists. Default: false. */
+  readonly hasFixedAddress?: boolean | undefined;
+  /** Called once, with a function that adds a problem to `status().decisions`. */
+  readonly watchProblems?: (report: (text: string) => void) => void;
   /** Ends the wait for the cluster. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -82,8 +86,12 @@ export async function startCluster(
   let node: ClusterNode | undefined;
   try {
     rpc.serve(introduce, () => introduction(origin, founders));
+    options.watchProblems?.((text) => log.write(text, true));
+    const { hasFixedAddress = false, restore } = options;
+    if (restore && origin.isDecided)
+      log.write(`${host.id} does not restore the backup, because its folder is not empty.`);
     if (!origin.isDecided)
-      await decide({ host, membership, rpc, origin, founders, signal }, raft, log, options);
+      await decide({ host, membership, rpc, origin, founders, hasFixedAddress, signal }, raft, log, options);
     // For folders of the first release, whose identity is not fixed yet.
     else if (origin.firstVoters.length === 1) await host.beginCluster?.();
     const stateMachine = clusterRecord(() => node?.onRecord());

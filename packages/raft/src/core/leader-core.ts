@@ -119,6 +119,7 @@ export abstract class LeaderCore<
       isUnconfirmed: identity !== null && !identity.isConfirmed,
       isRestoring: Boolean(identity?.copies?.restored),
       strangerTo: identity === null || identity.isConfirmed ? [] : identity.strangerTo,
+      isUncounted: (member) => progress.get(member)?.isUnconfirmed === true,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
     };
   }
