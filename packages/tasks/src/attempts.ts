@@ -12,7 +12,7 @@ export interface Task<Input = unknown> {
   /** The number of the attempt, starting at 1. */
   readonly attempt: number;
   /**
-   * Aborted when the task may have been redelivered to another worker, or when the process stops. If the handler has read
+   * Aborted when the task may have been redelivered to another worker, or when the worker stops. If the handler has read
    * this property, its result is then ignored, and the task is done again.
    */
   readonly signal: AbortSignal;
@@ -47,30 +47,28 @@ class AttemptSignal {
   stop(): void {
     const { id, queue } = this.#message;
     this.#isStopped = true;
-    this.#stopped?.abort(new StoppedError(`The process stops. Task ${id} of ${queue} will be done again.`));
+    this.#stopped?.abort(new StoppedError(`The worker stops. Task ${id} of ${queue} will be done again.`));
   }
 }
 
-/** Calls the handlers of this process, and sends their progress and outputs. */
+/** Calls the handler of one worker, and sends its progress and outputs. */
 export class Attempts {
+  /** The name of the tasks. */
+  readonly name: string;
   readonly #replies: Replies;
-  readonly #running: Map<AttemptSignal, string> = new Map();
+  readonly #running: Set<AttemptSignal> = new Set();
 
-  constructor(replies: Replies) {
+  constructor(name: string, replies: Replies) {
+    this.name = name;
     this.#replies = replies;
   }
 
-  /** The names of the running tasks. */
-  get names(): string[] {
-    return [...new Set(this.#running.values())];
+  get areRunning(): boolean {
+    return this.#running.size > 0;
   }
 
   /** Returns the handler's output, or throws its error. The caller acknowledges or rejects the message, unless this method has settled it. */
-  async run<Input>(
-    name: string,
-    handler: TaskHandler<Input>,
-    message: Delivery<TaskMessage<Input>>,
-  ): Promise<unknown> {
+  async run<Input>(handler: TaskHandler<Input>, message: Delivery<TaskMessage<Input>>): Promise<unknown> {
     const { id, attempt, body } = message;
     const { input, replyTo, scheduledAt, onChildFailure } = body;
     const children = message.children.map(childResultOf);
@@ -93,7 +91,7 @@ export class Attempts {
       ...(scheduledAt && { scheduledAt }),
     };
     let output: unknown;
-    this.#running.set(own, name);
+    this.#running.add(own);
     try {
       output = await handler(task);
     } catch (error) {
@@ -106,12 +104,12 @@ export class Attempts {
     if (own.signal?.aborted) return void message.requeue().catch(() => {});
     if (replyTo === undefined || message.signal.reason instanceof StoppedError) return output;
     // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
-    await this.#replies.sendOutput(replyTo, output, { task: name, id, attempts: attempt });
+    await this.#replies.sendOutput(replyTo, output, { task: this.name, id, attempts: attempt });
     return output;
   }
 
   /** Aborts the signals of the running tasks. Each task stays with this process until its handler has ended. */
   abortSignals(): void {
-    for (const own of this.#running.keys()) own.stop();
+    for (const own of this.#running) own.stop();
   }
 }

@@ -27,9 +27,8 @@ import {
   type TasksPage,
 } from "./stored-tasks.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
+import { TaskWorker } from "./task-worker.ts";
 
-/** How long running tasks may continue before their signals are aborted, if `close` has no limit. */
-const graceMs = 5_000;
 /** How long `close` waits for a schedule that is adding a task. */
 const addingMsMax = 1_000;
 
@@ -113,7 +112,6 @@ class QueuedTasks implements Tasks {
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
   readonly #producer: TaskProducer;
-  readonly #attempts: Attempts;
   readonly #schedules: Schedules;
   readonly #assigner: Assigner | null;
   /** While closing, no more workers start, but running handlers may still add tasks. */
@@ -127,7 +125,6 @@ class QueuedTasks implements Tasks {
     this.#replies = new Replies(host, queues);
     this.#stored = new StoredTasks(host.clock, queues, this.#replies);
     this.#producer = new TaskProducer(host.clock, queues, this.#replies);
-    this.#attempts = new Attempts(this.#replies);
     this.#schedules = new Schedules(host.clock, queues, (text) => this.#warn(text));
   }
 
@@ -147,27 +144,16 @@ class QueuedTasks implements Tasks {
     const { startTimeoutMs, ...own } = options;
     const queue = await this.#queues.open<TaskMessage<Input>>(name, { timeoutMs: startTimeoutMs });
     if (this.#isClosing) throw stopped();
+    const attempts = new Attempts(name, this.#replies);
     const handle = (message: Delivery<TaskMessage<Input>>): Promise<unknown> =>
-      this.#attempts.run(name, handler, message);
+      attempts.run(handler, message);
     const { weight: _, ...others } = own;
-    return this.#keep(this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others));
-  }
-
-  /** Keeps a consumer until it has been disposed of. */
-  #keep(consumer: Consumer): Consumer {
-    const kept: Consumer = {
-      get running() {
-        return consumer.running;
-      },
-      closed: consumer.closed,
-      close: async (wait) => {
-        await consumer.close(wait);
-        this.#consumers.delete(kept);
-      },
-      [Symbol.asyncDispose]: () => kept.close(),
-    };
-    this.#consumers.add(kept);
-    return kept;
+    const consumer = this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others);
+    const worker: Consumer = new TaskWorker(this.#host, consumer, attempts, () =>
+      this.#consumers.delete(worker),
+    );
+    this.#consumers.add(worker);
+    return worker;
   }
 
   async add(name: string, input: unknown, options: PutOptions = {}): Promise<number> {
@@ -267,24 +253,10 @@ class QueuedTasks implements Tasks {
     const { clock } = this.#host;
     const adding = { ...time.left, timeoutMs: Math.min(addingMsMax, time.timeoutMs) };
     const added = endsWithin(clock, this.#schedules.stop(), adding);
-    // An explicit `Infinity` tells the consumers not to interrupt their handlers.
-    const left = { timeoutMs: Number.POSITIVE_INFINITY, ...time.left };
-    const ended = Promise.all([...this.#consumers].map((consumer) => consumer.close(left)));
-    if (wait.timeoutMs === undefined && wait.signal === undefined) await this.#abortLongTasks(ended);
-    await Promise.all([added, ended]);
+    await Promise.all([added, ...[...this.#consumers].map((consumer) => consumer.close(time.left))]);
     this.#isClosed = true;
     this.#assigner?.[Symbol.dispose]();
     await this.#replies.dispose(stopped, time);
-  }
-
-  async #abortLongTasks(ended: Promise<unknown>): Promise<void> {
-    const endsInTime = (): Promise<boolean> => endsWithin(this.#host.clock, ended, { timeoutMs: graceMs });
-    if (await endsInTime()) return;
-    this.#attempts.abortSignals();
-    if ((await endsInTime()) || this.#attempts.names.length === 0) return;
-    this.#host.warn?.(
-      `The process is stopping, and still waits for tasks of ${this.#attempts.names.join(", ")}. To limit the wait, let the handlers watch their signal, or call tasks.close({ timeoutMs }).`,
-    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -73,6 +73,36 @@ for (const [how, options] of Object.entries({
   });
 }
 
+test("disposing of a single worker aborts the signals of its own tasks only", async (t) => {
+  const { world, ask } = await start();
+  const signals = {};
+  await ask(async ({ tasks }) => {
+    const workers = [];
+    for (const name of ["a", "b"]) {
+      workers.push(
+        await tasks.work(name, ({ signal }) => aborted(Object.assign(signals, { [name]: signal })[name])),
+      );
+      await tasks.add(name, null);
+    }
+    await tasks.counts("b");
+    await workers[0][Symbol.asyncDispose]();
+  });
+  t.deepEqual([signals.a.aborted, signals.b.aborted, Math.round(world.now / 1_000)], [true, false, 5]);
+});
+
+test("a burst of first tasks shares the command that creates their queue", async (t) => {
+  const { ask } = await start();
+  const types = await ask(async ({ queues, tasks }) => {
+    const { log } = queues;
+    const propose = log.propose.bind(log);
+    const seen = [];
+    log.propose = (command, wait) => seen.push(command.type) && propose(command, wait);
+    await Promise.all(["a", "a", "b", "a"].map((name) => tasks.add(name, 1)));
+    return seen;
+  });
+  t.is(types.filter((type) => type === "open-queue").length, 2);
+});
+
 test("a limit of close replaces the five seconds of disposing", async (t) => {
   const { world, ask, begin } = await start();
   const seen = [];

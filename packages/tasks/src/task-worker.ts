@@ -1,0 +1,52 @@
+import type { Host, Wait } from "@coterie/host";
+import type { Consumer } from "@coterie/queue";
+import { endsWithin } from "@coterie/service-kit";
+import type { Attempts } from "./attempts.ts";
+import { checkOptions } from "./options.ts";
+
+/** How long running tasks may continue before their signals are aborted, if `close` has no limit. */
+const graceMs = 5_000;
+
+/** The result of `work`: a consumer that tells long tasks to stop when it is disposed of. */
+export class TaskWorker implements Consumer {
+  readonly closed: Promise<void>;
+  readonly #host: Host;
+  readonly #consumer: Consumer;
+  readonly #attempts: Attempts;
+  readonly #onClosed: () => void;
+
+  constructor(host: Host, consumer: Consumer, attempts: Attempts, onClosed: () => void) {
+    this.closed = consumer.closed;
+    this.#host = host;
+    this.#consumer = consumer;
+    this.#attempts = attempts;
+    this.#onClosed = onClosed;
+  }
+
+  get running(): number {
+    return this.#consumer.running;
+  }
+
+  // Callers may pass this function on without the worker.
+  readonly close = async (wait: Wait = {}): Promise<void> => {
+    checkOptions("close", wait, "{ timeoutMs: 8_000 }");
+    const ended = this.#consumer.close(wait);
+    if (wait.timeoutMs === undefined && wait.signal === undefined) await this.#abortLongTasks(ended);
+    await ended;
+    this.#onClosed();
+  };
+
+  async #abortLongTasks(ended: Promise<void>): Promise<void> {
+    const endsInTime = (): Promise<boolean> => endsWithin(this.#host.clock, ended, { timeoutMs: graceMs });
+    if (await endsInTime()) return;
+    this.#attempts.abortSignals();
+    if ((await endsInTime()) || !this.#attempts.areRunning) return;
+    this.#host.warn?.(
+      `A worker is stopping, and still waits for tasks of ${this.#attempts.name}. To limit the wait, let the handler watch its signal, or call close({ timeoutMs }).`,
+    );
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
