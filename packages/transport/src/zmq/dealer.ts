@@ -9,6 +9,12 @@ export interface DealerOptions {
   readonly reconnectMs?: number;
 }
 
+/**
+ * A pause that never ends, because the link closes a broken socket at once. If reconnecting is turned off instead, libzmq 4.3.5
+ * lists the network interfaces when a connection breaks, and aborts the process if there is no free file descriptor for that.
+ */
+const neverMs = 1_000_000_000;
+
 /** The longest keepalive time that the kernel accepts, in seconds. */
 const keepaliveMax = 32_767;
 
@@ -35,7 +41,7 @@ export function kernelTimers({ heartbeatTimeoutMs }: ZmqSettings): Partial<Deale
 export function openDealer(
   context: Context,
   settings: ZmqSettings,
-  { routingId, serverKey, reconnectMs = -1 }: DealerOptions,
+  { routingId, serverKey, reconnectMs = neverMs }: DealerOptions,
 ): Dealer {
   const { security, connectTimeoutMs } = settings;
   return new Dealer({

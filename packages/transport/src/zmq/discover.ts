@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import type { Context } from "zeromq";
@@ -13,6 +13,7 @@ import type { ZmqSettings } from "./options.ts";
 
 /** If the node does not respond, the socket is replaced this long after the connect timeout. */
 const answerMs = 1_000;
+const retryMs = 10;
 
 /** An empty Hello only asks for the id of the node. */
 const ask = [question, Buffer.alloc(0)];
@@ -88,6 +89,7 @@ async function search(
     } catch {
       // There was no answer, or the search has ended.
     }
-    await nextTurn();
+    // Without a pause, a process that cannot open a socket would spin.
+    await sleep(retryMs, undefined, { ref: false });
   }
 }
