@@ -832,6 +832,9 @@ importers:
       '@coterie/options':
         specifier: workspace:^
         version: link:../options
+      '@coterie/outbox':
+        specifier: workspace:^
+        version: link:../outbox
       '@coterie/paxos':
         specifier: workspace:^
         version: link:../paxos
@@ -1308,6 +1311,31 @@ importers:
         version: link:../ports
 
   packages/options: {}
+
+  packages/outbox:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/queue':
+        specifier: workspace:^
+        version: link:../queue
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../service-kit
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../state-machine
+    devDependencies:
+      '@coterie/cluster':
+        specifier: workspace:^
+        version: link:../cluster
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
 
   packages/paxos:
     dependencies:

@@ -35,6 +35,7 @@ const clean: readonly string[] = [
   "packages/mutex",
   "packages/node-kit",
   "packages/options",
+  "packages/outbox",
   "packages/paxos",
   "packages/ports",
   "packages/queue",

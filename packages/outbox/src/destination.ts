@@ -1,0 +1,106 @@
+import { type Clock, OptionError, type Wait } from "@coterie/host";
+import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
+import { bodyOf, type Row } from "./table.ts";
+
+/** Where a relay delivers to: the result of `cluster.services(["queues", "tasks"])`, for instance. */
+export interface Services {
+  readonly queues: Queues;
+  /** The tasks on these queues. Only an outbox with tasks needs them. */
+  readonly tasks?: { add(name: string, input: unknown, options: PutOptions): Promise<number> } | undefined;
+}
+
+type Settings = Required<Pick<QueueOptions, "rememberMs" | "bytesMax">>;
+
+export type Outcome =
+  /** `rememberMs`: how long the queue remembers the ids of puts. */
+  | { readonly is: "delivered"; readonly rememberMs: number }
+  | { readonly is: "postponed" | "failed"; readonly error: Error };
+
+/** How long the settings of queues are cached. */
+const settingsMs = 10_000;
+/** A queue counts 300 bytes for each message, and a task wraps its input. */
+const overheadBytes = 320;
+
+/** Errors that the same row would get again. After any other error, a row must not be given up. */
+const finalErrors: readonly string[] = ["OptionError", "CommandTooLargeError"];
+
+/** Whether the error says that this node cannot reach the queues. Another node may. */
+export function isUnreachable({ name }: Error): boolean {
+  return ["TimeoutError", "OutcomeUnknownError", "BusyError", "StoppedError"].includes(name);
+}
+
+/** Puts rows into their queues. */
+export class Destination {
+  readonly #services: Services;
+  readonly #clock: Clock;
+  readonly #rememberMs: number;
+  readonly #settings: Map<string, Promise<Settings>> = new Map();
+  #cachedAt = 0;
+
+  /** Throws `OptionError`. */
+  constructor(services: Services, clock: Clock, rememberMs: number) {
+    if (typeof services?.queues?.open !== "function")
+      throw new OptionError(
+        'A relay needs { queues, tasks }, as from `await cluster.services(["queues", "tasks"])`.',
+      );
+    this.#services = services;
+    this.#clock = clock;
+    this.#rememberMs = rememberMs;
+  }
+
+  /** Never rejects. */
+  async deliver(row: Row, left: () => Wait): Promise<Outcome> {
+    let body: unknown;
+    try {
+      body = bodyOf(row);
+    } catch (cause) {
+      return {
+        is: "failed",
+        error: new Error(`Its body is damaged: ${(cause as Error).message}`, { cause }),
+      };
+    }
+    let settings: Settings | undefined;
+    try {
+      settings = await this.#settingsOf(row.queue, left);
+      await this.#put(row, body, { ...row.options, id: row.uid, whenFull: "refuse", ...left() });
+      return { is: "delivered", rememberMs: settings.rememberMs };
+    } catch (cause) {
+      const error = cause instanceof Error ? cause : new Error(String(cause));
+      this.#settings.delete(row.queue);
+      const neverFits =
+        error.name === "QueueFullError" && row.body.length + overheadBytes > settings!.bytesMax;
+      return { is: neverFits || finalErrors.includes(error.name) ? "failed" : "postponed", error };
+    }
+  }
+
+  #put({ kind, queue }: Row, body: unknown, options: PutOptions): Promise<number> {
+    const { queues, tasks } = this.#services;
+    if (kind === "message") return queues.existing(queue).put(body, options);
+    if (kind !== "task")
+      throw new Error(`This release does not know rows of the kind ${kind}: upgrade the relay.`);
+    if (tasks === undefined) throw new Error("The row is a task: pass { queues, tasks } to the relay.");
+    return tasks.add(queue, body, options);
+  }
+
+  #settingsOf(queue: string, left: () => Wait): Promise<Settings> {
+    if (this.#clock.now() - this.#cachedAt > settingsMs) {
+      this.#settings.clear();
+      this.#cachedAt = this.#clock.now();
+    }
+    const settings = this.#settings.get(queue) ?? this.#open(queue, left);
+    this.#settings.set(queue, settings);
+    return settings;
+  }
+
+  /** Creates the queue if necessary, and makes it remember ids for long enough. */
+  async #open(queue: string, left: () => Wait): Promise<Settings> {
+    const { queues } = this.#services;
+    const { name } = await queues.open(queue, left());
+    const { settings } = (await queues.log.read({ type: "queue", queue: name }, left())) as {
+      settings: Settings;
+    };
+    const rememberMs = Math.max(settings.rememberMs, this.#rememberMs);
+    if (rememberMs > settings.rememberMs) await queues.open(queue, { rememberMs, ...left() });
+    return { rememberMs, bytesMax: settings.bytesMax };
+  }
+}

@@ -1,0 +1,88 @@
+import { chooseOptions, OptionError } from "@coterie/host";
+import { type OutboxOptions, outboxTable } from "./options.ts";
+import { type Outbox, openOutbox } from "./outbox.ts";
+import { type Database, type Dialect, Layout, type Rows } from "./table.ts";
+
+/** A `DatabaseSync` of `node:sqlite`, or a `Database` of `better-sqlite3`. */
+export interface SqliteDatabase {
+  exec(sql: string): unknown;
+  prepare(sql: string): { all(...values: never[]): unknown[]; run(...values: never[]): unknown };
+}
+
+/** Its writes are synchronous, so they work in the transaction functions of `better-sqlite3`. */
+export type SqliteOutbox = Outbox<SqliteDatabase, void>;
+
+const dialect: Dialect = {
+  now: "CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER)",
+  // Without AUTOINCREMENT ids are reused, and a late relay would delete a new row.
+  idType: "INTEGER PRIMARY KEY AUTOINCREMENT",
+  bytesType: "BLOB",
+  random: "lower(hex(randomblob(16)))",
+};
+
+function checkDatabase(database: SqliteDatabase): void {
+  if (typeof database?.prepare !== "function" || typeof database.exec !== "function")
+    throw new OptionError("The first argument must be a database of node:sqlite or better-sqlite3.");
+}
+
+/** Whether another connection has the lock, or the application has an open transaction on this connection. */
+function isBusy(error: unknown): boolean {
+  return /is locked|within a transaction|connection is busy|statements in progress/.test(
+    (error as Error).message,
+  );
+}
+
+/** The relay's own transaction. It cannot begin within the application's, so the relay never claims an uncommitted row. */
+function write(database: SqliteDatabase, sql: string): Rows {
+  database.exec("BEGIN IMMEDIATE");
+  try {
+    const statement = database.prepare(sql);
+    // better-sqlite3 refuses `all` for a statement without results.
+    const rows = /RETURNING [\w, ]+$/.test(sql) ? statement.all() : void statement.run();
+    database.exec("COMMIT");
+    return (rows ?? []) as Rows;
+  } catch (error) {
+    try {
+      database.exec("ROLLBACK");
+    } catch {
+      // After some errors, SQLite has rolled back already.
+    }
+    throw error;
+  }
+}
+
+/**
+ * Opens an outbox in SQLite 3.35 or newer, and creates its table if there is none. Throws `OptionError`, `OutboxTableError`,
+ * and the driver's errors.
+ */
+export async function openSqliteOutbox(
+  connection: SqliteDatabase,
+  options: OutboxOptions = {},
+): Promise<SqliteOutbox> {
+  const { table } = chooseOptions("openSqliteOutbox", options, outboxTable);
+  if (table.includes("."))
+    throw new OptionError(`In SQLite, table must be a name without a dot, not ${table}.`);
+  checkDatabase(connection);
+  const layout = new Layout(table, dialect);
+  const database: Database = {
+    query: async ([sql, values]) => connection.prepare(sql).all(...(values as never[])) as Rows,
+    async write(sql) {
+      try {
+        return write(connection, sql);
+      } catch (error) {
+        if (isBusy(error)) return undefined;
+        throw error;
+      }
+    },
+    text: (value) => `CAST(x'${Buffer.from(value).toString("hex")}' AS TEXT)`,
+  };
+  const found = connection
+    .prepare("SELECT 1 FROM sqlite_master WHERE name = ? COLLATE NOCASE")
+    .all(table as never);
+  if (found.length === 0) connection.exec(layout.create);
+  return openOutbox(database, layout, (client: SqliteDatabase, statement) => {
+    checkDatabase(client);
+    const [sql, values] = statement();
+    client.prepare(sql).run(...(values as never[]));
+  });
+}

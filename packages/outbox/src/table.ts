@@ -1,0 +1,278 @@
+import { values } from "@coterie/state-machine";
+import { OutboxTableError } from "./errors.ts";
+import { checkMessage, holdMsMax, type MessageOptions } from "./options.ts";
+
+const bodies = values<unknown>();
+const batchBytesMax = 8_388_608;
+const errorLengthMax = 1_000;
+
+export type Kind = "task" | "message";
+export type Rows = readonly Readonly<Record<string, unknown>>[];
+
+/** A statement with a `?` for each value. */
+export type Statement = readonly [sql: string, values: readonly unknown[]];
+
+/** What differs between the databases. */
+export interface Dialect {
+  /** The database's clock, in milliseconds since 1970. All relays use this one clock. */
+  readonly now: string;
+  readonly idType: string;
+  readonly bytesType: string;
+  /** A random text. */
+  readonly random: string;
+}
+
+export interface Database {
+  /** Runs one statement. */
+  query(statement: Statement, timeoutMs: number): Promise<Rows>;
+  /** Commits a statement without values, while no other relay does. Undefined if the database is busy. */
+  write(sql: string, timeoutMs: number): Promise<Rows | undefined>;
+  /** A text as an expression that cannot be mistaken for SQL. */
+  text(value: string): string;
+}
+
+/** A row that a relay has claimed. */
+export interface Row {
+  readonly id: number;
+  /** The id of the put. It is random, because the numbers of rows repeat in other tables, and after a restore. */
+  readonly uid: string;
+  readonly kind: string;
+  readonly queue: string;
+  readonly body: Uint8Array;
+  /** With the delay that is left. */
+  readonly options: MessageOptions;
+  readonly attempts: number;
+  /** How long ago a relay first claimed the row. */
+  readonly triedMs: number;
+}
+
+/** A row that could not be delivered. */
+export interface FailedRow {
+  readonly id: number;
+  readonly kind: Kind;
+  readonly queue: string;
+  readonly key: string | undefined;
+  readonly error: string;
+  readonly failedAt: Date;
+}
+
+export interface OutboxCounts {
+  /** Rows that are still to be delivered. */
+  readonly waiting: number;
+  readonly failed: number;
+  /** The age of the oldest waiting row; 0 if there is none. */
+  readonly oldestMs: number;
+}
+
+const columns =
+  "id, uid, kind, queue, key, priority, delay_ms, ttl_ms, body, created_at, attempts, tried_at, held_until, failed_at, error";
+
+/** The layout of the table, which is a stored format, and the statements that need no relay. */
+export class Layout {
+  /** Quoted. The options allow only names that need no escaping. */
+  readonly name: string;
+  readonly dialect: Dialect;
+  readonly #index: string;
+
+  constructor(table: string, dialect: Dialect) {
+    this.name = `"${table.replace(".", '"."')}"`;
+    this.dialect = dialect;
+    this.#index = `"${table.split(".").at(-1)}_held"`;
+  }
+
+  get create(): string {
+    const { idType, bytesType, random, now } = this.dialect;
+    return `CREATE TABLE IF NOT EXISTS ${this.name} (
+  id ${idType},
+  uid TEXT NOT NULL DEFAULT (${random}),
+  kind TEXT NOT NULL,
+  queue TEXT NOT NULL,
+  key TEXT,
+  priority BIGINT NOT NULL DEFAULT 0,
+  delay_ms DOUBLE PRECISION NOT NULL DEFAULT 0,
+  ttl_ms DOUBLE PRECISION,
+  body ${bytesType} NOT NULL,
+  created_at BIGINT NOT NULL DEFAULT (${now}),
+  attempts BIGINT NOT NULL DEFAULT 0,
+  tried_at BIGINT,
+  held_until BIGINT NOT NULL DEFAULT 0,
+  failed_at BIGINT,
+  error TEXT
+);
+CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
+  }
+
+  /** Throws `OptionError`, and an error if the body cannot be encoded. */
+  insert(kind: Kind, queue: string, body: unknown, options: MessageOptions): Statement {
+    checkMessage(kind === "task" ? "add" : "put", queue, options);
+    const { key = null, priority = 0, delayMs = 0, ttlMs = null } = options;
+    const { buffer, byteOffset, length } = bodies.encode(body);
+    return [
+      `INSERT INTO ${this.name} (kind, queue, key, priority, delay_ms, ttl_ms, body) VALUES (?, ?, ?, ?, ?, ?, ?)`,
+      [kind, queue, key, priority, delayMs, ttlMs, Buffer.from(buffer, byteOffset, length)],
+    ];
+  }
+}
+
+export function bodyOf({ body }: Row): unknown {
+  // Decoding a Buffer would return the bytes in the body as Buffers too.
+  return bodies.decode(new Uint8Array(body.buffer, body.byteOffset, body.length));
+}
+
+/** Reads and changes the rows of an outbox. Numbers are converted, because drivers return them as strings or bigints too. */
+export class Table {
+  readonly #database: Database;
+  readonly #name: string;
+  readonly #now: string;
+
+  constructor(database: Database, { name, dialect }: Layout) {
+    this.#database = database;
+    this.#name = name;
+    this.#now = dialect.now;
+  }
+
+  /** Throws `OutboxTableError`. */
+  async check(timeoutMs: number): Promise<void> {
+    await this.#database
+      .query([`SELECT ${columns} FROM ${this.#name} LIMIT 0`, []], timeoutMs)
+      .catch((error) => {
+        throw /column/.test(error.message) || error.code === "42703"
+          ? new OutboxTableError(this.#name, error)
+          : error;
+      });
+  }
+
+  /**
+   * Claims the oldest rows that are free. A row is not free while it is held, while an earlier row with its key is held, or
+   * while a row of its queue is held after an error. There is no cursor, because rows do not commit in the order of their ids.
+   */
+  async claim(count: number, leaseMs: number): Promise<readonly Row[]> {
+    const [table, now] = [this.#name, this.#now];
+    // A hold that ends later than any relay may ask for means that the clock was set back.
+    const free = `WITH outbox$held AS MATERIALIZED (
+        SELECT id, queue, key, error FROM ${table} WHERE held_until > ${now} AND held_until <= ${now} + ${2 * holdMsMax}
+      )
+      SELECT id, length(body) AS bytes FROM ${table} AS one
+      WHERE failed_at IS NULL
+        AND id NOT IN (SELECT id FROM outbox$held)
+        AND queue NOT IN (SELECT queue FROM outbox$held WHERE error IS NOT NULL)
+        AND NOT EXISTS (
+          SELECT 1 FROM outbox$held AS held WHERE held.queue = one.queue AND held.key = one.key AND held.id < one.id
+        )
+      ORDER BY id LIMIT ${count}`;
+    // An idle relay only reads.
+    const any = `SELECT 1 FROM ${table} WHERE failed_at IS NULL LIMIT 1`;
+    if ((await this.#database.query([any, []], leaseMs)).length === 0) return [];
+    const claimed = await this.#database.write(
+      `UPDATE ${table} SET held_until = ${now} + ${leaseMs}, attempts = attempts + 1, tried_at = coalesce(tried_at, ${now})
+      WHERE id IN (
+        SELECT id FROM (SELECT id, sum(bytes) OVER (ORDER BY id) - bytes AS ahead FROM (${free}) AS free) AS batch
+        WHERE ahead < ${batchBytesMax}
+      )
+      RETURNING id, attempts`,
+      leaseMs,
+    );
+    if (claimed === undefined || claimed.length === 0) return [];
+    // The bodies are read separately, so that a relay that stops reading cannot hold the lock of the claim.
+    const sql = `SELECT ${columns}, ${now} AS now FROM ${table} WHERE id IN (${idsOf(claimed)}) ORDER BY id`;
+    const attempts = new Map(claimed.map(({ id, attempts }) => [Number(id), Number(attempts)]));
+    const rows = await this.#database.query([sql, []], leaseMs);
+    return rows.map((row) => rowOf(row, attempts.get(Number(row.id))!));
+  }
+
+  /** The statement that deletes delivered rows. */
+  delivered(rows: readonly Row[]): string {
+    return `DELETE FROM ${this.#name} WHERE id IN (${idsOf(rows)})`;
+  }
+
+  /** The statement that frees rows that were claimed but not tried. */
+  released(rows: readonly Row[]): string {
+    return this.#update(rows, "held_until = 0");
+  }
+
+  /** The statement that holds rows back after an error that may pass. */
+  postponed(rows: readonly Row[], error: Error, ms: number): string {
+    return this.#update(rows, `held_until = ${this.#now} + ${ms}, error = ${this.#reason(error)}`);
+  }
+
+  /** The statement that marks a row as failed. */
+  failed(row: Row, error: Error): string {
+    return this.#update([row], `held_until = 0, failed_at = ${this.#now}, error = ${this.#reason(error)}`);
+  }
+
+  /** Changes only rows that no other relay has claimed since. */
+  #update(rows: readonly Row[], changes: string): string {
+    const claims = rows.map(({ id, attempts }) => `(${id}, ${attempts})`).join();
+    return `UPDATE ${this.#name} SET ${changes} WHERE id IN (${idsOf(rows)}) AND (id, attempts) IN (VALUES ${claims})`;
+  }
+
+  #reason({ message }: Error): string {
+    return this.#database.text(message.slice(0, errorLengthMax).replaceAll("\0", ""));
+  }
+
+  /** Returns false if the database is busy. */
+  async write(sql: string, timeoutMs: number): Promise<boolean> {
+    return (await this.#database.write(sql, timeoutMs)) !== undefined;
+  }
+
+  async counts(timeoutMs: number): Promise<OutboxCounts> {
+    const sql = `SELECT count(*) - count(failed_at) AS waiting, count(failed_at) AS failed,
+      ${this.#now} - min(CASE WHEN failed_at IS NULL THEN created_at END) AS oldest FROM ${this.#name}`;
+    const { waiting, failed, oldest } = (await this.#database.query([sql, []], timeoutMs))[0]!;
+    return { waiting: Number(waiting), failed: Number(failed), oldestMs: Math.max(0, Number(oldest)) };
+  }
+
+  async listFailed(after: number, limit: number, timeoutMs: number): Promise<readonly FailedRow[]> {
+    const sql = `SELECT id, kind, queue, key, error, failed_at FROM ${this.#name}
+      WHERE failed_at IS NOT NULL AND id > ? ORDER BY id LIMIT ?`;
+    return (await this.#database.query([sql, [after, limit]], timeoutMs)).map((row) => ({
+      id: Number(row.id),
+      kind: row.kind as Kind,
+      queue: row.queue as string,
+      key: (row.key as string | null) ?? undefined,
+      error: row.error as string,
+      failedAt: new Date(Number(row.failed_at)),
+    }));
+  }
+
+  retry(id: number, timeoutMs: number): Promise<boolean> {
+    return this.#onFailed(
+      `UPDATE ${this.#name} SET failed_at = NULL, error = NULL, tried_at = NULL`,
+      id,
+      timeoutMs,
+    );
+  }
+
+  discard(id: number, timeoutMs: number): Promise<boolean> {
+    return this.#onFailed(`DELETE FROM ${this.#name}`, id, timeoutMs);
+  }
+
+  async #onFailed(change: string, id: number, timeoutMs: number): Promise<boolean> {
+    const sql = `${change} WHERE id = ? AND failed_at IS NOT NULL RETURNING id`;
+    return (await this.#database.query([sql, [id]], timeoutMs)).length > 0;
+  }
+}
+
+function idsOf(rows: readonly { readonly id?: unknown }[]): string {
+  return rows.map(({ id }) => Number(id)).join();
+}
+
+function rowOf(row: Rows[number], attempts: number): Row {
+  const now = Number(row.now);
+  const waitedMs = Math.max(0, now - Number(row.created_at));
+  return {
+    id: Number(row.id),
+    uid: row.uid as string,
+    kind: row.kind as string,
+    queue: row.queue as string,
+    body: row.body as Uint8Array,
+    options: {
+      key: (row.key as string | null) ?? undefined,
+      priority: Number(row.priority),
+      delayMs: Math.max(0, Math.ceil(Number(row.delay_ms) - waitedMs)),
+      ttlMs: row.ttl_ms === null ? undefined : Number(row.ttl_ms),
+    },
+    attempts,
+    triedMs: now - Number(row.tried_at),
+  };
+}

@@ -1,0 +1,77 @@
+import test from "ava";
+import type { Pool, PoolClient } from "pg";
+import { PostgresServer, postgresPrograms } from "../../commit/test/support/postgres-server.ts";
+import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
+import { begin, contract, until, withPut } from "./contract.ts";
+
+if (postgresPrograms === undefined)
+  test("PostgreSQL is skipped: initdb was not found (Debian: install postgresql)", (t) => t.pass());
+else {
+  let server: PostgresServer;
+  let pool: Pool;
+  test.before(async () => {
+    server = await PostgresServer.create();
+    // The claims of relays must not depend on the default.
+    await server
+      .pool()
+      .query("ALTER DATABASE postgres SET default_transaction_isolation = 'repeatable read'");
+    pool = server.pool();
+  });
+  test.after.always(() => server?.[Symbol.asyncDispose]());
+
+  const database = {
+    open: (options: OutboxOptions) => openPostgresOutbox(pool, options),
+    run: (sql: string) => pool.query(sql),
+    async transaction(work: (client: PoolClient) => Promise<unknown>, end = "COMMIT") {
+      const client = await pool.connect();
+      await client.query("BEGIN");
+      try {
+        await work(client);
+      } finally {
+        await client.query(end);
+        client.release();
+      }
+    },
+  };
+
+  contract("PostgreSQL", database);
+
+  test.serial("PostgreSQL: a row that commits after a row with a higher id arrives too", async (t) => {
+    const { name, outbox, relay, write, arrived } = await begin(t, database);
+    relay();
+    await database.transaction(async (client) => {
+      await outbox.put(client, name, "first");
+      await write(["second"]);
+      t.deepEqual(await arrived(), ["second"]);
+      await t.notThrowsAsync(database.open({ table: name }), "opening does not wait for transactions");
+    });
+    t.deepEqual(await arrived(), ["second", "first"]);
+  });
+
+  test.serial(
+    "PostgreSQL: processes may create the table at once, in a schema; pools and clients are not confused",
+    async (t) => {
+      await pool.query("CREATE SCHEMA shop");
+      const [outbox] = await Promise.all([1, 2, 3, 4].map(() => database.open({ table: "shop.outbox" })));
+      await t.throwsAsync(outbox!.put(pool, "q", 1), { message: /the client of your transaction/ });
+      await database.transaction((client) =>
+        t.throwsAsync(openPostgresOutbox(client as never), { message: /needs a Pool/ }),
+      );
+    },
+  );
+
+  test.serial(
+    "PostgreSQL: a server that crashes between the put and the delete causes no duplicate",
+    async (t) => {
+      const { relay, write, arrived, errors } = await begin(t, database);
+      await write([1]);
+      const running = relay(
+        {},
+        withPut((put: () => Promise<unknown>) => put().then(() => server.kill())),
+      );
+      await until(() => errors.length > 0);
+      await server.start();
+      t.deepEqual([await arrived(), running.metrics().delivered], [[1], 1]);
+    },
+  );
+}
