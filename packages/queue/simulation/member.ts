@@ -2,7 +2,7 @@ import type { Host, NodeId } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
 import { Machine } from "../src/core/machine.ts";
-import type { Delivery, Queue, Queues } from "../src/index.ts";
+import type { Delivery, Queue, QueueOptions, Queues } from "../src/index.ts";
 import { openQueues } from "../src/node/queues.ts";
 
 /** The body of a message, and what happens to its consumer. */
@@ -50,6 +50,15 @@ export async function startMember(
   nodes: readonly NodeId[],
   { prefetch }: Settings,
 ): Promise<Member> {
+  const member = await openMember(host, nodes);
+  const options = { concurrency: 2, prefetch: Number(prefetch) };
+  void openWork(member, { attemptsMax: 4, backoffMs: 100 }).then((queue) =>
+    queue.notify((message) => handle(member, message), options),
+  );
+  return member;
+}
+
+export async function openMember(host: Host, nodes: readonly NodeId[]): Promise<Member> {
   const voters = nodes.slice(0, votersMax);
   const machine = new Machine();
   const queues = await openQueues(
@@ -63,20 +72,17 @@ export async function startMember(
     },
     machine,
   );
-  const member: Member = { queues, machine, host, acts: [], queue: undefined };
-  begin(member, Number(prefetch)).catch(() => {});
-  return member;
+  return { queues, machine, host, acts: [], queue: undefined };
 }
 
-/** Opens the queue once there is a majority, and takes messages from it. */
-async function begin(member: Member, prefetch: number): Promise<void> {
+/** Opens the queue once there is a majority. */
+export async function openWork(member: Member, options: QueueOptions): Promise<Queue<Body>> {
   const { queues, host } = member;
-  const options = { attemptsMax: 4, backoffMs: 100 };
   while (member.queue === undefined) {
     member.queue = await queues.open<Body>("work", options).catch(() => undefined);
     await new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 100, resolve));
   }
-  member.queue.notify((message) => handle(member, message), { concurrency: 2, prefetch });
+  return member.queue;
 }
 
 /** What a consumer does: it heeds no signal, as most do not. */

@@ -48,11 +48,10 @@ test("delays count through a time without a majority, and no step of a wall cloc
   const { world, got, put } = await began();
   put("n1", "x", { delayMs: 95_000 });
   await world.run(7_000);
+  for (const id of voters) world.jump(id, 3_600_000);
   const heal = world.partition(...voters.map((id) => [id]));
   await world.run(40_000);
   heal();
-  await world.run(50_000);
-  for (const id of voters) world.jump(id, 3_600_000);
   await world.run(150_000);
   t.true(got.x >= 100 && got.x <= 101, `${got.x}`);
 });

@@ -35,7 +35,8 @@ const defaults = {
 
 const names = ["q", "q", "q", "r", "r", "r", "s", "dead", "far@berlin"];
 
-function drawCommand(random, machine, { index, time }) {
+/** With `isNew`, also draws commands of version 3. */
+function drawCommand(random, machine, { index, time }, isNew) {
   const pick = (items) => items[random.between(0, items.length - 1)];
   const isLikely = (probability) => random.float() < probability;
   const { state } = machine;
@@ -50,6 +51,7 @@ function drawCommand(random, machine, { index, time }) {
     ...(isLikely(0.2) && { delayMs: random.between(0, 200) }),
     ...(isLikely(0.2) && { ttlMs: random.between(1, 400) }),
     ...(isLikely(0.2) && { id: `${random.between(1, 20)}` }),
+    ...(isNew && isLikely(0.5) && { isAside: true }),
   });
   const several = (draw, max) => Array.from({ length: random.between(1, max) }, draw);
   const held = [...state.messages.values()].filter((message) => message.session !== 0);
@@ -62,6 +64,7 @@ function drawCommand(random, machine, { index, time }) {
     return {
       id,
       attempt: isLikely(0.95) ? attempt : attempt - 1,
+      ...(isNew && isLikely(0.5) && { result: Uint8Array.of(id % 100) }),
       how: pick(["acknowledged", "acknowledged", "refused", "released"]),
       ...(isLikely(0.3) && {
         retryAfterMs: pick([null, 0, 80, Number.POSITIVE_INFINITY]),
@@ -84,10 +87,19 @@ function drawCommand(random, machine, { index, time }) {
       ...(isLikely(0.2) && { bytesMax: random.between(2, 12) * limits.messageBytes }),
       ...(isLikely(0.3) && queue !== "dead" && { deadLetters: pick(["dead", "far@berlin", null]) }),
       ...(isLikely(0.5) && { subjects: several(() => pick(["a.*", "a.#", "#.b", "a.b"]), 3) }),
+      ...(isNew && isLikely(0.3) && { concurrencyMax: pick([1, 2, Number.POSITIVE_INFINITY]) }),
+      ...(isNew && isLikely(0.3) && { rateMax: pick([1, 3, Number.POSITIVE_INFINITY]), rateWindowMs: 200 }),
+      ...(isNew && isLikely(0.4) && { ageingMs: pick([20, 100, Number.POSITIVE_INFINITY]) }),
     },
+    ...(isNew && { version: 3 }),
     defaults: own,
   });
-  const settle = () => ({ type: "settle", session: holder, endings: several(ending, 4) });
+  const settle = () => ({
+    type: "settle",
+    session: holder,
+    endings: several(ending, 4),
+    ...(isNew && { tellsLate: true }),
+  });
   const renew = () => ({ type: "renew", session });
   const consume = () => ({
     type: "consume",
@@ -100,7 +112,31 @@ function drawCommand(random, machine, { index, time }) {
     ]),
     mayWait: isLikely(0.8),
   });
-  const puts = () => ({ type: "put", queue, messages: several(put, 3), at: 1_000 + time });
+  const puts = () => ({
+    type: "put",
+    queue,
+    messages: several(put, 3),
+    at: 1_000 + time,
+    ...(isNew && isLikely(0.7) && { version: 3 }),
+  });
+  const flow = () =>
+    several(put, 4).map(({ id, ...message }, i) => ({
+      ...message,
+      queue: pick([...state.queues.keys(), queue]),
+      ...(i > 0 ? { parent: random.between(0, i - 1) } : id && { id }),
+    }));
+  const addition = () => {
+    const some = () => pick([...state.messages.values()]) ?? { id: 1, queue, availableAt: 1 };
+    const shortened = ({ id, availableAt }) => [id, isLikely(0.9) ? availableAt || 1 : 1, pick([0, 30, 900])];
+    const { id, queue: own } = some();
+    const drawn = pick([
+      { type: "put-flows", flows: several(flow, 2), at: 1_000 + time },
+      { type: "put-flows", flows: [flow()], at: 1_000 + time },
+      { type: "set-aside", queue: own, id, delayMs: pick([0, 70, 300]), at: 1_000 + time },
+      { type: "shorten-delays", delays: several(some, 4).map(shortened) },
+    ]);
+    return { ...drawn, version: 3 };
+  };
   const operation = () => {
     const own = [...state.messages.values()].filter((one) => one.queue === queue || isLikely(0.1));
     const ids = several(() => pick(own)?.id ?? 1, 3);
@@ -151,34 +187,36 @@ function drawCommand(random, machine, { index, time }) {
     },
   ];
   const usual = [puts, puts, settle, settle, settle, consume, consume, renew, operation];
+  if (isNew) usual.push(addition, addition);
   return pick(isLikely(0.25) ? rare : usual)();
 }
 
-test.serial(
-  "drawn commands: messages are delivered once at a time, in order, and none is lost",
-  async (t) => {
-    lowerLimits(t);
-    await t.notThrowsAsync(
-      checkStateMachine({
-        create(emit) {
-          const machine = new Machine();
-          const deliveries = [];
-          machine.onDelivered = ({ id, session, consumer, attempt }) => {
-            deliveries.push({ id, session, consumer, attempt });
-            emit(deliveries.at(-1));
-          };
-          return Object.assign(machine, { deliveries, model: new QueuesModel() });
-        },
-        isRefused: (result) => result.refused !== undefined,
-        inspect: (machine, command, result) =>
-          machine.model.follow(machine, machine.deliveries.splice(0), command, result),
-        draw: drawCommand,
-        pauseMsMax: 40,
-        seeds: 5,
-      }),
-    );
-  },
-);
+for (const version of [2, 3])
+  test.serial(
+    `drawn commands up to version ${version}: messages are delivered once at a time, in order, and none is lost`,
+    async (t) => {
+      lowerLimits(t);
+      await t.notThrowsAsync(
+        checkStateMachine({
+          create(emit) {
+            const machine = new Machine();
+            const deliveries = [];
+            machine.onDelivered = ({ id, session, consumer, attempt }) => {
+              deliveries.push({ id, session, consumer, attempt });
+              emit(deliveries.at(-1));
+            };
+            return Object.assign(machine, { deliveries, model: new QueuesModel() });
+          },
+          isRefused: (result) => result.refused !== undefined,
+          inspect: (machine, command, result) =>
+            machine.model.follow(machine, machine.deliveries.splice(0), command, result),
+          draw: (random, machine, at) => drawCommand(random, machine, at, version === 3),
+          pauseMsMax: 40,
+          seeds: version === 3 ? 5 : 3,
+        }),
+      );
+    },
+  );
 
 test.serial("a session that was to try the suspects of a queue continues when that queue is removed", (t) => {
   const scene = new Scene();

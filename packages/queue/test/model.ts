@@ -6,6 +6,9 @@ const { POSITIVE_INFINITY: never } = Number;
 
 const compare = (a, b) => (a < b ? -1 : a > b ? 1 : 0);
 
+const sizeOf = (outcomes) =>
+  outcomes.reduce((sum, { result, reason }) => sum + 50 + result.length + reason.length, 0);
+
 /** Whether words separated by dots match a pattern: `*` is one word, `#` any number. */
 function matches([first, ...rest], words) {
   if (first === undefined) return words.length === 0;
@@ -28,6 +31,8 @@ export class QueuesModel {
   received = new Map();
   /** Consumers and deliveries are numbered together. */
   turn = 0;
+  /** Children that have ended during the current command, each with its parent and its outcome. */
+  ended = [];
 
   /** Applies a command after the state machine has, and compares them. */
   follow(machine, deliveries, command, result) {
@@ -37,7 +42,9 @@ export class QueuesModel {
       if (session.expiresAt <= time) this.closeSession(session, true);
     this.endTimers();
     const expected = this[command.type](command, machine, result);
+    this.tellParents();
     this.expireLate(machine);
+    this.tellParents();
     for (const delivery of deliveries) this.deliver(delivery, machine);
     if (expected.isNew) {
       delete expected.isNew;
@@ -57,7 +64,10 @@ export class QueuesModel {
   }
 
   bytes(queue) {
-    return this.in(queue).reduce((sum, { body }) => sum + body.length + limits.messageBytes, 0);
+    return this.in(queue).reduce(
+      (sum, { body, outcomes }) => sum + body.length + limits.messageBytes + sizeOf(outcomes),
+      0,
+    );
   }
 
   isOutgoing(queue) {
@@ -65,8 +75,8 @@ export class QueuesModel {
   }
 
   /** Of the messages with the same key, one after another has its turn. */
-  isBehind({ id, queue, key }) {
-    return key !== "" && !this.isOutgoing(queue) && this.queues.get(queue).turns.get(key) !== id;
+  isBehind({ id, queue, key, isAside }) {
+    return !isAside && key !== "" && !this.isOutgoing(queue) && this.queues.get(queue).turns.get(key) !== id;
   }
 
   isDelayed({ queue, availableAt }) {
@@ -74,27 +84,72 @@ export class QueuesModel {
   }
 
   isReady(message) {
-    return !message.holder && !this.isBehind(message) && !this.isDelayed(message);
+    return !message.holder && message.left === 0 && !this.isBehind(message) && !this.isDelayed(message);
   }
 
-  /** Replaces a message, or deletes it. */
+  /** Changes what a message waits for. */
   change(message, changes) {
-    if (changes === undefined) this.messages.delete(message.id);
-    else Object.assign(message, changes);
+    Object.assign(message, changes);
+    if (message.isAside) this.place(message);
+  }
+
+  /** A message enters a queue, or its place among the messages of its key may have changed. */
+  place(message) {
+    const { ageingMs = never } = this.queues.get(message.queue).settings;
+    if (this.isOutgoing(message.queue)) {
+      this.end(message, false, "", "moved to another cluster");
+      Object.assign(message, { isAside: false, left: 0, outcomes: [] });
+    }
+    message.isAside &&= message.availableAt > 0 || message.left > 0;
+    message.agesFrom = ageingMs < never ? Math.max(this.time, message.availableAt) : 0;
+    this.nextTurn(message.queue, message.key);
+  }
+
+  end(message, isDone, result, reason) {
+    if (message.parent) this.ended.push([message.parent, { id: message.id, isDone, result, reason }]);
+    message.parent = 0;
+  }
+
+  tellParents() {
+    for (const [id, ended] of Map.groupBy(this.ended.splice(0), ([parent]) => parent)) {
+      const parent = this.messages.get(id);
+      if (parent === undefined) continue;
+      const outcomes = [...parent.outcomes, ...ended.map(([, outcome]) => outcome)];
+      this.change(parent, { left: parent.left - ended.length, outcomes });
+    }
+  }
+
+  /** When the limits of a queue allow the next delivery. */
+  opensAt(name) {
+    const { settings, deliveredAt } = this.queues.get(name);
+    const { concurrencyMax = never, rateMax = never, rateWindowMs } = settings;
+    if (this.in(name).filter(({ holder }) => holder).length >= concurrencyMax) return never;
+    return deliveredAt.length < rateMax ? 0 : deliveredAt.at(-rateMax) + rateWindowMs;
+  }
+
+  /** The ready message that is delivered next. */
+  next(queue) {
+    const { ageingMs = never, ageingSince = 0 } = this.queues.get(queue).settings;
+    const ready = this.waiting(queue).filter((one) => this.isReady(one) && !one.isSuspect);
+    if (ageingMs === never) return ready[0];
+    const aged = ({ priority, agesFrom }) => priority * ageingMs + this.time - (agesFrom || ageingSince);
+    return ready.sort((a, b) => aged(b) - aged(a))[0];
   }
 
   /** To be called after messages have left a queue or entered it. */
   nextTurn(queue, key) {
     const { turns } = this.queues.get(queue);
-    if (key === "" || this.messages.get(turns.get(key))?.queue === queue) return;
+    const current = this.messages.get(turns.get(key));
+    if (key === "" || (current?.queue === queue && !current.isAside)) return;
     const ids = this.in(queue)
-      .filter((message) => message.key === key)
+      .filter((message) => message.key === key && !message.isAside)
       .map(({ id }) => id);
     if (ids.length === 0) turns.delete(key);
     else turns.set(key, Math.min(...ids));
   }
 
-  remove(message) {
+  remove(message, reason = "deleted") {
+    this.end(message, false, "", reason);
     this.messages.delete(message.id);
     this.nextTurn(message.queue, message.key);
   }
@@ -122,10 +177,14 @@ export class QueuesModel {
       hops: 0,
       putAt: 0,
       reason: "",
+      isAside: false,
+      parent: 0,
+      left: 0,
+      outcomes: [],
       ...more,
     };
     this.messages.set(number, message);
-    this.nextTurn(queue, key);
+    this.place(message);
     return number;
   }
 
@@ -134,6 +193,7 @@ export class QueuesModel {
     const from = message.queue;
     const wasOutgoing = this.isOutgoing(from);
     if (this.isOutgoing(queue)) {
+      this.end(message, false, "", "moved to another cluster");
       this.messages.delete(message.id);
       message.id = ++this.lastId;
       this.messages.set(message.id, message);
@@ -150,18 +210,27 @@ export class QueuesModel {
     });
     message.availableAt = wasOutgoing ? availableAt : 0;
     this.nextTurn(from, message.key);
-    this.nextTurn(queue, message.key);
+    this.place(message);
   }
 
   die(message, reason) {
     const { totals, settings } = this.queues.get(message.queue);
     const { deadLetters } = settings;
     totals.died++;
+    this.end(message, false, "", reason.slice(0, limits.reasonLengthMax));
     if (deadLetters === null) return this.remove(message);
     // Dead letters are kept until a consumer has processed them.
     const kept = { attemptsMax: never, ttlMs: never, holdMsMax: never, deadLetters: null };
+    const {
+      concurrencyMax: _a,
+      rateMax: _b,
+      rateWindowMs: _c,
+      ageingMs: _d,
+      ageingSince: _e,
+      ...inherited
+    } = settings;
     if (!this.queues.has(deadLetters))
-      this.openQueue(deadLetters, { ...settings, ...kept, forwards: undefined, subjects: [] });
+      this.openQueue(deadLetters, { ...inherited, ...kept, forwards: undefined, subjects: [] });
     const death = { queue: message.queue, reason: reason.slice(0, limits.reasonLengthMax) };
     this.moveTo(message, deadLetters, { ...death, attempts: message.attempt });
   }
@@ -194,7 +263,7 @@ export class QueuesModel {
         this.letGo(first);
         this.fail(first, "held for too long");
       } else if (first.expiresAt <= this.time) this.expire(first);
-      else first.availableAt = 0;
+      else this.change(first, { availableAt: 0 });
     }
   }
 
@@ -211,7 +280,7 @@ export class QueuesModel {
 
   expire(message) {
     this.queues.get(message.queue).totals.expired++;
-    this.remove(message);
+    this.remove(message, "expired");
   }
 
   // Deliveries
@@ -241,6 +310,7 @@ export class QueuesModel {
     ok(message && this.isReady(message), `${id} was delivered, but does not wait`);
     const { queue, isSuspect } = message;
     ok(!this.queues.get(queue).isPaused, `${id} was delivered although its queue is paused`);
+    ok(this.opensAt(queue) <= this.time, `${id} was delivered beyond the limits of its queue`);
     const consumer = this.takers(queue).find((one) => one.session === session && one.number === number);
     ok(consumer, `${id} was delivered to a consumer that did not want it`);
     const held = this.heldBy(session);
@@ -248,15 +318,15 @@ export class QueuesModel {
     if (isSuspect)
       deepStrictEqual(held, [], "a suspect was delivered to a session that holds other messages");
     else {
-      const [first] = this.waiting(queue).filter((one) => this.isReady(one) && !one.isSuspect);
-      deepStrictEqual(id, first.id, "another message comes first");
+      deepStrictEqual(id, this.next(queue).id, "another message comes first");
       const [next] = this.takers(queue).filter((one) => !this.isReserved(one.session, machine));
       ok(
         !next || next.turn >= consumer.turn,
         `${id} was delivered to a consumer although another has waited longer`,
       );
     }
-    const { holdMsMax } = this.queues.get(queue).settings;
+    const { holdMsMax, rateMax = never } = this.queues.get(queue).settings;
+    if (rateMax < never) this.queues.get(queue).deliveredAt.push(this.time);
     const turn = ++this.turn;
     deepStrictEqual(attempt, ++message.attempt, "the attempt");
     message.availableAt = 0;
@@ -274,6 +344,7 @@ export class QueuesModel {
   /** Messages that no consumer holds, in the order of delivery: those that wait for a time or for others come last. */
   waiting(queue) {
     const place = (message) => {
+      if (message.left > 0) return 4;
       if (this.isBehind(message)) return 3;
       if (this.isDelayed(message)) return 2;
       return message.isSuspect ? 0 : 1;
@@ -291,7 +362,14 @@ export class QueuesModel {
 
   openQueue(name, settings) {
     const totals = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0 };
-    this.queues.set(name, { settings, totals, ids: new Map(), turns: new Map(), isPaused: false });
+    this.queues.set(name, {
+      settings,
+      totals,
+      ids: new Map(),
+      turns: new Map(),
+      deliveredAt: [],
+      isPaused: false,
+    });
   }
 
   consumersOf(queue) {
@@ -315,6 +393,8 @@ export class QueuesModel {
     // Messages that were put before are to be consumed here.
     const isNewlyOutgoing = queue.settings.forwards === undefined && defaults.forwards !== undefined;
     if (isNewlyOutgoing && this.isUsed(name)) return { refused: "in-use" };
+    if (settings.ageingMs < never && !(queue.settings.ageingMs < never))
+      queue.settings = { ...queue.settings, ageingSince: this.time };
     queue.settings = { ...queue.settings, ...settings };
     if (isNewlyOutgoing) queue.settings.forwards = defaults.forwards;
     return { values: [] };
@@ -333,7 +413,7 @@ export class QueuesModel {
     let isAnyNew = false;
     for (const queue of queues) {
       const { ids, settings } = this.queues.get(queue);
-      const added = messages.filter(({ id }) => !ids.has(id));
+      const added = messages.filter((put) => !ids.has(put.id) && (put.queue ?? queue) === queue);
       const bytes = added.reduce((all, { body }) => all + body.length + limits.messageBytes, 0);
       if (bytes > 0 && this.bytes(queue) + bytes > settings.bytesMax)
         return { refused: "full", what: "queue", limit: settings.bytesMax, queue };
@@ -345,13 +425,68 @@ export class QueuesModel {
       : undefined;
   }
 
-  put({ queue, messages, at = 0 }) {
+  put({ queue, messages, at = 0, version }) {
     if (!this.queues.has(queue)) return { refused: "no-queue", queue };
     return (
       this.fullness([queue], messages) ?? {
-        values: messages.map((put) => this.add(queue, put, { putAt: at })),
+        values: messages.map((put) =>
+          this.add(queue, put, { putAt: at, isAside: version === 3 && put.isAside === true }),
+        ),
       }
     );
+  }
+
+  "put-flows"({ flows, at }) {
+    for (const flow of flows)
+      for (const { queue } of flow) {
+        if (!this.queues.has(queue)) return { refused: "no-queue", queue };
+        if (flow.length > 1 && this.isOutgoing(queue)) return { refused: "elsewhere", queue };
+      }
+    const known = ([{ queue, id }]) => this.queues.get(queue).ids.get(id);
+    const queues = new Set(flows.flat().map(({ queue }) => queue));
+    const add = (flow) => {
+      const first = known(flow);
+      if (first !== undefined) return flow.map((_, i) => first + i);
+      const root = this.lastId + 1;
+      return flow.map((put, i) => {
+        const left = flow.filter(({ parent }) => parent === i).length;
+        const parent = put.parent === undefined ? 0 : root + put.parent;
+        return this.add(put.queue, put, {
+          putAt: at,
+          left,
+          parent,
+          isAside: left > 0 || put.isAside === true,
+        });
+      });
+    };
+    return (
+      this.fullness(queues, flows.filter((flow) => !known(flow)).flat()) ?? { values: flows.flatMap(add) }
+    );
+  }
+
+  "set-aside"({ queue, id, delayMs }) {
+    const result = this.reschedule({ queue, ids: [id], delayMs });
+    if (delayMs > 0 && result.values?.length > 0) this.change(this.messages.get(id), { isAside: true });
+    return result;
+  }
+
+  "shorten-delays"({ delays }) {
+    for (const [id, availableAt, leftMs] of delays) {
+      const message = this.messages.get(id);
+      if (
+        message === undefined ||
+        message.holder ||
+        !this.isDelayed(message) ||
+        message.availableAt !== availableAt
+      )
+        continue;
+      this.change(message, { availableAt: leftMs > 0 ? Math.min(availableAt, this.time + leftMs) : 0 });
+    }
+    return { values: [] };
+  }
+
+  upgrade() {
+    return { values: [] };
   }
 
   publish({ message }) {
@@ -441,20 +576,25 @@ export class QueuesModel {
     return { values: [] };
   }
 
-  settle({ session, endings }) {
+  settle({ session, endings, tellsLate }) {
     if (!this.sessions.has(session)) return { refused: "session" };
-    for (const { id, attempt, how, retryAfterMs, reason = "refused" } of endings) {
+    const late = [];
+    for (const [i, { id, attempt, how, retryAfterMs, reason, result = [] }] of endings.entries()) {
       const message = this.messages.get(id);
-      if (message?.holder?.session !== session || message.attempt !== attempt) continue;
+      if (message?.holder?.session !== session || message.attempt !== attempt) {
+        if (tellsLate && message && how === "acknowledged") late.push(i);
+        continue;
+      }
       this.letGo(message);
-      if (how === "refused") this.fail(message, reason, retryAfterMs);
+      if (how === "refused") this.fail(message, reason ?? "refused", retryAfterMs);
       else if (how === "released") Object.assign(message, { holder: undefined, availableAt: 0 });
       else {
         this.queues.get(message.queue).totals.acknowledged++;
+        this.end(message, true, String.fromCharCode(...result), reason ?? "");
         this.remove(message);
       }
     }
-    return { values: [] };
+    return { values: late };
   }
 
   receive({ queue, defaults, origin, messages }) {
@@ -539,7 +679,7 @@ export class QueuesModel {
     const about = (all) => all.map(({ id, failures, putAt, reason }) => [id, failures, putAt, reason].join());
     const all = this.in(queue).sort((a, b) => a.id - b.id);
     const left = this.waiting(queue);
-    const delayed = left.filter((one) => this.isDelayed(one) && !this.isBehind(one));
+    const delayed = left.filter((one) => this.isDelayed(one) && !this.isBehind(one) && one.left === 0);
     deepStrictEqual(about(list()), about(all), `all messages of ${queue}`);
     deepStrictEqual(about(list(["ready", "delayed", "blocked"])), about(left), `waiting in ${queue}`);
     deepStrictEqual(about(list(["delayed"])), about(delayed), `delayed in ${queue}`);
@@ -586,11 +726,18 @@ export class QueuesModel {
       const takers = this.takers(name).filter(({ session }) => !this.isReserved(session, machine));
       if (name === command.queue || name === command.to) this.compareLists(machine, name);
       if (takers.length === 0 || this.queues.get(name).isPaused) continue;
+      if (this.opensAt(name) > this.time) {
+        const isWanted = ready.some(({ isSuspect }) => !isSuspect);
+        ok(!isWanted || machine.state.nextDue <= this.opensAt(name), `${name} would continue too late`);
+        continue;
+      }
       ok(!ready.some(({ isSuspect }) => !isSuspect), `a consumer waits, and so does a message in ${name}`);
       const isTried = [...machine.state.sessions.values()].some(({ judges }) => judges === name);
       ok(isTried || ready.length === 0, `no session tries the suspects in ${name}`);
     }
     for (const message of this.messages.values()) {
+      const { children } = machine.state.messages.get(message.id);
+      deepStrictEqual(children?.outcomes ?? [], message.outcomes, `the outcomes in ${message.id}`);
       if (!message.holder) continue;
       const { queue, attempt, death, id } = message;
       deepStrictEqual(

@@ -2,6 +2,7 @@ import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/queue.suite.ts";
 import { suite as clusters } from "../simulation/queue-clusters.suite.ts";
+import { suite as jobs } from "../simulation/queue-jobs.suite.ts";
 import { suite as steady } from "../simulation/queue-steady.suite.ts";
 
 /** Shorter worlds than those of `npm run simulate`. */
@@ -24,5 +25,10 @@ test("without suspended clocks, no consumer starts a message that others may hav
 
 test("messages pass three clusters in a row under all faults", async (t) => {
   const report = await simulate({ ...clusters, seed: 1, durationMs: 10_000, calls: 50 });
+  t.true(report.ok, report.story);
+});
+
+test("slow handlers, large errors, shutdowns, flows and limits under all faults", async (t) => {
+  const report = await simulate({ ...jobs, ...short, seed: 1 });
   t.true(report.ok, report.story);
 });

@@ -80,6 +80,7 @@ export type Command =
       readonly type: "settle";
       readonly session: number;
       readonly endings: readonly Ending[];
+      readonly tellsLate?: true;
       readonly at?: number;
     }
   /** Messages that another cluster forwards, in the order of their numbers. */

@@ -24,15 +24,20 @@ export function consume(
   return { values: held.map(({ id }) => id) };
 }
 
-/** Ends deliveries. Skips messages that the session no longer holds, or holds in a later attempt. */
-export function settle(state: State, session: Session, endings: readonly Ending[]): Result {
-  for (const ending of endings) {
+/**
+ * Ends deliveries. Skips messages that the session no longer holds, or holds in a later attempt. With `tellsLate`, which earlier
+ * releases ignore, returns the positions of the acknowledgements that have left their messages in the group.
+ */
+export function settle(state: State, session: Session, { endings, tellsLate }: CommandOf<"settle">): Result {
+  const late: number[] = [];
+  for (const [i, ending] of endings.entries()) {
     const message = state.messages.get(ending.id);
-    if (message?.session !== session.id || message.attempt !== ending.attempt) continue;
-    end(state, message, ending);
-    settled(state, session, message);
+    if (message?.session === session.id && message.attempt === ending.attempt) {
+      end(state, message, ending);
+      settled(state, session, message);
+    } else if (tellsLate && message && ending.how === "acknowledged") late.push(i);
   }
-  return { values: [] };
+  return { values: late };
 }
 
 function end(state: State, message: Message, { how, retryAfterMs, reason, result }: Ending): void {

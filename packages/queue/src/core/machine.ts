@@ -158,7 +158,7 @@ function performInSession(state: State, command: Extract<Command, { readonly ses
       return { values: [] };
     }
     case "settle":
-      return settle(state, session, command.endings);
+      return settle(state, session, command);
   }
 }
 

@@ -1,12 +1,12 @@
 import { type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
-import { Batcher } from "@coterie/service-kit";
+import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { DeliveryLostError } from "../errors.ts";
 import type { QueuesLog, Sessions } from "../options.ts";
 
 /** A delivery that has ended on this node, but not yet in the group. */
-interface Ack {
+interface Ack extends BatchSize {
   readonly number: number;
   readonly session: number;
   readonly queue: string;
@@ -16,6 +16,8 @@ interface Ack {
 }
 
 const retryMs = 100;
+/** The size of the results in one command. */
+const batchBytes = 524_288;
 
 /**
  * How long a closing node waits for the group's response. If all nodes stop at once, the last nodes get no response. After a
@@ -47,7 +49,7 @@ export class AckBatcher {
     this.#callers = new Waiting(clock);
     this.#batcher = new Batcher({
       send: (batch) => this.#send(batch),
-      take: (waiting) => waiting.splice(0, this.#countMax),
+      take: (waiting) => takeFitting(waiting, { count: this.#countMax, bytes: batchBytes }),
     });
   }
 
@@ -61,7 +63,15 @@ export class AckBatcher {
         { mayCommit: true },
       );
     const settled = this.#callers.wait(number, wait, wait.timeoutMs ?? this.#timeoutMs, { timedOut });
-    this.#batcher.add({ number, session, queue, ending, wasSent: false });
+    this.#batcher.add({
+      number,
+      session,
+      queue,
+      ending,
+      wasSent: false,
+      count: 1,
+      bytes: ending.result?.length ?? 0,
+    });
     return settled;
   }
 
@@ -78,10 +88,14 @@ export class AckBatcher {
     const wait = { timeoutMs: this.#timeoutMs };
     try {
       const at = endings.some(({ how }) => how === "refused") && { at: Math.round(this.#clock.wall()) };
-      const result = await this.#log.propose({ type: "settle", session, endings, ...at }, wait);
-      if (result.refused === undefined)
+      const result = await this.#log.propose(
+        { type: "settle", session, endings, tellsLate: true, ...at },
+        wait,
+      );
+      if (result.refused === undefined) {
+        for (const i of result.values) this.#lose({ ...batch[i]!, wasSent: false });
         for (const { number } of batch) this.#callers.answer(number, undefined);
-      else {
+      } else {
         for (const ack of batch) this.#lose(ack);
         this.#sessions.end(session);
       }

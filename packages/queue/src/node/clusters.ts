@@ -39,11 +39,19 @@ export class Clusters implements Disposable {
   readonly #log: QueuesLog;
   readonly #own: string | null;
   readonly #clusters: Readonly<Record<string, OtherCluster | string>>;
+  /** Throws if the queue must take no messages now. */
+  readonly #demandRoom: (queue: string) => void;
   readonly #calls: Map<Host, Map<string, Rpc>> = new Map();
   /** For each cluster, the index of the node to call next. */
   readonly #chosen: Map<OtherCluster, number> = new Map();
 
-  constructor(host: Host, log: QueuesLog, { group, cluster, clusters }: Chosen<QueuesOptions>) {
+  constructor(
+    host: Host,
+    log: QueuesLog,
+    { group, cluster, clusters }: Chosen<QueuesOptions>,
+    demandRoom: (queue: string) => void,
+  ) {
+    this.#demandRoom = demandRoom;
     this.#host = host;
     this.#log = log;
     this.#own = cluster;
@@ -86,6 +94,7 @@ export class Clusters implements Disposable {
       throw new OptionError(
         `${this.#own} does not know the cluster ${clusterOf(queue)}: add it to the option clusters there.`,
       );
+    this.#demandRoom(queue);
     const defaults = { ...chooseQueueOptions(queue, {}).defaults, ...this.forwardingOf(queue) };
     const at = Math.round(this.#host.clock.wall());
     const result = await this.#log.propose({ type: "receive", queue, defaults, origin, messages, at }, wait);

@@ -28,6 +28,8 @@ export class Forwarder {
   /** The duty to forward each queue's messages, by queue name. */
   readonly #duties: Map<string, LeaderDuty> = new Map();
   readonly #warnings: Map<string, string> = new Map();
+  /** The latest log time, and the time of this node's clock when the node applied it. */
+  #applied = { time: 0, at: 0 };
 
   constructor(host: Host, machine: Machine, log: QueuesLog, clusters: Clusters) {
     this.#host = host;
@@ -39,6 +41,7 @@ export class Forwarder {
 
   /** Must be called whenever the state has changed. */
   onChange(): void {
+    this.#applied = { time: this.#machine.state.time, at: this.#host.clock.now() };
     for (const { name } of this.#machine.state.outgoing) {
       if (!this.#clusters.isKnown(clusterOf(name)!)) continue;
       const duty = this.#duties.get(name) ?? this.#dutyFor(name);
@@ -85,7 +88,8 @@ export class Forwarder {
   }
 
   #beginningOf(queue: Queue, countMax: number): Passed[] {
-    const { time } = this.#machine.state;
+    // Log time stands still while there are no commands, but delays also count while the other cluster is down.
+    const time = this.#applied.time + Math.floor(this.#host.clock.now() - this.#applied.at);
     const passed: Passed[] = [];
     let bytes = 0;
     for (const message of queue.places.ready.keys()) {

@@ -150,6 +150,8 @@ export class Inbox {
     const command = { type: "consume", session, consumer, queue, prefetch, wants, mayWait } as const;
     const result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
     if (result.refused === "session") this.#sessions.end(session);
+    // A call that wants one message waits for its turn: it is announced again after the next renewal.
+    else if (result.refused === "full" && wants === 1) throw errorOf(result, queue);
     else if (result.refused !== undefined) this.#fail(consumer, errorOf(result, queue));
     else if (!mayWait && result.values.length === 0) {
       this.#receivers.delete(consumer);

@@ -103,6 +103,12 @@ export class Producer {
     return this.#whenThereIsRoom({ name: messages[0]!.queue, command, messages, queues }, options);
   }
 
+  /** Throws `QueueFullError` if the queue's dead-letter queue is full. */
+  demandRoomForDeadLetters(queue: string): void {
+    const lack = this.#room.lackForDeadLetters([queue]);
+    if (lack !== undefined) throw new QueueFullError(queue, lack.lacks, lack.limit);
+  }
+
   #wall(): number {
     return Math.round(this.#clock.wall());
   }

@@ -9,10 +9,10 @@ import {
   Waiting,
 } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { LogClock, openGroup } from "@coterie/service-kit";
+import { endsWithin, LogClock, openGroup } from "@coterie/service-kit";
 import type { Found } from "../core/commands.ts";
 import { Machine } from "../core/machine.ts";
-import { unlimited } from "../core/queue.ts";
+import { type QueueSettings, unlimited } from "../core/queue.ts";
 import { QueueElsewhereError, valuesOf } from "../errors.ts";
 import {
   checkClose,
@@ -107,6 +107,7 @@ export class QueuesNode implements Queues {
   readonly #followers: Disposable | undefined;
   readonly #measured: () => void;
   readonly #events: Events<{ change: undefined }> = new Events();
+  readonly #opening: Map<string, Promise<unknown>> = new Map();
   #closing: Promise<void> | undefined;
 
   /** `followers` serves nodes without a vote. */
@@ -128,7 +129,7 @@ export class QueuesNode implements Queues {
     const inspector = new Inspector(log, clock, machine.state.time);
     this.#parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
     this.#logClock = new LogClock(host, log, { type: "tick" }, () => machine.state);
-    this.#clusters = new Clusters(host, log, options);
+    this.#clusters = new Clusters(host, log, options, (queue) => producer.demandRoomForDeadLetters(queue));
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => inbox.onDelivered(message);
     machine.onOverdue = (message) => inbox.onOverdue(message);
@@ -156,17 +157,37 @@ export class QueuesNode implements Queues {
     // The dead-letter queue may belong to another cluster.
     if (settings.deadLetters && this.#clusters.isElsewhere(settings.deadLetters))
       await this.open(settings.deadLetters, wait);
-    if (!this.#has(name, settings)) {
-      const complete = { ...defaults, ...this.#clusters.forwardingOf(name) };
-      const command = {
-        type: "open-queue",
-        queue: name,
-        defaults: complete,
-        ...this.#versioned(name, settings),
-      } as const;
-      valuesOf(await this.log.propose(command, wait), name);
-    }
+    if (!this.#has(name, settings)) await this.#change(name, settings, defaults, wait);
     return new NamedQueue<Body>(name, this.#parts);
+  }
+
+  /** Many calls may open a new queue at once. They wait for the first call, so that they usually need no command. */
+  async #change(queue: string, settings: QueueOptions, defaults: QueueSettings, wait: Wait): Promise<void> {
+    const { clock } = this.#parts.inbox;
+    const { signal, timeoutMs = this.#parts.timeoutMs } = wait;
+    const earlier = this.#opening.get(queue);
+    let left = wait;
+    if (earlier !== undefined) {
+      const deadline = clock.now() + timeoutMs;
+      await endsWithin(clock, earlier, { signal, timeoutMs });
+      signal?.throwIfAborted();
+      if (this.#has(queue, settings)) return;
+      left = { signal, timeoutMs: Math.max(0, deadline - clock.now()) };
+    }
+    const complete = { ...defaults, ...this.#clusters.forwardingOf(queue) };
+    const command = {
+      type: "open-queue",
+      queue,
+      defaults: complete,
+      ...this.#versioned(queue, settings),
+    } as const;
+    const opening = this.log.propose(command, left);
+    this.#opening.set(queue, opening);
+    try {
+      valuesOf(await opening, queue);
+    } finally {
+      if (this.#opening.get(queue) === opening) this.#opening.delete(queue);
+    }
   }
 
   /** Settings of version 3 need all members. So the command has them only if it changes them. */

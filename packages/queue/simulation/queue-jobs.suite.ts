@@ -1,0 +1,20 @@
+import type { Suite } from "@coterie/simulation";
+import { queueInvariants } from "./invariants.ts";
+import { type JobsCall, type JobsMember, limitsHold, startJobs, workload } from "./jobs.ts";
+import { suite as plain } from "./queue.suite.ts";
+
+/** Large errors, handlers that exceed their time, shutdowns, flows and limits, under all faults, which include clock steps. */
+export const suite: Suite<JobsMember, JobsCall> = {
+  name: "queue-jobs",
+  nodes: plain.nodes,
+  settings: plain.settings!,
+  node: startJobs,
+  workload,
+  invariants: () => [...queueInvariants(true), limitsHold],
+  livenessMs: 400_000,
+  callTimeoutMs: 20_000,
+  isChief: plain.isChief!,
+  converged: plain.converged!,
+  // The first command of version 3 needs every member.
+  heals: "all",
+};
