@@ -62,8 +62,8 @@ export class QueueElsewhereError extends Error {
 }
 
 /**
- * This process no longer holds the message, because its lease expired or it held the message for too long. The message is
- * redelivered, so it may be processed twice.
+ * This process no longer holds the message, because its lease expired, it held the message for too long, or it was interrupted.
+ * The message is redelivered, so it may be processed twice.
  */
 export class DeliveryLostError extends Error {
   readonly code = "QUEUE_DELIVERY_LOST";
@@ -72,7 +72,7 @@ export class DeliveryLostError extends Error {
   readonly mayCommit: boolean;
   constructor(queue: string, id: number, attempt: number, mayCommit: boolean) {
     super(
-      `Attempt ${attempt} at message ${id} of ${queue} is over: this process did not renew its lease in time, or held the message for too long. The message may have been redelivered.`,
+      `Attempt ${attempt} at message ${id} of ${queue} is over: this process did not renew its lease in time, held the message for too long, or was interrupted. The message may have been redelivered.`,
     );
     this.mayCommit = mayCommit;
   }

@@ -101,6 +101,7 @@ test("closing waits for handlers, then interrupts the rest and requeues them wit
       [true, false, true],
     );
     t.is(await waiting, "COTERIE_STOPPED");
+    t.is(await codeOf(taken.acknowledge()), "QUEUE_DELIVERY_LOST");
     const { messages } = await a.existing("q").list({ state: "ready" });
     t.deepEqual(
       messages.map(({ body, failures }) => `${body}:${failures}`),

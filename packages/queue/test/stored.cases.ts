@@ -84,3 +84,36 @@ test("messages in a stored snapshot can be listed and retried, and a pause survi
   const query = { type: "list-messages", queue: "q", wanted: undefined, after: undefined, limit: 9 } as const;
   t.like(restored.query(query), { messages: [1, 2, 3, 4, 5, 6].map((id) => ({ message: { id } })) });
 });
+
+for (const [what, open] of Object.entries(openings))
+  test(`a stored ${what} of version 3 keeps its flows, ids, keys and limits`, async (t) => {
+    const stored = JSON.parse(
+      readFileSync(new URL("stored/3dbb8023.json", import.meta.url), "utf8"),
+    ) as Stored;
+    const machine = await open(stored);
+    const [session] = stored.sessions;
+    let index = 100;
+    const at = (time: number, command: Command) => machine.apply(command, { index: ++index, time });
+    const again = { body: values().encode("again"), id: "once" };
+    t.deepEqual(at(50, { type: "put", queue: "q", messages: [again] }), { values: [4] });
+    const seen: unknown[] = [];
+    let outcomes: unknown;
+    for (let time = 100; time <= 7_000; time += 100) {
+      at(time, { type: "tick" });
+      for (const message of machine.state.delivered) {
+        const { id, attempt, children } = message;
+        seen.push([time, bodyOf(message)]);
+        if (children)
+          outcomes = children.outcomes.map(({ result }) => result && values().decode(bytesOf(result)));
+        at(time, { type: "settle", session, endings: [{ id, attempt, how: "acknowledged" }] });
+      }
+    }
+    t.true(machine.state.isUpgraded);
+    t.deepEqual(seen, [
+      [1_100, "second child"],
+      [2_100, "parent"],
+      [3_100, "password"],
+      [5_100, "reminder"],
+    ]);
+    t.deepEqual(outcomes, ["result", ""]);
+  });

@@ -82,6 +82,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly #outcomes: readonly Outcome[];
   #children: readonly ChildOutcome[] | undefined;
   #isOverdue = false;
+  #isInterrupted = false;
   readonly #acks: AckBatcher;
   readonly #settling: (message: HeldMessage<Body>) => void;
   /** Created on demand: most deliveries end before their signal is used. */
@@ -152,6 +153,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     if (this.isSettled) return;
     // First, so that a listener of the signal cannot reject the message.
     const requeued = this.requeue(wait);
+    this.#isInterrupted = true;
     this.#lost ??= new AbortController();
     this.#lost.abort(new StoppedError(`The work on message ${this.id} of ${this.queue} was interrupted.`));
     return requeued;
@@ -182,7 +184,8 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #settle(ending: Omit<Ending, "id" | "attempt">, wait?: Wait): Promise<void> {
     if (this.#ending === undefined) this.#settling(this);
     this.#ending ??= { id: this.id, attempt: this.attempt, ...ending };
-    if (this.#isOverdue) return Promise.reject(this.#error());
+    if (this.#isOverdue || (this.#isInterrupted && ending.how === "acknowledged"))
+      return Promise.reject(this.#error());
     this.#settled ??= this.#acks.settle(this.#session, this.queue, this.#ending, wait).then(
       () => {
         // The group skips the ending of a delivery that it has ended before.
