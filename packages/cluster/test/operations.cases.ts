@@ -188,3 +188,25 @@ test("an operator's first command of a newer version works while a member is dow
   await t.notThrowsAsync(nodes.ask("a", async (cluster) => (await cluster.tasks()).work("mail", () => {})));
   await t.notThrowsAsync(nodes.ask("b", async (cluster) => (await cluster.tasks()).pause("mail")));
 });
+
+test("a node with many changed documents closes within its limit, and keeps them all", async (t) => {
+  const nodes = new Nodes("many documents", ["a"]);
+  await nodes.start("a", { founders: ["a"] });
+  await nodes.up("a");
+  const names = Array.from({ length: 600 }, (_, i) => `note-${i}`);
+  await nodes.ask("a", async (cluster) => {
+    const documents = await cluster.documents();
+    await Promise.all(names.map((name) => documents.use(name, (text) => text.insert(0, name))));
+    await sleep(cluster, 500);
+    await cluster.close({ timeoutMs: 1_000 });
+  });
+  t.deepEqual(nodes.warnings, []);
+  nodes.world.crash("a");
+  await nodes.start("a");
+  await nodes.up("a");
+  const read = async (cluster) => {
+    const documents = await cluster.documents();
+    return Promise.all(names.map((name) => documents.use(name, String)));
+  };
+  t.deepEqual(await nodes.ask("a", read), names);
+});

@@ -177,9 +177,10 @@ export class DocumentStore implements AsyncDisposable {
     const unsaved = this.#unsaved.get(name);
     unsaved?.splice(0, covered);
     if (unsaved?.length === 0) this.#unsaved.delete(name);
-    const unsavedFrom = [...this.#unsaved.values()].map(([first]) => first!.position);
-    const inFlight = [...this.#writing].map(({ from }) => from);
-    await this.#journal.trim(Math.min(...unsavedFrom, ...inFlight, this.#journal.end));
+    let needed = this.#journal.end;
+    for (const entries of this.#unsaved.values()) needed = Math.min(needed, entries[0]!.position);
+    for (const { from } of this.#writing) needed = Math.min(needed, from);
+    await this.#journal.trim(needed);
   }
 
   async #listPast(): Promise<readonly string[]> {

@@ -14,6 +14,7 @@ import { SharedDocument } from "./shared-document.ts";
 const UNSAVED_BYTES = 1 << 16;
 /** Beyond this journal size, documents are saved, oldest updates first, so that the journal can be truncated. */
 const JOURNAL_BYTES = 1 << 26;
+const CLOSING_SAVES_MS = 500;
 /** A longer update may not fit into the journal, so the whole document is saved instead. */
 const UPDATE_BYTES_MAX = 1 << 21;
 
@@ -127,16 +128,19 @@ export class Documents {
     this.#host.warn?.(`The document ${document} cannot be opened: ${String(error)}`);
   }
 
-  /** Saves unsaved changes, and closes all documents. */
+  /** Closes all documents. It saves them for a short time; the changes of the others stay in the journal. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#peers.close();
+    const { clock } = this.#host;
+    const saveUntil = clock.now() + CLOSING_SAVES_MS;
     for (const [name, open] of [...this.#open]) {
       open.cancelIdle?.();
       const shared = await open.shared.catch(() => undefined);
       if (shared === undefined) continue;
       shared.close(false, "stopping", "The server stops.");
-      if (this.#store.unsavedBytes(name) > 0) await this.#save(shared, open).catch(() => undefined);
+      if (this.#store.unsavedBytes(name) > 0 && clock.now() < saveUntil)
+        await this.#save(shared, open).catch(() => undefined);
       await open.saving;
     }
     this.#open.clear();
