@@ -1,4 +1,5 @@
 // @ts-nocheck
+import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { leastLoaded } from "../src/index.ts";
 import { start } from "./small-world.ts";
@@ -165,3 +166,33 @@ test("an output whose getter throws an unreadable value is done once", async (t)
   await ask(({ tasks }) => tasks.work("job", () => output));
   t.like(await t.throwsAsync(ask(({ tasks }) => tasks.run("job", 1))), { isDone: true, attempts: 1 });
 });
+
+for (const [isForEver, expected] of [
+  [false, /^output$/],
+  [true, /is done, but its output could not be sent: busy/],
+])
+  test(`while the log is busy ${isForEver ? "for good" : "for a while"}, an output is retried and its task done once`, async (t) => {
+    const { world, ask, begin } = await start();
+    const errors = [
+      new BusyError("busy"),
+      new TimeoutError("slow"),
+      Object.assign(new Error("?"), { mayCommit: true }),
+    ];
+    let [tries, count] = [0, 0];
+    await ask(async ({ queues, tasks }) => {
+      const open = queues.open.bind(queues);
+      queues.open = async (...given) => {
+        const queue = await open(...given);
+        const put = queue.put.bind(queue);
+        const fails = (body) => "output" in body && (isForEver || tries < errors.length);
+        queue.put = (body, options) =>
+          fails(body) ? Promise.reject(errors[tries++] ?? errors[0]) : put(body, options);
+        return queue;
+      };
+      await tasks.work("job", () => ++count && "output");
+    });
+    const ending = begin(({ tasks }) => tasks.run("job", 1));
+    await world.until(() => ending.isOver, 62_000);
+    t.regex(ending.value ?? ending.error.message, expected);
+    t.is(count, 1);
+  });

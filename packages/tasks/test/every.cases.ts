@@ -219,3 +219,33 @@ test("every passes its options to the tasks, and refuses invalid ones at once", 
     [["k", 7]],
   );
 });
+
+test("catchUp adds at most the last 1,000 runs, says so, and stops with its schedule", async (t) => {
+  const { world, messages, every, restartAfter, warnings } = await startIdle();
+  const declare = () => every("n1", "0 * * * *", 1, { ...utc, catchUp: "all" });
+  await declare();
+  await world.runFor(1_000);
+  await restartAfter(1_001 * 60 * minute);
+  const schedule = await declare();
+  await world.until(() => warnings.length > 0, 5_000);
+  world.on("n1", () => schedule[Symbol.dispose]());
+  await world.runFor(1_000);
+  t.regex(warnings.join(), /last 1000 runs, and skips those before 2020-01-01T02:00:00.000Z\.$/);
+  t.is((await messages()).length, 1);
+});
+
+test("closing waits for a run that is being added, and a schedule ends with its queues", async (t) => {
+  const { world, ask, inputs, every, sleep, warnings } = await startIdle(2);
+  await ask(async ({ host, tasks, queues }) => {
+    tasks.every("job", "2 * * * * *", "in time");
+    await sleep(host, 2_000.1 - (host.clock.wall() % minute));
+    await tasks.close();
+    await queues[Symbol.asyncDispose]();
+  }, "n2");
+  t.deepEqual([await inputs(), warnings], [["in time"], []]);
+  await every("n1", "* * * * * *", 1);
+  await ask(({ queues }) => queues[Symbol.asyncDispose]());
+  await world.runFor(5_000);
+  t.is(warnings.length, 1);
+  t.regex(warnings[0], /was stopped before its run/);
+});

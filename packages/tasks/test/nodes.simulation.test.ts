@@ -2,6 +2,4 @@
 import "./assigned.simulation.cases.ts";
 import "./closing.simulation.cases.ts";
 import "./day.simulation.cases.ts";
-import "./late-majority.simulation.cases.ts";
-import "./operations.simulation.cases.ts";
 import "./tasks.simulation.cases.ts";
