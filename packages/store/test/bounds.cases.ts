@@ -197,3 +197,21 @@ test("compaction discards deleted keys, and may end at a revision that another s
     compacted: 40,
   });
 });
+
+test("a key whose lease has ended while the key migrated is deleted on arrival, and others keep their lease", (t) => {
+  const machine = new Machine(stateLimits, 1);
+  run(machine, { type: "grant", ttlMs: 100, lease: 7 });
+  const entries = [0, 7, 8].map((lease) => ({
+    key: `${lease}`,
+    value: "",
+    created: 2,
+    revision: 2,
+    version: 1,
+    lease,
+  }));
+  run(machine, { type: "take", keys: allKeys, from: 0, until: 64, entries });
+  const keys = () => [...machine.state.keyspace.in(allKeys)].map(({ key }) => key);
+  t.deepEqual(keys(), ["0", "7"]);
+  run(machine, { type: "tick" }, 100);
+  t.deepEqual(keys(), ["0"]);
+});
