@@ -9,6 +9,7 @@ import "./document-tree.cases.ts";
 import "./document-types.cases.ts";
 import "./document-undo.cases.ts";
 import "./document-updates.cases.ts";
+import "./editors.cases.ts";
 import "./forgetting.cases.ts";
 import "./forgetting-parts.cases.ts";
 import "./late-updates.cases.ts";
