@@ -30,6 +30,8 @@ export class Worker implements Disposable {
       const { folder, sources, tests } = this.#suite;
       const child = fork(join(import.meta.dirname, "worker.ts"), [sources, this.#mutant ?? "", ...tests], {
         cwd: folder,
+        // In its own process group, so that the processes that an unfinished test has started end with it.
+        detached: true,
         env: {
           ...process.env,
           NODE_COMPILE_CACHE: join(import.meta.dirname, "../../../node_modules/.cache/mutate"),
@@ -64,8 +66,15 @@ export class Worker implements Disposable {
 
   /** Ends the process. The next call starts a new one. */
   [Symbol.dispose](): void {
-    this.#process?.child.kill("SIGKILL");
+    const child = this.#process?.child;
     this.#process = undefined;
+    if (child?.pid === undefined) return;
+    try {
+      process.kill(-child.pid, "SIGKILL");
+    } catch {
+      // The group has ended, or the system has no process groups.
+      child.kill("SIGKILL");
+    }
   }
 }
 
