@@ -7,6 +7,7 @@ import { participantContract } from "../src/contract.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { type MysqlOptions, type MysqlPool, type MysqlSession, mysql } from "../src/index.ts";
 import { isConflict } from "../src/node/task-runner.ts";
+import { namesOf, prefixOf } from "../src/participants/mysql/xid.ts";
 import { diskHost } from "./support/disk-host.ts";
 import { hasMariadb, MariadbServer } from "./support/mariadb-server.ts";
 
@@ -49,6 +50,10 @@ function breakingAt(statement: RegExp, arrives: boolean): MysqlPool {
     },
   };
 }
+
+test("XA ids keep their format, because servers store them", (t) => {
+  t.is(namesOf(prefixOf("shop", "stock"), "a:log:rs:1").xid, "'vd04it6sj25d:a:log:rs:1', '', 1668248677");
+});
 
 if (!hasMariadb)
   test("MariaDB is skipped: mariadbd was not found (Debian: install mariadb-server)", (t) => t.pass());
