@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost } from "@coterie/host";
 import test, { type ExecutionContext } from "ava";
-import type { Pool } from "pg";
+import { Client, Pool } from "pg";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { createCoordinator, keyValues, type Participant, type PostgresPool, postgres } from "../src/index.ts";
 import { type Break, brokenPool } from "./support/broken-pool.ts";
@@ -273,6 +273,22 @@ if (postgresPrograms !== undefined) {
     t.is(calls, 20);
     t.log(`${coordinator.metrics().aborted_total} retries`);
   });
+
+  test.serial(
+    "an error that arrives together with the server's greeting does not end the process",
+    async (t) => {
+      const [server] = await sharedServers();
+      class Interrupted extends Client {
+        constructor() {
+          super(server.address);
+          this.once("connect", () => this.emit("error", new Error("The server is shutting down.")));
+        }
+      }
+      const pool = new Pool({ Client: Interrupted });
+      t.teardown(() => pool.end());
+      await t.notThrowsAsync(open(pool));
+    },
+  );
 
   test.serial("after a failover that lost the transaction, it counts as not committed", async (t) => {
     const { pool } = await withServer(t);

@@ -22,3 +22,19 @@ export interface PostgresResult {
   readonly rows: any[];
   readonly rowCount: number | null;
 }
+
+const guarded: WeakSet<object> = new WeakSet();
+
+/**
+ * Adds an error listener to each client that the pool hands out. A server that stops can send its error in the same packet as
+ * its greeting. `pg` then emits the error before the promise of `connect` has delivered the client, which would end the process.
+ */
+export function guardClients(pool: PostgresPool): void {
+  if (guarded.has(pool)) return;
+  guarded.add(pool);
+  const events = pool as { on?(event: "acquire", listener: (client: PostgresClient) => void): unknown };
+  events.on?.("acquire", (client) => {
+    if (!guarded.has(client)) client.on("error", () => {});
+    guarded.add(client);
+  });
+}

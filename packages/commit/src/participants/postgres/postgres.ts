@@ -7,7 +7,7 @@ import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
 import { ignore } from "../time-limits.ts";
 import { Connection } from "./connection.ts";
-import type { PostgresPool, PostgresResult } from "./postgres-pool.ts";
+import { guardClients, type PostgresPool, type PostgresResult } from "./postgres-pool.ts";
 import { type PostgresSession, postgresSession, type QueryResult } from "./postgres-session.ts";
 import { type Mark, Server } from "./server.ts";
 import { warningsAbout } from "./settings.ts";
@@ -37,6 +37,7 @@ const notifying: ReadonlySet<string> = new Set(["NOTIFY", "DO", "CALL"]);
 /** Makes a PostgreSQL database a participant. The server stores prepared transactions (`PREPARE TRANSACTION`). */
 export function postgres(options: PostgresOptions): Participant<PostgresSession> {
   const { name, pool } = chooseOptions("postgres", options, table);
+  guardClients(pool);
   return new Postgres(name, pool);
 }
 
