@@ -203,3 +203,22 @@ test("lead with a signal warns of an error of its work, but not of the end that 
   t.is(warnings.length, 1);
   t.regex(warnings[0]!, /lead\("report"\) has failed: Error: the database is away/);
 });
+
+test("the default timeout does not end while the node's earlier calls get the lock, but a given timeout does", async (t) => {
+  const group = await Group.open("burst", false, ["n1"]);
+  const { clock } = group.world.host("n1")!;
+  const work = (ms: number) => () => new Promise<void>((resolve) => clock.wake(clock.now() + ms, resolve));
+  const from = clock.now();
+  const ends = await group.ask("n1", (node) =>
+    Promise.allSettled([
+      ...[6_000, 6_000, 15_000, 0].map((ms) => node.withLock("x", work(ms))),
+      node.withLock("x", work(0), { timeoutMs: 10_000 }).catch(() => clock.now() - from),
+    ]),
+  );
+  t.deepEqual(
+    ends.map(({ status }) => status),
+    ["fulfilled", "fulfilled", "fulfilled", "rejected", "fulfilled"],
+  );
+  t.like(ends[3], { reason: { name: "LockTimeoutError" } });
+  t.true((ends[4] as PromiseFulfilledResult<number>).value < 15_000);
+});

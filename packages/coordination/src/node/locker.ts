@@ -28,15 +28,21 @@ interface LockRequest {
  */
 export class Locker {
   readonly #log: CoordinationLog;
+  readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #sessions: Sessions;
   readonly #requests: SessionRequests<LockRequest>;
   readonly #tokens: Waiting<number>;
   readonly #held: Map<number, HeldLock> = new Map();
+  /** For each lock: how many requests of this node wait, and when one was last granted. */
+  readonly #lines: Map<string, { size: number; grantedAt: number }> = new Map();
+  /** When any request of this node was last granted. */
+  #grantedAt = Number.NEGATIVE_INFINITY;
   #last = 0;
 
   constructor(log: CoordinationLog, clock: Clock, timeoutMs: number, sessions: Sessions) {
     this.#log = log;
+    this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#sessions = sessions;
     this.#tokens = new Waiting(clock);
@@ -59,13 +65,24 @@ export class Locker {
     const mayWait = timeoutMs > 0;
     const places = Math.min(holders, Number.MAX_SAFE_INTEGER);
     const request: LockRequest = { name, mayWait, places, delayMs, holder: undefined };
-    const timedOut = (_: number, ms: number): Error => new LockTimeoutError(name, ms, request.holder);
-    const granted = this.#tokens.wait(number, { signal }, mayWait ? timeoutMs : this.#timeoutMs, {
-      timedOut,
-    });
+    const timedOut = (): Error => new LockTimeoutError(name, limitMs, request.holder);
+    const limitMs = mayWait ? timeoutMs : this.#timeoutMs;
+    const wait = (ms: number): Promise<number> => this.#tokens.wait(number, { signal }, ms, { timedOut });
+    const line = this.#lines.get(name) ?? { size: 0, grantedAt: Number.NEGATIVE_INFINITY };
+    this.#lines.set(name, line);
+    line.size++;
+    // In a burst, the default timeout starts again whenever one of this node's requests ahead of this request is granted.
+    const waitOn = (error: unknown): Promise<number> => {
+      const grantedAt = request.holder === undefined ? this.#grantedAt : line.grantedAt;
+      const leftMs = grantedAt + limitMs - this.#clock.now();
+      if (!(error instanceof LockTimeoutError && leftMs > 0)) throw error;
+      return wait(leftMs).catch(waitOn);
+    };
+    const granted = options.timeoutMs === undefined ? wait(limitMs).catch(waitOn) : wait(limitMs);
     this.#requests.add(number, request);
     try {
       const held = { request: number, name, token: await granted, lost: new AbortController() };
+      line.grantedAt = this.#grantedAt = this.#clock.now();
       // If the lease has expired since the lock was granted, another node has the lock or will soon get it.
       if (!this.#sessions.isAlive) throw new LockLostError(name, held.token);
       this.#held.set(number, held);
@@ -73,6 +90,8 @@ export class Locker {
     } catch (error) {
       void this.release(number);
       throw error;
+    } finally {
+      if (--line.size === 0) this.#lines.delete(name);
     }
   }
 
