@@ -249,3 +249,11 @@ test("with keyOrder due, a delayed message holds back no others of its key, and 
       ["held", "delayed"],
     );
   }));
+
+test("many calls that open a new queue share one command", (context) =>
+  run(context, async ({ t, a }) => {
+    await a.open("first");
+    const before = a.log.status().lastIndex;
+    await Promise.all(Array.from({ length: 50 }, (_, i) => a.open("q", i % 2 ? {} : { timeoutMs: 5_000 })));
+    t.is(a.log.status().lastIndex, before + 1);
+  }));

@@ -107,7 +107,7 @@ export class QueuesNode implements Queues {
   readonly #followers: Disposable | undefined;
   readonly #measured: () => void;
   readonly #events: Events<{ change: undefined }> = new Events();
-  readonly #opening: Map<string, Promise<unknown>> = new Map();
+  readonly #opening: Map<string, { readonly done: Promise<unknown>; readonly isPlain: boolean }> = new Map();
   #closing: Promise<void> | undefined;
 
   /** `followers` serves nodes without a vote. */
@@ -166,10 +166,14 @@ export class QueuesNode implements Queues {
     const { clock } = this.#parts.inbox;
     const { signal, timeoutMs = this.#parts.timeoutMs } = wait;
     const earlier = this.#opening.get(queue);
+    const isPlain = signal === undefined && wait.timeoutMs === undefined;
     let left = wait;
     if (earlier !== undefined) {
       const deadline = clock.now() + timeoutMs;
-      await endsWithin(clock, earlier, { signal, timeoutMs });
+      // With the default timeout, the earlier call ends first, so this call needs no timer of its own.
+      await (isPlain && earlier.isPlain
+        ? earlier.done.catch(() => {})
+        : endsWithin(clock, earlier.done, { signal, timeoutMs }));
       signal?.throwIfAborted();
       if (this.#has(queue, settings)) return;
       left = { signal, timeoutMs: Math.max(0, deadline - clock.now()) };
@@ -181,10 +185,10 @@ export class QueuesNode implements Queues {
       defaults: complete,
       ...this.#versioned(queue, settings),
     } as const;
-    const opening = this.log.propose(command, left);
+    const opening = { done: this.log.propose(command, left), isPlain };
     this.#opening.set(queue, opening);
     try {
-      valuesOf(await opening, queue);
+      valuesOf(await opening.done, queue);
     } finally {
       if (this.#opening.get(queue) === opening) this.#opening.delete(queue);
     }

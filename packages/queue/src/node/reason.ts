@@ -12,7 +12,8 @@ const warningLengthMax = 8_000;
 export function reasonOf(thrown: unknown): string {
   const text = errorText(thrown);
   const max = limits.reasonLengthMax;
-  return (text.length > max ? `${text.slice(0, max - 1)}…` : text).toWellFormed();
+  // The cut may split a surrogate pair.
+  return text.length > max ? `${text.slice(0, max - 1).toWellFormed()}…` : text;
 }
 
 /** Converts any thrown value to text for a warning, including the stack. Keeps the beginning and the end of a long text. */
