@@ -161,3 +161,13 @@ test("the mark of a state machine on disk survives compactions of the log", asyn
   t.is(log.base.index, 1_900);
   await again.journal.close();
 });
+
+test("a compaction whose write ends while the journal is being closed does not fail the host", async (t) => {
+  const failures: Error[] = [];
+  const host = { ...hostOn(memoryDisk()), fail: (error: Error) => void failures.push(error) };
+  const { journal } = await GroupJournal.open(host, protocol, bootstrap, sizes);
+  const installed = { $case: "installed" as const, value: { index: 1_000, term: 1, time: 0 } };
+  await Promise.all([journal.persist([{ record: installed }]), journal.close()]);
+  await new Promise((resolve) => setImmediate(resolve));
+  t.deepEqual(failures, []);
+});

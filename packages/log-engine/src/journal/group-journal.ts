@@ -35,6 +35,7 @@ export class GroupJournal {
   /** The position where the last read stopped, and the next entry at this position. */
   #cursor: Place | null = null;
   #trimming: Promise<void> = Promise.resolve();
+  #isClosing = false;
 
   private constructor(
     host: Pick<Host, "fail">,
@@ -228,6 +229,8 @@ export class GroupJournal {
 
   /** Runs in parallel with the writes, so that no caller waits until disk space is freed. */
   #trim(position: number): void {
+    // A write may end while the journal is being closed. The next compaction frees this space.
+    if (this.#isClosing) return;
     this.#trimming = this.#trimming
       .then(() => this.#journal.trim(position))
       .catch((error: Error) => this.#host.fail(error));
@@ -244,6 +247,7 @@ export class GroupJournal {
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
     await this.#trimming;
     await this.#journal[Symbol.asyncDispose]();
   }
