@@ -87,7 +87,7 @@ test("clusters begin in any order, and lose no write while nodes fail, lose thei
   t.true(report.ok, report.story);
 });
 
-for (const seed of [8, 515, 1274])
+for (const seed of [515, 1274, 1604])
   test(`a cluster heals while nodes join, leave, fail and lose their disks (seed ${seed})`, async (t) => {
     const { violation, story, counts } = await runLifetime(seed);
     t.is(violation, undefined, story.join("\n"));

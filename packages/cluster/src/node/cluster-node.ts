@@ -291,10 +291,11 @@ export class ClusterNode implements Cluster {
       if (!members.some((one) => one.id !== id && !one.isLeaving && this.#alive().includes(one.id)))
         throw new ClusterMemberError(`No other node could take the data of ${id}. Start another node first.`);
       if (this.#alive().includes(id)) await this.#synchronizeDocuments(deadline);
-      const epoch = processOf(this.membership.member(id));
-      await this.#proposeLeave(id, epoch, deadline);
     }
-    while (!(isSelf ? this.#isRemoved : await this.#isOut(id, deadline))) {
+    for (;;) {
+      // Repeated if the node has restarted, or if gossip knew only its earlier process.
+      await this.#proposeLeave(id, processOf(this.membership.member(id)), deadline);
+      if (isSelf ? this.#isRemoved : await this.#isOut(id, deadline)) break;
       const text = `Node ${id} could not pass on its votes and data within ${deadline.timeoutMs} ms. Are the other nodes up? It is still leaving: call again.`;
       await deadline.pause(text, true);
       this.#demandOpen();
