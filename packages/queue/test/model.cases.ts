@@ -353,3 +353,16 @@ test.serial("a paused queue does not deliver the next suspect of a lost process"
   pause(false);
   t.deepEqual(scene.taken(), [`b>${session}`]);
 });
+
+test.serial("the suspects of a lost process are delivered at the rate of their queue", (t) => {
+  const scene = new Scene({ rateMax: 2, rateWindowMs: 1_000 });
+  scene.consume(scene.session("lost", 50), 2);
+  for (const text of ["a", "b"]) scene.put(text);
+  scene.taken();
+  const session = scene.session("x");
+  scene.consume(session, 2);
+  scene.pass(999);
+  t.deepEqual([scene.taken(), scene.machine.state.nextDue], [[], 1_000]);
+  scene.pass(1);
+  t.deepEqual(scene.taken(), [`a>${session}`]);
+});

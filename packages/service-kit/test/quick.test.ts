@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./admission.cases.ts";
 import "./keeper.cases.ts";
 import "./log.cases.ts";
 import "./sessions.cases.ts";
