@@ -13,14 +13,14 @@ const [seed, hours, processes] = [Number(values.seed), Number(values.hours), Num
 if (
   ![seed, hours, processes].every(Number.isSafeInteger) ||
   seed < 0 ||
-  hours < 3 ||
+  hours < 6 ||
   hours > 24 ||
   processes < 3
 )
-  throw new Error("Give whole numbers: --seed from 0, --hours from 3 to 24, and --processes from 3.");
+  throw new Error("Give whole numbers: --seed from 0, --hours from 6 to 24, and --processes from 3.");
 
 const hourMs = 3_600_000;
-const heartbeatMs = 15_000;
+const heartbeatMs = 30_000;
 
 // Nodes without a vote poll four times a second, and there is no option for it. In 24 hours that would be 16 million requests.
 plant({
@@ -37,11 +37,12 @@ const { violations, counts, repetitions, events } = await runDay(seed, {
   processes,
   durationMs: hours * hourMs,
   eveningMs: Math.ceil(hours / 3) * hourMs,
-  leaseMs: 600_000,
+  leaseMs: 1_200_000,
   heartbeatMs,
-  addEveryMs: 120_000,
-  faultEveryMs: 240_000,
+  addEveryMs: 180_000,
+  faultEveryMs: 360_000,
   scheduleMinutes: 10,
+  onHour: (hour, events) => console.error(`hour ${hour}: ${events} events`),
 });
 const sorted = (numbers: Record<string, number>): object =>
   Object.fromEntries(Object.entries(numbers).sort());

@@ -79,6 +79,8 @@ class Day {
     this.#repeat(faultEveryMs, calmFrom, () => this.#injectFault());
     for (const share of [0.3, 0.75]) world.at(share * durationMs, () => this.#upgrade());
     world.at(0.6 * durationMs, () => this.#killAll());
+    for (let hour = 1; hour * 60 * minuteMs <= 1.5 * durationMs; hour++)
+      world.at(hour * 60 * minuteMs, () => this.#settings.onHour?.(hour, world.events));
     await world.run(calmFrom);
     for (const id of world.ids) this.#setClock(id, 0);
     await world.run(durationMs);

@@ -18,6 +18,8 @@ export interface DaySettings {
   readonly faultEveryMs: number;
   /** The interval of the frequent schedules. */
   readonly scheduleMinutes: number;
+  /** Reports progress. */
+  readonly onHour?: (hour: number, events: number) => void;
 }
 
 export interface Process {
