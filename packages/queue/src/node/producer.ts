@@ -13,7 +13,8 @@ import { Upgrade } from "./upgrade.ts";
 
 /** How many puts this node passes to the log at a time, and their size. The others wait here. */
 const running = { countMax: 2_048, bytesMax: 8_388_608 };
-const waitingMax = 1_000_000;
+/** A waiting put takes about 3 KB in addition to its body. */
+const waitingMax = 500_000;
 
 /** The remaining time of a put. */
 type LeftWait = Wait & { readonly timeoutMs: number };
