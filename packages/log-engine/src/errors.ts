@@ -140,7 +140,7 @@ export class MembersBehindError extends Error {
   readonly members: readonly string[];
   constructor(version: number, members: readonly string[]) {
     super(
-      `The command needs a state machine of version ${version}, and ${members.join(", ")} cannot apply it, or did not answer in time. Upgrade every member first.`,
+      `The command needs a state machine of version ${version}, and ${members.join(", ")} cannot apply it, or did not answer in time. Upgrade every member first, and the nodes without a vote.`,
     );
     this.members = members;
   }

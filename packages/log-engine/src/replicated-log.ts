@@ -13,6 +13,8 @@ export interface LogStatus {
   readonly lastIndex: number;
   /** The last index that the latest snapshot covers, or up to which a state machine on disk was synced. */
   readonly snapshotIndex: number;
+  /** The highest version of the state machine that an applied command has required, if it is above 0. */
+  readonly requiredVersion?: number;
 }
 
 export interface LogEvents {

@@ -4,3 +4,4 @@ import "./failures.simulation.cases.ts";
 import "./jobs.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
 import "./queues.simulation.cases.ts";
+import "./old-follower.simulation.cases.ts";

@@ -142,7 +142,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
   let known = -1;
   /** Log time minus `now()`, at the latest command. */
   let offsetMs = Number.NEGATIVE_INFINITY;
-  return stateMachine<State, Command, Result, Query, Answer>({
+  const machine = stateMachine<State, Command, Result, Query, Answer>({
     initial: emptyState,
     version: 4,
     versionOf,
@@ -165,6 +165,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
     digest: ({ revision, bytes, files, sessions, locks }) =>
       [revision, bytes, files.size, sessions.size, locks.size].join(),
   });
+  return Object.assign(machine, { unreportedVersion: 2 });
 }
 
 /** Caches need version 1, rights version 2, revocations version 3, and more than 1,024 locks of a session version 4. */

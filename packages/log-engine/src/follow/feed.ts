@@ -35,7 +35,11 @@ export class Feed<Command, Result, Query, Answer> {
   #replacedAt: number | undefined;
   readonly #waiting: Set<() => void> = new Set();
 
-  constructor(inner: StateMachine<Command, Result, Query, Answer>) {
+  /** `followersVersion` returns the lowest version of the connected followers. The member reports no higher version. */
+  constructor(
+    inner: StateMachine<Command, Result, Query, Answer>,
+    followersVersion: () => number = () => Number.POSITIVE_INFINITY,
+  ) {
     this.#inner = inner;
     this.machine = {
       commands: inner.commands,
@@ -44,7 +48,6 @@ export class Feed<Command, Result, Query, Answer> {
         this.#keep(command, at);
         return inner.apply(command, at);
       },
-      ...(inner.version !== undefined && { version: inner.version }),
       ...(inner.restoresInPieces && { restoresInPieces: true }),
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
       ...(inner.digest && { digest: () => inner.digest!() }),
@@ -56,6 +59,12 @@ export class Feed<Command, Result, Query, Answer> {
         return inner.restore(chunks);
       },
     };
+    const { version } = inner;
+    if (version !== undefined)
+      Object.defineProperty(this.machine, "version", {
+        enumerable: true,
+        get: () => Math.min(version, followersVersion()),
+      });
   }
 
   /** Called when the log that drives the state machine is open. */

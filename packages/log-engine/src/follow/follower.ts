@@ -161,7 +161,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const news = await this.#channels.calls.call(
       member,
       methods.follow,
-      { after, membersVersion: this.#members.membersVersion },
+      { after, membersVersion: this.#members.membersVersion, machineVersion: this.#machine.version ?? 0 },
       { timeoutMs: silenceMs, signal: this.#members.closed },
     );
     this.#members.heardOf(news.leader, news.members);

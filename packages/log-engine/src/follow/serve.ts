@@ -23,6 +23,7 @@ import {
   openFollowChannels,
 } from "./channels.ts";
 import { Feed } from "./feed.ts";
+import { FollowerVersions } from "./follower-versions.ts";
 
 /** Handles requests from nodes without a copy of the service's state. `from` is the sender, as verified by the transport. */
 export interface Desk {
@@ -65,15 +66,27 @@ export async function openFollowed<
   channels?: FollowChannels,
 ): Promise<FollowedMember<Log>> {
   const { stateMachine, group, isMember } = options;
-  const feed = new Feed(stateMachine.fresh?.() ?? stateMachine);
+  const versions = new FollowerVersions(host, group);
+  const feed = new Feed(stateMachine.fresh?.() ?? stateMachine, () => versions.lowest());
   const log = await openLog(host, { ...options, stateMachine: feed.machine });
-  return { log, followers: serveFollowers(host, { group, isMember }, feed, log, deskAt?.(log), channels) };
+  const settings = {
+    group,
+    isMember,
+    versions,
+    unreportedVersion: stateMachine.unreportedVersion ?? stateMachine.version ?? 0,
+  };
+  return { log, followers: serveFollowers(host, settings, feed, log, deskAt?.(log), channels) };
+}
+
+interface FollowersSettings extends Pick<LogOptions<never, unknown, never, unknown>, "group" | "isMember"> {
+  readonly versions: FollowerVersions;
+  readonly unreportedVersion: number;
 }
 
 /** Serves nodes without a vote, until the result is disposed of. */
 function serveFollowers<Command, Result, Query, Answer>(
   host: Host,
-  { group, isMember = () => true }: Pick<LogOptions<Command, Result, Query, Answer>, "group" | "isMember">,
+  { group, isMember = () => true, versions, unreportedVersion }: FollowersSettings,
   feed: Feed<Command, Result, Query, Answer>,
   log: ReplicatedLog<Command, Result, Query, Answer>,
   desk: Desk | undefined,
@@ -166,9 +179,11 @@ function serveFollowers<Command, Result, Query, Answer>(
   };
 
   const served = [
-    calls.serve(methods.follow, async ({ after, membersVersion }, { from }) => {
+    calls.serve(methods.follow, async ({ after, membersVersion, machineVersion }, { from }) => {
       demandMember(from);
-      return { ...(await follow(after)), members: changedMembers(log, membersVersion) };
+      const news = await follow(after);
+      versions.admit(from, machineVersion ?? unreportedVersion, log.status().requiredVersion ?? 0);
+      return { ...news, members: changedMembers(log, membersVersion) };
     }),
     // A command that arrives twice is proposed only once.
     calls.serve(methods.forward, forward, { once: true }),

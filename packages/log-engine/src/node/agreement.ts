@@ -19,6 +19,7 @@ export interface AgreementParts {
 const askEveryMs = 100;
 /** A member's report is requested again once it is this old. Commands do not wait for the new report. */
 const recentMs = 10_000;
+const silentMs = 1_000;
 /** Digests are kept and compared for this many of the latest indexes. */
 const keptMax = 8;
 
@@ -44,14 +45,18 @@ export class Agreement {
    */
   async allCan(version: number, { signal }: Wait, timeoutMs: number): Promise<number> {
     const { clock, errors, replica, others } = this.#parts;
-    const deadline = clock.now() + timeoutMs;
+    const began = clock.now();
+    const deadline = began + timeoutMs;
     if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
     while (version > replica.level) {
       const behind = others().filter((id) => (this.#versions.get(id)?.version ?? -1) < version);
       const now = clock.now();
       if (now >= deadline && behind.length > 0) throw new errors.MembersBehindError(version, behind);
       this.#ask(now);
-      if (behind.length === 0) break;
+      // A member's version can fall, so an old report counts only if the member does not answer now.
+      const isRecent = others().every((id) => now - (this.#versions.get(id)?.at ?? now) < recentMs);
+      if (behind.length === 0 && (isRecent || now >= Math.min(began + silentMs, began + timeoutMs / 2)))
+        break;
       await sleepUntil(clock, Math.min(deadline, now + askEveryMs), signal);
     }
     return deadline - clock.now();

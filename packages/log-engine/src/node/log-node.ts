@@ -318,6 +318,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
 
   status(): LogStatus {
     const { leader, commitIndex, log } = this.#ordering.core.inspection;
+    const { level } = this.#opened.replica;
     return {
       id: this.#opened.host.id,
       group: this.#opened.options.group,
@@ -326,6 +327,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       appliedIndex: this.#applier.position.index,
       lastIndex: log.lastIndex,
       snapshotIndex: this.#policy.index,
+      ...(level > 0 && { requiredVersion: level }),
     };
   }
 

@@ -28,6 +28,7 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   readonly restoresInPieces = true;
   /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Version 3: `Addition`. */
   readonly version = 3;
+  readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
   #reported = 0;

@@ -1,0 +1,43 @@
+// @ts-nocheck
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { Machine } from "../src/core/machine.ts";
+import { openQueues } from "../src/node/queues.ts";
+
+test("a node without a vote holds back commands that its release lacks, and is refused if it comes too late", async (t) => {
+  const warnings = [];
+  const world = new World({
+    seed: 1,
+    nodes: ["voter", "old", "new"],
+    start: (host) => {
+      host.warn = (text) => warnings.push(text);
+      const machine = Object.assign(new Machine(), host.id === "old" && { version: 1 });
+      return openQueues(host, { log: createRaft, voters: ["voter"], votes: host.id === "voter" }, machine);
+    },
+  });
+  const ask = async (id, act) => {
+    const outcome = [];
+    const run = async (queues) => act(await queues.open("mails"));
+    world.on(id, (queues) =>
+      run(queues).then(
+        (value) => outcome.push(value),
+        ({ name }) => outcome.push(name),
+      ),
+    );
+    await world.until(() => outcome.length > 0, 60_000);
+    return outcome[0];
+  };
+  const isPaused = async (queue) => (await queue.counts()).isPaused;
+  await world.runFor(3_000);
+  t.false(await ask("old", isPaused));
+  t.is(await ask("voter", (queue) => queue.pause()), "MembersBehindError");
+  world.crash("old");
+  await world.runFor(31_000);
+  await ask("voter", (queue) => queue.pause());
+  world.start("old");
+  await world.runFor(1_000);
+  t.true(await ask("new", isPaused));
+  t.is(await ask("old", isPaused), "TimeoutError");
+  t.is(warnings.filter((text) => /Node old cannot follow.*Upgrade/.test(text)).length, 1);
+});
