@@ -38,6 +38,7 @@ test("a node without a vote holds back commands that its release lacks, and is r
   world.start("old");
   await world.runFor(1_000);
   t.true(await ask("new", isPaused));
+  await ask("voter", (queue) => queue.resume());
   t.is(await ask("old", isPaused), "TimeoutError");
   t.is(warnings.filter((text) => /Node old cannot follow.*Upgrade/.test(text)).length, 1);
 });

@@ -5,8 +5,8 @@ import { checkOpen, here, isOpen } from "./services.ts";
 
 /** A queue, and what it is used for. */
 export interface KnownQueue extends QueueInfo {
-  /** `dead`: holds messages that failed in other queues. `replies`: carries the outputs of tasks. */
-  readonly kind: "work" | "dead" | "replies";
+  /** `dead`: holds messages that failed in other queues. `internal`: has the outputs or the schedules of tasks. */
+  readonly kind: "work" | "dead" | "internal";
   /** The queues that put their dead letters into this queue. */
   readonly sources: readonly string[];
 }
@@ -62,12 +62,12 @@ export class QueueReader {
     const byTarget = Map.groupBy(all, ({ deadLetters }) => deadLetters);
     return all.map((queue) => {
       const { name, deadLetters } = queue;
-      const isReplies = name.startsWith("replies.") && deadLetters === null;
+      const isInternal = /^(replies|coterie)\./.test(name) && deadLetters === null;
       const sources = byTarget.get(name)?.map((source) => source.name) ?? [];
       return {
         ...queue,
         sources,
-        kind: sources.length > 0 || name.endsWith(".dead") ? "dead" : isReplies ? "replies" : "work",
+        kind: sources.length > 0 || name.endsWith(".dead") ? "dead" : isInternal ? "internal" : "work",
       };
     });
   }
