@@ -288,8 +288,12 @@ export class ClusterNode implements Cluster {
         `${String(id)} is not a member. The members are ${members.map((one) => one.id).join(", ")}.`,
       );
     if (!member.isLeaving && !(isSelf && this.#isRemoved)) {
-      if (!members.some((one) => one.id !== id && !one.isLeaving && this.#alive().includes(one.id)))
+      const others = members.filter((one) => one.id !== id && !one.isLeaving);
+      if (others.length === 0)
         throw new ClusterMemberError(`No other node could take the data of ${id}. Start another node first.`);
+      // Right after a start, gossip may not have found the others yet.
+      while (!others.some((one) => this.#alive().includes(one.id)))
+        await deadline.pause(`No other node is up that could take the data of ${id}.`);
       if (this.#alive().includes(id)) await this.#synchronizeDocuments(deadline);
     }
     for (;;) {
