@@ -1,7 +1,7 @@
 export { jsonCodec } from "@coterie/transport";
+export { collectionSizes } from "./collection-sizes.ts";
 export { calmDisk, type DiskModel, type Platter } from "./disk/platter.ts";
 export { AmbientUseError, PlanError, PlantError, UnknownNodeError, WorldOptionsError } from "./errors.ts";
-
 export { type InterruptedCall, type Interruption, interruptCall, type WaitOptions } from "./interrupt.ts";
 export { calmNetwork, type Disturbance, type NetworkModel, type Pair } from "./network/network.ts";
 export { type Answers, tellAnswers } from "./plan/answers.ts";
@@ -23,5 +23,6 @@ export type { Trace, TraceEntry } from "./report/trace.ts";
 export { type Report, type SimulateOptions, simulate } from "./simulate.ts";
 export type { Invariant, Operation, Suite, Workload } from "./suite.ts";
 export { type Delay, pick, shuffle } from "./time/chance.ts";
+export { watchTimers } from "./watch-timers.ts";
 export { type RegisterCall, type RegistersAccess, registers } from "./workloads/registers.ts";
 export { type CrashKind, type NodeFailure, World, type WorldOptions } from "./world/world.ts";

@@ -7,3 +7,4 @@ import "./nodes.cases.ts";
 import "./parts.model.cases.ts";
 import "./simulate.cases.ts";
 import "./world.cases.ts";
+import "./collection-sizes.cases.ts";
