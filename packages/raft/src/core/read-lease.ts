@@ -1,3 +1,6 @@
+/** A sole voter gets no responses, so its rounds stay unconfirmed until the next read. */
+const roundsMax = 2_048;
+
 /**
  * How long a leader may serve reads without contacting other members (thesis §6.4.1). A quorum that has responded to a
  * heartbeat sent at time t elects no other leader for an election timeout after t. Each member ignores candidates for that long
@@ -20,6 +23,8 @@ export class Lease {
   }
 
   sent(round: number, at: number): void {
+    // Dropping old rounds is safe: a response to one of them only fails to extend the lease.
+    if (this.#sent.length >= roundsMax) this.#sent.splice(0, roundsMax / 2);
     this.#sent.push({ round, at });
   }
 
