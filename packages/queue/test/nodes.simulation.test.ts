@@ -5,3 +5,4 @@ import "./jobs.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
 import "./queues.simulation.cases.ts";
 import "./old-follower.simulation.cases.ts";
+import "./leftovers.simulation.cases.ts";
