@@ -8,3 +8,4 @@ import "./names.simulation.cases.ts";
 import "./questions.simulation.cases.ts";
 import "./rights.simulation.cases.ts";
 import "./without-a-vote.simulation.cases.ts";
+import "./leftovers.simulation.cases.ts";
