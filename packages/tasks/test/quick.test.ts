@@ -7,6 +7,7 @@ import "./controller.cases.ts";
 import "./every.cases.ts";
 import "./flows.cases.ts";
 import "./late-majority.cases.ts";
+import "./leftovers.cases.ts";
 import "./limits.cases.ts";
 import "./operations.cases.ts";
 import "./policies.cases.ts";
