@@ -16,9 +16,10 @@ export type WorkFunction<Result> = (transaction: Transaction) => Result | Promis
 
 /** Implements `tx.on`. */
 export function sessionOf<Session>(target: Target<Session>, perform: Perform): Session {
+  // The error does not show the value: a pool or a connection string contains a password.
   if (typeof target?.session !== "function")
     throw new OptionError(
-      `tx.on expects a participant, such as keyValues({ name: "orders" }), not ${JSON.stringify(target)}.`,
+      'tx.on expects a participant, such as keyValues({ name: "orders" }). For a database, pass the result of postgres, mysql or sqlite, not its pool or connection.',
     );
   return target.session(perform);
 }

@@ -1,6 +1,7 @@
 import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
+import { refuseConnectionString } from "../connection-string.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
@@ -25,6 +26,7 @@ const table: OptionTable<MysqlOptions> = {
 
 /** Makes a MySQL or MariaDB database a participant. The server stores prepared transactions (`XA PREPARE`). */
 export function mysql(options: MysqlOptions): Participant<MysqlSession> {
+  refuseConnectionString("mysql", options);
   const { name, pool } = chooseOptions("mysql", options, table);
   return new Mysql(name, "promise" in pool ? pool.promise() : pool);
 }

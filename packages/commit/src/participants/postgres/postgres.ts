@@ -2,6 +2,7 @@ import { chooseOptions, isNodeId, OptionError, type OptionTable, TimeoutError } 
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { LostError } from "../../errors.ts";
+import { refuseConnectionString } from "../connection-string.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
@@ -36,6 +37,7 @@ const notifying: ReadonlySet<string> = new Set(["NOTIFY", "DO", "CALL"]);
 
 /** Makes a PostgreSQL database a participant. The server stores prepared transactions (`PREPARE TRANSACTION`). */
 export function postgres(options: PostgresOptions): Participant<PostgresSession> {
+  refuseConnectionString("postgres", options);
   const { name, pool } = chooseOptions("postgres", options, table);
   guardClients(pool);
   return new Postgres(name, pool);
