@@ -7,5 +7,6 @@ import "./planted.cases.ts";
 import "./producer.cases.ts";
 import "./readme.cases.ts";
 import "./real.cases.ts";
+import "./reason.cases.ts";
 import "./stored.cases.ts";
 import "./subjects.cases.ts";

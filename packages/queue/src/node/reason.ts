@@ -1,16 +1,17 @@
 import { errorText, guarded, OptionError } from "@coterie/host";
 import { limits } from "../core/limits.ts";
 import type { NotifyOptions, RejectOptions } from "../options.ts";
+import { summaryOf } from "./error-summary.ts";
 
 /** The maximum length of a thrown error's text in a warning. */
 const warningLengthMax = 8_000;
 
 /**
- * Converts any thrown value to a `reason` for `reject`: text of at most 1,000 characters. For programs that receive messages
- * with `get`; `notify` converts errors automatically.
+ * Converts any thrown value to a `reason` for `reject`: its message and its causes, in at most 1,000 characters. For programs
+ * that receive messages with `get`; `notify` converts errors automatically.
  */
 export function reasonOf(thrown: unknown): string {
-  const text = errorText(thrown);
+  const text = summaryOf(thrown);
   const max = limits.reasonLengthMax;
   // The cut may split a surrogate pair.
   return text.length > max ? `${text.slice(0, max - 1).toWellFormed()}…` : text;
@@ -18,7 +19,8 @@ export function reasonOf(thrown: unknown): string {
 
 /** Converts any thrown value to text for a warning, including the stack. Keeps the beginning and the end of a long text. */
 export function warningOf(thrown: unknown): string {
-  const text = errorText(thrown, "stack");
+  const stack = errorText(thrown, "stack");
+  const text = stack === "[object Object]" ? summaryOf(thrown) : stack;
   const half = warningLengthMax / 2;
   return text.length > 2 * half ? `${text.slice(0, half)} … ${text.slice(-half)}` : text;
 }
