@@ -52,6 +52,8 @@ export interface MessageOptions {
   readonly priority?: number | undefined;
   /** How long the message waits before it can be delivered, from when it was written. Default: 0. */
   readonly delayMs?: number | undefined;
+  /** When the message is due, by the database's clock, in place of `delayMs`. A past date is due at once. */
+  readonly at?: Date | undefined;
   /** How long the message may wait in its queue before it is deleted. Default: the queue's `ttlMs`. */
   readonly ttlMs?: number | undefined;
 }
@@ -87,11 +89,15 @@ export function checkMessage(call: string, queue: string, options: MessageOption
     typeof options === "object" && options !== null,
     'an object such as { key: "a" }',
   );
-  warnOfUnknown(call, options, ["key", "priority", "delayMs", "ttlMs"]);
-  const { key, priority = 0, delayMs = 0, ttlMs = 1 } = options;
+  warnOfUnknown(call, options, ["key", "priority", "delayMs", "at", "ttlMs"]);
+  const { key, priority = 0, delayMs = 0, at, ttlMs = 1 } = options;
   if (key !== undefined) checkText("key", key);
   check("priority", priority, Number.isSafeInteger(priority), "a whole number");
   check("delayMs", delayMs, Number.isFinite(delayMs) && delayMs >= 0, "a number from 0 on");
+  if (at !== undefined) {
+    check("at", at, at instanceof Date && Number.isFinite(at.getTime()), "a valid Date");
+    if (options.delayMs !== undefined) throw new OptionError("Pass either at or delayMs, not both.");
+  }
   check("ttlMs", ttlMs, typeof ttlMs === "number" && ttlMs > 0, "a number above 0");
 }
 

@@ -105,11 +105,13 @@ CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
   /** Throws `OptionError`, and an error if the body cannot be encoded. */
   insert(kind: Kind, queue: string, body: unknown, options: MessageOptions): Statement {
     checkMessage(kind === "task" ? "add" : "put", queue, options);
-    const { key = null, priority = 0, delayMs = 0, ttlMs = null } = options;
+    const { key = null, priority = 0, delayMs = 0, at, ttlMs = null } = options;
+    // A date is stored as the delay from `created_at`, so both must come from the database's clock.
+    const delay = at === undefined ? "?" : `CAST(? AS BIGINT) - ${this.dialect.now}`;
     const { buffer, byteOffset, length } = bodies.encode(body);
     return [
-      `INSERT INTO ${this.name} (kind, queue, key, priority, delay_ms, ttl_ms, body) VALUES (?, ?, ?, ?, ?, ?, ?)`,
-      [kind, queue, key, priority, delayMs, ttlMs, Buffer.from(buffer, byteOffset, length)],
+      `INSERT INTO ${this.name} (kind, queue, key, priority, delay_ms, ttl_ms, body) VALUES (?, ?, ?, ?, ${delay}, ?, ?)`,
+      [kind, queue, key, priority, at?.getTime() ?? delayMs, ttlMs, Buffer.from(buffer, byteOffset, length)],
     ];
   }
 }

@@ -245,6 +245,16 @@ export function contract(kind, database) {
     );
   });
 
+  it("a message with a date is due at that date", async (t, { queue, relay, write, arrived }) => {
+    await write(["tomorrow"], { at: new Date(Date.now() + 86_400_000) });
+    await write(["past"], { at: new Date(0) });
+    relay();
+    await arrived();
+    t.deepEqual([(await queue.poll()).body, await queue.poll()], ["past", null]);
+    const { messages } = await queue.list({ state: "delayed" });
+    t.is(Math.round(messages[0].dueInMs / 3_600_000), 24);
+  });
+
   it("a batch ends at 8 MiB", async (t, { relay, write }) => {
     await write([new Uint8Array(8_388_608), 2]);
     const seen = [];
@@ -271,6 +281,9 @@ export function contract(kind, database) {
       { key: "\0" },
       { priority: 0.5 },
       { delayMs: -1 },
+      { at: 5 },
+      { at: new Date(Number.NaN) },
+      { at: new Date(), delayMs: 1 },
       { ttlMs: 0 },
       null,
     ])
