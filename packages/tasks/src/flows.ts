@@ -1,5 +1,6 @@
 import { OptionError, type Wait } from "@coterie/host";
 import type { ChildOutcome, Flow, PutOptions } from "@coterie/queue";
+import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 
 /** A task for `addAll`, `addFlow` or `runFlow`, with the options of `add`. A child cannot have an `id`. */
@@ -42,7 +43,8 @@ export function flowsOf(tasks: readonly NewTask[]): { flows: Flow[]; names: Set<
     return Array.from(list, (task: NewTask) => {
       if (typeof task?.name !== "string")
         throw new OptionError('Each task must have a name: { name: "resize", input }.');
-      const { name, input, children = [], onChildFailure = "fail", keyOrder = "due", ...options } = task;
+      const known = knownOptions("A task of a batch or flow", task);
+      const { name, input, children = [], onChildFailure = "fail", keyOrder = "due", ...options } = known;
       if (onChildFailure !== "fail" && onChildFailure !== "continue")
         throw new OptionError(`onChildFailure must be "fail" or "continue", not ${String(onChildFailure)}.`);
       names.add(name);

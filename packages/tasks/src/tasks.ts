@@ -4,6 +4,7 @@ import { endsWithin } from "@coterie/service-kit";
 import { Assigner } from "./assigner.ts";
 import { Attempts, type TaskHandler } from "./attempts.ts";
 import type { AddedTask, NewTask } from "./flows.ts";
+import { type AddingCall, knownOptions } from "./known-options.ts";
 import {
   checkedListener,
   checkHandler,
@@ -31,6 +32,8 @@ import { TaskWorker } from "./task-worker.ts";
 
 /** How long `close` waits for a schedule that is adding a task. */
 const addingMsMax = 1_000;
+/** A delay of 31 years, or a timestamp of 2001. */
+const timestampMin = 1e12;
 
 /** Options of `run`. `timeoutMs` limits the wait for the output. Default: no limit. */
 export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id"> {
@@ -79,9 +82,16 @@ export interface Tasks extends AsyncDisposable {
   counts(name: string, options?: TaskReadOptions): Promise<TaskCounts>;
   /** Returns a task; null if it is done, was cancelled, or has expired. */
   inspect(id: number, options?: TaskReadOptions): Promise<TaskInfo | null>;
-  /** Deletes a task that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. */
+  /**
+   * Deletes a task that is not running, and returns whether it did. A caller of `run` gets a `TaskCancelledError`. The queue
+   * still remembers the option `id` of the task for its `rememberMs`: `add` with that `id` returns the old number, and adds
+   * nothing. To change the time, call `reschedule` instead. To replace the task, add it with a new `id`.
+   */
   cancel(id: number, wait?: Wait): Promise<boolean>;
-  /** Makes a waiting or delayed task due at a date, or after a delay in milliseconds. Returns whether it did. */
+  /**
+   * Makes a waiting or delayed task due at a date, or after a delay in milliseconds. Returns whether it did. A number is always
+   * a delay; the process warns about a number that looks like a timestamp.
+   */
   reschedule(id: number, due: Date | number, wait?: Wait): Promise<boolean>;
   /** Gives a failed task all its attempts again, and returns whether it did. */
   retry(id: number, wait?: Wait): Promise<boolean>;
@@ -117,6 +127,7 @@ class QueuedTasks implements Tasks {
   /** While closing, no more workers start, but running handlers may still add tasks. */
   #isClosing = false;
   #isClosed = false;
+  #hasWarnedOfTimestamp = false;
 
   constructor(host: Host, queues: Queues, assigner: Assigner | null) {
     this.#host = host;
@@ -141,7 +152,7 @@ class QueuedTasks implements Tasks {
   ): Promise<Consumer> {
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
-    const { startTimeoutMs, ...own } = options;
+    const { startTimeoutMs, ...own } = knownOptions("work", options);
     const queue = await this.#queues.open<TaskMessage<Input>>(name, { timeoutMs: startTimeoutMs });
     if (this.#isClosing) throw stopped();
     const attempts = new Attempts(name, this.#replies);
@@ -157,18 +168,15 @@ class QueuedTasks implements Tasks {
   }
 
   async add(name: string, input: unknown, options: PutOptions = {}): Promise<number> {
-    this.#checkAdding("add", options, "{ delayMs: 1_000 }");
-    return this.#producer.add(name, input, options);
+    return this.#producer.add(name, input, this.#checkAdding("add", options, "{ delayMs: 1_000 }"));
   }
 
   async addAll(tasks: readonly NewTask[], options: AddAllOptions = {}): Promise<readonly AddedTask[]> {
-    this.#checkAdding("addAll", options);
-    return this.#producer.addAll(tasks, options);
+    return this.#producer.addAll(tasks, this.#checkAdding("addAll", options));
   }
 
   async addFlow(task: NewTask, options: AddAllOptions = {}): Promise<AddedTask> {
-    this.#checkAdding("addFlow", options);
-    return (await this.#producer.addAll([task], options))[0]!;
+    return (await this.#producer.addAll([task], this.#checkAdding("addFlow", options)))[0]!;
   }
 
   async run<Output, Progress>(
@@ -176,27 +184,31 @@ class QueuedTasks implements Tasks {
     input: unknown,
     given: RunOptions<Progress> = {},
   ): Promise<Output> {
-    this.#checkAdding("run", given);
-    const { onProgress, ...options } = given;
+    const { onProgress, ...options } = this.#checkAdding("run", given);
     return (await this.#producer.run(name, input, options, checkedListener(onProgress))) as Output;
   }
 
   async runFlow<Output, Progress>(task: NewTask, given: RunOptions<Progress> = {}): Promise<Output> {
-    this.#checkAdding("runFlow", given);
-    const { onProgress, ...options } = given;
+    const { onProgress, ...options } = this.#checkAdding("runFlow", given);
     // The output of a known task goes to its first caller.
     if (task?.id !== undefined) throw new OptionError("runFlow takes no id: add the flow with addFlow.");
     return (await this.#producer.runFlow(task, options, checkedListener(onProgress))) as Output;
   }
 
-  #checkAdding(call: string, options: unknown, example = "{ timeoutMs: 10_000 }"): void {
+  /** Returns the options that the call knows. */
+  #checkAdding<Options extends object>(
+    call: AddingCall,
+    options: Options,
+    example = "{ timeoutMs: 10_000 }",
+  ): Options {
     checkOptions(call, options, example);
     if (this.#isClosed) throw stopped();
+    return knownOptions(call, options);
   }
 
   async configure(name: string, options: QueueOptions & Wait): Promise<void> {
     checkOptions("configure", options, "{ concurrencyMax: 5 }");
-    await this.#queues.open(name, options);
+    await this.#queues.open(name, knownOptions("configure", options));
   }
 
   every(name: string, pattern: string, input: unknown, options: ScheduleOptions = {}): Disposable {
@@ -226,6 +238,12 @@ class QueuedTasks implements Tasks {
   }
 
   reschedule(id: number, due: Date | number, wait: Wait = {}): Promise<boolean> {
+    if (typeof due === "number" && due >= timestampMin && !this.#hasWarnedOfTimestamp) {
+      this.#hasWarnedOfTimestamp = true;
+      this.#warn(
+        `reschedule got a delay of ${due} ms for task ${id}, which is more than 30 years. If the number is a timestamp, pass new Date(timestamp).`,
+      );
+    }
     return this.#stored.reschedule(id, due, wait);
   }
 

@@ -12,7 +12,7 @@ async function run(program, options = {}) {
     nodes: 2,
     start: async (host) => {
       const queues = await createQueues(host, { log: createRaft, voters: ["n1"], votes: host.id === "n1" });
-      return { queues, tasks: createTasks(host, queues, options) };
+      return { host, queues, tasks: createTasks(host, queues, options) };
     },
   });
   await world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
@@ -136,4 +136,48 @@ test("the schedules of a process are listed with their next run", async (t) => {
   t.deepEqual(schedule, { name: "report", pattern: "0 8 * * *", timeZone: "Asia/Tokyo", input: "ann" });
   t.is(nextRun.getUTCHours(), 23);
   t.true(nextRun > now && nextRun - now <= 86_400_000);
+});
+
+test("a cancelled task's id adds nothing, and a new id adds the task", async (t) => {
+  const seen = await run(async ({ tasks }) => {
+    const first = await tasks.add("remind", "old", { id: "r" });
+    await tasks.cancel(first);
+    const isSame = (await tasks.add("remind", "ignored", { id: "r" })) === first;
+    await tasks.add("remind", "new", { id: "r v2" });
+    return [isSame, await inputs(tasks, "remind", "waiting")];
+  });
+  t.deepEqual(seen, [true, ["new"]]);
+});
+
+test("reschedule warns once about a delay that looks like a timestamp", async (t) => {
+  const warnings = [];
+  await run(async ({ queues, host }) => {
+    const tasks = createTasks(Object.assign(host, { warn: (text) => warnings.push(text) }), queues);
+    const id = await tasks.add("remind", 1);
+    for (const due of [3e11, new Date(1.7e12), 1.8e12, 1.9e12]) await tasks.reschedule(id, due);
+  });
+  t.is(warnings.length, 1);
+  t.regex(warnings[0], /^reschedule got a delay of 1800000000000 ms.*new Date/);
+});
+
+test("a warning about an unknown option names the call of tasks, and all its options", async (t) => {
+  const warnings = [];
+  const listener = ({ message }) => message.includes('"xyzzy"') && warnings.push(message);
+  process.on("warning", listener);
+  t.teardown(() => process.off("warning", listener));
+  const unknown = { xyzzy: 1 };
+  const seen = await run(async ({ tasks }) => {
+    await tasks.configure("mail", { ...unknown, attemptsMax: 2 });
+    await tasks.work("mail", ({ input }) => input, unknown);
+    const id = await tasks.add("mail", 1, { ...unknown, delayMs: 50_000 });
+    await tasks.addAll([{ name: "mail", ...unknown }], unknown);
+    return [await tasks.run("mail", 2, unknown), (await tasks.inspect(id)).state];
+  });
+  await new Promise(setImmediate);
+  t.deepEqual(seen, [2, "delayed"]);
+  t.deepEqual(
+    warnings.map((text) => text.split(" has no option")[0]),
+    ["configure", "work", "add", "addAll", "A task of a batch or flow", "run"],
+  );
+  t.regex(warnings[1], /retryAfterMs, onError/);
 });

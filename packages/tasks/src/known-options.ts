@@ -1,0 +1,73 @@
+import { type Wait, warnOfUnknown } from "@coterie/host";
+import type { PutOptions, QueueOptions } from "@coterie/queue";
+import type { WorkOptions } from "./options.ts";
+
+/** The compiler reports a missing name when an option is added to the type. */
+type Names<Options> = Readonly<Record<keyof Options, true>>;
+
+const wait = { timeoutMs: true, signal: true } as const;
+const message = { delayMs: true, at: true, priority: true, key: true, keyOrder: true, ttlMs: true } as const;
+const addAll = { whenFull: true, ...wait } as const;
+
+const add: Names<PutOptions> = { id: true, ...message, ...addAll };
+
+const task = {
+  name: true,
+  input: true,
+  children: true,
+  onChildFailure: true,
+  id: true,
+  ...message,
+};
+
+const work: Names<WorkOptions> = {
+  concurrency: true,
+  prefetch: true,
+  retryAfterMs: true,
+  onError: true,
+  weight: true,
+  startTimeoutMs: true,
+};
+
+const configure: Names<QueueOptions & Wait> = {
+  attemptsMax: true,
+  backoffMs: true,
+  backoffMsMax: true,
+  holdMsMax: true,
+  ttlMs: true,
+  bytesMax: true,
+  deadLetters: true,
+  rememberMs: true,
+  subjects: true,
+  concurrencyMax: true,
+  rateMax: true,
+  rateWindowMs: true,
+  ageingMs: true,
+  ...wait,
+};
+
+export type AddingCall = "add" | "addAll" | "addFlow" | "run" | "runFlow";
+type Call = AddingCall | "work" | "configure" | "A task of a batch or flow";
+
+const namesOf: Readonly<Record<Call, object>> = {
+  add,
+  addAll,
+  addFlow: addAll,
+  run: { ...message, ...addAll, onProgress: true },
+  runFlow: { ...addAll, onProgress: true },
+  work,
+  configure,
+  "A task of a batch or flow": task,
+};
+
+/** Warns about unknown options, and removes them. Otherwise, the queue would warn under the names of its own calls. */
+export function knownOptions<Options extends object>(call: Call, options: Options): Options {
+  const names = namesOf[call];
+  if (Object.keys(options).every((name) => Object.hasOwn(names, name))) return options;
+  // Calls that add tasks pass on an `id` even if they do not list it, because the queue applies or refuses it.
+  const isKept = ([name]: [string, unknown]): boolean =>
+    Object.hasOwn(names, name) || (name === "id" && "whenFull" in names);
+  const entries = Object.entries(options);
+  warnOfUnknown(call, Object.fromEntries(entries.filter((entry) => !isKept(entry))), names);
+  return Object.fromEntries(entries.filter(isKept)) as Options;
+}
