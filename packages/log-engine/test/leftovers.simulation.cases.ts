@@ -8,6 +8,7 @@ import { Column } from "../src/core/column.ts";
 import { Resident } from "../src/core/resident.ts";
 import * as errors from "../src/errors.ts";
 import { destroyLog, followLog, openFollowed, openGroups } from "../src/index.ts";
+import { SnapshotReceiver } from "../src/snapshots/receiver.ts";
 import { createFixedLeaderLog } from "../src/testing/test-log.ts";
 
 const put = { key: "x", value: 1 };
@@ -41,11 +42,13 @@ const sizesOf = (node, host, pattern) =>
   );
 
 test("a member stores nothing about calls that have timed out, and stops its timers when it closes", async (t) => {
-  const left = await run(async ({ host, sleep }) => {
+  const left = await run(async ({ other: host, sleep }) => {
     const timers = watchTimers(host.clock);
     // The leader never starts.
-    const log = await createFixedLeaderLog(host, optionsOf(["n2", "n1"]));
-    for (let i = 0; i < 5; i++) await codeOf(log.read("x", { timeoutMs: 5 }));
+    const log = await createFixedLeaderLog(host, optionsOf(["n1", "n2"]));
+    for (let i = 0; i < 5; i++)
+      if ((await codeOf(log.read("x", { timeoutMs: 5 }))) === "done")
+        throw new Error("the read has succeeded");
     const readers = sizesOf(log, host, /^(Readers|Waiting)\./);
     await log[Symbol.asyncDispose]();
     await sleep(500);
@@ -159,4 +162,74 @@ test("the lists of a log stay correct after many entries were dropped", (t) => {
   resident.clear();
   resident.push({ index: 9 });
   t.deepEqual([resident.length, resident.at(0)], [1, { index: 9 }]);
+});
+
+test("a member applies commands again after a pause was given up", async (t) => {
+  const seen = await run(async ({ host }) => {
+    await using log = await createFixedLeaderLog(host, optionsOf(["n1"]));
+    const pause = log.pause();
+    const copy = pause.copyAt(1_000);
+    pause[Symbol.dispose]();
+    log.pause()[Symbol.dispose]();
+    await log.propose(put);
+    return [await copy, await log.read("x")];
+  });
+  t.deepEqual(seen, [null, 1]);
+});
+
+test("a command that gave up while it waited for earlier commands is not remembered by its session", async (t) => {
+  const left = await run(async ({ host }) => {
+    const options = { ...optionsOf(["n1"]), sessions: { answersMax: 2 } };
+    await using log = await createFixedLeaderLog(host, options);
+    const session = await log.openSession();
+    const stop = new AbortController();
+    const calls = [session.propose(put), session.propose(put, { signal: stop.signal })].map(codeOf);
+    stop.abort(new RangeError("stop"));
+    return [await Promise.all(calls), sizesOf(session, host, /^Session\./)];
+  });
+  t.deepEqual(left, [["done", "RangeError"], []]);
+});
+
+test("an incomplete snapshot is deleted when it is no longer needed, or its sender is silent", async (t) => {
+  let [isNeeded, now, drafts] = [true, 0, 0];
+  const receiver = new SnapshotReceiver({
+    channel: { send() {} },
+    term: () => 1,
+    now: () => now,
+    isNeeded: () => isNeeded,
+    async begin() {
+      drafts++;
+      return { async write() {}, abort: async () => void drafts-- };
+    },
+  });
+  const chunk = {
+    meta: { index: 7, term: 1 },
+    sum: { bytes: 9, crc32: 0 },
+    offset: 0,
+    data: new Uint8Array(1),
+  };
+  const draftsAfter = async (promise) => {
+    await promise;
+    return drafts;
+  };
+  t.is(await draftsAfter(receiver.receive("a", { ...chunk, transfer: 1 })), 1);
+  isNeeded = false;
+  t.is(await draftsAfter(receiver.receive("a", { ...chunk, transfer: 1, offset: 1 })), 0);
+  isNeeded = true;
+  t.is(await draftsAfter(receiver.receive("a", { ...chunk, transfer: 2 })), 1);
+  now = 999;
+  t.is(await draftsAfter(receiver.abandonStale(1_000)), 1);
+  now = 1_000;
+  t.is(await draftsAfter(receiver.abandonStale(1_000)), 0);
+});
+
+test("a log that fails to start does not keep its group from being opened", async (t) => {
+  const seen = await run(async ({ host }) => {
+    host.disk.list = () => Promise.reject(new RangeError("no disk"));
+    const failed = await codeOf(createFixedLeaderLog(host, optionsOf(["n1"])));
+    delete host.disk.list;
+    await using log = await createFixedLeaderLog(host, optionsOf(["n1"]));
+    return [failed === "done", await log.read("x")];
+  });
+  t.deepEqual(seen, [false, null]);
 });
