@@ -91,7 +91,7 @@ test("closed tasks leave no timer, listener or schedule, and the host can create
   const { host, queues } = world.node("n1");
   const timers = watchTimers(host.clock);
   const left = [];
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < 4; round++) {
     const tasks = await ask(() => createTasks(host, queues, { assign: leastLoaded }));
     await ask(() => tasks.work("job", ({ input }) => input));
     await ask(() => tasks.every("yearly", "0 0 1 1 *", null));
@@ -105,8 +105,7 @@ test("closed tasks leave no timer, listener or schedule, and the host can create
       Object.entries(sizes).filter(([name]) => name.startsWith("Events.")),
     ]);
   }
-  t.true(left[2][0] <= left[0][0]);
-  t.deepEqual(left[2][1], left[0][1]);
+  t.deepEqual(left[3], left[1]);
 });
 
 test("a balancer forgets calls that have ended, and aborts running calls when it is disposed of", async (t) => {
