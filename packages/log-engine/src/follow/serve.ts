@@ -182,7 +182,9 @@ function serveFollowers<Command, Result, Query, Answer>(
     calls.serve(methods.follow, async ({ after, membersVersion, machineVersion }, { from }) => {
       demandMember(from);
       const news = await follow(after);
-      versions.admit(from, machineVersion ?? unreportedVersion, log.status().requiredVersion ?? 0);
+      // Followers of a summary without versions do not apply the log's own commands.
+      if (feed.machine.version !== undefined)
+        versions.admit(from, machineVersion ?? unreportedVersion, log.status().requiredVersion ?? 0);
       return { ...news, members: changedMembers(log, membersVersion) };
     }),
     // A command that arrives twice is proposed only once.
