@@ -1,6 +1,6 @@
 import { errorText, StoppedError } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
-import type { RaftGroups } from "@coterie/raft";
+import type { GroupCopies, RaftGroups } from "@coterie/raft";
 import type { Rpc } from "@coterie/transport";
 import { confirmLeader, report } from "../node/calls.ts";
 import type { Deadline } from "../node/deadline.ts";
@@ -13,7 +13,7 @@ const answerMs = 3_000;
 
 export interface CutParts {
   readonly rpc: Rpc;
-  readonly raft: RaftGroups;
+  readonly raft: RaftGroups & GroupCopies;
   readonly groups: OpenGroups;
   /** Throws `StoppedError` if the node has stopped. */
   readonly demandOpen: () => void;

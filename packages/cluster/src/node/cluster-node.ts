@@ -12,7 +12,7 @@ import {
 } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
-import type { RaftGroups } from "@coterie/raft";
+import type { GroupCopies, RaftGroups } from "@coterie/raft";
 import type { Store } from "@coterie/store";
 import { createTasks, type Tasks } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
@@ -51,7 +51,7 @@ const afterJobsMs = 3_000;
 export interface ClusterNodeParts {
   readonly host: Host;
   readonly membership: Membership;
-  readonly raft: RaftGroups;
+  readonly raft: RaftGroups & GroupCopies;
   readonly rpc: Rpc;
   readonly origin: Origin;
   readonly log: DecisionLog;

@@ -1,6 +1,6 @@
 import type { Membership } from "@coterie/gossip";
 import { chooseOptions, type Host, type NodeId } from "@coterie/host";
-import { createRaftGroups, type RaftGroups, type RaftGroupsOptions } from "@coterie/raft";
+import { createRaftGroups, type GroupCopies, type RaftGroups, type RaftGroupsOptions } from "@coterie/raft";
 import { createRpc } from "@coterie/transport";
 import { type BackupSource, restoreBackup } from "../backup/restore.ts";
 import type { Cluster } from "../cluster.ts";
@@ -113,7 +113,7 @@ export async function startCluster(
 /** The first start on an empty disk: begins a cluster, possibly from a backup, or finds one to join. */
 async function decide(
   parts: FirstStartParts,
-  raft: RaftGroups,
+  raft: RaftGroups & GroupCopies,
   log: DecisionLog,
   options: StartOptions,
 ): Promise<void> {

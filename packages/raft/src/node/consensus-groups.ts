@@ -21,10 +21,7 @@ import { type ConsensusNode, openConsensus } from "./member.ts";
 
 /** Many groups on one host. */
 export interface ConsensusGroups
-  extends Pick<
-      AnyGroups,
-      "isOpen" | "stored" | "close" | "destroy" | "status" | "metrics" | "pause" | "beginFrom"
-    >,
+  extends Pick<AnyGroups, "isOpen" | "stored" | "close" | "destroy" | "status" | "metrics">,
     AsyncDisposable {
   /**
    * Starts this host's member of a group, like `createRaft`. Calls that are made together share their disk writes. Disposing of
@@ -36,6 +33,9 @@ export interface ConsensusGroups
     options: GroupOptions<Command, Result, Query, Answer>,
   ): Promise<Consensus<Command, Result, Query, Answer>>;
 }
+
+/** The calls for backups of groups. */
+export interface GroupCopies extends Pick<AnyGroups, "pause" | "beginFrom"> {}
 
 type AnyGroups = Groups<never, never, GroupMember>;
 
@@ -115,7 +115,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
   host: Host,
   protocol: ConsensusProtocol<Body>,
   options: ConsensusGroupsOptions = {},
-): Promise<ConsensusGroups> {
+): Promise<ConsensusGroups & GroupCopies> {
   const settings = groupsSettings(options, protocol);
   const { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax, quiesceAfterMs } = settings;
   // Settings that all groups of a host share.
@@ -134,7 +134,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
     },
   });
   // Each group has its own command type, which its caller knows.
-  return groups as unknown as ConsensusGroups;
+  return groups as unknown as ConsensusGroups & GroupCopies;
 }
 
 /** Throws `GroupStateError` if the group has its own journal here: with the shared journal, it would start without data. */

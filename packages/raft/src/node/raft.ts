@@ -7,7 +7,7 @@ import { RaftCore } from "../core/raft-core.ts";
 import * as errors from "../errors.ts";
 import { Message } from "../gen/raft.ts";
 import type { RaftGroupsOptions, RaftOptions } from "../options.ts";
-import { type ConsensusGroups, openConsensusGroups } from "./consensus-groups.ts";
+import { type ConsensusGroups, type GroupCopies, openConsensusGroups } from "./consensus-groups.ts";
 import { openConsensus } from "./member.ts";
 import {
   type GroupsRecovery,
@@ -56,7 +56,10 @@ export interface RaftGroupsStatus extends GroupsStatus {}
  * Runs many groups on this host. They share a journal, a timer, and one channel for each transport lane. Throws `OptionError`,
  * the disk's errors, and the transport's `ChannelInUseError` if the host has opened its groups already.
  */
-export async function createRaftGroups(host: Host, options: RaftGroupsOptions = {}): Promise<RaftGroups> {
+export async function createRaftGroups(
+  host: Host,
+  options: RaftGroupsOptions = {},
+): Promise<RaftGroups & GroupCopies> {
   return openConsensusGroups(host, protocol, options);
 }
 
