@@ -8,4 +8,4 @@ export {
 export type { Room, Status } from "./client/interface.ts";
 export type { Presences } from "./client/presences.ts";
 export type { Content } from "./content.ts";
-export { RefusedError } from "./errors.ts";
+export { RefusedError, RequestError } from "./errors.ts";

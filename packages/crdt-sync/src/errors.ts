@@ -22,3 +22,29 @@ export class RefusedError extends Error {
     this.code = code;
   }
 }
+
+/** The document was deleted with `delete`, and its name cannot be used again. */
+export class DocumentDeletedError extends Error {
+  readonly code = "SYNC_DOCUMENT_DELETED";
+  override readonly name = "DocumentDeletedError";
+  constructor(document: string) {
+    super(`The document ${document} was deleted. Its name cannot be used again: choose another one.`);
+  }
+}
+
+/** `copy` was called for a document that does not exist, or with a target that exists. */
+export class DocumentCopyError extends Error {
+  readonly code = "SYNC_DOCUMENT_COPY";
+  override readonly name = "DocumentCopyError";
+}
+
+/** A request for a document's versions or attachments has failed. The document stays open. */
+export class RequestError extends Error {
+  override readonly name = "RequestError";
+  /** `forbidden`, `not-found`, `invalid`, `too-large`, `limit`, `unavailable`, `timeout` or `closed`. */
+  readonly code: string;
+  constructor(code: string, reason: string) {
+    super(reason);
+    this.code = code;
+  }
+}

@@ -16,6 +16,8 @@ export interface Grant {
   readonly rights: "write" | "read";
   /** Sent to the other pages as `user`. Unlike the state that a page sets itself, this name can be trusted. */
   readonly user?: string;
+  /** How long the rights hold, for example until the token expires. The page then brings a new token. Default: no limit. */
+  readonly expiresInMs?: number;
 }
 
 /** Options of `serveDocuments`. Durations in milliseconds, sizes in bytes. */

@@ -1,7 +1,7 @@
 import type { SyncSource } from "@coterie/crdt";
 import { type Content, onOwnChange, sourceOf } from "../content.ts";
 import { RefusedError } from "../errors.ts";
-import type { ToPage } from "../wire/messages.ts";
+import type { ToPage, ToServer } from "../wire/messages.ts";
 import type { StoredUpdate, User } from "./browser-store.ts";
 import type { Room, Status } from "./interface.ts";
 import type { Link } from "./link.ts";
@@ -37,6 +37,8 @@ type Applied = "changed" | "pending" | "known" | "rejected";
 export class OpenRoom implements Room {
   readonly loaded: Promise<void>;
   readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence());
+  /** Receives the server's replies, and undefined when the room is closed. Set by `requestIn`. */
+  onReply: ((reply: (ToPage & { readonly kind: "reply" }) | undefined) => void) | undefined;
   readonly #parts: RoomParts;
   readonly #source: SyncSource;
   readonly #copyWriter: LocalCopyWriter | undefined;
@@ -153,6 +155,15 @@ export class OpenRoom implements Room {
       else if (replica === this.#parts.content.replica) this.#identified(user);
       else this.others.update(replica, state, user);
     } else if (message.kind === "refused") this.#refused(message);
+    else if (message.kind === "reply") this.onReply?.(message);
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  sendRequest(request: Omit<ToServer & { readonly kind: "request" }, "kind" | "room">): void {
+    this.#parts.link.send({ kind: "request", room: this.#parts.number, ...request });
   }
 
   fail(error: Error): void {
@@ -175,6 +186,7 @@ export class OpenRoom implements Room {
     this.#tabs?.close();
     this.#parts.link.send({ kind: "leave", room: this.#parts.number });
     this.#parts.closed();
+    this.onReply?.(undefined);
   }
 
   async #loadCopy(copy: LocalCopy): Promise<void> {

@@ -1,8 +1,10 @@
 import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
+import { DocumentDeletedError } from "../errors.ts";
 import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
 import type { Documents } from "./documents.ts";
-import { NAME_BYTES_MAX } from "./inventory.ts";
+import { faultOfName } from "./names.ts";
+import { type Handlers, RequestQueue } from "./requests.ts";
 import type { Member, SharedDocument } from "./shared-document.ts";
 
 /** A page's rights to a document, and its user. */
@@ -11,6 +13,8 @@ export interface AccessRights {
   readonly user: string;
   /** Whether the server has no `authorize`, and therefore no users. */
   readonly isOpenToAll?: boolean;
+  /** After this time, the page must join again. */
+  readonly expiresInMs?: number | undefined;
 }
 
 export interface ConnectionSettings {
@@ -18,6 +22,7 @@ export interface ConnectionSettings {
   readonly documents: Documents;
   /** Returns the page's rights to a document; undefined if it may not open it. */
   readonly authorize: (document: string, token: string) => Promise<AccessRights | undefined>;
+  readonly handlers?: Handlers;
   readonly messageBytesMax: number;
   readonly outboxBytesMax: number;
   readonly presenceBytesMax: number;
@@ -31,6 +36,10 @@ const RESTART = 1012;
 
 /** A document on this connection; `open` is undefined while it is being opened. */
 interface Room {
+  readonly document: string;
+  readonly token: string;
+  granted?: AccessRights;
+  cancelExpiry?: () => void;
   open?: { readonly shared: SharedDocument; readonly member: Member; readonly mayWrite: boolean };
 }
 
@@ -40,6 +49,7 @@ export class Connection {
   readonly #settings: ConnectionSettings;
   readonly #inbox: Inbox;
   readonly #outbox: Outbox;
+  #requests: RequestQueue | undefined;
   readonly #rooms = new Map<number, Room>();
   /** Rooms that get no updates for now because the page reads too slowly, with the last version sent to each room. */
   readonly #behind = new Map<number, Uint8Array>();
@@ -75,8 +85,8 @@ export class Connection {
     this.#isClosed = true;
     this.#cancelTimeout?.();
     this.#outbox.close();
-    for (const { open } of this.#rooms.values()) open?.shared.leave(open.member);
-    this.#rooms.clear();
+    this.#requests?.close();
+    for (const room of this.#rooms.keys()) this.#leave(room);
     this.#socket.close(code, reason);
   }
 
@@ -84,10 +94,56 @@ export class Connection {
     this.close(RESTART, "The server stops.");
   }
 
+  /**
+   * Asks `authorize` again for the selected rooms. If the answer differs, the page must join again. It then brings a new token,
+   * so a token that has only expired does not cost the page its rights.
+   */
+  async reauthorize(isSelected: (document: string, user: string | undefined) => boolean): Promise<void> {
+    for (const [number, room] of [...this.#rooms]) {
+      const { document, token, granted } = room;
+      if (!isSelected(document, granted?.user)) continue;
+      // A call of `authorize` that is still running may have read the old rights.
+      const current = granted && (await this.#settings.authorize(document, token).catch(() => undefined));
+      const isSame = current && current.mayWrite === granted.mayWrite && current.user === granted.user;
+      if (!isSame && this.#rooms.get(number) === room) this.#endGrant(number);
+    }
+  }
+
+  #endGrant(room: number): void {
+    this.#refuse(room, false, "rights-changed", "The page's rights must be checked again.");
+  }
+
+  #request(request: ToServer & { readonly kind: "request" }): void {
+    const { room, id } = request;
+    const { later, handlers = {}, documents, messageBytesMax, outboxBytesMax } = this.#settings;
+    const found = this.#rooms.get(room);
+    if (found?.open === undefined) {
+      const [code, reason] = ["unavailable", "The document is not open at the moment."];
+      return this.#send({ kind: "reply", room, id, code, reason, body: new Uint8Array() });
+    }
+    this.#requests ??= new RequestQueue({
+      later,
+      handlers,
+      bytesMax: messageBytesMax,
+      hasRoom: () => this.#outbox.bytes <= outboxBytesMax,
+      warn: (document, error) => documents.warn(document, error),
+    });
+    const { member, mayWrite } = found.open;
+    this.#requests.add(
+      request.method,
+      { document: found.document, user: member.user, mayWrite, body: request.body },
+      {
+        isWanted: () => this.#rooms.get(room) === found,
+        send: (reply) => this.#send({ kind: "reply", room, id, ...reply }),
+      },
+    );
+  }
+
   #handle(message: ToServer): void {
     if (message.kind === "ping") this.#send({ kind: "pong" });
     else if (message.kind === "join") void this.#join(message);
     else if (message.kind === "leave") this.#leave(message.room);
+    else if (message.kind === "request") this.#request(message);
     else {
       // The room may have been closed in the meantime.
       const open = this.#rooms.get(message.room)?.open;
@@ -110,9 +166,9 @@ export class Connection {
     if (this.#rooms.has(room)) return this.close(POLICY, "This room is already open.");
     if (this.#rooms.size >= roomsMax)
       return this.#refuse(room, true, "limit", `A page may have at most ${roomsMax} documents open.`);
-    if (document === "" || new TextEncoder().encode(document).length > NAME_BYTES_MAX)
-      return this.#refuse(room, true, "invalid", `A document's name must have 1 to ${NAME_BYTES_MAX} bytes.`);
-    const opening: Room = {};
+    const nameFault = faultOfName(document);
+    if (nameFault !== undefined) return this.#refuse(room, true, "invalid", nameFault);
+    const opening: Room = { document, token };
     this.#rooms.set(room, opening);
     const isOpen = (): boolean => this.#rooms.get(room) === opening;
     try {
@@ -126,6 +182,9 @@ export class Connection {
         this.#rooms.delete(room);
         return this.#send({ kind: "joined", room, mayWrite, version, update: version });
       }
+      opening.granted = granted;
+      if (granted.expiresInMs !== undefined)
+        opening.cancelExpiry = this.#settings.later(granted.expiresInMs, () => this.#endGrant(room));
       await documents.use(document, (shared) => {
         if (!isOpen()) return;
         const member = this.#createMember(room, replica, user, shared);
@@ -145,6 +204,7 @@ export class Connection {
       });
     } catch (error) {
       if (!isOpen()) return;
+      if (error instanceof DocumentDeletedError) return this.#refuse(room, true, "deleted", error.message);
       if (error instanceof HistoryForgottenError && (await this.#sendDiscardedHistory(room, document)))
         return;
       const isServerFault = !(error instanceof CrdtError);
@@ -218,6 +278,7 @@ export class Connection {
     const found = this.#rooms.get(room);
     this.#rooms.delete(room);
     this.#behind.delete(room);
+    found?.cancelExpiry?.();
     found?.open?.shared.leave(found.open.member);
   }
 

@@ -7,6 +7,7 @@ import { DocumentsFullError } from "../errors.ts";
 import type { ServeOptions } from "../options.ts";
 import type { Catalog } from "./catalog.ts";
 import type { DocumentStore } from "./document-store.ts";
+import { companionKind } from "./names.ts";
 import { Peers } from "./peers.ts";
 import { SharedDocument } from "./shared-document.ts";
 
@@ -43,6 +44,8 @@ export class Documents {
   readonly servers: (() => readonly string[]) | undefined;
   /** Asks the other servers for a document that this server lacks. Must not throw. */
   fetch: (name: string) => Promise<void> = async () => {};
+  /** The schemas of companion documents, by kind. */
+  readonly companionSchemas: Map<string, Schema> = new Map();
   #openings = 0;
   #isClosed = false;
 
@@ -162,9 +165,18 @@ export class Documents {
     return open;
   }
 
+  #kindOf(name: string): "text" | Schema {
+    const { content } = this.#settings;
+    const companion = companionKind(name);
+    if (companion === undefined) return typeof content === "function" ? content(name) : content;
+    const found = this.companionSchemas.get(companion);
+    if (found === undefined)
+      throw new Error(`This server does not know data of the kind ${companion}. Upgrade it.`);
+    return found;
+  }
+
   async #load(name: string): Promise<SharedDocument> {
-    const { content: type } = this.#settings;
-    const kind = typeof type === "function" ? type(name) : type;
+    const kind = this.#kindOf(name);
     const { whole, updates } = await this.#store.read(name);
     // Each opening gets a new replica id, because a failed write may have lost changes made under the previous id.
     const replica = `${this.#host.id}.${this.#host.epoch}.${this.#openings++}`;

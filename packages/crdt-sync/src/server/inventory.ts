@@ -1,6 +1,7 @@
 import { type Clock, chooseOptions, OptionError, type Wait } from "@coterie/node-kit";
 import { type ListOptions, listTable } from "../options.ts";
 import type { Documents } from "./documents.ts";
+import { NAME_BYTES_MAX } from "./names.ts";
 import { within } from "./within.ts";
 
 export interface DocumentInfo {
@@ -26,9 +27,6 @@ export interface ExportedDocument {
   /** An update of `@coterie/crdt` with the whole document: pass it to `import`, or to `apply` of a text or document. */
   readonly bytes: Uint8Array;
 }
-
-/** Maximum length of a document's name in bytes. The name becomes a folder name. */
-export const NAME_BYTES_MAX = 120;
 
 /** Lists, exports and imports documents. */
 export class Inventory {

@@ -18,7 +18,15 @@ export type ToServer =
   /** The page's presence state as JSON; empty to remove it. */
   | { readonly kind: "present"; readonly room: number; readonly state: string }
   | { readonly kind: "leave"; readonly room: number }
-  | { readonly kind: "ping" };
+  | { readonly kind: "ping" }
+  /** Calls a method for an open document, for example to read an attachment. `id` is unique within the room. */
+  | {
+      readonly kind: "request";
+      readonly room: number;
+      readonly id: number;
+      readonly method: string;
+      readonly body: Uint8Array;
+    };
 
 /** Messages from a server. */
 export type ToPage =
@@ -53,7 +61,16 @@ export type ToPage =
       readonly code: string;
       readonly reason: string;
     }
-  | { readonly kind: "pong" };
+  | { readonly kind: "pong" }
+  /** The answer to a request. `code` and `reason` are empty unless the request has failed. */
+  | {
+      readonly kind: "reply";
+      readonly room: number;
+      readonly id: number;
+      readonly code: string;
+      readonly reason: string;
+      readonly body: Uint8Array;
+    };
 
 interface Field {
   write(writer: Writer, value: never): void;
@@ -89,6 +106,7 @@ const toServer: Shapes<ToServer> = {
   present: [3, { room: uint, state: text }],
   leave: [4, { room: uint }],
   ping: [5, {}],
+  request: [6, { room: uint, id: uint, method: text, body: rest }],
 };
 
 const toPage: Shapes<ToPage> = {
@@ -98,6 +116,7 @@ const toPage: Shapes<ToPage> = {
   present: [4, { room: uint, replica: text, state: text, user: text }],
   refused: [5, { room: uint, isFinal: flag, code: text, reason: text }],
   pong: [6, {}],
+  reply: [7, { room: uint, id: uint, code: text, reason: text, body: rest }],
 };
 
 export interface Wire<Message> {
