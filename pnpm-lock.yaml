@@ -1020,6 +1020,9 @@ importers:
       '@codemirror/view':
         specifier: 'catalog:'
         version: 6.43.15
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../tools/bench
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
