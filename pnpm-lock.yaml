@@ -1801,6 +1801,51 @@ importers:
         specifier: 'catalog:'
         version: 3.11.6
 
+  tools/typing:
+    dependencies:
+      '@coterie/browser':
+        specifier: workspace:*
+        version: link:../browser
+      '@coterie/crdt':
+        specifier: workspace:*
+        version: link:../../packages/crdt
+      '@coterie/crdt-prosemirror':
+        specifier: workspace:*
+        version: link:../../packages/crdt-prosemirror
+      '@coterie/crdt-sync':
+        specifier: workspace:*
+        version: link:../../packages/crdt-sync
+      '@coterie/host':
+        specifier: workspace:*
+        version: link:../../packages/host
+      '@coterie/node-kit':
+        specifier: workspace:*
+        version: link:../../packages/node-kit
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.65.1
+      prosemirror-commands:
+        specifier: 'catalog:'
+        version: 1.7.2
+      prosemirror-keymap:
+        specifier: 'catalog:'
+        version: 1.2.3
+      prosemirror-model:
+        specifier: 'catalog:'
+        version: 1.25.13
+      prosemirror-schema-basic:
+        specifier: 'catalog:'
+        version: 1.2.5
+      prosemirror-schema-list:
+        specifier: 'catalog:'
+        version: 1.6.1
+      prosemirror-state:
+        specifier: 'catalog:'
+        version: 1.4.4
+      prosemirror-view:
+        specifier: 'catalog:'
+        version: 1.44.4
+
 packages:
 
   '@andrewbranch/untar.js@1.0.4':

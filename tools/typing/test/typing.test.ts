@@ -1,0 +1,1 @@
+import "./check.cases.ts";
