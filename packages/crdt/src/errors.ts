@@ -128,6 +128,18 @@ export class InvalidArgumentError extends CrdtError {
   }
 }
 
+/** A value that was assigned to a document does not fit its schema or its state. */
+export class InvalidValueError extends InvalidArgumentError {
+  /** The field names, record keys and indexes that lead to the invalid part of the value. */
+  readonly path: readonly (string | number)[];
+
+  constructor(path: readonly (string | number)[], why: string, options?: ErrorOptions) {
+    super(`The value at ${JSON.stringify(path)} is invalid. ${why} Nothing was changed.`, options);
+    this.name = "InvalidValueError";
+    this.path = path;
+  }
+}
+
 /** The operation would exceed a configured limit. */
 export class LimitExceededError extends CrdtError {
   readonly code = "CRDT_LIMIT_EXCEEDED";

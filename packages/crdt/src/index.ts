@@ -49,6 +49,7 @@ export type {
   SchemaParts,
   TextSchema,
   TextView,
+  ValueAt,
   ValueOf,
   ViewOf,
 } from "./document/schema.ts";
@@ -61,6 +62,7 @@ export {
   HistoryNotKeptError,
   InvalidArgumentError,
   InvalidUpdateError,
+  InvalidValueError,
   LimitExceededError,
   PendingFullError,
   RemovedValueError,
@@ -69,7 +71,7 @@ export {
 } from "./errors.ts";
 export { disableWinsFlag, enableWinsFlag, type FlagType } from "./flags/flags.ts";
 export { type Causal, type CausalLattice, type CausalType, causal, type DotStore } from "./kernel/causal.ts";
-export { boolean, type Codec, integer, json, type Key, number, text } from "./kernel/codec.ts";
+export { boolean, bytes, type Codec, integer, json, type Key, number, text } from "./kernel/codec.ts";
 export { decodeCausalContext, encodeCausalContext } from "./kernel/context.ts";
 export { type DotFun, type DottedValue, dotFun } from "./kernel/dot-fun.ts";
 export { type DotMap, dotMap } from "./kernel/dot-map.ts";

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./anti-entropy.cases.ts";
 import "./arguments.cases.ts";
+import "./assign.cases.ts";
 import "./canonical-bytes.cases.ts";
 import "./document.cases.ts";
 import "./document-leaves.cases.ts";
@@ -24,6 +25,7 @@ import "./open-edits.cases.ts";
 import "./refusals.cases.ts";
 import "./rich-text.cases.ts";
 import "./text.cases.ts";
+import "./text-difference.cases.ts";
 import "./text-updates.cases.ts";
 import "./time-travel.cases.ts";
 import "./undo.cases.ts";

@@ -3,6 +3,7 @@ import { InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
 import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo.ts";
 import { covers } from "../sequence/version.ts";
+import { assign, type ValuePath } from "./assign/plan.ts";
 import { encodeDocument } from "./document-format.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
@@ -46,6 +47,14 @@ export class DocumentReplica {
   value(): unknown {
     const { contents } = this.#state;
     return contents.value(contents.top);
+  }
+
+  assign(value: unknown): void {
+    this.assignAt([], value);
+  }
+
+  assignAt(path: ValuePath, value: unknown): void {
+    assign(this.#state.writing, path, value);
   }
 
   transact<T>(changes: (root: unknown) => T): T {

@@ -5,7 +5,7 @@ import type { Undo, UndoOptions } from "../sequence/undo.ts";
 import { DocumentReplica } from "./document-replica.ts";
 import type { DocumentListener } from "./events.ts";
 import { checkOptions, type DocumentEncodeOptions, type DocumentOptions } from "./options.ts";
-import type { ChangeOf, Schema, ValueOf, ViewOf } from "./schema.ts";
+import type { ChangeOf, Schema, ValueAt, ValueOf, ViewOf } from "./schema.ts";
 import { checkDocumentSchema } from "./shape.ts";
 import type { DocumentVersion } from "./version.ts";
 
@@ -16,6 +16,14 @@ export interface Document<in out S extends Schema> {
   readonly root: ViewOf<S>;
   /** The content as plain data. */
   value(): ValueOf<S>;
+  /**
+   * Makes the document equal to a value of the form that `value()` returns. Writes only the difference, in one transaction, and
+   * nothing if there is no difference. Throws InvalidValueError without changing anything if the value does not fit the schema,
+   * or if a part cannot take it, such as a `gSet` that would lose an element.
+   */
+  assign(value: ValueOf<S>): void;
+  /** Like `assign`, for the part at a path of field names, record keys and indexes of a `listOf`. Adds missing record keys. */
+  assignAt<const P extends readonly (string | number)[]>(path: P, value: ValueAt<S, P>): void;
   /**
    * Runs several changes and reports them as one event. There is no rollback: if `changes` throws, earlier changes are kept and
    * reported. The error is then rethrown, with listener errors in its property `suppressed`. Throws InvalidArgumentError if

@@ -71,18 +71,18 @@ export const movableList: SchemaParts["movableList"] = <T>(codec: Codec<T> = jso
   sequence(movableValues, { kind: "movableList", codec: checkedCodec(codec) });
 
 export const gSet: SchemaParts["gSet"] = <T extends Key>(codec: Codec<T> = anyKey as Codec<T>) =>
-  leafSchema("gSet", growingSetLeaf(checkedCodec(codec)));
+  leafSchema("gSet", growingSetLeaf(checkedCodec(codec)), codec);
 
 export const twoPhaseSet: SchemaParts["twoPhaseSet"] = <T extends Key>(
   codec: Codec<T> = anyKey as Codec<T>,
-) => leafSchema("twoPhaseSet", twoPhaseSetLeaf(checkedCodec(codec)));
+) => leafSchema("twoPhaseSet", twoPhaseSetLeaf(checkedCodec(codec)), codec);
 
 export const orSet: SchemaParts["orSet"] = <T extends Key>(codec: Codec<T> = anyKey as Codec<T>) =>
-  leafSchema("orSet", setLeaf(addWins(checkedCodec(codec))));
+  leafSchema("orSet", setLeaf(addWins(checkedCodec(codec))), codec);
 
 export const removeWinsSet: SchemaParts["removeWinsSet"] = <T extends Key>(
   codec: Codec<T> = anyKey as Codec<T>,
-) => leafSchema("removeWinsSet", strictSetLeaf(removeWins(checkedCodec(codec))));
+) => leafSchema("removeWinsSet", strictSetLeaf(removeWins(checkedCodec(codec))), codec);
 
 export const enableWinsFlag: SchemaParts["enableWinsFlag"] = () =>
   leafSchema("enableWinsFlag", flagLeaf(enableWins));
@@ -100,10 +100,10 @@ export const maxRegister: SchemaParts["maxRegister"] = () => leafSchema("maxRegi
 export const minRegister: SchemaParts["minRegister"] = () => leafSchema("minRegister", lowestLeaf);
 
 export const lwwRegister: SchemaParts["lwwRegister"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  leafSchema("lwwRegister", registerLeaf(checkedCodec(codec)));
+  leafSchema("lwwRegister", registerLeaf(checkedCodec(codec)), codec);
 
 export const mvRegister: SchemaParts["mvRegister"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  leafSchema("mvRegister", siblingsLeaf(checkedCodec(codec)));
+  leafSchema("mvRegister", siblingsLeaf(checkedCodec(codec)), codec);
 
 export const movableTree: SchemaParts["movableTree"] = () => leafSchema("movableTree", treeLeaf);
 
@@ -115,9 +115,10 @@ function sequence<S extends SequenceSchema>(kind: SequenceKind, schema: S): S {
 function leafSchema<const Kind extends string, View, Value>(
   kind: Kind,
   leaf: Leaf<View, Value>,
+  codec?: Codec<unknown>,
 ): LeafSchema<Kind, View, Value> {
   includeLattices();
-  return { kind, leaf };
+  return { kind, leaf: codec === undefined ? leaf : { ...leaf, codec } };
 }
 
 /** JSON values that a set can contain: text, numbers and booleans. */

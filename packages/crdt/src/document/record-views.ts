@@ -88,7 +88,9 @@ export function listOfView(writing: Writing, list: Entry): ListOfView<unknown> {
     push: () => insert(order.length),
     remove: (index, count = 1) =>
       writing.transact(() => {
-        const removed = order.toArray().slice(index, index + count);
+        const removed: string[] = [];
+        for (let at = index; at < index + count && order.get(at) !== undefined; at++)
+          removed.push(order.get(at)!);
         order.remove(index, count);
         for (const id of removed) items.delete(id);
       }),
@@ -98,7 +100,7 @@ export function listOfView(writing: Writing, list: Entry): ListOfView<unknown> {
   };
 }
 
-function checkedKey(key: string): string {
+export function checkedKey(key: string): string {
   if (typeof key === "string" && key.isWellFormed()) return key;
   throw new InvalidArgumentError("The key of a record must be well-formed text.");
 }

@@ -81,7 +81,10 @@ export type Path = readonly (string | 0)[];
 
 /** A text in a document. Its cursors are valid until history is discarded. */
 export interface TextView
-  extends Pick<Text, "length" | "insert" | "remove" | "toString" | "slice" | "cursorAt" | "indexOf"> {
+  extends Pick<
+    Text,
+    "length" | "insert" | "remove" | "update" | "toString" | "slice" | "cursorAt" | "indexOf"
+  > {
   /** The path of the text, as in events. */
   readonly path: Path;
 }
@@ -167,6 +170,19 @@ export type ValueOf<S> =
               : S extends LeafSchema<string, unknown, infer Value>
                 ? Value
                 : never;
+
+/** The type of the value at a path of field names, record keys and indexes of a `listOf`. */
+export type ValueAt<S, P> = P extends readonly [infer Name, ...infer Rest]
+  ? S extends MapSchema<infer F>
+    ? Name extends keyof F
+      ? ValueAt<F[Name], Rest>
+      : never
+    : S extends RecordSchema<infer V> | ListOfSchema<infer V>
+      ? ValueAt<V, Rest>
+      : never
+  : P extends readonly []
+    ? ValueOf<S>
+    : unknown;
 
 /** The type of changes in events for a schema. */
 export type ChangeOf<S, P extends readonly string[] = readonly []> =

@@ -4,6 +4,9 @@ import { createMovableList, decodeMovableList } from "../list/movable-list.ts";
 import { createRichText, decodeRichText } from "../rich/rich-text.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import { TextFactory } from "../text/text.ts";
+import { planText } from "./assign/plan.ts";
+import { planList, planMovableList } from "./assign/plan-lists.ts";
+import { planRichText } from "./assign/plan-rich-text.ts";
 import { Rebase } from "./forgetting/rebase.ts";
 import { MovableListRebase } from "./forgetting/rebase-movable-list.ts";
 import { RichTextRebase } from "./forgetting/rebase-rich-text.ts";
@@ -23,6 +26,7 @@ export const plainText: SequenceKind<TextSchema> = {
   empty: (_, options) => factoryFor(options).empty(),
   decoded: (_, bytes, options) => factoryFor(options).decoded(bytes),
   View: PlainTextView,
+  plan: planText,
   Rebase,
 };
 
@@ -31,6 +35,7 @@ export const formattedText: SequenceKind<RichTextSchema> = {
   empty: ({ marks }, options) => createRichText({ ...options, marks }),
   decoded: ({ marks }, bytes, options) => decodeRichText(bytes, { ...options, marks }),
   View: FormattedTextView,
+  plan: planRichText,
   Rebase: RichTextRebase,
 };
 
@@ -39,6 +44,7 @@ export const values: SequenceKind<ListSchema<unknown>> = {
   empty: ({ codec }, options) => createList(codec, options),
   decoded: ({ codec }, bytes, options) => decodeList(codec, bytes, options),
   View: ValuesView,
+  plan: planList,
   Rebase,
 };
 
@@ -47,5 +53,6 @@ export const movableValues: SequenceKind<MovableListSchema<unknown>> = {
   empty: ({ codec }, options) => createMovableList(codec, { ...options, records: true }),
   decoded: ({ codec }, bytes, options) => decodeMovableList(codec, bytes, { ...options, records: true }),
   View: ItemsView,
+  plan: planMovableList,
   Rebase: MovableListRebase,
 };

@@ -52,6 +52,11 @@ export class PlainTextView<S extends Text | RichText = Text> extends PartView<S>
     this.edit(() => this.sequence.remove(index, count));
   }
 
+  update(text: string): void {
+    if (this.length === 0) this.insert(0, text);
+    else if (text !== this.toString()) this.edit(() => this.sequence.update(text));
+  }
+
   slice(from: number, to?: number): string {
     return this.sequence.slice(from, to);
   }

@@ -1,4 +1,5 @@
 import { enableWinsFlag } from "../flags/flags.ts";
+import { planLattice } from "./assign/plan-lattices.ts";
 import { LatticeCell } from "./cells.ts";
 import { readChange, writeChange } from "./change-format.ts";
 import { markShape } from "./entry.ts";
@@ -35,5 +36,6 @@ export function includeLattices(): void {
     recordView: (writing, entry) =>
       entry.shape.isList ? listOfView(writing, entry) : recordView(writing, entry),
     removalCheck,
+    plan: planLattice,
   };
 }

@@ -3,6 +3,7 @@ import type { Causal } from "../kernel/causal.ts";
 import type { DotSet } from "../kernel/dot-set.ts";
 import { runThenNotify } from "../sequence/listeners.ts";
 import { type UndoOptions, UndoSteps } from "../sequence/undo.ts";
+import type { Target, Write } from "./assign/plan.ts";
 import { Change } from "./change.ts";
 import type { Contents } from "./contents.ts";
 import type { Entry } from "./entry.ts";
@@ -22,6 +23,8 @@ export interface LatticeAccess {
   recordView(writing: Writing, entry: Entry): unknown;
   /** If there is a nested value above the entry, returns a function that throws if that value was removed from its list. */
   removalCheck(writing: Writing, entry: Entry): (() => void) | undefined;
+  /** Compares a lattice, a record or a list of nested values with a value that is assigned to it. */
+  plan(target: Target): Write;
 }
 
 export const latticeAccess: Feature<LatticeAccess> = new Feature();

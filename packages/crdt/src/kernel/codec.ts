@@ -70,6 +70,16 @@ export const boolean: Codec<boolean> = {
   },
 };
 
+/** Binary data. Replicas store a copy. Do not change an array that you read, because it is the replica's own copy. */
+export const bytes: Codec<Uint8Array> = {
+  write(writer, value) {
+    if (Object.prototype.toString.call(value) !== "[object Uint8Array]")
+      throw new InvalidArgumentError(`The value must be a Uint8Array, not ${describe(value)}.`);
+    writer.block(value);
+  },
+  read: (reader) => new Uint8Array(reader.block()),
+};
+
 /** Any JSON value. Object keys are written in sorted order. Decoded values are deeply frozen. */
 export const json: Codec<unknown> = {
   write: (writer, value) => writer.text(canonicalJson(value)),

@@ -18,7 +18,12 @@ export function normalizeValue<T>(codec: Codec<T>, value: T): T {
   trial.reset();
   try {
     codec.write(trial, value);
-    return faithful.has(codec) && isItself(value) ? value : readBack(codec, new Reader(trial.bytes()));
+    // These two codecs convert values of other types.
+    const isConverted =
+      codec === boolean ? typeof value !== "boolean" : codec === number && typeof value !== "number";
+    return faithful.has(codec) && isItself(value) && !isConverted
+      ? value
+      : readBack(codec, new Reader(trial.bytes()));
   } catch (cause) {
     if (cause instanceof CrdtError && !(cause instanceof CorruptBytesError)) throw cause;
     throw new InvalidArgumentError(`The value cannot be written: ${String(cause)}.`, { cause });

@@ -142,6 +142,13 @@ class EngineRichText extends EngineText implements RichText {
     });
   }
 
+  /** The new text gets the formatting of the first character that it replaces. */
+  protected override replace(index: number, count: number, text: string): void {
+    const [old] = count > 0 && text !== "" ? this.#formatting.ranges(index, this.snapUp(index + 1)) : [];
+    super.replace(index, count, text);
+    if (old !== undefined) this.#setFormat(index, text.length, toMarks(old.attributes));
+  }
+
   format(index: number, length: number, attributes: Attributes): void {
     this.checkStretch(index, length);
     const wanted = toMarks(attributes);

@@ -1,4 +1,5 @@
 import { describe } from "../arguments.ts";
+import { textHunks } from "../diff/text-hunks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { type Compression, type EncodeOptions, isWritten } from "../sequence/body.ts";
 import type { ChangeEvent, ChangeListener, Step } from "../sequence/changes.ts";
@@ -36,6 +37,11 @@ export interface Text extends Replicated, Editable<string>, TimeTravel<string> {
   insert(index: number, text: string): void;
   /** Removes `count` units from `index` on. Throws InvalidArgumentError. O(log n) for each affected span. */
   remove(index: number, count: number): void;
+  /**
+   * Makes the text equal to `text` by writing only the difference, in one transaction. Unchanged words keep their cursors and
+   * marks, and concurrent edits stay in place. Throws InvalidArgumentError or LimitExceededError without changing anything.
+   */
+  update(text: string): void;
   toString(): string;
   /** The text from `from` to `to`, exclusive. */
   slice(from: number, to?: number): string;
@@ -173,6 +179,27 @@ export class EngineText extends EngineSequence<string> implements Text {
   remove(index: number, count: number): void {
     if (count === 1 && !this.content.mayCut && this.#open.continueRemove(index)) return;
     this.#remove(index, count);
+  }
+
+  update(text: string): void {
+    checkText(text);
+    const hunks = textHunks(this.toString(), text);
+    if (hunks.length === 0) return;
+    this.engine.admitInsertions(hunks.reduce((sum, [, , start, end]) => sum + end - start, 0));
+    this.transact(() => {
+      for (const [from, to, start, end] of hunks) this.replace(start, to - from, text.slice(start, end));
+    });
+  }
+
+  /**
+   * Inserts the new text inside the old text, and then removes the old text. So concurrent insertions before and after the old
+   * text stay on their sides.
+   */
+  protected replace(index: number, count: number, text: string): void {
+    const first = count === 0 ? 0 : this.snapUp(index + 1) - index;
+    this.insert(index + first, text);
+    this.remove(index + first + text.length, count - first);
+    this.remove(index, first);
   }
 
   /** Appends well-formed text to the last insertion. If `index` is not right after that insertion, returns false. */

@@ -1,4 +1,5 @@
 import type { Causal, DotStore } from "../../kernel/causal.ts";
+import type { Codec } from "../../kernel/codec.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import type { DotSet } from "../../kernel/dot-set.ts";
 import type { Lattice } from "../../kernel/lattice.ts";
@@ -21,6 +22,8 @@ export interface Cell<State> {
 export interface Leaf<View, Value> {
   readonly type: Lattice<Causal<unknown>>;
   readonly dots: DotStore<unknown>;
+  /** The codec of a register's values or of a set's elements. */
+  readonly codec?: Codec<unknown>;
   view(cell: Cell<Causal<unknown>>): View;
   value(state: unknown): Value;
   /** Whether a state with content appears empty to readers. If this method is missing, all content is visible. */

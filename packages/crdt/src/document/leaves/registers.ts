@@ -1,5 +1,6 @@
-import type { Causal } from "../../kernel/causal.ts";
+import { type Causal, replace } from "../../kernel/causal.ts";
 import type { Codec } from "../../kernel/codec.ts";
+import { nextDot } from "../../kernel/context.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeValue } from "../../kernel/normalize.ts";
 import { isNewer, readStamp, type Stamped, stampAfter, writeStamp } from "../../registers/lww-register.ts";
@@ -133,6 +134,12 @@ export interface SiblingsView<T> {
   clear(): void;
 }
 
+/** What `assign` needs in addition, because the value of a register can be several concurrent values. */
+export interface SiblingsWriter<T> extends SiblingsView<T> {
+  /** Replaces all values with the given ones, which must be normalized. */
+  setAll(values: readonly T[]): void;
+}
+
 export function siblingsLeaf<T>(codec: Codec<T>): Leaf<SiblingsView<T>, readonly T[]> {
   const type = mvRegister(codec);
   type State = Causal<DotFun<T>>;
@@ -141,7 +148,7 @@ export function siblingsLeaf<T>(codec: Codec<T>): Leaf<SiblingsView<T>, readonly
     dots: type.dots,
     value: (state: State) => type.values(state),
     restore: (view, values) => values.length > 0 && view.values.length === 0 && view.set(values[0]!),
-    view(cell: Cell<State>) {
+    view(cell: Cell<State>): SiblingsWriter<T> {
       const values = (): T[] => type.values(cell.state);
       // If there were several previous values, undo restores the first one, unless another replica has written since.
       const set = (value: T): void => {
@@ -160,12 +167,23 @@ export function siblingsLeaf<T>(codec: Codec<T>): Leaf<SiblingsView<T>, readonly
         if (before.length === 0) return;
         cell.change(type.clear, () => cell.state.store.length === 0 && set(before[0]!));
       };
+      const setAll = (all: readonly T[]): void => {
+        const before = values();
+        const undo = (): unknown => isOwn(cell.state.store, cell.replica) && setAll(before);
+        cell.change(type.clear, undo);
+        for (const value of all)
+          cell.change((state) => {
+            const one = { ...nextDot(state.context, cell.replica), value };
+            return replace(state, [...state.store, one], [one], [one]);
+          });
+      };
       return {
         get values() {
           return values();
         },
         set,
         clear,
+        setAll,
       };
     },
   };
