@@ -3,9 +3,10 @@ export {
   type ConnectOptions,
   connectDocuments,
   type DocumentClient,
+  type DocumentConnection,
   type OpenOptions,
 } from "./client/client.ts";
-export type { Room, Status } from "./client/interface.ts";
+export type { KeptDocument, RetryableRoom, Room, Status } from "./client/interface.ts";
 export type { Presences } from "./client/presences.ts";
 export type { Content } from "./content.ts";
-export { RefusedError, RequestError } from "./errors.ts";
+export { RefusedError, RequestError, SyncProblemError } from "./errors.ts";

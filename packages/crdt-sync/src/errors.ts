@@ -15,10 +15,21 @@ export class DocumentsFullError extends Error {
 /** The server has closed a document for this page, and reconnecting will not help. The page keeps its changes. */
 export class RefusedError extends Error {
   override readonly name = "RefusedError";
-  /** `forbidden`, `replaced`, `invalid`, `too-large`, `limit` or `account`. */
+  /** `forbidden`, `replaced`, `invalid`, `too-large`, `limit`, `account`, `deleted` or `origin`. */
   readonly code: string;
   constructor(code: string, reason: string) {
     super(reason);
+    this.code = code;
+  }
+}
+
+/** Something does not work at the moment. The client keeps trying, and the room stays open. */
+export class SyncProblemError extends Error {
+  override readonly name = "SyncProblemError";
+  /** `token`, `unavailable`, `no-upgrade`, `blocked`, `presence-too-large` or `storage`. */
+  readonly code: string;
+  constructor(code: string, reason: string, options?: ErrorOptions) {
+    super(reason, options);
     this.code = code;
   }
 }

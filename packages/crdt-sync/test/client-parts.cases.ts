@@ -14,6 +14,7 @@ const tick = (ms) => mock.timers.tick(ms);
 function mockTime(t) {
   mock.timers.enable({ apis: ["setTimeout"] });
   mock.method(Math, "random", () => 1);
+  mock.method(globalThis, "fetch", () => Promise.reject(new TypeError("Failed to fetch")));
   t.teardown(() => mock.reset());
 }
 
@@ -79,7 +80,7 @@ test.serial(
     const answers = (socket) => socket.onmessage({ data: serverMessages.encode({ kind: "pong" }) });
     t.deepEqual(
       [during(answers, 20_000), during(undefined, 9_999), during(undefined, 1)],
-      ["received,sends", "", "closed"],
+      ["sends", "", "closed"],
     );
     t.deepEqual(
       [during(undefined, 500), during(opens), during(() => ends(sockets[0])), link.isOpen],

@@ -313,10 +313,10 @@ test.serial(
     await other.say(join(0, "document 1", createText({ replica: "other" })));
     t.deepEqual(await say({ kind: "present", room: 1, state: "12345" }), []);
     t.like((await other.say())[0], { kind: "present", room: 0, replica: "page 1", state: "12345" });
-    t.deepEqual(kinds(await say({ kind: "present", room: 1, state: "123456" })), ["too-large"]);
+    t.deepEqual(kinds(await say({ kind: "present", room: 1, state: "123456" })), []);
     t.like((await other.say())[0], { kind: "present", replica: "page 1", state: "" });
-    // The rejected room is closed, so another one fits.
-    t.deepEqual(await say({ kind: "present", room: 1, state: "1" }), []);
+    t.deepEqual(kinds(await say(join(3))), ["limit"], "the room is still open");
+    t.deepEqual(await say({ kind: "leave", room: 1 }, { kind: "present", room: 1, state: "1" }), []);
     t.deepEqual(kinds(await say(join(3))), ["present", "joined"]);
     t.deepEqual(kinds(await say({ kind: "leave", room: 3 }, join(4))), ["present", "joined"]);
     t.deepEqual(kinds(await say({ kind: "ping" })), ["pong"]);
@@ -356,15 +356,15 @@ test.serial("invalid updates close only their room, and change nothing", async (
   t.is(socket.closed, undefined);
 });
 
-test.serial("a silent connection ends after two timeouts, and one with pings stays", async (t) => {
+test.serial("a silent connection ends after the timeout, and one with pings stays", async (t) => {
   using world = new Pages();
   const server = await served(world);
   const page = world.open("page");
   const silent = rawPage(world, server);
   await silent.say({ kind: "ping" });
-  await world.runFor(100_000);
+  await world.runFor(60_000);
   t.is(silent.socket.closed, undefined);
-  await world.runFor(30_000);
+  await world.runFor(20_000);
   t.is(silent.socket.closed, "closed");
   t.true(page.room.status.isConnected);
   t.is(server.connections.size, 2);

@@ -22,6 +22,8 @@ export class Pages {
   /** Open sockets by page. */
   sockets = new Set();
   isOffline = false;
+  /** The answer to plain HTTP requests; undefined if there is none. */
+  httpStatus;
   /** The listeners for being online again, with their pages. */
   #online = new Map();
   #tasks = [];
@@ -45,6 +47,10 @@ export class Pages {
         }
       },
       indexedDB: this.browser,
+      fetch: async () => {
+        if (this.httpStatus === undefined) throw new TypeError("Failed to fetch");
+        return { status: this.httpStatus };
+      },
       addEventListener: (_, listener) => this.#online.set(listener, owner.getStore()),
       removeEventListener: (_, listener) => this.#online.delete(listener),
     };
@@ -187,6 +193,7 @@ class PageSocket {
         },
         close: (code = 1005, reason = "") => world.later(1, () => this.#end(code, reason), this.by),
       });
+      this.#connection.sendLimits();
       this.onopen?.();
     });
   }

@@ -1,3 +1,5 @@
+import type { KeptDocument } from "./interface.ts";
+
 const STORE = "updates";
 const OF_DOCUMENT = "document";
 
@@ -12,9 +14,22 @@ interface Entry {
   readonly user?: User;
 }
 
+interface WriteOptions {
+  readonly user: User | undefined;
+  readonly instead: Iterable<number>;
+  /** Asked just before the write, because the document may have been deleted while the write was waiting. */
+  readonly isWanted: () => boolean;
+}
+
 export interface StoredUpdate extends Entry {
   readonly key: number;
 }
+
+/**
+ * Called after the browser or a program has deleted data. `isForGood` means that nothing more will be stored. Without `document`,
+ * all documents are affected.
+ */
+export type StoreLost = (isForGood: boolean, document?: string) => void;
 
 const resultOf = <T>(request: IDBRequest<T>): Promise<T> =>
   new Promise((resolve, reject) => {
@@ -29,29 +44,39 @@ const resultOf = <T>(request: IDBRequest<T>): Promise<T> =>
 export class BrowserStore {
   readonly #name: string;
   readonly #server: string;
-  readonly #lost: (isForGood: boolean) => void;
-  readonly #tabs: BroadcastChannel | undefined;
-  readonly #channel: string;
-  /** Keys of the entries that this page has written. */
-  readonly #written = new Set<number>();
+  readonly #lost: StoreLost;
+  /** Tabs announce deletions here. Earlier releases take any message on the first channel for a deletion of all documents. */
+  readonly #channels: readonly [all: string, one: string];
+  readonly #tabs: BroadcastChannel[] = [];
+  /** Tells this store's announcements from those of other tabs. */
+  readonly #id = Math.random();
+  /** The documents of the entries that this page has written, by key. */
+  readonly #written = new Map<number, string>();
   #database: Promise<IDBDatabase> | undefined;
+  /** Counts the times that the database may have been cleared. A new database uses the old keys again. */
+  #generation = 0;
   #isDeleted = false;
+  #isClosed = false;
 
-  /** Calls `lost` after the browser or a program has deleted the data; `isForGood` means that nothing more will be stored. */
-  constructor(name: string, server: string, lost: (isForGood: boolean) => void) {
+  constructor(name: string, server: string, lost: StoreLost) {
     this.#name = name;
     this.#server = server;
     this.#lost = lost;
-    this.#channel = JSON.stringify(["coterie deleted", name, server]);
+    this.#channels = [
+      JSON.stringify(["coterie deleted", name, server]),
+      JSON.stringify(["coterie deleted one", name, server]),
+    ];
     if (typeof BroadcastChannel !== "function") return;
-    this.#tabs = new BroadcastChannel(this.#channel);
-    this.#tabs.onmessage = () => {
-      this.#stop();
-      // Deletes what this page wrote after the other tab's deletion. Updates that other pages have stored since then are kept.
-      void this.#transact("readwrite", async (store) => {
-        for (const key of this.#written) store.delete(key);
-      }).catch(() => {});
-    };
+    this.#tabs = this.#channels.map((channel) => new BroadcastChannel(channel));
+    for (const tabs of this.#tabs)
+      tabs.onmessage = ({ data: { id, document } }) => {
+        if (id === this.#id) return;
+        this.#stop(document);
+        // Deletes what this page wrote after the other tab's deletion. Updates that other pages have stored since then are kept.
+        void this.#transact("readwrite", async (store) => {
+          for (const [key, of] of this.#written) if (of === (document ?? of)) store.delete(key);
+        }).catch(() => {});
+      };
   }
 
   /** Returns the stored updates of a document, in the order in which they were written. */
@@ -72,45 +97,70 @@ export class BrowserStore {
   async write(
     document: string,
     update: Uint8Array,
-    { user, instead }: { readonly user: User | undefined; readonly instead: Iterable<number> },
+    { user, instead, isWanted }: WriteOptions,
   ): Promise<number> {
-    const replaced = [...instead];
+    const [replaced, generation] = [[...instead], this.#generation];
     const entry: Entry = { document, update, server: this.#server, ...(user === undefined ? {} : { user }) };
     const key = await this.#transact("readwrite", async (store) => {
-      if (this.#isDeleted) throw new Error("The browser's copies were deleted, and no more are kept.");
-      for (const old of replaced) store.delete(old);
+      if (this.#isDeleted || !isWanted())
+        throw new Error("The browser's copy was deleted, and is no longer kept.");
+      if (generation === this.#generation) for (const old of replaced) store.delete(old);
       return resultOf(store.add(entry) as IDBRequest<number>);
     });
     for (const old of replaced) this.#written.delete(old);
-    this.#written.add(key);
+    this.#written.set(key, document);
     return key;
   }
 
-  /** Deletes all documents. This page and other tabs store nothing more. */
-  async delete(): Promise<void> {
-    this.#stop();
-    await this.#transact("readwrite", async (store) => {
-      const request = store.openCursor();
-      await new Promise<void>((resolve, reject) => {
-        request.onerror = () => reject(request.error);
-        request.onsuccess = () => {
-          const cursor = request.result;
-          if (cursor === null) return resolve();
-          if (this.#isOurs(cursor.value as Entry)) cursor.delete();
-          cursor.continue();
-        };
-      });
+  /** Lists the documents that have entries of the selected users, by name. */
+  async list(isSelected: (user: User | undefined) => boolean): Promise<KeptDocument[]> {
+    const sizes = new Map<string, number>();
+    await this.#scan("readonly", ({ document, update, user }) => {
+      if (isSelected(user)) sizes.set(document, (sizes.get(document) ?? 0) + update.length);
+    });
+    return [...sizes.keys()].sort().map((name) => ({ name, bytes: sizes.get(name)! }));
+  }
+
+  /** Deletes all documents, or one. This page and other tabs store nothing more, or nothing more of their open rooms. */
+  async delete(document?: string): Promise<void> {
+    this.#stop(document);
+    await this.#scan("readwrite", (entry, cursor) => {
+      if (entry.document === (document ?? entry.document)) cursor.delete();
     });
     if (typeof BroadcastChannel !== "function") return;
     // Uses a new channel, because `this.#tabs` closes together with the client.
-    const tabs = new BroadcastChannel(this.#channel);
-    tabs.postMessage("deleted");
+    const tabs = new BroadcastChannel(this.#channels[document === undefined ? 0 : 1]);
+    tabs.postMessage({ id: this.#id, document });
     tabs.close();
   }
 
+  /** Finds out whether the browser has closed the database while the page was asleep. */
+  check(): void {
+    if (this.#database !== undefined) this.#transact("readonly", async () => {}).catch(() => {});
+  }
+
   async close(): Promise<void> {
-    this.#tabs?.close();
+    this.#isClosed = true;
+    for (const tabs of this.#tabs) tabs.close();
     (await this.#database?.catch(() => undefined))?.close();
+  }
+
+  #scan(mode: IDBTransactionMode, visit: (entry: Entry, cursor: IDBCursor) => void): Promise<void> {
+    return this.#transact(
+      mode,
+      (store) =>
+        new Promise((resolve, reject) => {
+          const request = store.openCursor();
+          request.onerror = () => reject(request.error);
+          request.onsuccess = () => {
+            const cursor = request.result;
+            if (cursor === null) return resolve();
+            const entry = cursor.value as Entry;
+            if (this.#isOurs(entry)) visit(entry, cursor);
+            cursor.continue();
+          };
+        }),
+    );
   }
 
   /** Entries without a server belong to the first server that opens the document. */
@@ -118,21 +168,35 @@ export class BrowserStore {
     return server === this.#server;
   }
 
-  #stop(): void {
-    this.#isDeleted = true;
-    this.#lost(true);
+  #stop(document?: string): void {
+    this.#isDeleted ||= document === undefined;
+    this.#lost(true, document);
+  }
+
+  #mayBeCleared(): void {
+    this.#database = undefined;
+    this.#generation++;
+    this.#written.clear();
+    this.#lost(false);
   }
 
   /** Runs a transaction. Reopens the database if the browser has closed it in the meantime, as phones do. */
   async #transact<T>(mode: IDBTransactionMode, act: (store: IDBObjectStore) => Promise<T>): Promise<T> {
     const begin = async (): Promise<IDBTransaction> => {
       this.#database ??= this.#open();
-      return (await this.#database).transaction(STORE, mode, { durability: "strict" });
+      const opening = this.#database;
+      let database: IDBDatabase | undefined;
+      try {
+        database = await opening;
+        return database.transaction(STORE, mode, { durability: "strict" });
+      } catch (error) {
+        if (this.#database === opening)
+          if (database === undefined || this.#isClosed) this.#database = undefined;
+          else this.#mayBeCleared();
+        throw error;
+      }
     };
-    const transaction = await begin().catch(() => {
-      this.#database = undefined;
-      return begin();
-    });
+    const transaction = await begin().catch(begin);
     const ended = new Promise<void>((resolve, reject) => {
       transaction.oncomplete = () => resolve();
       // Some errors, such as a full disk, are not reported by any single request.
@@ -163,7 +227,7 @@ export class BrowserStore {
     // The user has cleared the site's data, or the browser needs the space.
     database.onclose = () => {
       close();
-      this.#lost(false);
+      this.#mayBeCleared();
     };
     return database;
   }

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "@coterie/crdt";
 import type { Content } from "../content.ts";
 import { RefusedError } from "../errors.ts";
-import { BrowserStore } from "./browser-store.ts";
-import type { Room } from "./interface.ts";
+import { BrowserStore, type StoreLost } from "./browser-store.ts";
+import type { KeptDocument, RetryableRoom, Room } from "./interface.ts";
 import { Link } from "./link.ts";
 import { LocalCopy } from "./local-copy.ts";
 import { OpenRoom } from "./room.ts";
@@ -17,6 +17,8 @@ export interface ConnectOptions {
    * the page open the document. If no server can be reached, the copy is shown to any user of the browser.
    */
   readonly account?: string | undefined;
+  /** Whether to ask the browser never to delete the copies by itself. Firefox asks the user. Default: true, with `keep`. */
+  readonly persist?: boolean | undefined;
 }
 
 export interface OpenOptions {
@@ -38,11 +40,26 @@ export interface DocumentClient extends Disposable {
   deleteKept(): Promise<void>;
 }
 
+/** The client that `connectDocuments` returns. */
+export interface DocumentConnection extends DocumentClient {
+  open(name: string, content: Content, options?: OpenOptions): RetryableRoom;
+  /**
+   * Lists this browser's copies of the server's documents. Without `account`, a copy of a named user is listed only while the
+   * server has named that user for an open room.
+   */
+  listKept(): Promise<KeptDocument[]>;
+  /**
+   * With a name, deletes only that document's copy. Its open rooms, in all tabs, stay connected and stop keeping a copy. Without
+   * a name, deletes all copies, and clients in all tabs stop keeping copies. Changes that the server has not stored are lost.
+   */
+  deleteKept(document?: string): Promise<void>;
+}
+
 /**
  * Connects to a document server, and reconnects when the connection is lost. `url` may be relative to the page. Throws
  * `InvalidArgumentError` if `account` is not a string or is empty.
  */
-export function connectDocuments(url: string, options: ConnectOptions = {}): DocumentClient {
+export function connectDocuments(url: string, options: ConnectOptions = {}): DocumentConnection {
   const rooms = new Map<number, OpenRoom>();
   const address = addressOf(url);
   const { keep, account } = options;
@@ -54,17 +71,23 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   // Each account has its own database.
   const database = account === undefined ? keep : JSON.stringify(["coterie", keep, account]);
   let isStoring = keep !== undefined && typeof indexedDB !== "undefined";
-  const storeLost = (isForGood: boolean): void => {
-    if (isForGood) isStoring = false;
-    for (const room of rooms.values()) room.storeLost(isForGood);
+  const storeLost: StoreLost = (isForGood, document) => {
+    if (isForGood && document === undefined) isStoring = false;
+    for (const room of rooms.values()) if (room.name === (document ?? room.name)) room.storeLost(isForGood);
   };
   const store = isStoring ? new BrowserStore(database!, server, storeLost) : undefined;
   const channelOf = (name: string) => (user: string) =>
     JSON.stringify(["coterie", database, server, account === undefined ? user : "", name]);
+  let isPersistent: boolean | undefined;
+  if (isStoring)
+    void askForPersistence(options.persist ?? true).then((answer) => {
+      isPersistent = answer;
+      for (const room of rooms.values()) room.setPersistent(answer);
+    });
   let number = 0;
   const link = new Link(address, {
     opened() {
-      for (const room of rooms.values()) void room.join();
+      for (const room of rooms.values()) room.join();
     },
     closed() {
       for (const room of rooms.values()) room.disconnected();
@@ -73,8 +96,12 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       for (const room of rooms.values()) room.serverUnreachable();
     },
     received(message) {
-      if (message.kind !== "pong") rooms.get(message.room)?.receive(message);
+      rooms.get(message.room)?.receive(message);
     },
+    diagnosed() {
+      for (const room of rooms.values()) room.updateStatus();
+    },
+    woke: () => store?.check(),
     failed(reason) {
       for (const room of rooms.values()) room.fail(new RefusedError("invalid", reason));
     },
@@ -98,16 +125,35 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
         closed: () => rooms.delete(own),
       });
       rooms.set(own, room);
-      void room.join();
+      room.setPersistent(isPersistent);
+      room.join();
       return room;
     },
-    deleteKept: async () => store?.delete(),
+    async listKept() {
+      const isShown = (user: unknown): boolean =>
+        account !== undefined ||
+        typeof user !== "string" ||
+        [...rooms.values()].some((room) => room.user === user);
+      return store?.list(isShown) ?? [];
+    },
+    // As the listener of a button, this function gets an event.
+    deleteKept: async (document) => store?.delete(typeof document === "string" ? document : undefined),
     [Symbol.dispose]() {
       for (const room of [...rooms.values()]) room[Symbol.dispose]();
       link.close();
       void store?.close();
     },
   };
+}
+
+/** Resolves with whether the browser keeps the site's data until the user deletes it. */
+async function askForPersistence(mayRequest: boolean): Promise<boolean> {
+  try {
+    return await (mayRequest ? navigator.storage.persist() : navigator.storage.persisted());
+  } catch {
+    // Pages without HTTPS have no `navigator.storage`, and workers have no `persist`.
+    return false;
+  }
 }
 
 function addressOf(url: string): string {

@@ -1,3 +1,4 @@
+import type { SyncProblemError } from "../errors.ts";
 import type { Presences } from "./presences.ts";
 
 /** The sync status of a document. */
@@ -13,8 +14,12 @@ export interface Status {
   readonly isKept: boolean;
   /** False if the page may only read; undefined until the server has replied. */
   readonly mayWrite: boolean | undefined;
-  /** Why the server has closed the document permanently. */
+  /** Why the server has closed the document. The page does not try again by itself, except after the code `origin`. */
   readonly error: Error | undefined;
+  /** What does not work at the moment, while the page keeps trying. Being offline is not reported here. */
+  readonly problem?: SyncProblemError | undefined;
+  /** Whether the browser has promised not to delete its copies by itself; undefined without `keep`, and until it has answered. */
+  readonly isPersistent?: boolean | undefined;
 }
 
 /** A document that is shared with a server. */
@@ -27,4 +32,17 @@ export interface Room extends Disposable {
   /** The other pages that have the document open. */
   // biome-ignore lint/suspicious/noExplicitAny: each application has its own type of state.
   readonly others: Presences<any>;
+}
+
+/** The room that `open` returns. */
+export interface RetryableRoom extends Room {
+  /** Clears `status.error` and joins again at once, with a new token. Has no effect after the codes `account` and `deleted`. */
+  retry(): void;
+}
+
+/** A document of which this browser has a copy. */
+export interface KeptDocument {
+  readonly name: string;
+  /** The size of the stored updates. */
+  readonly bytes: number;
 }

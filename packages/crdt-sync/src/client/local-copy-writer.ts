@@ -1,4 +1,5 @@
 import type { Content } from "../content.ts";
+import { SyncProblemError } from "../errors.ts";
 import type { LocalCopy } from "./local-copy.ts";
 
 const RETRY_MS = 500;
@@ -21,6 +22,8 @@ export class LocalCopyWriter {
   #isClosed = false;
   #retryMs = RETRY_MS;
   #retry: ReturnType<typeof setTimeout> | undefined;
+  /** Why the last write has failed; undefined once the copy is complete again. */
+  problem: SyncProblemError | undefined;
 
   /** Calls `changed` when `isComplete` may have changed. */
   constructor(copy: LocalCopy, content: Content, changed: () => void) {
@@ -51,6 +54,7 @@ export class LocalCopyWriter {
       this.#isWritingAll = true;
       this.#write(whole, true);
     }
+    this.#changed();
   }
 
   /** Called when the browser has deleted its copy. */
@@ -64,6 +68,7 @@ export class LocalCopyWriter {
   /** Stops storing. The existing copy may have been deleted. */
   stop(): void {
     this.#isStopped = true;
+    this.problem = undefined;
     clearTimeout(this.#retry);
     this.#changed();
   }
@@ -87,6 +92,7 @@ export class LocalCopyWriter {
         this.#retryLater();
       } else if (isWhole && losses === this.#losses) {
         this.#hasGap = false;
+        this.problem = undefined;
         this.#retryMs = RETRY_MS;
         clearTimeout(this.#retry);
         this.#retry = undefined;
@@ -97,7 +103,11 @@ export class LocalCopyWriter {
       .add(update, () => encodeAll(this.#content), isWhole)
       .then(
         () => finished(true),
-        () => finished(false),
+        (cause) => {
+          const reason = `The browser cannot store the document: ${cause}`;
+          if (!this.#isStopped) this.problem = new SyncProblemError("storage", reason, { cause });
+          finished(false);
+        },
       );
   }
 

@@ -3,6 +3,9 @@ import type { BrowserStore, StoredUpdate, User } from "./browser-store.ts";
 /** Number of stored updates after which a document's updates are combined into one. */
 const UPDATES_MAX = 200;
 
+/** IndexedDB counts keys from 1. */
+const NO_KEY = 0;
+
 /** Whether two user names are known and different. Updates without a name may belong to any user. */
 const areDifferentUsers = (owner: User | undefined, user: User | undefined): boolean =>
   typeof owner === "string" && owner !== "" && typeof user === "string" && owner !== user;
@@ -16,13 +19,14 @@ export class LocalCopy {
   readonly #document: string;
   readonly #isOfAccount: boolean;
   /** Keys of the stored updates that this tab's document contains. */
-  readonly #keys = new Set<number>();
+  #keys = new Set<number>();
   #withheld: readonly StoredUpdate[] = [];
   /** The user whose updates these are, if known. */
   user: User | undefined;
   /** Whether it has been decided which user's updates are shown. */
   #isUserDecided: boolean;
   #loadedTo = 0;
+  #isStopped = false;
   /** Whether stored entries lack a server or user name. Writing the whole document adds the names. */
   isOutdated = false;
   #last: Promise<unknown> = Promise.resolve();
@@ -76,12 +80,30 @@ export class LocalCopy {
     this.#keys.add(key);
   }
 
+  /** Called when the database may have been cleared. Its keys may then belong to other entries. */
+  forgetKeys(): void {
+    this.#keys = new Set();
+    this.#loadedTo = 0;
+    this.#withheld = this.#withheld.map((entry) => ({ ...entry, key: NO_KEY }));
+  }
+
+  /** Cancels the writes that are still waiting, and all later ones. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Deletes the document's entries, in all tabs. */
+  delete(): Promise<void> {
+    return this.#store.delete(this.#document);
+  }
+
   /** Resolves once the update is stored. `whole` encodes the whole document; `isWhole`: `update` is the whole document. */
   add(update: Uint8Array, whole: () => Uint8Array | undefined, isWhole = false): Promise<void> {
-    const instead = isWhole ? [...this.#keys] : [];
+    const keys = this.#keys;
+    const instead = isWhole ? [...keys] : [];
     if (isWhole) this.isOutdated = false;
     const adding = this.#last.then(async () => {
-      await this.#write(update, instead);
+      await this.#write(update, keys === this.#keys ? instead : []);
       if (this.#keys.size < UPDATES_MAX) return;
       const all = whole();
       // If this fails, nothing is lost: the single updates are stored.
@@ -92,9 +114,11 @@ export class LocalCopy {
   }
 
   async #write(update: Uint8Array, instead: readonly number[]): Promise<void> {
-    const key = await this.#store.write(this.#document, update, { user: this.user, instead });
-    for (const old of instead) this.#keys.delete(old);
-    this.#keys.add(key);
+    const keys = this.#keys;
+    const isWanted = (): boolean => !this.#isStopped;
+    const key = await this.#store.write(this.#document, update, { user: this.user, instead, isWanted });
+    for (const old of instead) keys.delete(old);
+    keys.add(key);
   }
 
   #selectShown(found: readonly StoredUpdate[]): readonly StoredUpdate[] {

@@ -1,3 +1,5 @@
+import { addListener, notify } from "./status.ts";
+
 /** State that pages share apart from the document, such as names and carets. A page's state disappears when it disconnects. */
 export interface Presences<State> {
   /** States of the other pages by replica id. `user` is the name given by the server. */
@@ -22,7 +24,7 @@ export class RemotePresences implements Presences<object> {
   }
 
   readonly set = (state: object): void => {
-    this.own = JSON.stringify(state);
+    this.own = JSON.stringify(state) ?? "";
     this.#send();
   };
 
@@ -45,7 +47,7 @@ export class RemotePresences implements Presences<object> {
   }
 
   #notify(): void {
-    for (const listener of this.#listeners) listener();
+    notify(this.#listeners, (listener) => listener());
   }
 }
 
@@ -57,9 +59,4 @@ function parseState(json: string): object | undefined {
   } catch {
     return undefined;
   }
-}
-
-export function addListener<Listener>(listeners: Set<Listener>, listener: Listener): () => void {
-  listeners.add(listener);
-  return () => void listeners.delete(listener);
 }

@@ -1,14 +1,17 @@
 import type { SyncSource } from "@coterie/crdt";
 import { type Content, onOwnChange, sourceOf } from "../content.ts";
-import { RefusedError } from "../errors.ts";
+import { RefusedError, SyncProblemError } from "../errors.ts";
 import type { ToPage, ToServer } from "../wire/messages.ts";
 import type { StoredUpdate, User } from "./browser-store.ts";
-import type { Room, Status } from "./interface.ts";
+import type { RetryableRoom, Status } from "./interface.ts";
+import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
 import type { LocalCopy } from "./local-copy.ts";
 import { encodeAll, isEmpty, LocalCopyWriter } from "./local-copy-writer.ts";
-import { addListener, RemotePresences } from "./presences.ts";
+import { RemotePresences } from "./presences.ts";
+import { addListener, reportListenerError, StatusCell } from "./status.ts";
 import { Tabs } from "./tabs.ts";
+import { UnstoredUpdates } from "./unstored.ts";
 
 export interface RoomParts {
   readonly number: number;
@@ -26,15 +29,13 @@ export interface RoomParts {
 const COPY_TIMEOUT_MS = 3_000;
 /** Delay before joining again when updates are missing, because the updates often arrive by themselves. */
 const REJOIN_MS = 500;
-/** Average delay before joining again when the server could not open the document, or the page got no token. */
-const UNAVAILABLE_RETRY_MS = 2_000;
 /** Sent in place of a version to ask only whether the page may open the document, and who the page's user is. */
 const ACCESS_QUERY = new Uint8Array();
 
 /** The effect of an update: it changed the document, depends on missing updates, was known already, or was rejected. */
 type Applied = "changed" | "pending" | "known" | "rejected";
 
-export class OpenRoom implements Room {
+export class OpenRoom implements RetryableRoom {
   readonly loaded: Promise<void>;
   readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence());
   /** Receives the server's replies, and undefined when the room is closed. Set by `requestIn`. */
@@ -42,20 +43,22 @@ export class OpenRoom implements Room {
   readonly #parts: RoomParts;
   readonly #source: SyncSource;
   readonly #copyWriter: LocalCopyWriter | undefined;
-  readonly #statusListeners = new Set<(status: Status) => void>();
+  readonly #status = new StatusCell();
+  readonly #unstored = new UnstoredUpdates();
+  readonly #joiner: Joiner;
   readonly #stop: () => void;
   readonly #tabs: Tabs | undefined;
-  #status: Status = {
-    isConnected: false,
-    isStored: false,
-    isKept: false,
-    mayWrite: undefined,
-    error: undefined,
-  };
+  /** `joining`: the page fetches a token, or waits for the reply. `refused`: the server has closed the room. */
+  #phase: "idle" | "joining" | "joined" | "refused" = "idle";
+  /** Stays true while a connected page joins again. */
+  #isConnected = false;
+  #mayWrite: boolean | undefined;
+  #error: Error | undefined;
+  #joinProblem: SyncProblemError | undefined;
+  #presenceProblem: SyncProblemError | undefined;
+  /** Whether the server may still have this room open. */
+  #hasSentJoin = false;
   #resolveLoaded: () => void = () => {};
-  /** Numbers of the last updates sent and stored. Joining again does not reset them, because replies may be late. */
-  #sent = 0;
-  #stored = 0;
   /** Whether the server may lack changes that were not sent, or whose reply was lost. */
   #isBehind = true;
   #isSendScheduled = false;
@@ -68,13 +71,12 @@ export class OpenRoom implements Room {
   #isCopyLoaded = false;
   #isAccessQuery = false;
   /** This page's user, once the server has named it. */
-  #user: User | undefined;
+  user: User | undefined;
   /** Whether the user may not see this document. */
   #isForbidden = false;
   #isClosed = false;
   /** The version at which the room was closed. */
   #closedVersion: string | undefined;
-  #joins = 0;
   readonly #copyLoading: Promise<unknown>;
 
   constructor(parts: RoomParts) {
@@ -85,51 +87,61 @@ export class OpenRoom implements Room {
       this.#resolveLoaded = resolve;
     });
     const { copy, content } = parts;
-    this.#copyWriter = copy && new LocalCopyWriter(copy, content, () => this.#updateSaved());
-    this.#tabs = parts.channel && new Tabs(parts.channel, (update) => this.#receiveUpdate(update, "tab"));
+    this.#copyWriter = copy && new LocalCopyWriter(copy, content, () => this.updateStatus());
+    this.#tabs = parts.channel && new Tabs(parts.channel, (update) => this.#receiveFromTab(update));
     this.#copyLoading =
       copy === undefined ? Promise.resolve() : Promise.race([this.#loadCopy(copy), after(COPY_TIMEOUT_MS)]);
+    this.#joiner = new Joiner({
+      token: parts.token,
+      ready: this.#copyLoading,
+      send: (token) => this.#sendJoin(token),
+      failed: (problem) => {
+        this.#joinProblem = problem;
+        this.#suspend("joining");
+      },
+    });
+    this.updateStatus();
+  }
+
+  get name(): string {
+    return this.#parts.name;
   }
 
   get status(): Status {
+    const { value } = this.#status;
     // Changes made after the room was closed are neither sent nor stored.
     if (this.#closedVersion === undefined || this.#closedVersion === String(this.#source.version()))
-      return this.#status;
-    return { ...this.#status, isStored: false, isKept: false };
+      return value;
+    if (value.isStored || value.isKept) this.#status.value = { ...value, isStored: false, isKept: false };
+    return this.#status.value;
   }
 
   onStatus(listener: (status: Status) => void): () => void {
-    return addListener(this.#statusListeners, listener);
+    return addListener(this.#status.listeners, listener);
   }
 
   /** Joins the document on the server, and asks for missing changes. */
-  async join(): Promise<void> {
-    if (this.#isClosed || this.#status.error !== undefined) return;
-    const { link, number, name, content, token, copy } = this.#parts;
-    const join = ++this.#joins;
-    let ownToken: string;
-    try {
-      [ownToken] = await Promise.all([token(), this.#copyLoading]);
-    } catch {
-      // The program could not fetch a token, for example because the network is not up yet.
-      if (join === this.#joins) this.#joinLater();
-      return;
-    }
-    // In the meantime, the page may have joined again, or the room or the connection may have been closed.
-    if (join !== this.#joins || !link.isOpen || this.#isClosed || this.#status.error !== undefined) return;
-    this.#isAccessQuery = copy?.isWithheld === true;
-    link.send({
-      kind: "join",
-      room: number,
-      document: name,
-      replica: content.replica,
-      token: ownToken,
-      version: this.#isAccessQuery ? ACCESS_QUERY : this.#source.version(),
-    });
+  join(): void {
+    if (this.#isClosed || this.#error !== undefined || !this.#parts.link.isOpen) return;
+    this.#phase = "joining";
+    this.#joiner.start();
+  }
+
+  retry(): void {
+    const code = (this.#error as RefusedError | undefined)?.code;
+    if (this.#isClosed || this.#isConnected || code === "account" || code === "deleted") return;
+    this.#error = undefined;
+    this.#isForbidden = false;
+    this.join();
+    this.#parts.link.wake();
+    this.updateStatus();
   }
 
   disconnected(): void {
-    this.#suspend();
+    this.#joiner.cancel();
+    this.#hasSentJoin = false;
+    this.#joinProblem = undefined;
+    this.#suspend("idle");
     this.serverUnreachable();
   }
 
@@ -141,14 +153,16 @@ export class OpenRoom implements Room {
   }
 
   receive(message: ToPage): void {
-    if (this.#isForbidden) return;
-    if (message.kind === "joined")
+    if (this.#error !== undefined) return;
+    if (message.kind === "joined") {
+      // A refusal may have overtaken a long reply.
+      if (this.#phase === "refused") return;
       if (this.#isAccessQuery) this.#accessGranted();
       else this.#joined(message);
-    else if (message.kind === "update") this.#receiveUpdate(message.update, "server");
+    } else if (message.kind === "update") this.#receiveUpdate(message.update, "server");
     else if (message.kind === "stored") {
-      this.#stored = Math.max(this.#stored, message.number);
-      this.#updateSaved();
+      this.#unstored.stored(message.number);
+      this.updateStatus();
     } else if (message.kind === "present") {
       const { replica, state, user } = message;
       if (replica === "") this.#identified(null);
@@ -163,17 +177,64 @@ export class OpenRoom implements Room {
   }
 
   sendRequest(request: Omit<ToServer & { readonly kind: "request" }, "kind" | "room">): void {
-    this.#parts.link.send({ kind: "request", room: this.#parts.number, ...request });
+    const { link, number: room } = this.#parts;
+    if (!link.isServerEarlier) return link.send({ kind: "request", room, ...request });
+    const reason = "The server is of an earlier release, which answers no requests. Update it.";
+    const reply = {
+      kind: "reply",
+      room,
+      id: request.id,
+      code: "invalid",
+      reason,
+      body: new Uint8Array(),
+    } as const;
+    queueMicrotask(() => this.onReply?.(reply));
   }
 
+  /** Closes the room on the server. The page still keeps its changes in the browser. */
   fail(error: Error): void {
-    this.#setStatus({ isConnected: false, error });
+    this.#error ??= error;
+    this.#joinProblem = undefined;
+    this.#joiner.cancel();
+    this.#leave();
+    this.#suspend("refused");
   }
 
-  /** Called when the browser's store was deleted. `isForGood`: the program has deleted it, and no more copies are kept. */
+  /** Called when the browser's copy may have been deleted. `isForGood`: the program has deleted it, and none is kept any more. */
   storeLost(isForGood: boolean): void {
-    if (isForGood) this.#copyWriter?.stop();
-    else this.#copyWriter?.copyLost();
+    const { copy } = this.#parts;
+    if (isForGood) {
+      copy?.stop();
+      return this.#copyWriter?.stop();
+    }
+    copy?.forgetKeys();
+    this.#copyWriter?.copyLost();
+    // Entries that have survived are read again, so that the whole document replaces them.
+    void (copy?.isWithheld ? Promise.resolve() : this.#loadMore()).then(
+      () => this.#isClosed || this.#copyWriter?.writeAll(),
+    );
+  }
+
+  setPersistent(isPersistent: boolean | undefined): void {
+    this.#status.set({ isPersistent });
+  }
+
+  updateStatus(): void {
+    const { problem } = this.#parts.link;
+    const isRefusal = problem instanceof RefusedError;
+    const isSent = !this.#isSendScheduled;
+    this.#status.set({
+      isConnected: this.#isConnected,
+      isStored: isSent && !this.#isBehind && this.#unstored.isEmpty,
+      isKept: isSent && this.#isCopyLoaded && this.#copyWriter?.isComplete === true,
+      mayWrite: this.#mayWrite,
+      error: this.#error ?? (isRefusal ? problem : undefined),
+      problem:
+        (isRefusal ? undefined : problem) ??
+        this.#joinProblem ??
+        this.#copyWriter?.problem ??
+        this.#presenceProblem,
+    });
   }
 
   [Symbol.dispose](): void {
@@ -182,11 +243,34 @@ export class OpenRoom implements Room {
     this.#isClosed = true;
     this.#closedVersion = String(this.#source.version());
     this.#stop();
+    this.#joiner.cancel();
     this.#copyWriter?.close();
     this.#tabs?.close();
-    this.#parts.link.send({ kind: "leave", room: this.#parts.number });
+    this.#leave();
     this.#parts.closed();
+    this.#isConnected = false;
+    this.#status.value = { ...this.#status.value, isConnected: false };
     this.onReply?.(undefined);
+  }
+
+  #sendJoin(token: string): void {
+    const { link, number, name, content, copy } = this.#parts;
+    // The server closes the connection of a page that joins twice.
+    this.#leave();
+    this.#phase = "joining";
+    this.#isAccessQuery = copy?.isWithheld === true;
+    const version = this.#isAccessQuery ? ACCESS_QUERY : this.#source.version();
+    try {
+      link.send({ kind: "join", room: number, document: name, replica: content.replica, token, version });
+      this.#hasSentJoin = true;
+    } catch (error) {
+      this.fail(new RefusedError("invalid", `The document's name or the token cannot be sent: ${error}`));
+    }
+  }
+
+  #leave(): void {
+    if (this.#hasSentJoin) this.#parts.link.send({ kind: "leave", room: this.#parts.number });
+    this.#hasSentJoin = false;
   }
 
   async #loadCopy(copy: LocalCopy): Promise<void> {
@@ -200,9 +284,9 @@ export class OpenRoom implements Room {
     }
     this.#isCopyLoaded = true;
     if (isIncomplete) this.#copyWriter?.writeAll();
-    this.#updateSaved();
+    this.updateStatus();
     if (!copy.isWithheld) return;
-    if (this.#user !== undefined || this.#status.isConnected) this.#showWithheld(this.#user);
+    if (this.user !== undefined || this.#isConnected) this.#showWithheld(this.user);
     else if (this.#parts.link.isUnreachable) this.#showWithheld(undefined);
     else setTimeout(() => this.serverUnreachable(), COPY_TIMEOUT_MS);
   }
@@ -226,26 +310,25 @@ export class OpenRoom implements Room {
     if (copy?.isOutdated) this.#copyWriter?.writeAll();
     if (updates.length === 0) return;
     // The copy was loaded after joining, so the server may lack some of its changes.
-    if (hasChanged && this.#status.isConnected) this.#markBehind();
+    if (hasChanged && this.#isConnected) this.#markBehind();
     this.#resolveLoaded();
   }
 
   /** Called when the server has let this page open the document. Applies the user's copy, and joins. */
   #accessGranted(): void {
     this.#isAccessQuery = false;
-    this.#showWithheld(this.#user);
-    void this.join();
+    this.#showWithheld(this.user);
+    this.join();
   }
 
   /** Called when the server has named this page's user. */
   #identified(user: User): void {
-    this.#user = user;
+    this.user = user;
     const { copy } = this.#parts;
     if (copy === undefined || copy.isWithheld) return;
     if (!copy.identify(user)) {
       this.#isForbidden = true;
       this.#copyWriter?.stop();
-      this.#parts.link.send({ kind: "leave", room: this.#parts.number });
       const reason = "While offline, this page showed another user's copy of the document. Reload the page.";
       return this.fail(new RefusedError("account", reason));
     }
@@ -259,28 +342,36 @@ export class OpenRoom implements Room {
     // Tabs lack each other's earlier changes, so this tab sends the whole document if it has written anything.
     const written = this.#hasWritten ? encodeAll(this.#parts.content) : undefined;
     if (written !== undefined) this.#tabs.send(written);
-    this.#parts.copy?.load().then(
-      (updates) => this.#isClosed || this.#applyStored(updates),
-      () => {},
-    );
+    void this.#loadMore();
+  }
+
+  async #loadMore(): Promise<void> {
+    const updates = await this.#parts.copy?.load().catch(() => undefined);
+    if (updates !== undefined && !this.#isClosed) this.#applyStored(updates);
   }
 
   #joined({ mayWrite, version, update }: ToPage & { readonly kind: "joined" }): void {
     this.#parts.link.resetBackoff();
     const applied = update.length > 0 ? this.#receiveUpdate(update, "server") : "known";
+    // A listener may have closed the room.
+    if (this.#error !== undefined || this.#isClosed) return;
     const isApplied = applied !== "pending" || this.#hasRejoined;
     this.#hasRejoined = applied === "pending";
     // Joining again makes the server send the changes in a form that can be applied.
-    if (!isApplied) return this.#rejoin();
+    if (!isApplied) return this.join();
     this.#send();
-    this.#setStatus({ isConnected: true, mayWrite });
-    this.#stored = this.#sent;
+    this.#joiner.succeeded();
+    this.#phase = "joined";
+    this.#isConnected = true;
+    this.#mayWrite = mayWrite;
+    this.#joinProblem = undefined;
+    this.#unstored.clear();
     this.#isBehind = !mayWrite && !this.#includesLocalChanges(version);
     // Sends changes that were made offline, in this tab or in another tab.
     const missing = mayWrite ? this.#source.since(version) : undefined;
     if (missing !== undefined) this.#write(missing);
     this.#sendPresence();
-    this.#updateSaved();
+    this.updateStatus();
     this.#resolveLoaded();
   }
 
@@ -297,7 +388,7 @@ export class OpenRoom implements Room {
   #scheduleSend(): void {
     if (this.#isSendScheduled) return;
     this.#isSendScheduled = true;
-    this.#updateSaved();
+    this.updateStatus();
     queueMicrotask(() => this.#send());
   }
 
@@ -318,11 +409,17 @@ export class OpenRoom implements Room {
   }
 
   #write(update: Uint8Array): void {
-    if (this.#status.isConnected && this.#status.mayWrite) {
-      this.#sent++;
-      this.#parts.link.send({ kind: "update", room: this.#parts.number, number: this.#sent, update });
+    // While the page joins again, its rights are unknown.
+    if (this.#phase === "joined" && this.#mayWrite) {
+      const number = this.#unstored.add(update);
+      this.#parts.link.send({ kind: "update", room: this.#parts.number, number, update });
     } else this.#isBehind = true;
-    this.#updateSaved();
+    this.updateStatus();
+  }
+
+  #receiveFromTab(update: Uint8Array): void {
+    // A page that may only read could never learn that the change is stored. It gets the change from the server instead.
+    if (!this.#isForbidden && (!this.#isConnected || this.#mayWrite)) this.#receiveUpdate(update, "tab");
   }
 
   /** Applies an update from others. Also stores and forwards it: the tab that made the change may have been closed. */
@@ -338,24 +435,33 @@ export class OpenRoom implements Room {
       this.#isTabUpdatePending = this.#source.pendingBytes > 0 && this.#isTabUpdatePending;
     } else this.#copyWriter?.add(update);
     if (from === "tab") this.#write(update);
+    else this.updateStatus();
     return applied;
   }
 
   #apply(update: Uint8Array): Applied {
+    const { content } = this.#parts;
     try {
-      const { applied, held } = this.#parts.content.apply(update);
+      const { applied, held } = content.apply(update);
       if (held > 0) this.#scheduleRejoin();
       return applied > 0 ? "changed" : held > 0 ? "pending" : "known";
     } catch (error) {
-      this.fail(error as Error);
-      return "rejected";
+      try {
+        // An invalid update throws again. A valid one has been applied, and the error came from a listener.
+        content.apply(update);
+      } catch {
+        this.fail(error as Error);
+        return "rejected";
+      }
+      reportListenerError(error);
+      return "changed";
     }
   }
 
   /** Called when the server may lack unknown changes. Joining again shows which changes are missing. */
   #markBehind(): void {
     this.#isBehind = true;
-    this.#updateSaved();
+    this.updateStatus();
     this.#scheduleRejoin();
   }
 
@@ -365,67 +471,55 @@ export class OpenRoom implements Room {
     this.#isRejoinScheduled = true;
     setTimeout(() => {
       this.#isRejoinScheduled = false;
-      if (this.#isClosed || !this.#parts.link.isOpen) return;
-      if (this.#source.pendingBytes > 0 || (this.#isBehind && this.#status.isConnected)) this.#rejoin();
+      const isNeeded = this.#source.pendingBytes > 0 || this.#isBehind;
+      if (this.#isClosed || !isNeeded || this.#phase === "refused") return;
+      // The missing changes may be in a long message that is still arriving.
+      if (this.#phase === "joining" || this.#parts.link.isReceiving) this.#scheduleRejoin();
+      else this.join();
     }, REJOIN_MS);
-  }
-
-  #rejoin(): void {
-    this.#parts.link.send({ kind: "leave", room: this.#parts.number });
-    void this.join();
   }
 
   #refused({ isFinal, code, reason }: ToPage & { readonly kind: "refused" }): void {
     // Servers of earlier versions reject an access query.
     if (this.#isAccessQuery && code === "invalid") return this.#accessGranted();
-    this.#suspend();
-    if (isFinal) {
-      this.#isForbidden = code === "forbidden";
-      this.#showWithheld(this.#user);
-      this.fail(new RefusedError(code, reason));
-    } else this.#joinLater();
-  }
-
-  /** Joins later, unless the page has joined in the meantime. The server rejects a page that joins twice. */
-  #joinLater(): void {
-    const joins = this.#joins;
-    setTimeout(() => joins === this.#joins && void this.join(), UNAVAILABLE_RETRY_MS * (0.5 + Math.random()));
+    // They also close the room because of a large presence state. The page joins again without that state.
+    const presenceMax = /presence state may have at most (\d+)/.exec(code === "too-large" ? reason : "")?.[1];
+    if (presenceMax !== undefined) this.#parts.link.presenceBytesMax = Number(presenceMax);
+    if (!isFinal || presenceMax !== undefined) {
+      const isUnavailable = code === "unavailable";
+      this.#joiner.startLater(!isUnavailable);
+      this.#joinProblem = isUnavailable ? new SyncProblemError(code, reason) : undefined;
+      return this.#suspend("refused");
+    }
+    this.#isForbidden = code === "forbidden" || code === "deleted";
+    if (this.#isForbidden) this.#mayWrite = false;
+    this.#isBehind ||= code === "deleted";
+    this.#isConnected = false;
+    this.#error = new RefusedError(code, reason);
+    // If this fails, the next page that opens the document deletes the copy.
+    if (code === "deleted") this.#parts.copy?.delete().catch(() => {});
+    this.fail(this.#error);
+    this.#showWithheld(this.user);
   }
 
   /** Called when the document becomes unavailable. */
-  #suspend(): void {
-    this.#isBehind ||= this.#sent !== this.#stored;
-    this.#setStatus({ isConnected: false });
-    this.#updateSaved();
+  #suspend(phase: "idle" | "joining" | "refused"): void {
+    this.#phase = phase;
+    this.#isConnected = false;
+    this.#isBehind ||= !this.#unstored.isEmpty;
+    this.updateStatus();
     this.others.clear();
   }
 
   #sendPresence(): void {
-    const { own: state } = this.others;
-    if (this.#status.isConnected && state !== "")
-      this.#parts.link.send({ kind: "present", room: this.#parts.number, state });
-  }
-
-  #updateSaved(): void {
-    this.#setStatus({
-      isStored: !this.#isSendScheduled && !this.#isBehind && this.#stored === this.#sent,
-      isKept: !this.#isSendScheduled && this.#isCopyLoaded && this.#copyWriter?.isComplete === true,
-    });
-  }
-
-  #setStatus(change: Partial<Status>): void {
-    const next = { ...this.#status, ...change };
-    if (Object.entries(next).every(([name, value]) => this.#status[name as keyof Status] === value)) return;
-    this.#status = next;
-    for (const listener of this.#statusListeners)
-      try {
-        listener(next);
-      } catch (error) {
-        // Reports the error as an uncaught error. The room and the other listeners are not affected.
-        queueMicrotask(() => {
-          throw error;
-        });
-      }
+    const { link, number } = this.#parts;
+    const { own } = this.others;
+    if (!this.#isConnected) return;
+    const max = link.presenceBytesMax ?? own.length;
+    const reason = `The presence state is not shared: the server's presenceBytesMax allows ${max} characters of JSON.`;
+    this.#presenceProblem = own.length > max ? new SyncProblemError("presence-too-large", reason) : undefined;
+    if (own !== "") link.send({ kind: "present", room: number, state: own.length > max ? "" : own });
+    this.updateStatus();
   }
 }
 

@@ -1,5 +1,6 @@
 import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
 import { DocumentDeletedError } from "../errors.ts";
+import { POLICY } from "../wire/handshake.ts";
 import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
 import type { Documents } from "./documents.ts";
@@ -30,9 +31,11 @@ export interface ConnectionSettings {
   readonly timeoutMs: number;
 }
 
-/** WebSocket close codes: the page has violated the protocol, or the server restarts. */
-const POLICY = 1008;
+/** WebSocket close code: the server restarts. */
 const RESTART = 1012;
+/** Number of pings within `timeoutMs`. Proxies close connections on which the server is silent, nginx after 60 s. */
+const PINGS = 3;
+const AUTHORIZE_TIMEOUT_MS = 15_000;
 
 /** A document on this connection; `open` is undefined while it is being opened. */
 interface Room {
@@ -56,20 +59,31 @@ export class Connection {
   /** Rooms that were sent discarded history, and have not joined again since. */
   readonly #sentHistory = new Set<number>();
   #cancelTimeout: (() => void) | undefined;
-  #isAlive = false;
+  /** Number of pings since the page's last sign of life. */
+  #unanswered = 0;
   #isClosed = false;
 
   constructor(socket: Socket, settings: ConnectionSettings) {
     this.#socket = socket;
     this.#settings = settings;
-    this.#inbox = new Inbox(settings.messageBytesMax);
+    this.#inbox = new Inbox(settings.messageBytesMax, (start, bytes) => this.#tooLarge(start, bytes));
     this.#outbox = new Outbox(socket, settings.later);
     this.#scheduleTimeout();
   }
 
+  /** Only for pages that have offered a subprotocol. */
+  sendLimits(): void {
+    this.#send({ kind: "limits", presenceBytesMax: this.#settings.presenceBytesMax });
+  }
+
+  /** Called when the browser has answered a ping frame. A hidden page may run no timers, and so send no pings of its own. */
+  markAlive(): void {
+    this.#unanswered = 0;
+  }
+
   receive(bytes: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#isAlive = true;
+    this.markAlive();
     try {
       const whole = this.#inbox.receive(bytes);
       if (whole !== undefined) this.#handle(pageMessages.decode(whole));
@@ -103,7 +117,7 @@ export class Connection {
       const { document, token, granted } = room;
       if (!isSelected(document, granted?.user)) continue;
       // A call of `authorize` that is still running may have read the old rights.
-      const current = granted && (await this.#settings.authorize(document, token).catch(() => undefined));
+      const current = granted && (await this.#authorize(document, token).catch(() => undefined));
       const isSame = current && current.mayWrite === granted.mayWrite && current.user === granted.user;
       if (!isSame && this.#rooms.get(number) === room) this.#endGrant(number);
     }
@@ -149,30 +163,65 @@ export class Connection {
       const open = this.#rooms.get(message.room)?.open;
       if (open === undefined) return;
       if (message.kind === "update") void this.#write(message, open);
-      else if (message.state.length > this.#settings.presenceBytesMax)
-        this.#refuse(
-          message.room,
-          true,
-          "too-large",
-          `A page's presence state may have at most ${this.#settings.presenceBytesMax} characters.`,
-        );
-      else open.shared.setMemberPresence(open.member, message.state);
+      else {
+        // A state that is too large removes the previous one, which is outdated. The document stays open.
+        const fits = message.state.length <= this.#settings.presenceBytesMax;
+        open.shared.setMemberPresence(open.member, fits ? message.state : "");
+      }
     }
+  }
+
+  /** Rejects only what a message beyond the limit belongs to: a presence state, a request or a room. */
+  #tooLarge(start: Uint8Array, bytes: number): void {
+    const { kind, room, id = 0 } = pageMessages.decodeStart(start);
+    const what =
+      kind === "join"
+        ? "The name, token and version have"
+        : kind === "update"
+          ? "The changes have"
+          : "The request has";
+    const reason = `${what} ${bytes} bytes. The server's messageBytesMax allows ${this.#settings.messageBytesMax}.`;
+    if (kind === "present") this.#handle({ kind, room, state: "" });
+    else if (kind === "request")
+      this.#send({ kind: "reply", room, id, code: "too-large", reason, body: new Uint8Array() });
+    else this.#refuse(room, true, "too-large", reason);
+  }
+
+  /** Rejects with a plain error if the program's `authorize` throws or hangs, so that the page tries again. */
+  #authorize(document: string, token: string): Promise<AccessRights | undefined> {
+    const { authorize, later } = this.#settings;
+    return new Promise((resolve, reject) => {
+      const cancel = later(AUTHORIZE_TIMEOUT_MS, () =>
+        reject(new Error(`authorize has not answered within ${AUTHORIZE_TIMEOUT_MS} ms.`)),
+      );
+      authorize(document, token)
+        .then(resolve, (cause) =>
+          reject(
+            new Error(`authorize has thrown ${cause instanceof Error ? cause : typeof cause}`, { cause }),
+          ),
+        )
+        .finally(cancel);
+    });
   }
 
   async #join(message: ToServer & { readonly kind: "join" }): Promise<void> {
     const { room, document, replica, token, version } = message;
-    const { documents, authorize, roomsMax } = this.#settings;
+    const { documents, roomsMax } = this.#settings;
     if (this.#rooms.has(room)) return this.close(POLICY, "This room is already open.");
     if (this.#rooms.size >= roomsMax)
-      return this.#refuse(room, true, "limit", `A page may have at most ${roomsMax} documents open.`);
+      return this.#refuse(
+        room,
+        true,
+        "limit",
+        `A page may have at most ${roomsMax} documents open (roomsMax).`,
+      );
     const nameFault = faultOfName(document);
     if (nameFault !== undefined) return this.#refuse(room, true, "invalid", nameFault);
     const opening: Room = { document, token };
     this.#rooms.set(room, opening);
     const isOpen = (): boolean => this.#rooms.get(room) === opening;
     try {
-      const granted = await authorize(document, token);
+      const granted = await this.#authorize(document, token);
       if (!isOpen()) return;
       if (granted === undefined)
         return this.#refuse(room, true, "forbidden", `This page may not open ${document}.`);
@@ -291,11 +340,11 @@ export class Connection {
     if (!this.#isClosed) this.#outbox.send(serverMessages.encode(message));
   }
 
-  /** Closes the connection of a page that has stopped sending pings. */
+  /** Pings the page, and closes the connection if the page has been silent for `timeoutMs`. */
   #scheduleTimeout(): void {
-    this.#cancelTimeout = this.#settings.later(this.#settings.timeoutMs, () => {
-      if (!this.#isAlive) return this.close();
-      this.#isAlive = false;
+    this.#cancelTimeout = this.#settings.later(this.#settings.timeoutMs / PINGS, () => {
+      if (this.#unanswered++ === PINGS) return this.close();
+      this.#socket.ping?.();
       this.#scheduleTimeout();
     });
   }

@@ -39,7 +39,7 @@ export type ToPage =
       readonly update: Uint8Array;
     }
   | { readonly kind: "update"; readonly room: number; readonly update: Uint8Array }
-  /** The page's updates up to this number are on disk. */
+  /** The update with this number is on disk, as are those that arrived before it. */
   | { readonly kind: "stored"; readonly room: number; readonly number: number }
   /**
    * The presence state of a page; empty when the page has left. A message with the receiver's own replica id names the
@@ -62,6 +62,8 @@ export type ToPage =
       readonly reason: string;
     }
   | { readonly kind: "pong" }
+  /** The first message to a page that has offered a subprotocol. Earlier clients offer none, and cannot read it. */
+  | { readonly kind: "limits"; readonly presenceBytesMax: number }
   /** The answer to a request. `code` and `reason` are empty unless the request has failed. */
   | {
       readonly kind: "reply";
@@ -116,13 +118,22 @@ const toPage: Shapes<ToPage> = {
   present: [4, { room: uint, replica: text, state: text, user: text }],
   refused: [5, { room: uint, isFinal: flag, code: text, reason: text }],
   pong: [6, {}],
+  limits: [20, { presenceBytesMax: uint }],
   reply: [7, { room: uint, id: uint, code: text, reason: text, body: rest }],
 };
+
+export interface MessageStart<Message> {
+  readonly kind: Message extends { readonly kind: infer Kind } ? Kind : never;
+  readonly room: number;
+  readonly id?: number;
+}
 
 export interface Wire<Message> {
   encode(message: Message): Uint8Array;
   /** Throws CorruptBytesError. */
   decode(bytes: Uint8Array): Message;
+  /** Reads the kind, and the numbers that follow it, from the first part of a long message. Throws CorruptBytesError. */
+  decodeStart(bytes: Uint8Array): MessageStart<Message>;
 }
 
 function wire<Message extends { readonly kind: string }>(shapes: Shapes<Message>): Wire<Message> {
@@ -148,6 +159,17 @@ function wire<Message extends { readonly kind: string }>(shapes: Shapes<Message>
       for (const [name, field] of fields) message[name] = field.read(reader);
       reader.finish();
       return message as Message;
+    },
+    decodeStart(bytes) {
+      const reader = new Reader(bytes);
+      const [kind, fields = []] = kinds.get(reader.byte()) ?? [];
+      const start: Record<string, unknown> = { kind };
+      for (const [name, field] of fields) {
+        if (field !== uint) break;
+        start[name] = reader.uint();
+      }
+      if (start.room === undefined) throw new CorruptBytesError("they are not a message for a room");
+      return start as unknown as MessageStart<Message>;
     },
   };
 }

@@ -6,6 +6,8 @@ export interface Socket {
   /** Number of bytes in the socket's send buffer. */
   readonly bufferedBytes: number;
   close(code?: number, reason?: string): void;
+  /** Sends a ping frame, which browsers answer without running the page's code. */
+  ping?(): void;
 }
 
 /** Calls `run` after `ms` milliseconds; returns a function that cancels it. */
@@ -14,7 +16,7 @@ export type Later = (ms: number, run: () => void) => () => void;
 /** First byte of a part. Whole messages begin with their kind. */
 const PART = 0xff;
 /** Longer messages are sent in parts, so that short ones can overtake them. */
-const PART_BYTES = 1 << 16;
+export const PART_BYTES: number = 1 << 16;
 /** How often to check whether the socket has room for the next part. */
 const POLL_MS = 10;
 
@@ -97,29 +99,39 @@ export class Outbox {
 /** Reassembles messages that an outbox has sent in parts. */
 export class Inbox {
   readonly #bytesMax: number;
+  readonly #tooLarge: ((start: Uint8Array, bytes: number) => void) | undefined;
   #number = 0;
   #length = 0;
   #parts: Uint8Array[] = [];
   #bytes = 0;
 
-  constructor(bytesMax: number) {
+  /** A message beyond `bytesMax` is discarded. `tooLarge` gets its start and length; without `tooLarge`, `receive` throws. */
+  constructor(bytesMax: number, tooLarge?: (start: Uint8Array, bytes: number) => void) {
     this.#bytesMax = bytesMax;
+    this.#tooLarge = tooLarge;
+  }
+
+  /** Whether parts of a message are still to come. */
+  get isReceiving(): boolean {
+    return this.#bytes > 0;
   }
 
   /** Returns a whole message once its last part has arrived. Throws CorruptBytesError if parts are missing or mixed. */
   receive(bytes: Uint8Array): Uint8Array | undefined {
-    if (bytes[0] !== PART) return bytes;
+    if (bytes[0] !== PART) return bytes.length > this.#bytesMax ? this.#discard(bytes, bytes.length) : bytes;
     const reader = new Reader(bytes, 1);
     const [number, length] = [reader.uint(), reader.uint()];
-    if (this.#parts.length === 0) [this.#number, this.#length] = [number, length];
+    const isFirst = this.#bytes === 0;
+    if (isFirst) [this.#number, this.#length] = [number, length];
     const part = reader.raw(reader.left);
     this.#bytes += part.length;
     const fits =
       number === this.#number && length === this.#length && this.#bytes <= length && part.length > 0;
-    if (!fits || length > this.#bytesMax)
-      throw new CorruptBytesError(
-        length > this.#bytesMax ? `a message has ${length} bytes` : "a part is missing",
-      );
+    if (!fits) throw new CorruptBytesError("a part is missing");
+    if (length > this.#bytesMax) {
+      if (this.#bytes === length) this.#bytes = 0;
+      return isFirst ? this.#discard(part, length) : undefined;
+    }
     this.#parts.push(part);
     if (this.#bytes < length) return undefined;
     const message = new Uint8Array(length);
@@ -130,5 +142,10 @@ export class Inbox {
     }
     [this.#parts, this.#bytes] = [[], 0];
     return message;
+  }
+
+  #discard(start: Uint8Array, bytes: number): undefined {
+    if (this.#tooLarge === undefined) throw new CorruptBytesError(`a message has ${bytes} bytes`);
+    this.#tooLarge(start, bytes);
   }
 }

@@ -1,0 +1,47 @@
+import type { Status } from "./interface.ts";
+
+export function addListener<Listener>(listeners: Set<Listener>, listener: Listener): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+/** Reports an error of the program's listener as an uncaught error. Rooms and other listeners are not affected. */
+export function reportListenerError(error: unknown): void {
+  queueMicrotask(() => {
+    throw error;
+  });
+}
+
+export function notify<Listener>(listeners: Set<Listener>, call: (listener: Listener) => void): void {
+  for (const listener of listeners)
+    try {
+      call(listener);
+    } catch (error) {
+      reportListenerError(error);
+    }
+}
+
+/** Errors are compared by their messages, so that a repeated failure is reported once. */
+const comparable = (value: unknown): unknown => (value instanceof Error ? value.message : value);
+
+/** A room's status and its listeners. */
+export class StatusCell {
+  value: Status = {
+    isConnected: false,
+    isStored: false,
+    isKept: false,
+    mayWrite: undefined,
+    error: undefined,
+  };
+  readonly listeners: Set<(status: Status) => void> = new Set();
+
+  set(change: Partial<Status>): void {
+    const isSame = Object.entries(change).every(
+      ([name, value]) => comparable(this.value[name as keyof Status]) === comparable(value),
+    );
+    if (isSame) return;
+    this.value = { ...this.value, ...change };
+    // A listener may change the status. The remaining listeners must not get the outdated one after the new one.
+    notify(this.listeners, (listener) => listener(this.value));
+  }
+}

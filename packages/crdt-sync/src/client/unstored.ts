@@ -1,0 +1,32 @@
+import { PART_BYTES } from "../wire/outbox.ts";
+
+/** The updates that a room has sent, and that the server has not reported as stored. */
+export class UnstoredUpdates {
+  /** Whether each update is long, by its number. */
+  readonly #isLong = new Map<number, boolean>();
+  /** Joining again does not reset the numbers, because replies may be late. */
+  #last = 0;
+
+  get isEmpty(): boolean {
+    return this.#isLong.size === 0;
+  }
+
+  /** Returns the number for an update. */
+  add(update: Uint8Array): number {
+    // The message's other fields also count towards the size at which it is sent in parts.
+    this.#isLong.set(++this.#last, update.length > PART_BYTES - 32);
+    return this.#last;
+  }
+
+  /** A reply also covers earlier updates, except long ones: a short update may have overtaken them. */
+  stored(number: number): void {
+    for (const [earlier, isLong] of this.#isLong) {
+      if (earlier > number) return;
+      if (earlier === number || !isLong) this.#isLong.delete(earlier);
+    }
+  }
+
+  clear(): void {
+    this.#isLong.clear();
+  }
+}
