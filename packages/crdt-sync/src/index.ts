@@ -1,5 +1,7 @@
+export type { ServerAttachments } from "./attachments/server.ts";
 export type { Content } from "./content.ts";
 export { DocumentCopyError, DocumentDeletedError, DocumentsFullError, RequestError } from "./errors.ts";
-export type { Grant, ListOptions, ServeOptions, Visit } from "./options.ts";
+export type { DocumentChange, Grant, ListOptions, ServeOptions, Visit } from "./options.ts";
 export type { DocumentInfo, DocumentsPage, ExportedDocument } from "./server/inventory.ts";
+export type { PageSelection } from "./server/peer-calls.ts";
 export { type DocumentServer, serveDocuments } from "./server/serve.ts";

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Schema } from "@coterie/crdt";
 import { type Chosen, chooseOptions, OptionError, type OptionTable, type Wait } from "@coterie/node-kit";
+import type { Content } from "./content.ts";
 
 /** A page's request to open a document, as passed to `authorize`. */
 export interface Visit {
@@ -18,6 +19,19 @@ export interface Grant {
   readonly user?: string;
   /** How long the rights hold, for example until the token expires. The page then brings a new token. Default: no limit. */
   readonly expiresInMs?: number;
+}
+
+/** Passed to `onChange`. */
+export interface DocumentChange {
+  readonly document: string;
+  /** The current content. Pages go on changing it, so read what you need before the first `await`. */
+  readonly content: Content;
+  /** The users whose pages on this server have made the changes. Empty for changes from before a restart. */
+  readonly users: readonly string[];
+  /** False if all changes came from other servers. */
+  readonly isLocal: boolean;
+  /** Aborted after 60 seconds, and when the server stops. */
+  readonly signal: AbortSignal;
 }
 
 /** Options of `serveDocuments`. Durations in milliseconds, sizes in bytes. */
@@ -48,7 +62,17 @@ export interface ServeOptions {
    * (never).
    */
   readonly forgetAfter?: number;
-  /** Maximum number of open documents. Default: 10,000. */
+  /** Called after a document has changed, for example to index it. A call that throws is repeated. Default: none. */
+  readonly onChange?: (change: DocumentChange) => unknown;
+  /** `onChange` is called when a document has not changed for this long. Default: 2,000. */
+  readonly debounceMs?: number;
+  /** `onChange` is called after this time even if the changes go on. Default: 10,000. */
+  readonly debounceMsMax?: number;
+  /** Maximum size of one attachment. Default: 33,554,432. */
+  readonly attachmentBytesMax?: number;
+  /** Maximum size of all attachments of one document. With 0, documents accept no attachments. Default: 1,073,741,824. */
+  readonly attachmentsBytesMax?: number;
+  /** Maximum number of open documents. Documents that are not in use are closed to make room. Default: 100,000. */
   readonly openMax?: number;
   /** Maximum number of documents that one page may have open. Default: 1,000. */
   readonly roomsMax?: number;
@@ -81,7 +105,12 @@ export const serveTable: OptionTable<ServeOptions> = {
   keepAll: { default: false },
   idleMs: { default: 10_000 },
   forgetAfter: { default: 0, min: 0, whole: true },
-  openMax: { default: 10_000, whole: true },
+  onChange: { default: () => {} },
+  debounceMs: { default: 2_000, min: 0 },
+  debounceMsMax: { default: 10_000, min: 0 },
+  attachmentBytesMax: { default: 33_554_432, max: 134_217_728, whole: true },
+  attachmentsBytesMax: { default: 1_073_741_824, min: 0, whole: true },
+  openMax: { default: 100_000, whole: true },
   roomsMax: { default: 1_000, whole: true },
   messageBytesMax: { default: 67_108_864, min: 1_024, whole: true },
   outboxBytesMax: { default: 1_048_576, whole: true },

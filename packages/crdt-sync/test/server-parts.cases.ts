@@ -46,7 +46,7 @@ test("a list has more documents than are read at a time, and an import needs a n
     await t.throwsAsync(inventory.import(invalid), { name: "OptionError" });
   await inventory.import({ name: "ä".repeat(60), bytes });
   bytes.fill(0);
-  t.deepEqual(merged, [["ä".repeat(60), Uint8Array.of(1)]]);
+  t.deepEqual(merged, [["ä".repeat(60), Uint8Array.of(1), true]]);
 });
 
 test("a store knows which documents are unsaved, the oldest first, and has everything after a restart", async (t) => {
@@ -54,13 +54,16 @@ test("a store knows which documents are unsaved, the oldest first, and has every
   const store = await DocumentStore.open(disk);
   for (const [i, name] of ["a", "B", "c", "a"].entries()) await store.append(name, Uint8Array.of(i));
   t.deepEqual(
-    [store.unsaved, store.unsavedBytes("a"), await store.summary("a")],
-    [["a", "B", "c"], 2, { bytes: 0 }],
+    [store.unsaved.oldest.name, store.unsaved.bytes("a"), await store.summary("a")],
+    ["a", 2, { bytes: 0 }],
   );
   await Promise.all([store.save("a", Uint8Array.of(9, 9), "digest"), store.append("a", Uint8Array.of(4))]);
   await store.save("c", Uint8Array.of(8), "");
   for (const changes of [10, 9]) await store.saveHistory("a", changes, Uint8Array.of(changes));
-  t.deepEqual([store.unsaved, store.unsavedBytes("a")], [["B", "a"], 1]);
+  t.deepEqual(
+    [store.unsaved.oldest.name, store.unsaved.names, store.unsaved.bytes("a")],
+    ["B", ["a", "B"], 1],
+  );
   await store[Symbol.asyncDispose]();
   await t.throwsAsync(store.append("a", Uint8Array.of(5)), { code: "JOURNAL_CLOSED" });
   await using again = await DocumentStore.open(disk);

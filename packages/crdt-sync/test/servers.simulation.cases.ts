@@ -125,3 +125,139 @@ test("exported texts and documents can be imported, even twice or without their 
   );
   t.deepEqual(await ask("n2", names), ["likes", "text"]);
 });
+
+test("a server that was away has the newest changes before it shows a document", async (t) => {
+  const cluster = await start({}, 2);
+  const { ask, world } = cluster;
+  cluster.peers = ["n1", "n2"];
+  await ask("n1", write("d", "old"));
+  t.is(await ask("n2", read("d")), "old");
+  await ask("n1", write("d", " new"));
+  await world.runFor(1_500);
+  t.is(await ask("n2", read("d")), "old new", "the document was still open");
+  await world.runFor(20_000);
+  await ask("n1", write("d", " newer"));
+  t.is(await ask("n2", read("d")), "old new newer", "the document was closed");
+});
+
+test("a new server waits for a first answer of its peers before it calls a document empty", async (t) => {
+  const cluster = await start({}, 2);
+  const { ask, world, restart } = cluster;
+  await ask("n1", write("d", "agenda"));
+  await world.runFor(1_000);
+  cluster.peers = ["n1", "n2"];
+  world.crash("n1");
+  let found = null;
+  world.on("n2", (server) => read("d")(server).then((text) => (found = text)));
+  await world.runFor(5_000);
+  t.is(found, null);
+  await restart("n1");
+  await world.until(() => found !== null, 20_000);
+  t.is(found, "agenda");
+});
+
+test("a deleted document stays deleted: after restarts, on a server that was down, and in backups", async (t) => {
+  const cluster = await start({ keepAll: true });
+  const { ask, world, restart } = cluster;
+  cluster.peers = ["n1", "n2", "n3"];
+  for (const name of ["gone", "kept"]) await ask("n1", write(name, `words of ${name}`));
+  await ask("n1", (server) => server.attachments.put("gone", new Uint8Array([1, 2, 3])));
+  await world.runFor(20_000);
+  await ask("n1", write("gone", " only in the journal"));
+  const before = await ask("n1", exported);
+  world.crash("n3");
+  await ask("n1", (server) => server.delete("gone"));
+  t.deepEqual(await ask("n2", names), ["kept"]);
+  await restart("n1");
+  await t.throwsAsync(ask("n1", read("gone")), { code: "SYNC_DOCUMENT_DELETED" });
+  const old = before.find(({ name }) => name === "gone");
+  await t.throwsAsync(
+    ask("n1", (server) => server.import(old)),
+    { code: "SYNC_DOCUMENT_DELETED" },
+  );
+  await restart("n3");
+  await world.runFor(12_000);
+  for (const id of cluster.peers) {
+    t.like(await ask(id, (server) => server.list()), { documents: [{ name: "kept" }], total: 1 });
+    const entries = await ask(id, exported);
+    t.deepEqual(
+      entries.map(({ isInternal }) => isInternal),
+      [true, undefined],
+      "a tombstone and one document",
+    );
+  }
+});
+
+test("a server that missed a deletion learns of it when it opens the document", async (t) => {
+  const cluster = await start({}, 2);
+  const { ask } = cluster;
+  cluster.peers = ["n1", "n2"];
+  await ask("n1", write("d", "words"));
+  await ask("n2", read("d"));
+  await cluster.world.runFor(20_000);
+  cluster.peers = [];
+  await ask("n1", (server) => server.delete("d"));
+  cluster.peers = ["n1", "n2"];
+  await t.throwsAsync(ask("n2", read("d")), { code: "SYNC_DOCUMENT_DELETED" });
+  t.deepEqual(await ask("n2", names), []);
+});
+
+test("a copy has the content and the attachments, and changes on its own", async (t) => {
+  const { ask, restart } = await start({}, 1);
+  await ask("n1", write("a", "words"));
+  const id = await ask("n1", (server) => server.attachments.put("a", new Uint8Array([7])));
+  await ask("n1", (server) => server.copy("a", "b"));
+  await restart("n1");
+  await ask("n1", write("b", "!"));
+  t.deepEqual([await ask("n1", read("a")), await ask("n1", read("b"))], ["words", "words!"]);
+  await t.throwsAsync(
+    ask("n1", (server) => server.copy("a", "b")),
+    { message: /b exists/ },
+  );
+  await t.throwsAsync(
+    ask("n1", (server) => server.copy("x", "y")),
+    { message: /x does not exist/ },
+  );
+  await ask("n1", (server) => server.attachments.delete("a", id));
+  t.deepEqual(await ask("n1", (server) => server.attachments.list("a")), []);
+  t.deepEqual(await ask("n1", (server) => server.attachments.get("b", id)), new Uint8Array([7]));
+});
+
+test("a job may use more documents than may be open, in turn or all at once", async (t) => {
+  const { ask } = await start({ openMax: 5 }, 1);
+  const all = Array.from({ length: 60 }, (_, i) => `d${i}`);
+  await ask("n1", async (server) => {
+    for (const name of all) await write(name, name)(server);
+  });
+  t.deepEqual(await ask("n1", (server) => Promise.all(all.map((name) => read(name)(server)))), all);
+  t.true((await ask("n1", (server) => server.metrics().documents)) <= 5);
+});
+
+test("onChange waits for a pause, is repeated after an error, and is called after a restart", async (t) => {
+  const calls = [];
+  let isDown = false;
+  const onChange = ({ document, content }) => {
+    if (isDown) throw new Error("The index is down.");
+    calls.push(`${document}: ${content}`);
+  };
+  const { ask, world, restart } = await start({ onChange, idleMs: 100 }, 1);
+  for (let i = 0; i < 15; i++) await ask("n1", write("d", "x")).then(() => world.runFor(900));
+  t.deepEqual(calls, [`d: ${"x".repeat(12)}`], "debounceMsMax");
+  await world.runFor(3_000);
+  t.deepEqual(calls.splice(0).slice(1), [`d: ${"x".repeat(15)}`]);
+
+  isDown = true;
+  await ask("n1", write("e", "1"));
+  await world.runFor(5_000);
+  isDown = false;
+  await world.runFor(10_000);
+  t.deepEqual(calls.splice(0), ["e: 1"]);
+
+  // The document is saved and closed before the process ends.
+  await ask("n1", write("f", "2"));
+  await world.runFor(1_000);
+  t.deepEqual(calls, []);
+  await restart("n1");
+  await world.runFor(3_000);
+  t.true(calls.includes("f: 2"));
+});

@@ -1,4 +1,5 @@
 import type { Document, Schema } from "@coterie/crdt";
+import { DocumentDeletedError } from "../errors.ts";
 import type { Documents } from "./documents.ts";
 import { companionName } from "./names.ts";
 
@@ -27,12 +28,24 @@ export class Companions<S extends Schema> {
     { key = "", askPeers = false }: { readonly key?: string; readonly askPeers?: boolean } = {},
   ): Promise<T> {
     const name = companionName(document, this.#kind, key);
+    if (this.#documents.isDeleted(document)) throw new DocumentDeletedError(document);
     if (askPeers) await this.#documents.fetch(name);
     return this.#documents.visit(name, async (shared) => {
       const result = await act(shared.content as Document<S>);
       await shared.whenStored();
       return result;
     });
+  }
+
+  /** The keys of a document's items on this server. */
+  keys(document: string): readonly string[] {
+    const prefix = companionName(document, this.#kind);
+    return this.#documents.catalog.withPrefix(prefix).map((name) => name.slice(prefix.length));
+  }
+
+  /** The size of an item on disk. */
+  async bytes(document: string, key = ""): Promise<number> {
+    return (await this.#documents.describe(companionName(document, this.#kind, key))).bytes;
   }
 
   /** Whether this server has an item. */

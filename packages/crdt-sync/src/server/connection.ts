@@ -234,23 +234,33 @@ export class Connection {
       opening.granted = granted;
       if (granted.expiresInMs !== undefined)
         opening.cancelExpiry = this.#settings.later(granted.expiresInMs, () => this.#endGrant(room));
-      await documents.use(document, (shared) => {
-        if (!isOpen()) return;
-        const member = this.#createMember(room, replica, user, shared);
-        const update = shared.join(member, version) ?? new Uint8Array();
-        opening.open = { shared, member, mayWrite };
-        this.#sentHistory.delete(room);
-        const joined = { kind: "joined", room, mayWrite, version: shared.source.version(), update } as const;
-        // Waits for the disk, because the page treats everything in the server's version as stored.
-        const storing = shared.whenStored();
-        if (storing === undefined) this.#send(joined);
-        else
-          storing.then(
-            () => isOpen() && this.#send(joined),
-            // The document was closed, and the page has been notified.
-            () => {},
-          );
-      });
+      await documents.use(
+        document,
+        (shared) => {
+          if (!isOpen()) return;
+          const member = this.#createMember(room, replica, user, shared);
+          const update = shared.join(member, version) ?? new Uint8Array();
+          opening.open = { shared, member, mayWrite };
+          this.#sentHistory.delete(room);
+          const joined = {
+            kind: "joined",
+            room,
+            mayWrite,
+            version: shared.source.version(),
+            update,
+          } as const;
+          // Waits for the disk, because the page treats everything in the server's version as stored.
+          const storing = shared.whenStored();
+          if (storing === undefined) this.#send(joined);
+          else
+            storing.then(
+              () => isOpen() && this.#send(joined),
+              // The document was closed, and the page has been notified.
+              () => {},
+            );
+        },
+        true,
+      );
     } catch (error) {
       if (!isOpen()) return;
       if (error instanceof DocumentDeletedError) return this.#refuse(room, true, "deleted", error.message);

@@ -1,13 +1,20 @@
 import { errorText, type Host, StoppedError, TimeoutError, type Wait } from "@coterie/node-kit";
+import { DocumentDeletedError } from "../errors.ts";
 import type { Documents } from "./documents.ts";
-import { type ChangesResponse, PeerCalls } from "./peer-calls.ts";
+import { isCompanion } from "./names.ts";
+import { type ChangesResponse, type PageSelection, PeerCalls } from "./peer-calls.ts";
 import { within } from "./within.ts";
 
 /** With `keepAll`, how often a server asks each peer for its changes. */
 const POLL_MS = 5_000;
 const RETRY_MS = 500;
-/** How long the opening of an unknown document waits for peers. */
+/** How long the opening of a document waits for peers. */
 const PATIENCE_MS = 2_000;
+/** How long the opening of an unknown document waits for a peer that did not answer the last time. */
+const SILENT_PATIENCE_MS = 100;
+/** For this long after its start, a server that has reached no peer yet does not take an unknown document for a new one. */
+const FIRST_CONTACT_MS = 15_000;
+const REAUTHORIZE_MS = 10_000;
 const SYNCHRONIZE_MS = 60_000;
 /** The number of documents that are copied from one peer at a time. */
 const COPIES_MAX = 4;
@@ -18,7 +25,7 @@ interface Source {
   running?: Promise<void> | undefined;
   /** The round that begins after the running one. */
   queued?: Promise<void> | undefined;
-  /** Whether the peer has not answered the last request for an unknown document. */
+  /** Whether the peer has not answered the last request for a document. */
   isSilent: boolean;
 }
 
@@ -29,39 +36,86 @@ export class Copier {
   readonly #peers: () => readonly string[];
   readonly #calls: PeerCalls;
   readonly #sources = new Map<string, Source>();
+  #firstContactByMs: number;
+  readonly #closed = Promise.withResolvers<void>();
   #warned = "";
   #cancel: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(host: Host, documents: Documents, peers: () => readonly string[], keepAll: boolean) {
+  constructor(
+    host: Host,
+    documents: Documents,
+    peers: () => readonly string[],
+    keepAll: boolean,
+    reauthorize: (pages: PageSelection) => Promise<void> = async () => {},
+  ) {
     this.#host = host;
     this.#documents = documents;
     this.#peers = peers;
-    this.#calls = new PeerCalls(host, documents, peers, (peer) => this.#copyFrom(peer));
+    this.#calls = new PeerCalls(host, documents, peers, {
+      copyFrom: (peer) => this.#copyFrom(peer),
+      reauthorize,
+    });
+    this.#firstContactByMs = host.clock.now() + FIRST_CONTACT_MS;
+    documents.tellDeleted = (peer, name) => void this.#calls.askToDelete(peer, name).catch(() => {});
     documents.fetch = (name) => this.#fetch(name);
     if (keepAll) this.#schedulePoll(RETRY_MS);
   }
 
-  /** Asks all peers for a document that this server lacks. Resolves once a peer has sent it, or none has it. Never throws. */
+  /** Merges the peers' changes to a document. A peer that is down delays only the first document. Never throws. */
   async #fetch(name: string): Promise<void> {
-    const found = Promise.withResolvers<void>();
-    const awaited = this.#peers().map((peer) => {
+    const { clock } = this.#host;
+    const isUnknown = !this.#documents.catalog.has(name);
+    const firstAnswer = Promise.withResolvers<void>();
+    const asked = this.#peers().map(async (peer) => {
       const source = this.#sourceOf(peer);
-      const copied = this.#copy(peer, name).then((isCopied) => {
+      const answered = this.#copy(peer, name).then(
+        () => true,
+        (error: unknown) => !this.#calls.isSilence(error),
+      );
+      const ended = answered.then((isAnswered) => {
+        if (!isAnswered) return;
         source.isSilent = false;
-        if (isCopied) found.resolve();
+        this.#firstContactByMs = 0;
+        firstAnswer.resolve();
       });
-      const ended = copied.catch(() => {});
-      // A failed peer delays only the first document.
-      return source.isSilent ? undefined : { source, ended };
+      if (source.isSilent && !isUnknown) return;
+      const timeoutMs = source.isSilent ? SILENT_PATIENCE_MS : PATIENCE_MS;
+      await within(clock, { timeoutMs }, name, () => ended).catch(() => {
+        source.isSilent = true;
+      });
     });
-    const pending = new Set(awaited.filter((one) => one !== undefined));
-    const ends = [...pending].map((one) => one.ended.then(() => pending.delete(one)));
-    await within(this.#host.clock, { timeoutMs: PATIENCE_MS }, name, () =>
-      Promise.race([found.promise, Promise.all(ends)]),
-    ).catch(() => {
-      for (const { source } of pending) source.isSilent = true;
-    });
+    await Promise.all(asked);
+    const timeoutMs = this.#firstContactByMs - clock.now();
+    if (isUnknown && asked.length > 0 && timeoutMs > 0 && !this.#isClosed)
+      await within(clock, { timeoutMs }, name, () =>
+        Promise.race([firstAnswer.promise, this.#closed.promise]),
+      ).catch(() => {});
+  }
+
+  /** Tells the peers that a document was deleted. Peers that miss it learn it when they next open or copy the document. */
+  async spreadDeletion(name: string): Promise<void> {
+    const told = (): Promise<unknown> =>
+      Promise.allSettled(this.#peers().map((peer) => this.#calls.askToDelete(peer, name)));
+    await within(this.#host.clock, { timeoutMs: PATIENCE_MS }, name, told).catch(() => {});
+  }
+
+  /** Resolves once all peers have checked their pages' rights again. */
+  async spreadReauthorization(
+    pages: PageSelection,
+    { signal, timeoutMs = REAUTHORIZE_MS }: Wait,
+  ): Promise<void> {
+    const missing = new Set(this.#peers());
+    const ask = (peer: string): Promise<boolean> =>
+      this.#calls.askToReauthorize(peer, pages).then(() => missing.delete(peer));
+    await within(this.#host.clock, { signal, timeoutMs }, "", () =>
+      Promise.allSettled([...missing].map(ask)),
+    ).catch(() => signal?.throwIfAborted());
+    if (missing.size > 0)
+      throw new TimeoutError(
+        `The pages of ${[...missing].join(", ")} may still have their old rights, because these servers have not confirmed the check. Call reauthorize again, or call it on these servers.`,
+        { mayCommit: true },
+      );
   }
 
   /** Resolves once this server has the documents of all peers, and they have this server's documents. */
@@ -99,6 +153,7 @@ export class Copier {
 
   close(): void {
     this.#isClosed = true;
+    this.#closed.resolve();
     this.#cancel?.();
     this.#calls.close();
   }
@@ -169,17 +224,22 @@ export class Copier {
 
   async #copyIfDifferent(peer: string, name: string, digest: string): Promise<void> {
     const documents = this.#documents;
+    if (documents.isDeleted(name)) return;
     if (!documents.catalog.has(name) || (await documents.digestOf(name)) !== digest)
       await this.#copy(peer, name);
   }
 
-  /** Resolves with whether the peer had changes that this server lacked, once they are on disk. */
-  async #copy(peer: string, name: string): Promise<boolean> {
+  /** Resolves once the peer's changes to a document are on this server's disk. */
+  async #copy(peer: string, name: string): Promise<void> {
     const documents = this.#documents;
-    const version = await documents.visit(name, ({ source }) => source.version());
-    const update = await this.#calls.updateSince(peer, name, version);
-    if (update !== undefined) await documents.merge(name, update);
-    return update !== undefined;
+    try {
+      const version = await documents.visit(name, ({ source }) => source.version());
+      const update = await this.#calls.updateSince(peer, name, version);
+      if (update !== undefined) await documents.merge(name, update);
+    } catch (error) {
+      if (!(error instanceof DocumentDeletedError)) throw error;
+      if (!isCompanion(name)) await documents.deletion.delete(name);
+    }
   }
 
   #warn(what: string, error: unknown): void {

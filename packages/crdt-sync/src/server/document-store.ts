@@ -2,6 +2,8 @@ import { Reader, Writer } from "@coterie/crdt";
 import type { Disk } from "@coterie/node-kit";
 import { type Journal, openJournal, openSnapshots } from "@coterie/storage";
 import { Catalog } from "./catalog.ts";
+import { Turns } from "./turns.ts";
+import { Unsaved } from "./unsaved.ts";
 
 const FOLDER = "crdt-sync";
 
@@ -18,12 +20,6 @@ export interface Summary {
   readonly digest?: string;
 }
 
-interface JournalEntry {
-  /** Position in the journal. */
-  readonly position: number;
-  readonly update: Uint8Array;
-}
-
 /**
  * Documents on disk. Updates to all documents go into one journal, so that many updates share one disk sync. A document with
  * many updates is saved as a whole in its own folder, after which the journal can be truncated.
@@ -36,8 +32,12 @@ export class DocumentStore implements AsyncDisposable {
   /** The summaries that have been read or written so far, by document name. */
   readonly #summaries = new Map<string, Promise<Summary>>();
   readonly #journal: Journal;
-  /** Updates since the last save, by document name. */
-  readonly #unsaved: Map<string, JournalEntry[]>;
+  readonly #unsaved: Unsaved;
+  /** Limits the open files when thousands of pages arrive or leave at once. */
+  readonly #reads = new Turns(32);
+  readonly #saves = new Turns(8);
+  /** The folders of discarded history, by the folder of their document. */
+  #past: Promise<Map<string, number[]>> | undefined;
   /** Updates that are being written, with lower bounds for their positions. */
   readonly #writing = new Set<{
     readonly name: string;
@@ -45,13 +45,8 @@ export class DocumentStore implements AsyncDisposable {
     readonly written: Promise<void>;
   }>();
 
-  private constructor(
-    disk: Disk,
-    journal: Journal,
-    unsaved: Map<string, JournalEntry[]>,
-    folders: readonly string[],
-  ) {
-    this.catalog = new Catalog([...folders.filter(isDocumentFolder).map(nameOf), ...unsaved.keys()]);
+  private constructor(disk: Disk, journal: Journal, unsaved: Unsaved, folders: readonly string[]) {
+    this.catalog = new Catalog([...folders.filter(isDocumentFolder).map(nameOf), ...unsaved.names]);
     this.#folders = new Set(folders);
     this.#disk = disk;
     this.#journal = journal;
@@ -60,42 +55,61 @@ export class DocumentStore implements AsyncDisposable {
 
   static async open(disk: Disk): Promise<DocumentStore> {
     const folders = await disk.list(`${FOLDER}/documents`);
-    const unsaved = new Map<string, JournalEntry[]>();
+    const unsaved = new Unsaved();
     const journal = await openJournal(disk, {
       folder: `${FOLDER}/journal`,
       identity: "crdt-sync",
       replay(record, position) {
         const reader = new Reader(record);
         const name = reader.text();
-        addEntry(unsaved, name, { position, update: reader.raw(reader.left).slice() });
+        unsaved.add(name, position, reader.raw(reader.left));
       },
     });
     return new DocumentStore(disk, journal, unsaved, folders);
   }
 
-  /** Names of documents with unsaved updates, in the order of their oldest updates. */
-  get unsaved(): readonly string[] {
-    return [...this.#unsaved].sort(([, a], [, b]) => a[0]!.position - b[0]!.position).map(([name]) => name);
+  get unsaved(): Pick<Unsaved, "names" | "oldest" | "has" | "bytes"> {
+    return this.#unsaved;
   }
 
   get journalBytes(): number {
     return this.#journal.end - this.#journal.start;
   }
 
-  unsavedBytes(name: string): number {
-    return (this.#unsaved.get(name) ?? []).reduce((sum, { update }) => sum + update.length, 0);
-  }
-
   async read(name: string): Promise<SavedDocument> {
     // The document may have been closed while the disk was still writing its last updates.
-    const writes = [...this.#writing].filter((update) => update.name === name);
-    await Promise.allSettled(writes.map(({ written }) => written));
+    await this.#whenWritten(name);
     // A save during this read may cover some of these updates. Applying an update twice is harmless.
-    const updates = (this.#unsaved.get(name) ?? []).map(({ update }) => update);
+    const updates = this.#unsaved.updates(name);
     if (!this.#folders.has(folderOf(name))) return { whole: undefined, updates };
     // Opening a folder removes its drafts, so the summary must not be read later, while the document is being saved.
-    await this.summary(name);
-    return { whole: await this.#read(pathOf(name)), updates };
+    return this.#reads.run(async () => {
+      await this.summary(name);
+      return { whole: await this.#read(pathOf(name)), updates };
+    });
+  }
+
+  async #whenWritten(name: string): Promise<void> {
+    const writes = [...this.#writing].filter((update) => update.name === name);
+    await Promise.allSettled(writes.map(({ written }) => written));
+  }
+
+  /** Removes the files of a document. Its updates stay in the journal until the journal is truncated. */
+  async remove(name: string): Promise<void> {
+    await this.#whenWritten(name);
+    const history = await this.historyLengths(name);
+    const folders = history.map((changes) => historyPathOf(name, changes));
+    (await this.#listPast()).delete(folderOf(name));
+    if (this.#folders.has(folderOf(name))) folders.push(pathOf(name));
+    for (const folder of folders) {
+      const files = await this.#disk.list(folder);
+      for (const file of files) await this.#disk.remove(`${folder}/${file}`);
+      if (files.length > 0) await this.#disk.syncFolder(folder);
+    }
+    this.#folders.delete(folderOf(name));
+    this.#summaries.delete(name);
+    this.#unsaved.seal(name)(false);
+    await this.#trimJournal();
   }
 
   /** Describes the last saved state of a document, usually without reading the document. */
@@ -118,11 +132,7 @@ export class DocumentStore implements AsyncDisposable {
 
   /** Returns the number of changes that a document had each time its history was discarded. */
   async historyLengths(name: string): Promise<readonly number[]> {
-    const names = (await this.#listPast()).map((folder) => folder.split("."));
-    return names
-      .filter(([folder]) => folder === folderOf(name))
-      .map(([, changes]) => Number(changes))
-      .sort((a, b) => a - b);
+    return (await this.#listPast()).get(folderOf(name))?.toSorted((a, b) => a - b) ?? [];
   }
 
   /** Returns the discarded history in order, as updates for pages that were offline. */
@@ -136,8 +146,9 @@ export class DocumentStore implements AsyncDisposable {
   }
 
   async saveHistory(name: string, changes: number, bytes: Uint8Array): Promise<void> {
-    await this.#listPast();
+    const past = await this.#listPast();
     await this.#writeFile(historyPathOf(name, changes), bytes);
+    past.set(folderOf(name), [...new Set(past.get(folderOf(name))).add(changes)]);
   }
 
   /** Appends an update to the journal. Resolves once it is durable. */
@@ -156,36 +167,44 @@ export class DocumentStore implements AsyncDisposable {
     writer.text(name);
     writer.raw(update);
     const position = await this.#journal.append([writer.bytes()]);
-    addEntry(this.#unsaved, name, { position, update });
+    this.#unsaved.add(name, position, update);
   }
 
-  /** Saves a whole document. `bytes` must include all updates appended before. */
-  async save(name: string, bytes: Uint8Array, digest: string): Promise<void> {
-    const covered = this.#unsaved.get(name)?.length ?? 0;
+  /** Saves a whole document. `bytes` must include all updates appended before. `keepsPlace`: see `Unsaved.seal`. */
+  async save(name: string, bytes: Uint8Array, digest: string, keepsPlace = false): Promise<void> {
+    const forget = this.#unsaved.seal(name);
     const summary: Summary = { bytes: bytes.length, digest };
     await this.#writeFile(pathOf(name), bytes, Buffer.from(JSON.stringify(summary)));
     this.#folders.add(folderOf(name));
     this.#summaries.set(name, Promise.resolve(summary));
-    await this.#trimJournal(name, covered);
+    forget(keepsPlace);
+    await this.#trimJournal();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#journal[Symbol.asyncDispose]();
   }
 
-  async #trimJournal(name: string, covered: number): Promise<void> {
-    const unsaved = this.#unsaved.get(name);
-    unsaved?.splice(0, covered);
-    if (unsaved?.length === 0) this.#unsaved.delete(name);
-    let needed = this.#journal.end;
-    for (const entries of this.#unsaved.values()) needed = Math.min(needed, entries[0]!.position);
+  async #trimJournal(): Promise<void> {
+    let needed = this.#unsaved.oldest?.position ?? this.#journal.end;
     for (const { from } of this.#writing) needed = Math.min(needed, from);
     await this.#journal.trim(needed);
   }
 
-  async #listPast(): Promise<readonly string[]> {
-    await this.#disk.createFolder(`${FOLDER}/past`);
-    return this.#disk.list(`${FOLDER}/past`);
+  #listPast(): Promise<Map<string, number[]>> {
+    this.#past ??= this.#disk.list(`${FOLDER}/past`).then(
+      (folders) => {
+        const past = new Map<string, number[]>();
+        for (const [folder = "", changes] of folders.map((one) => one.split(".")))
+          past.set(folder, [...(past.get(folder) ?? []), Number(changes)]);
+        return past;
+      },
+      (error: unknown) => {
+        this.#past = undefined;
+        throw error;
+      },
+    );
+    return this.#past;
   }
 
   async #read(folder: string): Promise<Uint8Array | undefined> {
@@ -202,17 +221,13 @@ export class DocumentStore implements AsyncDisposable {
     bytes: Uint8Array,
     metadata: Uint8Array = new Uint8Array(),
   ): Promise<void> {
-    const snapshots = await openSnapshots(this.#disk, { folder, keep: 1 });
-    const writer = await snapshots.begin(metadata);
-    await writer.write(bytes);
-    await writer.commit();
+    await this.#saves.run(async () => {
+      const snapshots = await openSnapshots(this.#disk, { folder, keep: 1 });
+      const writer = await snapshots.begin(metadata);
+      await writer.write(bytes);
+      await writer.commit();
+    });
   }
-}
-
-function addEntry(unsaved: Map<string, JournalEntry[]>, name: string, record: JournalEntry): void {
-  const known = unsaved.get(name);
-  if (known === undefined) unsaved.set(name, [record]);
-  else known.push(record);
 }
 
 /** Encodes any name as a folder name, also for file systems that ignore case. */

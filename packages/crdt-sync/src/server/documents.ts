@@ -3,13 +3,17 @@ import { createDocument, createText, decodeDocument, decodeText, type Schema } f
 import type { Chosen, Host } from "@coterie/node-kit";
 import { JournalFailedError } from "@coterie/storage";
 import type { Content } from "../content.ts";
-import { DocumentsFullError } from "../errors.ts";
+import { DocumentDeletedError, DocumentsFullError } from "../errors.ts";
 import type { ServeOptions } from "../options.ts";
 import type { Catalog } from "./catalog.ts";
+import { ChangeReports, type ReportSettings } from "./change-reports.ts";
+import { Deletion } from "./deletion.ts";
 import type { DocumentStore } from "./document-store.ts";
-import { companionKind } from "./names.ts";
+import { companionKind, isCompanion, isTombstone, tombstoneOf } from "./names.ts";
 import { Peers } from "./peers.ts";
 import { SharedDocument } from "./shared-document.ts";
+import { Turns } from "./turns.ts";
+import { Vacancies } from "./vacancies.ts";
 
 /** A document is saved again when the updates since its last save are larger than the document, and at least this large. */
 const UNSAVED_BYTES = 1 << 16;
@@ -18,6 +22,10 @@ const JOURNAL_BYTES = 1 << 26;
 const CLOSING_SAVES_MS = 500;
 /** A longer update may not fit into the journal, so the whole document is saved instead. */
 const UPDATE_BYTES_MAX = 1 << 21;
+/** Beyond this number of open documents that are not in use, the oldest are closed before `idleMs` is over. */
+const IDLE_MAX = 1_000;
+/** Without pages, a document is not synchronized. So the peers are asked again if their answer is older than this. */
+const FETCHED_MS = 1_000;
 
 type Settings = Pick<Chosen<ServeOptions>, "content" | "idleMs" | "openMax" | "peers" | "forgetAfter">;
 
@@ -29,8 +37,10 @@ interface Open {
   saving: Promise<void>;
   savedBytes: number;
   cancelIdle: (() => void) | undefined;
-  /** Set by the first call of `use`. Resolves once the peers were asked for the document, if this server lacked it. */
+  /** Set by `use`. Resolves once the peers were asked for their changes. */
   fetched?: Promise<void>;
+  fetchedMs: number;
+  unloading?: Promise<void> | undefined;
 }
 
 /** The open documents. Each is closed when it has not been used for a while. */
@@ -39,22 +49,44 @@ export class Documents {
   readonly #store: DocumentStore;
   readonly #settings: Settings;
   readonly #open = new Map<string, Open>();
+  /** The open documents that are not in use, oldest first. */
+  readonly #idle = new Set<string>();
+  readonly #withPages = new Set<string>();
+  readonly #vacancies: Vacancies;
+  /** Limits how many documents the server's own work opens at a time, so that pages do not wait behind all of them. */
+  readonly #ownOpenings = new Turns(16);
   readonly #peers: Peers;
+  readonly #reports: ChangeReports | undefined;
+  readonly deletion: Deletion;
   /** Lists the other servers; undefined if there will never be any. */
   readonly servers: (() => readonly string[]) | undefined;
-  /** Asks the other servers for a document that this server lacks. Must not throw. */
+  /** Asks the other servers for their changes to a document. Must not throw. */
   fetch: (name: string) => Promise<void> = async () => {};
+  /** Tells a server that a document which it has announced was deleted. */
+  tellDeleted: (server: string, name: string) => void = () => {};
   /** The schemas of companion documents, by kind. */
   readonly companionSchemas: Map<string, Schema> = new Map();
   #openings = 0;
+  #isSavingOldest = false;
   #isClosed = false;
 
-  constructor(host: Host, store: DocumentStore, settings: Settings) {
+  constructor(host: Host, store: DocumentStore, settings: Settings, reports?: ReportSettings) {
     this.#host = host;
     this.#store = store;
     this.#settings = settings;
     this.servers = otherServers(host.id, settings.peers);
-    this.#peers = new Peers(host, this.servers, (name) => this.use(name, async (shared) => shared));
+    this.#vacancies = new Vacancies(host.clock);
+    this.#peers = new Peers(host, this.servers, async (name, server) => {
+      if (this.isDeleted(name)) this.tellDeleted(server, name);
+      else await this.use(name, () => {});
+    });
+    this.deletion = new Deletion(host, this);
+    this.deletion.resume();
+    this.#reports =
+      reports &&
+      new ChangeReports(host, reports, (name, act) => this.visit(name, ({ content }) => act(content)));
+    // The process may have ended before these changes were reported.
+    for (const name of store.unsaved.names) this.#report(name, true);
   }
 
   get catalog(): Catalog {
@@ -65,54 +97,140 @@ export class Documents {
     return this.#open.size;
   }
 
+  isDeleted(name: string): boolean {
+    return !isTombstone(name) && this.catalog.has(tombstoneOf(name));
+  }
+
   /** Opens a document and passes it to `act`. The document stays open while `act` runs or pages use it. */
-  async use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>): Promise<T> {
-    const open = this.#hold(name);
+  async use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>, isPage = false): Promise<T> {
+    const open = await this.#hold(name, isPage);
     try {
-      open.fetched ??= this.catalog.has(name) ? Promise.resolve() : this.fetch(name);
-      await open.fetched;
+      await this.#fetchOnce(name, open, await open.shared);
       // The server may have stopped, or a write may have failed, while the peers were asked.
       if (this.#isClosed) throw new DocumentsFullError();
       const shared = await open.shared;
-      return await (this.#open.get(name) === open ? act(shared) : this.use(name, act));
+      return await (this.#isCurrent(name, open) ? act(shared) : this.use(name, act, isPage));
     } finally {
       open.holders--;
-      this.#scheduleUnload(name, open);
+      void this.#released(name, open);
     }
   }
 
   /** Like `use`, for work on many documents: asks no peers, and closes the document at once unless it is used otherwise. */
   async visit<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>): Promise<T> {
-    const open = this.#hold(name);
+    const open = await this.#hold(name, false);
     try {
-      return await act(await open.shared);
+      const shared = await open.shared;
+      return await (this.#isCurrent(name, open) ? act(shared) : this.visit(name, act));
     } finally {
       open.holders--;
       if (open.fetched === undefined && open.holders === 0) await this.#unload(name, open);
-      else this.#scheduleUnload(name, open);
+      else void this.#released(name, open);
     }
   }
 
-  #hold(name: string): Open {
+  #isCurrent(name: string, open: Open): boolean {
+    return this.#open.get(name) === open && !this.isDeleted(name);
+  }
+
+  #fetchOnce(name: string, open: Open, shared: SharedDocument): Promise<void> {
+    const { clock } = this.#host;
+    const isLive = shared.members > 0 || this.#peers.isOpenElsewhere(shared);
+    if (open.fetched === undefined || (!isLive && open.fetchedMs + FETCHED_MS < clock.now())) {
+      open.fetchedMs = Number.POSITIVE_INFINITY;
+      open.fetched = this.fetch(name).then(() => {
+        open.fetchedMs = clock.now();
+      });
+    }
+    return open.fetched;
+  }
+
+  #hold(name: string, isPage: boolean): Promise<Open> {
+    // Companions are opened while their document is held. If they had to wait, they could wait for each other.
+    if (isPage || isCompanion(name) || this.#open.has(name)) return this.#holdWhenFree(name, isPage);
+    return this.#ownOpenings.run(async () => {
+      const open = await this.#holdWhenFree(name, false);
+      await open.shared.catch(() => {});
+      return open;
+    });
+  }
+
+  async #holdWhenFree(name: string, isPage: boolean): Promise<Open> {
+    const { openMax } = this.#settings;
+    for (;;) {
+      if (this.#isClosed) throw new DocumentsFullError();
+      if (this.isDeleted(name)) throw new DocumentDeletedError(name);
+      if (this.#open.has(name) || this.#open.size < openMax || isCompanion(name)) break;
+      // Documents with pages stay open, so waiting for them is of no use.
+      const isFree = this.#withPages.size < openMax && this.#vacancies.wait(isPage);
+      this.#closeIdle();
+      if (!(await isFree) && !this.#isClosed) throw new DocumentsFullError(openMax);
+    }
     const open = this.#open.get(name) ?? this.#openDocument(name);
     open.holders++;
+    this.#idle.delete(name);
     open.cancelIdle?.();
     open.cancelIdle = undefined;
     return open;
   }
 
+  /** Called when a caller or the last page has left a document. */
+  async #released(name: string, open: Open): Promise<void> {
+    const shared = await open.shared.catch(() => undefined);
+    if (shared === undefined || this.#open.get(name) !== open || open.holders > 0 || shared.members > 0)
+      return;
+    this.#scheduleUnload(name, open);
+    if (!this.#peers.isOpenElsewhere(shared)) this.#idle.add(name);
+    this.#closeIdle();
+  }
+
+  /** Closes the oldest unused document if a caller waits for its place, or if there are too many. */
+  #closeIdle(): void {
+    const [name] = this.#idle;
+    if (name === undefined || (this.#vacancies.waiting === 0 && this.#idle.size <= IDLE_MAX)) return;
+    this.#idle.delete(name);
+    void this.#unload(name, this.#open.get(name)!);
+  }
+
+  /** Removes a document from the open ones. */
+  #drop(name: string): boolean {
+    this.#open.get(name)?.cancelIdle?.();
+    this.#idle.delete(name);
+    this.#withPages.delete(name);
+    if (!this.#open.delete(name)) return false;
+    this.#vacancies.freed();
+    return true;
+  }
+
+  /** Closes a deleted document for all pages, and removes its files. */
+  async discard(name: string): Promise<void> {
+    const open = this.#open.get(name);
+    const shared = await open?.shared.catch(() => undefined);
+    if (shared !== undefined && this.#drop(name)) {
+      this.#peers.remove(shared);
+      shared.close(true, "deleted", new DocumentDeletedError(name).message);
+    }
+    await open?.saving;
+    await this.#store.remove(name);
+  }
+
+  #report(name: string, isLocal: boolean, user?: string): void {
+    if (!isCompanion(name)) this.#reports?.changed(name, isLocal, user);
+  }
+
   /** Applies an update from another server or from a backup. Resolves once it is on disk. */
-  merge(name: string, update: Uint8Array): Promise<void> {
-    return this.visit(name, (shared) => {
-      shared.applyFromServer(update);
-      return shared.whenStored();
+  merge(name: string, update: Uint8Array, isLocal = false): Promise<void> {
+    return this.visit(name, async (shared) => {
+      if (shared.applyFromServer(update) > 0 && isLocal) this.#report(name, true);
+      await shared.whenStored();
+      if (isTombstone(name)) await this.deletion.received(shared.content);
     });
   }
 
   /** Returns a text that is equal on servers that have stored the same changes to a document. */
   async digestOf(name: string): Promise<string> {
     const { digest } = await this.#store.summary(name);
-    if (digest !== undefined && !this.#open.has(name) && this.#store.unsavedBytes(name) === 0) return digest;
+    if (digest !== undefined && !this.#open.has(name) && !this.#store.unsaved.has(name)) return digest;
     return this.visit(name, async (shared) => {
       const current = versionDigest(shared);
       await shared.whenStored();
@@ -123,7 +241,7 @@ export class Documents {
   async describe(name: string): Promise<{ name: string; bytes: number; clients: number }> {
     const { bytes } = await this.#store.summary(name);
     const shared = await this.#open.get(name)?.shared.catch(() => undefined);
-    return { name, bytes: bytes + this.#store.unsavedBytes(name), clients: shared?.members ?? 0 };
+    return { name, bytes: bytes + this.#store.unsaved.bytes(name), clients: shared?.members ?? 0 };
   }
 
   /** Logs a warning for the server's operator. */
@@ -135,6 +253,9 @@ export class Documents {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#peers.close();
+    this.#reports?.close();
+    this.#vacancies.close();
+    this.deletion.close();
     const { clock } = this.#host;
     const saveUntil = clock.now() + CLOSING_SAVES_MS;
     for (const [name, open] of [...this.#open]) {
@@ -142,7 +263,7 @@ export class Documents {
       const shared = await open.shared.catch(() => undefined);
       if (shared === undefined) continue;
       shared.close(false, "stopping", "The server stops.");
-      if (this.#store.unsavedBytes(name) > 0 && clock.now() < saveUntil)
+      if (this.#store.unsaved.has(name) && clock.now() < saveUntil)
         await this.#save(shared, open).catch(() => undefined);
       await open.saving;
     }
@@ -151,17 +272,16 @@ export class Documents {
   }
 
   #openDocument(name: string): Open {
-    if (this.#isClosed) throw new DocumentsFullError();
-    if (this.#open.size >= this.#settings.openMax) throw new DocumentsFullError(this.#settings.openMax);
     const open: Open = {
       shared: this.#load(name),
       holders: 0,
       saving: Promise.resolve(),
       savedBytes: 0,
       cancelIdle: undefined,
+      fetchedMs: 0,
     };
     this.#open.set(name, open);
-    open.shared.catch(() => this.#open.delete(name));
+    open.shared.catch(() => this.#drop(name));
     return open;
   }
 
@@ -185,12 +305,16 @@ export class Documents {
     const open = (): Open => this.#open.get(name)!;
     const shared: SharedDocument = new SharedDocument(name, content, {
       store: (update) => this.#append(shared, open(), update),
-      changed: () => this.#peers.changed(shared),
+      changed: (user) => {
+        this.#peers.changed(shared);
+        this.#report(name, true, user);
+      },
       presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
       membersChanged: () => {
         this.#peers.membersChanged(shared);
         const current = this.#open.get(name);
-        if (current !== undefined) this.#scheduleUnload(name, current);
+        if (shared.members > 0) this.#withPages.add(name);
+        else if (this.#withPages.delete(name) && current !== undefined) void this.#released(name, current);
       },
     });
     this.#peers.add(shared);
@@ -199,7 +323,9 @@ export class Documents {
 
   async #append(shared: SharedDocument, open: Open, update: Uint8Array): Promise<void> {
     const { name } = shared;
+    if (this.isDeleted(name)) throw new DocumentDeletedError(name);
     this.catalog.changed(name);
+    this.#report(name, false);
     try {
       if (update.length <= UPDATE_BYTES_MAX) await this.#store.append(name, update);
       else if (!(await this.#save(shared, open)))
@@ -210,19 +336,20 @@ export class Documents {
     }
     // If the document was closed during the write, the next one to open it saves it.
     if (this.#isClosed || this.#open.get(name) !== open) return;
-    if (this.#store.unsavedBytes(name) > Math.max(UNSAVED_BYTES, open.savedBytes))
+    if (this.#store.unsaved.bytes(name) > Math.max(UNSAVED_BYTES, open.savedBytes))
       void this.#save(shared, open);
     if (this.#store.journalBytes > JOURNAL_BYTES) void this.#saveOldest();
   }
 
   /** Saves the whole document after earlier saves. Resolves with false if that is not possible yet. */
-  #save(shared: SharedDocument, open: Open): Promise<boolean> {
+  #save(shared: SharedDocument, open: Open, mayKeepPlace = true): Promise<boolean> {
     const saving = open.saving.then(async () => {
       // Pending updates are only in the journal: encode() leaves them out.
-      if (shared.source.pendingBytes > 0) return false;
+      if (shared.source.pendingBytes > 0 || this.isDeleted(shared.name)) return false;
       const bytes = shared.content.encode();
       open.savedBytes = bytes.length;
-      await this.#store.save(shared.name, bytes, versionDigest(shared));
+      const keepsPlace = mayKeepPlace && this.#reports?.isDue(shared.name) === true;
+      await this.#store.save(shared.name, bytes, versionDigest(shared), keepsPlace);
       return true;
     });
     open.saving = saving.then(
@@ -233,21 +360,20 @@ export class Documents {
   }
 
   async #saveOldest(): Promise<void> {
-    const [oldest] = this.#store.unsaved;
-    if (oldest === undefined || this.#isClosed) return;
-    await this.use(oldest, async (shared) => {
-      const open = this.#open.get(oldest);
-      if (open !== undefined) await this.#save(shared, open);
-    }).catch((error: unknown) =>
-      this.#host.warn?.(`The document ${oldest} could not be saved: ${String(error)}`),
+    const oldest = this.#store.unsaved.oldest?.name;
+    if (oldest === undefined || this.#isClosed || this.#isSavingOldest) return;
+    this.#isSavingOldest = true;
+    await this.visit(oldest, (shared) => this.#save(shared, this.#open.get(oldest)!, false)).catch(
+      (error: unknown) => this.#host.warn?.(`The document ${oldest} could not be saved: ${String(error)}`),
     );
+    this.#isSavingOldest = false;
   }
 
   /** Closes a document after a failed write. Pages join again, and send the changes that were not stored. */
   #closeFailed(shared: SharedDocument, error: unknown): void {
     // The state of the disk is unknown until the process restarts and reads it.
     if (error instanceof JournalFailedError) this.#host.fail(error);
-    if (!this.#open.delete(shared.name)) return;
+    if (!this.#drop(shared.name)) return;
     this.#host.warn?.(`The document ${shared.name} could not be stored: ${String(error)}`);
     this.#peers.remove(shared);
     shared.close(false, "not-stored", "The server could not store the document.");
@@ -282,25 +408,34 @@ export class Documents {
     return this.#store.history(name);
   }
 
-  async #unload(name: string, open: Open): Promise<void> {
+  #unload(name: string, open: Open): Promise<void> {
+    open.unloading ??= this.#unloadIfUnused(name, open).finally(() => {
+      open.unloading = undefined;
+    });
+    return open.unloading;
+  }
+
+  async #unloadIfUnused(name: string, open: Open): Promise<void> {
     const shared = await open.shared.catch(() => undefined);
     if (shared === undefined || this.#open.get(name) !== open || this.#isClosed) return;
     const isNeeded = (): boolean =>
       open.holders > 0 || shared.members > 0 || this.#peers.isOpenElsewhere(shared);
+    // The last page calls `released` when it leaves.
+    if (shared.members > 0) return;
     if (isNeeded()) return this.#scheduleUnload(name, open);
-    if (this.#store.unsavedBytes(name) > 0) await this.#save(shared, open).catch(() => undefined);
+    if (this.#store.unsaved.has(name)) await this.#save(shared, open).catch(() => undefined);
     await open.saving;
     if (this.#open.get(name) !== open) return;
     // A page may have opened the document during the save.
     if (isNeeded()) return this.#scheduleUnload(name, open);
-    if (this.#settings.forgetAfter > 0) {
+    if (this.#settings.forgetAfter > 0 && !isCompanion(name)) {
       // Pages that open the document now wait until its history has been discarded.
       open.shared = this.#discardHistory(shared, open);
       await open.shared.catch((error: unknown) => this.#closeFailed(shared, error));
       if (this.#open.get(name) !== open) return;
       if (isNeeded()) return this.#scheduleUnload(name, open);
     }
-    this.#open.delete(name);
+    this.#drop(name);
     this.#peers.remove(shared);
     shared.close(false, "closed", "The document was closed.");
   }
@@ -315,7 +450,11 @@ function otherServers(id: string, peers: Settings["peers"]): (() => readonly str
 }
 
 function versionDigest({ source }: SharedDocument): string {
-  return createHash("sha256").update(source.version()).digest().toString("base64", 0, 15);
+  return digestOfVersion(source.version());
+}
+
+export function digestOfVersion(version: Uint8Array): string {
+  return createHash("sha256").update(version).digest().toString("base64", 0, 15);
 }
 
 function createContent(kind: "text" | Schema, whole: Uint8Array | undefined, replica: string): Content {

@@ -1,7 +1,8 @@
 import { type Clock, chooseOptions, OptionError, type Wait } from "@coterie/node-kit";
+import { DocumentCopyError, DocumentDeletedError } from "../errors.ts";
 import { type ListOptions, listTable } from "../options.ts";
 import type { Documents } from "./documents.ts";
-import { NAME_BYTES_MAX } from "./names.ts";
+import { checkedName, isCompanion, NAME_BYTES_MAX } from "./names.ts";
 import { within } from "./within.ts";
 
 export interface DocumentInfo {
@@ -26,9 +27,17 @@ export interface ExportedDocument {
   readonly name: string;
   /** An update of `@coterie/crdt` with the whole document: pass it to `import`, or to `apply` of a text or document. */
   readonly bytes: Uint8Array;
+  /** True for the server's own entries: attachments, versions, and tombstones of deleted documents. Import them, too. */
+  readonly isInternal?: boolean;
 }
 
-/** Lists, exports and imports documents. */
+/** A document of any schema. */
+interface Plain {
+  value(): unknown;
+  assign(value: unknown): void;
+}
+
+/** Lists, copies, exports and imports documents. */
 export class Inventory {
   readonly #clock: Clock;
   readonly #documents: Documents;
@@ -41,7 +50,7 @@ export class Inventory {
   async list({ signal, timeoutMs, ...options }: ListOptions = {}): Promise<DocumentsPage> {
     const { after, limit, prefix } = chooseOptions("list", options, listTable);
     const { catalog } = this.#documents;
-    const { names, next } = catalog.page({ after: after || undefined, limit, prefix });
+    const { names, next } = catalog.page({ after: after || undefined, limit, prefix, skipsCompanions: true });
     return within(this.#clock, { signal, timeoutMs }, "The list of documents", async () => {
       const documents: DocumentInfo[] = [];
       // In small groups, so that few files are open at a time.
@@ -61,10 +70,36 @@ export class Inventory {
         this.#documents.visit(name, ({ content }) =>
           "root" in content ? content.encode({ lengths: true }) : content.updateSince(new Map()),
         ),
-      );
-      yield { name, bytes };
+      ).catch((error: unknown) => {
+        if (!(error instanceof DocumentDeletedError)) throw error;
+      });
+      if (bytes) yield isCompanion(name) ? { name, bytes, isInternal: true } : { name, bytes };
       after = name;
     }
+  }
+
+  /** `copyAttachments` runs first, so that the copy never refers to missing attachments. */
+  copy(from: string, to: string, copyAttachments: () => Promise<void>, wait: Wait = {}): Promise<void> {
+    const documents = this.#documents;
+    const demandNew = (): void => {
+      if (documents.catalog.has(to))
+        throw new DocumentCopyError(`The document ${to} exists. Choose another name for the copy.`);
+    };
+    return within(this.#clock, wait, `The copy of ${from}`, async () => {
+      const value = await documents.use(checkedName(from, true), ({ content }): unknown =>
+        "root" in content ? (content as unknown as Plain).value() : content.toString(),
+      );
+      if (!documents.catalog.has(from)) throw new DocumentCopyError(`The document ${from} does not exist.`);
+      await documents.use(checkedName(to), demandNew);
+      await copyAttachments();
+      await documents.use(to, (shared) => {
+        demandNew();
+        const { content } = shared;
+        if ("root" in content) (content as unknown as Plain).assign(value);
+        else content.update(value as string);
+        return shared.whenStored();
+      });
+    });
   }
 
   async import(document: ExportedDocument, wait: Wait = {}): Promise<void> {
@@ -75,6 +110,6 @@ export class Inventory {
       throw new OptionError("import takes an entry of export: { name, bytes }, with a Uint8Array as bytes.");
     // The caller may reuse its buffer.
     const update = new Uint8Array(bytes);
-    await within(this.#clock, wait, `The import of ${name}`, () => this.#documents.merge(name, update));
+    await within(this.#clock, wait, `The import of ${name}`, () => this.#documents.merge(name, update, true));
   }
 }

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { OptionError } from "@coterie/node-kit";
 
 /** Maximum length of a document's name in bytes. The name becomes a folder name. */
 export const NAME_BYTES_MAX = 120;
@@ -19,6 +20,14 @@ export function faultOfName(name: unknown): string | undefined {
     : undefined;
 }
 
+/** Returns a name, or throws `OptionError`. `mayBeOld`: also accepts the few other names that earlier releases could store. */
+export function checkedName(name: string, mayBeOld = false): string {
+  const isOld = typeof name === "string" && !isCompanion(name) && Buffer.byteLength(name) < 128;
+  const fault = mayBeOld && isOld ? undefined : faultOfName(name);
+  if (fault !== undefined) throw new OptionError(fault);
+  return name;
+}
+
 /** The prefix of all companions of a document. Given a companion, returns the prefix of its document. */
 export function companionPrefix(name: string): string {
   if (isCompanion(name)) return name.slice(0, PREFIX_LENGTH);
@@ -33,3 +42,9 @@ export function companionName(document: string, kind: string, key = ""): string 
 export function companionKind(name: string): string | undefined {
   return isCompanion(name) ? name.slice(PREFIX_LENGTH).split("/")[0] : undefined;
 }
+
+/** The kind of the companion that marks a document as deleted. */
+export const TOMBSTONE = "deleted";
+
+export const tombstoneOf = (name: string): string => companionName(name, TOMBSTONE);
+export const isTombstone = (name: string): boolean => companionKind(name) === TOMBSTONE;

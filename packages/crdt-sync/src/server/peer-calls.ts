@@ -9,7 +9,8 @@ import {
   type Streams,
   UnreachableError,
 } from "@coterie/transport";
-import type { Documents } from "./documents.ts";
+import { DocumentDeletedError } from "../errors.ts";
+import { type Documents, digestOfVersion } from "./documents.ts";
 
 // The field names of requests and responses are part of the protocol. Bytes are written in base64.
 
@@ -30,6 +31,21 @@ export interface ChangesResponse {
 interface UpdateResponse {
   readonly update?: string;
   readonly stream?: string;
+  readonly isDeleted?: boolean;
+}
+
+/** Selects the pages whose rights are checked again. */
+export interface PageSelection {
+  /** Only pages that have this document open. Default: all documents. */
+  readonly document?: string | undefined;
+  /** Only pages of this user, as named by `authorize`. Default: all users. */
+  readonly user?: string | undefined;
+}
+
+/** What a server does when a peer asks for it. */
+export interface PeerActions {
+  copyFrom(peer: string): Promise<void>;
+  reauthorize(pages: PageSelection): Promise<void>;
 }
 
 function method<Request, Response>(name: string): Method<Request, Response> {
@@ -41,6 +57,8 @@ const methods = {
   update: method<{ readonly name: string; readonly version: string }, UpdateResponse>("Update"),
   /** Asks a server to copy the caller's documents. */
   copy: method<object, object>("Copy"),
+  delete: method<{ readonly name: string }, object>("Delete"),
+  reauthorize: method<PageSelection, object>("Reauthorize"),
 };
 
 const PAGE_MAX = 100;
@@ -62,12 +80,7 @@ export class PeerCalls {
   readonly #offers = new Set<() => void>();
   #lastOffer = 0;
 
-  constructor(
-    host: Host,
-    documents: Documents,
-    peers: () => readonly string[],
-    copyFrom: (peer: string) => Promise<void>,
-  ) {
+  constructor(host: Host, documents: Documents, peers: () => readonly string[], actions: PeerActions) {
     this.#host = host;
     this.#documents = documents;
     // The epoch alone is not unique: it begins again on an empty disk.
@@ -86,17 +99,20 @@ export class PeerCalls {
     };
     serve(methods.changes, (request) => this.#listChanges(request));
     serve(methods.update, ({ name, version }, from) => this.#readUpdate(from, name, version));
-    serve(methods.copy, (_, from) => copyFrom(from).then(() => ({})));
+    serve(methods.copy, (_, from) => actions.copyFrom(from).then(() => ({})));
+    serve(methods.delete, ({ name }) => documents.deletion.delete(name).then(() => ({})));
+    serve(methods.reauthorize, (pages) => actions.reauthorize(pages).then(() => ({})));
   }
 
   changes(peer: string, request: ChangesRequest): Promise<ChangesResponse> {
     return this.#rpc.call(peer, methods.changes, request, callOptions);
   }
 
-  /** Returns the peer's changes to a document that a version lacks; undefined if there are none. */
+  /** Returns the peer's changes to a document that a version lacks; undefined if there are none. Throws `DocumentDeletedError`. */
   async updateSince(peer: string, name: string, version: Uint8Array): Promise<Uint8Array | undefined> {
     const request = { name, version: base64(version) };
-    const { update, stream } = await this.#rpc.call(peer, methods.update, request, callOptions);
+    const { update, stream, isDeleted } = await this.#rpc.call(peer, methods.update, request, callOptions);
+    if (isDeleted) throw new DocumentDeletedError(name);
     if (stream === undefined) return update === undefined ? undefined : bytesOf(update);
     const pieces: Uint8Array[] = [];
     for await (const piece of this.#streams.fetch(peer, stream)) pieces.push(piece);
@@ -106,6 +122,14 @@ export class PeerCalls {
   /** Resolves once the peer has this server's documents. */
   async askToCopy(peer: string): Promise<void> {
     await this.#rpc.call(peer, methods.copy, {}, callOptions);
+  }
+
+  async askToDelete(peer: string, name: string): Promise<void> {
+    await this.#rpc.call(peer, methods.delete, { name }, callOptions);
+  }
+
+  async askToReauthorize(peer: string, pages: PageSelection): Promise<void> {
+    await this.#rpc.call(peer, methods.reauthorize, pages, callOptions);
   }
 
   /** Whether an error of these calls means that the peer does not answer. */
@@ -131,7 +155,9 @@ export class PeerCalls {
   }
 
   async #readUpdate(peer: string, name: string, version: string): Promise<UpdateResponse> {
+    if (this.#documents.isDeleted(name)) return { isDeleted: true };
     if (!this.#documents.catalog.has(name)) return {};
+    if ((await this.#documents.digestOf(name)) === digestOfVersion(bytesOf(version))) return {};
     const update = await this.#documents.visit(name, ({ source }) => source.since(bytesOf(version)));
     if (update === undefined) return {};
     return update.length <= SHORT_BYTES_MAX

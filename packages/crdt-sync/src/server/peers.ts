@@ -25,7 +25,7 @@ export class Peers {
   readonly #host: Host;
   readonly #servers: () => readonly string[];
   readonly #channel: Channel<Uint8Array> | undefined;
-  readonly #open: (name: string) => Promise<SharedDocument>;
+  readonly #open: (name: string, server: string) => Promise<void>;
   readonly #documents = new Map<string, SyncedDocument>();
   #cancel: (() => void) | undefined;
 
@@ -33,7 +33,7 @@ export class Peers {
   constructor(
     host: Host,
     servers: (() => readonly string[]) | undefined,
-    open: (name: string) => Promise<SharedDocument>,
+    open: (name: string, server: string) => Promise<void>,
   ) {
     this.#host = host;
     this.#servers = servers ?? (() => []);
@@ -143,7 +143,7 @@ export class Peers {
       const update = (): void => this.#receivePresence(from, name, replica, { state, user });
       if (synced !== undefined) update();
       else
-        this.#open(name).then(update, (error) =>
+        this.#open(name, from).then(update, (error) =>
           this.#host.warn?.(`The document ${name} could not be opened: ${String(error)}`),
         );
     }

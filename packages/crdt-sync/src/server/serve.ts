@@ -1,14 +1,18 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { bytesCodec, type Host, type Wait } from "@coterie/node-kit";
+import { bytesCodec, type Host, OptionError, type Wait } from "@coterie/node-kit";
+import { Attachments, type ServerAttachments } from "../attachments/server.ts";
 import type { Content } from "../content.ts";
 import { chooseServeOptions, type ListOptions, type ServeOptions } from "../options.ts";
 import { Copier } from "./copier.ts";
 import { DocumentStore } from "./document-store.ts";
 import { Documents } from "./documents.ts";
 import { type DocumentsPage, type ExportedDocument, Inventory } from "./inventory.ts";
+import { checkedName } from "./names.ts";
+import type { PageSelection } from "./peer-calls.ts";
 import type { Handlers } from "./requests.ts";
 import { PageSockets } from "./upgrade.ts";
+import { within } from "./within.ts";
 
 /** Serves shared documents to pages. */
 export interface DocumentServer extends AsyncDisposable {
@@ -19,6 +23,22 @@ export interface DocumentServer extends AsyncDisposable {
    * result of `act` once the changes are on their way to the disk and to the pages.
    */
   use<T>(document: string, act: (content: Content) => T | Promise<T>): Promise<T>;
+  /**
+   * Calls `authorize` again for connected pages on all servers: those of a document, of a user, or all. Call it after rights have
+   * changed. Once it resolves, these pages read and write only what they may. Throws `TimeoutError` if a peer does not confirm.
+   */
+  reauthorize(pages?: string | PageSelection, wait?: Wait): Promise<void>;
+  /**
+   * Deletes a document with its versions and attachments, on all servers. Its pages get the error `deleted`. The name cannot be
+   * used again. Throws `OptionError` and disk errors.
+   */
+  delete(document: string, wait?: Wait): Promise<void>;
+  /**
+   * Creates a document with the current content and the attachments of another one, but without its history. Resolves once the
+   * copy is on disk. Throws `DocumentCopyError`, `DocumentDeletedError`, `OptionError` and disk errors.
+   */
+  copy(from: string, to: string, wait?: Wait): Promise<void>;
+  readonly attachments: ServerAttachments;
   /** Lists the documents that this server holds, in pages, without opening them. Throws `OptionError` and disk errors. */
   list(options?: ListOptions): Promise<DocumentsPage>;
   /** Yields each document that this server holds, as it is at that moment. `timeoutMs` applies to each document. */
@@ -50,15 +70,39 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     claim[Symbol.dispose]();
     throw error;
   });
-  const documents = new Documents(host, store, chosen);
-  const copier = documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll);
-  const inventory = new Inventory(host.clock, documents);
+  const documents = new Documents(host, store, chosen, options.onChange && chosen);
   const handlers: Handlers = {};
+  const attachments = new Attachments(host.clock, documents, handlers, chosen);
   const pages = new PageSockets(host, documents, handlers, chosen, options.authorize === undefined);
+  const reauthorize = async ({ document, user }: PageSelection): Promise<void> => {
+    const isSelected = (name: string, own: string | undefined): boolean =>
+      (document ?? name) === name && (own === undefined || (user ?? own) === own);
+    await Promise.all([...pages.connections].map((connection) => connection.reauthorize(isSelected)));
+  };
+  const copier =
+    documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll, reauthorize);
+  const inventory = new Inventory(host.clock, documents);
 
   const server: DocumentServer = {
     upgrade: (request, socket, head) => pages.upgrade(request, socket, head),
-    use: (document, act) => documents.use(document, ({ content }) => act(content)),
+    use: async (document, act) => documents.use(checkedName(document, true), ({ content }) => act(content)),
+    async reauthorize(which = {}, wait = {}) {
+      const selected =
+        typeof which === "string" ? { document: which } : { document: which.document, user: which.user };
+      if (Object.values(selected).some((value) => value !== undefined && typeof value !== "string"))
+        throw new OptionError("reauthorize takes a document's name, or { document, user } with strings.");
+      await Promise.all([
+        within(host.clock, wait, "The check of rights", () => reauthorize(selected)),
+        copier?.spreadReauthorization(selected, wait),
+      ]);
+    },
+    delete: (document, wait = {}) =>
+      within(host.clock, wait, `The deletion of ${document}`, async () => {
+        await documents.deletion.delete(checkedName(document, true));
+        await copier?.spreadDeletion(document);
+      }),
+    copy: (from, to, wait) => inventory.copy(from, to, () => attachments.copy(from, to), wait),
+    attachments,
     list: (options) => inventory.list(options),
     export: (wait) => inventory.export(wait),
     import: (document, wait) => inventory.import(document, wait),

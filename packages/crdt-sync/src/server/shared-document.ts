@@ -23,8 +23,8 @@ export interface Presence {
 export interface DocumentHooks {
   /** Resolves once the update is on disk. If that fails, the document is closed. */
   store(update: Uint8Array): Promise<void>;
-  /** Called when a page or this process has changed the document. */
-  changed(): void;
+  /** Called when a page, with its user, or this process has changed the document. */
+  changed(user?: string): void;
   /** Called when a page's presence state has changed. */
   presenceChanged(replica: string): void;
   /** Called when the first page has joined, or the last page has left. */
@@ -104,7 +104,7 @@ export class SharedDocument {
     // All tabs of a browser send the same updates. Only the first copy of each is new.
     if (!this.#apply(update).isNew) return this.whenStored() ?? Promise.resolve();
     this.#broadcast(update, member);
-    this.#hooks.changed();
+    this.#hooks.changed(member.user);
     return this.#store(update);
   }
 
