@@ -72,6 +72,8 @@ export interface ServeOptions {
   readonly attachmentBytesMax?: number;
   /** Maximum size of all attachments of one document. With 0, documents accept no attachments. Default: 1,073,741,824. */
   readonly attachmentsBytesMax?: number;
+  /** Keeps versions and authors of all documents: `true`, or an object with bounds (docs/history.md). Default: false. */
+  readonly history?: boolean | HistoryOptions;
   /** Maximum number of open documents. Documents that are not in use are closed to make room. Default: 100,000. */
   readonly openMax?: number;
   /** Maximum number of documents that one page may have open. Default: 1,000. */
@@ -110,6 +112,13 @@ export const serveTable: OptionTable<ServeOptions> = {
   debounceMsMax: { default: 10_000, min: 0 },
   attachmentBytesMax: { default: 33_554_432, max: 134_217_728, whole: true },
   attachmentsBytesMax: { default: 1_073_741_824, min: 0, whole: true },
+  history: {
+    default: false,
+    is: [
+      (value) => typeof value === "boolean" || (typeof value === "object" && value !== null),
+      "be true, false, or an object with bounds",
+    ],
+  },
   openMax: { default: 100_000, whole: true },
   roomsMax: { default: 1_000, whole: true },
   messageBytesMax: { default: 67_108_864, min: 1_024, whole: true },
@@ -119,11 +128,37 @@ export const serveTable: OptionTable<ServeOptions> = {
 
 export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> {
   const chosen = chooseOptions("serveDocuments", options, serveTable);
+  chooseHistoryOptions(chosen.history);
   if (chosen.forgetAfter > 0 && (typeof chosen.peers === "function" || chosen.peers.length > 0))
     throw new OptionError(
       "forgetAfter cannot be used with peers: servers that discard history at the same time can never be merged again. Remove one of the two options.",
     );
   return chosen;
+}
+
+/** The bounds of each document's history. */
+export interface HistoryOptions {
+  /** How long after a change the server saves an automatic version, unless the document is closed earlier. Default: 600,000. */
+  readonly everyMs?: number;
+  /** Maximum number of saved versions of a document, named and automatic. Default: 200. */
+  readonly versionsMax?: number;
+  /**
+   * Maximum size of a document's history. Three quarters are for saved versions. One quarter is for the removed content that
+   * the states between them need. Default: 16,777,216.
+   */
+  readonly bytesMax?: number;
+}
+
+export const historyTable: OptionTable<HistoryOptions> = {
+  everyMs: { default: 600_000 },
+  versionsMax: { default: 200, whole: true },
+  bytesMax: { default: 16_777_216, min: 1_024, whole: true },
+};
+
+/** Undefined if the server keeps no history. */
+export function chooseHistoryOptions(history: boolean | HistoryOptions): Chosen<HistoryOptions> | undefined {
+  if (history === false) return undefined;
+  return chooseOptions("history", history === true ? {} : history, historyTable);
 }
 
 /** Options of `list`. */

@@ -172,6 +172,10 @@ export class OpenRoom implements RetryableRoom {
     else if (message.kind === "reply") this.onReply?.(message);
   }
 
+  get content(): Content {
+    return this.#parts.content;
+  }
+
   get isClosed(): boolean {
     return this.#isClosed;
   }

@@ -1,9 +1,17 @@
 import { createHash } from "node:crypto";
-import { createDocument, createText, decodeDocument, decodeText, type Schema } from "@coterie/crdt";
+import {
+  createDocument,
+  createText,
+  decodeDocument,
+  decodeText,
+  type Schema,
+  type TextOptions,
+} from "@coterie/crdt";
 import type { Chosen, Host } from "@coterie/node-kit";
 import { JournalFailedError } from "@coterie/storage";
 import type { Content } from "../content.ts";
 import { DocumentDeletedError, DocumentsFullError } from "../errors.ts";
+import type { Recorder } from "../history/recorder.ts";
 import type { ServeOptions } from "../options.ts";
 import type { Catalog } from "./catalog.ts";
 import { ChangeReports, type ReportSettings } from "./change-reports.ts";
@@ -66,7 +74,10 @@ export class Documents {
   tellDeleted: (server: string, name: string) => void = () => {};
   /** The schemas of companion documents, by kind. */
   readonly companionSchemas: Map<string, Schema> = new Map();
+  /** Starts to record the history of a document, given its bytes at the opening. Undefined if the server keeps no history. */
+  record: ((name: string, content: Content, opened: Uint8Array | undefined) => Recorder) | undefined;
   #openings = 0;
+  #failures = 0;
   #isSavingOldest = false;
   #isClosed = false;
 
@@ -299,24 +310,33 @@ export class Documents {
     const kind = this.#kindOf(name);
     const { whole, updates } = await this.#store.read(name);
     // Each opening gets a new replica id, because a failed write may have lost changes made under the previous id.
-    const replica = `${this.#host.id}.${this.#host.epoch}.${this.#openings++}`;
-    const content = createContent(kind, whole, replica);
+    // Companions are opened for each small change and would grow with each id. They get a new id only after a failure.
+    const opening = isCompanion(name) ? `c${this.#failures}` : this.#openings++;
+    const replica = `${this.#host.id}.${this.#host.epoch}.${opening}`;
+    const record = isCompanion(name) ? undefined : this.record;
+    const content = createContent(kind, whole, { replica, history: record !== undefined });
     for (const update of updates) content.apply(update);
+    const recorder = record?.(name, content, updates.length > 0 ? content.encode() : whole);
     const open = (): Open => this.#open.get(name)!;
-    const shared: SharedDocument = new SharedDocument(name, content, {
-      store: (update) => this.#append(shared, open(), update),
-      changed: (user) => {
-        this.#peers.changed(shared);
-        this.#report(name, true, user);
+    const shared: SharedDocument = new SharedDocument(
+      name,
+      content,
+      {
+        store: (update) => this.#append(shared, open(), update),
+        changed: (user) => {
+          this.#peers.changed(shared);
+          this.#report(name, true, user);
+        },
+        presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
+        membersChanged: () => {
+          this.#peers.membersChanged(shared);
+          const current = this.#open.get(name);
+          if (shared.members > 0) this.#withPages.add(name);
+          else if (this.#withPages.delete(name) && current !== undefined) void this.#released(name, current);
+        },
       },
-      presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
-      membersChanged: () => {
-        this.#peers.membersChanged(shared);
-        const current = this.#open.get(name);
-        if (shared.members > 0) this.#withPages.add(name);
-        else if (this.#withPages.delete(name) && current !== undefined) void this.#released(name, current);
-      },
-    });
+      recorder,
+    );
     this.#peers.add(shared);
     return shared;
   }
@@ -346,7 +366,7 @@ export class Documents {
     const saving = open.saving.then(async () => {
       // Pending updates are only in the journal: encode() leaves them out.
       if (shared.source.pendingBytes > 0 || this.isDeleted(shared.name)) return false;
-      const bytes = shared.content.encode();
+      const bytes = shared.recorder?.encode() ?? shared.content.encode();
       open.savedBytes = bytes.length;
       const keepsPlace = mayKeepPlace && this.#reports?.isDue(shared.name) === true;
       await this.#store.save(shared.name, bytes, versionDigest(shared), keepsPlace);
@@ -373,6 +393,7 @@ export class Documents {
   #closeFailed(shared: SharedDocument, error: unknown): void {
     // The state of the disk is unknown until the process restarts and reads it.
     if (error instanceof JournalFailedError) this.#host.fail(error);
+    this.#failures++;
     if (!this.#drop(shared.name)) return;
     this.#host.warn?.(`The document ${shared.name} could not be stored: ${String(error)}`);
     this.#peers.remove(shared);
@@ -396,6 +417,7 @@ export class Documents {
     const changes = [...content.version().seen.values()].reduce((sum, count) => sum + count, 0);
     const before = (await this.#store.historyLengths(name)).at(-1) ?? 0;
     if (changes - before < this.#settings.forgetAfter) return shared;
+    await shared.recorder?.beforeForgetting();
     const forgotten = content.forgetForAll();
     if (forgotten === undefined) return shared;
     await this.#store.saveHistory(name, changes, forgotten);
@@ -457,7 +479,7 @@ export function digestOfVersion(version: Uint8Array): string {
   return createHash("sha256").update(version).digest().toString("base64", 0, 15);
 }
 
-function createContent(kind: "text" | Schema, whole: Uint8Array | undefined, replica: string): Content {
-  if (kind === "text") return whole === undefined ? createText({ replica }) : decodeText(whole, { replica });
-  return whole === undefined ? createDocument(kind, { replica }) : decodeDocument(kind, whole, { replica });
+function createContent(kind: "text" | Schema, whole: Uint8Array | undefined, options: TextOptions): Content {
+  if (kind === "text") return whole === undefined ? createText(options) : decodeText(whole, options);
+  return whole === undefined ? createDocument(kind, options) : decodeDocument(kind, whole, options);
 }

@@ -68,7 +68,9 @@ export class Inventory {
       if (name === undefined) return;
       const bytes = await within(this.#clock, wait, `The export of ${name}`, () =>
         this.#documents.visit(name, ({ content }) =>
-          "root" in content ? content.encode({ lengths: true }) : content.updateSince(new Map()),
+          "root" in content
+            ? content.encode({ lengths: true, history: true })
+            : content.updateSince(new Map()),
         ),
       ).catch((error: unknown) => {
         if (!(error instanceof DocumentDeletedError)) throw error;

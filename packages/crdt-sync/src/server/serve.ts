@@ -3,6 +3,8 @@ import type { Duplex } from "node:stream";
 import { bytesCodec, type Host, OptionError, type Wait } from "@coterie/node-kit";
 import { Attachments, type ServerAttachments } from "../attachments/server.ts";
 import type { Content } from "../content.ts";
+import type { DocumentHistory } from "../history/interface.ts";
+import { Histories } from "../history/server.ts";
 import { chooseServeOptions, type ListOptions, type ServeOptions } from "../options.ts";
 import { Copier } from "./copier.ts";
 import { DocumentStore } from "./document-store.ts";
@@ -39,6 +41,8 @@ export interface DocumentServer extends AsyncDisposable {
    */
   copy(from: string, to: string, wait?: Wait): Promise<void>;
   readonly attachments: ServerAttachments;
+  /** The versions and authors of a document, with the rights of a writer. Needs the option `history`. */
+  history<Value = unknown>(document: string): DocumentHistory<Value>;
   /** Lists the documents that this server holds, in pages, without opening them. Throws `OptionError` and disk errors. */
   list(options?: ListOptions): Promise<DocumentsPage>;
   /** Yields each document that this server holds, as it is at that moment. `timeoutMs` applies to each document. */
@@ -73,6 +77,7 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
   const documents = new Documents(host, store, chosen, options.onChange && chosen);
   const handlers: Handlers = {};
   const attachments = new Attachments(host.clock, documents, handlers, chosen);
+  const histories = new Histories(host, documents, handlers, chosen.history);
   const pages = new PageSockets(host, documents, handlers, chosen, options.authorize === undefined);
   const reauthorize = async ({ document, user }: PageSelection): Promise<void> => {
     const isSelected = (name: string, own: string | undefined): boolean =>
@@ -103,6 +108,7 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
       }),
     copy: (from, to, wait) => inventory.copy(from, to, () => attachments.copy(from, to), wait),
     attachments,
+    history: (document) => histories.of(document),
     list: (options) => inventory.list(options),
     export: (wait) => inventory.export(wait),
     import: (document, wait) => inventory.import(document, wait),
@@ -112,6 +118,7 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
       stop?.();
       pages.close();
       copier?.close();
+      await histories.close();
       await documents.close().finally(() => claim[Symbol.dispose]());
     },
   };

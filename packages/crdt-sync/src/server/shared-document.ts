@@ -1,5 +1,7 @@
 import { decodeDocumentVersion, HistoryForgottenError, type SyncSource } from "@coterie/crdt";
 import { type Content, onOwnChange, sourceOf } from "../content.ts";
+import type { Recorder } from "../history/recorder.ts";
+import type { Sender } from "../history/witness.ts";
 
 /** A page that has the document open. */
 export interface Member {
@@ -36,6 +38,9 @@ export class SharedDocument {
   readonly name: string;
   readonly content: Content;
   readonly source: SyncSource;
+  /** Undefined if the server keeps no history of this document. */
+  readonly recorder: Recorder | undefined;
+  isClosed = false;
   readonly #hooks: DocumentHooks;
   readonly #members = new Map<string, Member>();
   /** Presence states by replica, of members here and on other servers. */
@@ -44,7 +49,8 @@ export class SharedDocument {
   /** Updates that are being written to disk. */
   readonly #storing = new Set<Promise<void>>();
 
-  constructor(name: string, content: Content, hooks: DocumentHooks) {
+  constructor(name: string, content: Content, hooks: DocumentHooks, recorder?: Recorder) {
+    this.recorder = recorder;
     this.name = name;
     this.content = content;
     this.source = sourceOf(content);
@@ -100,9 +106,9 @@ export class SharedDocument {
   }
 
   /** Applies a member's update, and resolves once it is on disk. Throws if the update is invalid, and then changes nothing. */
-  write(member: Member, update: Uint8Array): Promise<void> {
+  write(member: Sender, update: Uint8Array): Promise<void> {
     // All tabs of a browser send the same updates. Only the first copy of each is new.
-    if (!this.#apply(update).isNew) return this.whenStored() ?? Promise.resolve();
+    if (!this.#apply(update, member).isNew) return this.whenStored() ?? Promise.resolve();
     this.#broadcast(update, member);
     this.#hooks.changed(member.user);
     return this.#store(update);
@@ -140,7 +146,9 @@ export class SharedDocument {
 
   /** Closes the document for all members. */
   close(isFinal: boolean, code: string, reason: string): void {
+    this.isClosed = true;
     this.#stop();
+    this.recorder?.close();
     const members = [...this.#members.values()];
     this.#members.clear();
     for (const member of members) member.refuse(isFinal, code, reason);
@@ -155,9 +163,10 @@ export class SharedDocument {
     void this.#store(update);
   }
 
-  #apply(update: Uint8Array): { readonly applied: number; readonly isNew: boolean } {
+  #apply(update: Uint8Array, from?: Sender): { readonly applied: number; readonly isNew: boolean } {
     const { pendingBytes } = this.source;
-    const applied = this.source.apply(update);
+    const apply = (): number => this.source.apply(update);
+    const applied = this.recorder === undefined ? apply() : this.recorder.observe(from, apply);
     // Pending updates count as new, so that they are stored: they may not be sent again with the updates that they depend on.
     return { applied, isNew: applied > 0 || this.source.pendingBytes > pendingBytes };
   }
@@ -171,7 +180,7 @@ export class SharedDocument {
     return storing;
   }
 
-  #broadcast(update: Uint8Array, from?: Member): void {
+  #broadcast(update: Uint8Array, from?: Sender): void {
     for (const member of this.#members.values()) if (member !== from) member.update(update);
   }
 }

@@ -40,6 +40,11 @@ export class DocumentReplica {
     this.root = viewOf(writing, contents.top);
   }
 
+  /** Gives the entry `@coterie/crdt/history` access to the internals of a document. */
+  static stateOf(document: DocumentReplica): DocumentState {
+    return document.#state;
+  }
+
   get pendingBytes(): number {
     return this.#state.pending.bytes;
   }

@@ -35,7 +35,7 @@ export class History {
   /** The last change. Its size has not been counted yet. */
   #newest: Run | undefined;
   /** The start of the history; undefined if earlier versions are not kept. */
-  readonly base: Base | undefined;
+  base: Base | undefined;
   /** Called before deltas are discarded. */
   beforeDiscard: (() => void) | undefined;
 
@@ -126,6 +126,17 @@ export class History {
         getOrCreate(parts, part, () => new Map()).set(replica, seq + Math.min(size, seen - from));
       }
     return parts;
+  }
+
+  /** Discards all deltas, and lets the history begin at the current version, at which the lattices have the given state. */
+  restart(lattices: Uint8Array | undefined): void {
+    this.beforeDiscard?.();
+    this.base &&= { seen: this.version(), lattices };
+    [this.#young, this.#old, this.#youngBytes, this.#newest] = [[], [], 0, undefined];
+    for (const [replica, runs] of this.#runs) {
+      for (const run of runs) run.delta = undefined;
+      this.#runs.set(replica, joined(runs));
+    }
   }
 
   #runsOf(replica: string): Run[] {

@@ -1,5 +1,7 @@
 import { HistoryNotKeptError } from "../errors.ts";
 import type { Joinable } from "../sequence/changes.ts";
+import type { Engine } from "../sequence/engine.ts";
+import { isErasedSince } from "../sequence/past.ts";
 import { checkKnown, covers, type Version } from "../sequence/version.ts";
 import type { ReadablePart } from "./entry.ts";
 import type { Replica } from "./exchange.ts";
@@ -11,7 +13,13 @@ import type { AnyChange } from "./schema.ts";
 import type { SequencePart } from "./sequences.ts";
 import { BASE, type DocumentVersion } from "./version.ts";
 
-class PastPart implements ReadablePart {
+/** Throws HistoryNotKeptError if a text or list has content in a version that a replica without history has erased since. */
+export function checkNotErased({ sequence, content }: Engine, version: Version): void {
+  if (isErasedSince(sequence, content, version))
+    throw new HistoryNotKeptError("Content of this version was removed and then erased.");
+}
+
+export class PastPart implements ReadablePart {
   readonly version: Version;
   readonly #part: SequencePart;
   #value: Joinable | undefined;
@@ -26,7 +34,9 @@ class PastPart implements ReadablePart {
   }
 
   value(): Joinable {
-    this.#value ??= this.#part.valueAt(this.version);
+    if (this.#value !== undefined) return this.#value;
+    checkNotErased(this.#part.engine, this.version);
+    this.#value = this.#part.valueAt(this.version);
     return this.#value;
   }
 }

@@ -78,7 +78,7 @@ export function pastOf(sequence: Sequence, version: Version): Past {
 }
 
 /** Visits all elements in document order, in ranges that exist in the same versions. */
-function eachElement(
+export function eachElement(
   { tree }: Sequence,
   pasts: readonly Past[],
   visit: (replica: number, seq: number, size: number, there: readonly boolean[]) => void,
@@ -98,6 +98,17 @@ function eachElement(
       seq = next;
     }
   } while (tree.nextSpan());
+}
+
+/** Whether content that existed at a version was removed later, and then erased. O(operations). */
+export function isErasedSince(sequence: Sequence, content: Content, version: Version): boolean {
+  const { seen, removed } = pastOf(sequence, version);
+  let isErased = false;
+  eachRemoved(sequence, (replica, seq) => {
+    if (isErased || seq >= seen[replica]! || removed[replica]!.has(seq)) return;
+    isErased = content.isDropped(replica, sequence.log.contentOf(replica, seq));
+  });
+  return isErased;
 }
 
 /** The number of elements that a replica inserted before its operation `seq`. */

@@ -1,7 +1,7 @@
 import { describe } from "../../arguments.ts";
 import { checkRights } from "../../counters/bounded-counter.ts";
 import { checkedValue, fingerprint } from "../../diff/fingerprint.ts";
-import { InvalidArgumentError } from "../../errors.ts";
+import { CrdtError, InvalidArgumentError } from "../../errors.ts";
 import { boolean, type Codec, INTEGER_MAX, integer, type Key, text } from "../../kernel/codec.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeKey } from "../../kernel/normalize.ts";
@@ -22,7 +22,13 @@ export function planLattice(target: Target): Write {
   const { kind } = target.entry.shape.schema;
   const planner = planners[kind];
   if (planner === undefined) throw new InvalidArgumentError(`A part of kind ${kind} cannot be assigned.`);
-  return planner(target);
+  try {
+    return planner(target);
+  } catch (error) {
+    const isLeaf = target.entry.shape.leaf !== undefined;
+    if (target.skipsRefused && isLeaf && error instanceof CrdtError) return undefined;
+    throw error;
+  }
 }
 
 const planners: Readonly<Record<string, (target: Target) => Write>> = {

@@ -21,12 +21,14 @@ export interface Target {
   /** The rest of the path to `value`. Everything beside this path stays as it is. */
   readonly rest: ValuePath;
   readonly value: unknown;
+  /** Whether flags, counters, registers, sets and trees that cannot take their value stay as they are. */
+  readonly skipsRefused?: boolean;
 }
 
 /** Validates a whole value first, and then writes the difference in one transaction. */
-export function assign(writing: Writing, rest: ValuePath, value: unknown): void {
+export function assign(writing: Writing, rest: ValuePath, value: unknown, skipsRefused = false): void {
   const entry = writing.contents.top;
-  const write = plan({ writing, entry, path: [], rest: arrayOf(rest) as ValuePath, value });
+  const write = plan({ writing, entry, path: [], rest: arrayOf(rest) as ValuePath, value, skipsRefused });
   if (write !== undefined) writing.transact(() => write(viewOf(writing, entry) as never));
 }
 

@@ -1,0 +1,48 @@
+import type { DocumentVersion, Version } from "@coterie/crdt";
+import type { AuthoredText, Difference } from "@coterie/crdt/history";
+import type { Content } from "../content.ts";
+
+/** A state of a document that the server keeps. */
+export interface SavedVersion {
+  readonly id: string;
+  /** Undefined for an automatic version. */
+  readonly name: string | undefined;
+  /** When a named version was saved, or when the last change in an automatic version arrived. Milliseconds since 1970. */
+  readonly timeMs: number;
+  /** Up to 100 users who have changed the document since the version before. */
+  readonly users: readonly string[];
+  /** The user who saved a named version. */
+  readonly savedBy: string | undefined;
+}
+
+/** The id of a saved version, a time for the last saved version up to then, or any earlier `version()` of the document. */
+export type VersionRef = string | Date | Version | DocumentVersion;
+
+export interface HistoryWait {
+  readonly signal?: AbortSignal | undefined;
+  /** Default: 60,000 in a page, and no limit on the server. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/**
+ * The history of a served document. `Value` is `string` for a text, and the type of `value()` for a document. All methods throw
+ * `RequestError`: `not-found` if the server does not keep the version, `forbidden` if a reader calls a method for writers, and
+ * `invalid` for an invalid argument or a server without the option `history`.
+ */
+export interface DocumentHistory<Value = unknown> {
+  /** The named and automatic versions, oldest first. */
+  list(wait?: HistoryWait): Promise<readonly SavedVersion[]>;
+  /** Saves the current state under a name. For writers. Throws the code `limit` if named versions leave no room. */
+  save(name: string, wait?: HistoryWait): Promise<SavedVersion>;
+  read(version: VersionRef, wait?: HistoryWait): Promise<Value>;
+  /** A version as a text or document that is not connected to anything, for example to show it in an editor. */
+  load(version: VersionRef, wait?: HistoryWait): Promise<Content>;
+  /** The differences from one version to another; by default, to the current state on the server. */
+  diff(from: VersionRef, to?: VersionRef, wait?: HistoryWait): Promise<readonly Difference[]>;
+  /** Who wrote each piece of each text; by default, in the current state on the server. */
+  authors(version?: VersionRef, wait?: HistoryWait): Promise<readonly AuthoredText[]>;
+  /** Writes the difference to a version as a new change, after saving the current state as a version. For writers. */
+  restore(version: VersionRef, wait?: HistoryWait): Promise<void>;
+  /** Removes a saved version for good. For writers. */
+  remove(id: string, wait?: HistoryWait): Promise<void>;
+}

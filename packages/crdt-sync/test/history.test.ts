@@ -1,0 +1,118 @@
+// @ts-nocheck
+// Versions and authors, as pages see them.
+import { createDocument, createText, schema } from "@coterie/crdt";
+import test from "ava";
+import { connectDocuments } from "../src/client.ts";
+import { historyOf } from "../src/history/index.ts";
+import { serve, temporary, until } from "./served.ts";
+
+const authorize = ({ token }) => ({ rights: token === "reader" ? "read" : "write", user: token });
+
+async function open(t, url, token, content = createText({ replica: crypto.randomUUID() })) {
+  const client = connectDocuments(url, { token });
+  t.teardown(() => client[Symbol.dispose]());
+  const room = client.open("plans", content);
+  await until(() => room.status.isConnected);
+  return { content, room, history: historyOf(room), leave: () => client[Symbol.dispose]() };
+}
+
+const credits = async (history) => (await history.authors())[0].pieces.map(({ text, user }) => [text, user]);
+
+test("pages without a history of their own save, compare and restore versions, also after a restart", async (t) => {
+  const content = schema.map({ body: schema.richText(), due: schema.lwwRegister() });
+  const [directory, options] = [await temporary(t), { content, authorize, history: true }];
+  const page = (url, user) => open(t, url, user, createDocument(content, { replica: crypto.randomUUID() }));
+  const first = await serve(t, directory, options);
+  const ann = await page(first.url, "ann");
+  ann.content.root.body.insert(0, "We sail on Monday", { bold: true });
+  const draft = ann.content.value();
+  const saved = await ann.history.save("Draft");
+  t.like(saved, { name: "Draft", savedBy: "ann", users: ["ann"] });
+  const bob = await page(first.url, "bob");
+  bob.content.root.body.update("We sail on Friday");
+  bob.content.root.due.set(5);
+  await until(() => bob.room.status.isStored);
+  await first.stop();
+
+  const { url } = await serve(t, directory, options);
+  const { history } = await page(url, "reader");
+  t.deepEqual(
+    (await history.list()).map(({ name, users }) => [name, users]),
+    [
+      ["Draft", ["ann"]],
+      [undefined, ["bob"]],
+    ],
+  );
+  t.deepEqual(await history.read(saved.id), draft);
+  const attributes = { bold: true };
+  t.deepEqual(await history.diff(saved.id), [
+    {
+      kind: "text",
+      path: ["body"],
+      pieces: [
+        { change: "same", text: "We sail on ", attributes },
+        { change: "removed", text: "Monday", user: "ann", attributes },
+        { change: "added", text: "Friday", user: "bob", attributes },
+      ],
+    },
+    { kind: "changed", path: ["due"], before: undefined, after: 5 },
+  ]);
+  for (const call of [history.save("Mine"), history.restore(saved.id), history.remove(saved.id)])
+    await t.throwsAsync(call, { code: "forbidden" });
+
+  const cat = await page(url, "cat");
+  await cat.history.restore(saved.id);
+  t.deepEqual(cat.content.value(), draft);
+  t.deepEqual(await credits(history), [
+    ["We sail on ", "ann"],
+    ["Monday", "cat"],
+  ]);
+  await cat.history.remove(saved.id);
+  await t.throwsAsync(history.read(saved.id), { code: "not-found" });
+  for (const call of [cat.history.save(""), cat.history.save(5), history.read(5), history.read(new Map())])
+    await t.throwsAsync(call, { code: "invalid" });
+});
+
+test("words are credited to the user who sent them, whatever replica id they have", async (t) => {
+  const { url } = await serve(t, await temporary(t), { authorize, history: true });
+  const ann = await open(t, url, "ann", createText({ replica: "ann's" }));
+  ann.content.insert(0, "own ");
+  const tab = createText({ replica: "her other tab" });
+  tab.apply(ann.content.updateSince(new Map()));
+  tab.insert(4, "relayed ");
+  await until(() => ann.room.status.isStored);
+  ann.leave();
+  const relaying = await open(t, url, "ann", tab);
+  await until(() => relaying.room.status.isStored);
+  const eve = await open(t, url, "eve", createText({ replica: "ann's" }));
+  eve.content.insert(12, "forged");
+  t.deepEqual(await credits(eve.history), [
+    ["own relayed ", "ann"],
+    ["forged", "eve"],
+  ]);
+});
+
+test("a page reads any earlier state, unless the server kept no history then", async (t) => {
+  const directory = await temporary(t);
+  const first = await serve(t, directory);
+  const ann = await open(t, first.url, "ann");
+  ann.content.insert(0, "lost kept");
+  const lost = ann.content.version();
+  ann.content.remove(0, 5);
+  await t.throwsAsync(ann.history.list(), { code: "invalid", message: /history: true/ });
+  await first.stop();
+
+  const { url } = await serve(t, directory, { history: true });
+  const { content, history } = await open(t, url, "bob");
+  content.insert(4, " for a moment");
+  const moment = content.version();
+  await history.list();
+  content.update("gone");
+  t.is(await history.read(moment), "kept for a moment");
+  t.is(String(await history.load(moment)), "kept for a moment");
+  await t.throwsAsync(history.read(lost), { code: "not-found" });
+  const [before] = await history.list();
+  t.is(await history.read(before.id), "kept", "the state from before history was turned on is a version");
+  await history.restore(moment);
+  t.is(String(content), "kept for a moment");
+});

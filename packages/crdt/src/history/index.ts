@@ -1,0 +1,15 @@
+/** Earlier states of texts and documents: who wrote what, readable differences, restoring, and erasing. */
+export {
+  type AuthoredText,
+  type AuthorsOptions,
+  authors,
+  type Credit,
+  creditsAfterForgetting,
+  type UserOf,
+  type ValuePath,
+} from "./authors.ts";
+export { type Content, decodeLike, emptyLike, operationCount, type VersionOf } from "./content.ts";
+export { type Difference, difference } from "./difference.ts";
+export { encodeWithoutHistory, eraseHistory, hasHistoryGap } from "./erase.ts";
+export { type Moment, restore, valueAt } from "./restore.ts";
+export type { TextPiece } from "./text-pieces.ts";
