@@ -27,7 +27,8 @@ export type EditableRichText = Omit<EditableText, "insert"> & Pick<RichText, "in
 /** The undo history of a document, shared by the editors of all its texts. */
 interface Shared {
   readonly undo: Undo;
-  readonly joins: Set<() => boolean>;
+  /** The options of each editor. */
+  readonly editors: Set<UndoOptions>;
 }
 
 /** A change in a document. Changes to texts and lists have steps. */
@@ -76,20 +77,18 @@ export function textIn<S extends Schema>(
   };
 }
 
-function undoOf<S extends Schema>(document: Document<S>, { stepsMax, joins }: UndoOptions = {}): Undo {
+function undoOf<S extends Schema>(document: Document<S>, options: UndoOptions = {}): Undo {
   let shared = histories.get(document);
   if (shared === undefined) {
-    const all = new Set<() => boolean>();
-    const options = { joins: () => [...all].map((one) => one()).some((goesOn) => goesOn) };
-    shared = {
-      undo: document.trackUndo(stepsMax === undefined ? options : { ...options, stepsMax }),
-      joins: all,
-    };
+    const editors = new Set<UndoOptions>();
+    const any = (name: "joins" | "ignores") => () => [...editors].map((one) => one[name]?.()).some(Boolean);
+    const undo = document.trackUndo({ ...options, joins: any("joins"), ignores: any("ignores") });
+    shared = { undo, editors };
     histories.set(document, shared);
   }
-  const { undo, joins: all } = shared;
-  const own = joins ?? (() => false);
-  all.add(own);
+  const { undo, editors } = shared;
+  const own = { ...options };
+  editors.add(own);
   return {
     get canUndo() {
       return undo.canUndo;
@@ -97,9 +96,15 @@ function undoOf<S extends Schema>(document: Document<S>, { stepsMax, joins }: Un
     get canRedo() {
       return undo.canRedo;
     },
+    get undoDepth() {
+      return undo.undoDepth;
+    },
+    get redoDepth() {
+      return undo.redoDepth;
+    },
     undo: () => undo.undo(),
     redo: () => undo.redo(),
     // The other editors continue to use the undo history.
-    stop: () => void all.delete(own),
+    stop: () => void editors.delete(own),
   };
 }

@@ -50,6 +50,8 @@ export class Writing extends UndoSteps<Step> {
   #ids = 0;
   /** Whether the transaction that is ending joins the previous undo step. */
   #joinsLast = false;
+  /** Whether the transaction that is ending stays out of the undo history. */
+  #isIgnored = false;
 
   constructor(
     replica: string,
@@ -158,9 +160,8 @@ export class Writing extends UndoSteps<Step> {
     return this.stepsMax > 0;
   }
 
-  trackUndo({ stepsMax, joins }: Required<UndoOptions>): void {
-    this.stepsMax = stepsMax;
-    this.joins = joins;
+  trackUndo(options: Required<UndoOptions>): void {
+    Object.assign(this, options);
     for (const part of this.contents.sequences.values()) this.follow(part);
   }
 
@@ -180,7 +181,7 @@ export class Writing extends UndoSteps<Step> {
     if (this.stepsMax === 0 || !part.isOpen) return;
     // The undo history of this part must join two steps exactly when the document joins the steps that contain them.
     const joins = (): boolean => this.#joinsLast && this.undoable.at(-1)!.sequences.has(part);
-    part.undo ??= part.sequence.trackUndo({ stepsMax: this.stepsMax, joins });
+    part.undo ??= part.sequence.trackUndo({ stepsMax: this.stepsMax, joins, ignores: () => this.#isIgnored });
   }
 
   stop(): void {
@@ -221,7 +222,8 @@ export class Writing extends UndoSteps<Step> {
     this.#edited = [];
     this.#inverses = [];
     this.#ids = 0;
-    this.#joinsLast = this.joinsLast();
+    this.#isIgnored = this.mode === "edit" && this.ignores();
+    this.#joinsLast = !this.#isIgnored && this.joinsLast();
     const sequences = new Set<SequencePart>();
     for (const part of edited) {
       const before = part.editedFrom;
@@ -234,10 +236,11 @@ export class Writing extends UndoSteps<Step> {
     }
     if (deltas.length > 0) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
     // An undo without effect is still recorded, so that it can be redone.
-    if (this.isTracked && (sequences.size + inverses.length > 0 || this.mode !== "edit"))
+    if (this.isTracked && !this.#isIgnored && (sequences.size + inverses.length > 0 || this.mode !== "edit"))
       this.addStep({ sequences, inverses }, this.#joinsLast ? joined : undefined);
     // If a listener changes the document afterwards, that change does not belong to the undo.
     this.mode = "edit";
+    this.#isIgnored = false;
     this.#events.raise("local");
   }
 

@@ -8,6 +8,10 @@ import type { Sequence } from "./sequence.ts";
 export interface Undo {
   readonly canUndo: boolean;
   readonly canRedo: boolean;
+  /** The number of steps that can be undone. */
+  readonly undoDepth?: number | undefined;
+  /** The number of steps that can be redone. */
+  readonly redoDepth?: number | undefined;
   /** Reverts the last transaction, but not what other replicas have changed since. Returns false if nothing can be undone. */
   undo(): boolean;
   /** Repeats the last undone transaction. Returns false if there is none, or if there were edits since the undo. */
@@ -25,13 +29,16 @@ export interface UndoOptions {
    * step.
    */
   readonly joins?: () => boolean;
+  /** Called for each local transaction. Return true to leave it out of the history, like a change by another replica. */
+  readonly ignores?: () => boolean;
 }
 
 /** Returns the options with defaults. Throws if an option is invalid. */
 export function undoOptions(options: UndoOptions): Required<UndoOptions> {
-  const { stepsMax = 256, joins = () => false } = options;
+  const { stepsMax = 256, joins = () => false, ignores = () => false } = options;
   checkFunction("joins", joins);
-  return { stepsMax: checkCount("stepsMax", stepsMax), joins };
+  checkFunction("ignores", ignores);
+  return { stepsMax: checkCount("stepsMax", stepsMax), joins, ignores };
 }
 
 /** The steps that can be undone and redone. Subclasses record and revert them. */
@@ -41,6 +48,7 @@ export abstract class UndoSteps<Step> implements Undo {
   /** 0 if transactions are not recorded. */
   protected stepsMax = 0;
   protected joins: () => boolean = () => false;
+  protected ignores: () => boolean = () => false;
   protected undoable: Step[] = [];
   protected redoable: Step[] = [];
   #lastWasUndo = false;
@@ -51,6 +59,14 @@ export abstract class UndoSteps<Step> implements Undo {
 
   get canRedo(): boolean {
     return this.redoable.length > 0;
+  }
+
+  get undoDepth(): number {
+    return this.undoable.length;
+  }
+
+  get redoDepth(): number {
+    return this.redoable.length;
   }
 
   undo(): boolean {
@@ -157,9 +173,7 @@ export class UndoHistory<Content extends Joinable>
     this.#target = target;
     this.#sequence = sequence;
     this.#self = self;
-    const { stepsMax, joins } = undoOptions(options);
-    this.stepsMax = stepsMax;
-    this.joins = joins;
+    Object.assign(this, undoOptions(options));
     this.#stop = follow(this);
   }
 
@@ -182,6 +196,7 @@ export class UndoHistory<Content extends Joinable>
   }
 
   commit(): void {
+    if (this.#current.length > 0 && this.mode === "edit" && this.ignores()) this.#current = [];
     if (this.#current.length > 0) {
       this.addStep(this.#current, this.joinsLast() ? joined : undefined);
       this.#current = [];
