@@ -138,6 +138,9 @@ catalogs:
     prosemirror-state:
       specifier: 1.4.4
       version: 1.4.4
+    prosemirror-transform:
+      specifier: 1.13.0
+      version: 1.13.0
     prosemirror-view:
       specifier: 1.44.4
       version: 1.44.4
@@ -995,6 +998,9 @@ importers:
       prosemirror-state:
         specifier: 'catalog:'
         version: 1.4.4
+      prosemirror-transform:
+        specifier: 'catalog:'
+        version: 1.13.0
       prosemirror-view:
         specifier: 'catalog:'
         version: 1.44.4

@@ -60,6 +60,7 @@ catalog:
   prosemirror-schema-basic: 1.2.5
   prosemirror-schema-list: 1.6.1
   prosemirror-state: 1.4.4
+  prosemirror-transform: 1.13.0
   prosemirror-view: 1.44.4
   prom-client: 15.1.3
   puppeteer-core: 26.3.0

@@ -83,7 +83,8 @@ class Carets {
       const indexes = [this.#text.indexOf(presence.anchor), this.#text.indexOf(presence.head)];
       if (indexes[0] === undefined || indexes[1] === undefined) continue;
       const [anchor, head] = [bound.placeOf(indexes[0]), bound.placeOf(indexes[1])];
-      marks.push(Decoration.widget(head, () => caretOf(presence), { side: 1, key: `${replica} ${head}` }));
+      const look = JSON.stringify([replica, head, presence.name, colorOf(presence)]);
+      marks.push(Decoration.widget(head, () => caretOf(presence), { side: 1, key: look }));
       const style = `background-color: color-mix(in srgb, ${colorOf(presence)} 22%, transparent)`;
       if (anchor !== head)
         marks.push(Decoration.inline(Math.min(anchor, head), Math.max(anchor, head), { style }));

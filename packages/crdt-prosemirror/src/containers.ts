@@ -31,31 +31,21 @@ export interface Region {
   readonly newTo: number;
 }
 
-export function regionBetween(old: readonly Leaf[], next: readonly Leaf[]): Region {
-  const isSame = (i: number, j: number): boolean =>
-    old[i]!.node === next[j]!.node && hasSameContainers(old[i]!, next[j]!, old[i - 1], next[j - 1]);
-  const countMax = Math.min(old.length, next.length);
-  let from = 0;
-  while (from < countMax && isSame(from, from)) from++;
-  let end = 0;
-  while (end < countMax - from && isSame(old.length - 1 - end, next.length - 1 - end)) end++;
-  return { from, oldTo: old.length - end, newTo: next.length - end };
-}
-
 /**
  * Assigns ids to the containers of the changed blocks. A container keeps the id that one of its blocks had. If a container was
- * split, all blocks in its second part get a new id, so the region may grow.
+ * split, all blocks in its second part get a new id, so the region may grow. `origins` has the index that each
+ * block had before, unless the block is new.
  */
 export function assignContainerIds(
   shown: RenderedDocument,
   next: readonly Leaf[],
   region: Region,
+  origins: readonly (number | undefined)[],
 ): { readonly region: Region; readonly ids: readonly (readonly string[])[] } {
   const { sources } = shown;
   let { from, newTo } = region;
   const shift = region.oldTo - region.newTo;
-  const previousSource = (index: number): BlockSource | undefined =>
-    index < region.newTo ? sources[Math.min(index, region.oldTo - 1)] : sources[index + shift];
+  const previousSource = (index: number): BlockSource | undefined => sources[origins[index] ?? -1];
   // Also includes the previous block if both blocks are in a container that only the schema required so far, or if the previous
   // block has no end character yet.
   while (

@@ -4,8 +4,10 @@ import {
   type Container,
   formatOf,
   inlinePieces,
+  isWhole,
   type Leaf,
   leavesOf,
+  lengthOf,
   lineBreak,
   marksOf,
   nodeName,
@@ -37,6 +39,12 @@ export interface RenderedDocument {
   readonly textLength: number;
 }
 
+/** Converts an editor block to text. `ids` are the ids of its containers. */
+export function sourceOf(leaf: Leaf, ids: readonly string[], defaultType: string): BlockSource {
+  const pieces = [...inlinePieces(leaf.node), blockEndOf(formatOf(leaf, ids), defaultType)];
+  return { pieces, length: lengthOf(pieces), hasEnd: true, isWhole: isWhole(leaf.node), ids };
+}
+
 /** The visible ranges of a block. */
 type Parts = readonly (readonly [from: number, to: number])[];
 
@@ -53,6 +61,7 @@ export class DocumentReader {
   readonly #known: WeakMap<Block, Pick<BlockSource, "pieces" | "isWhole">> = new WeakMap();
   /** The visible ranges of blocks that are not completely visible. */
   readonly #parts: WeakMap<Block, Parts> = new WeakMap();
+  readonly #split: WeakMap<Block, readonly Block[]> = new WeakMap();
   /** Container ids by node. */
   readonly #ids: WeakMap<Node, string> = new WeakMap();
   /** For each block of the document, the block of the text that it shows. */
@@ -66,7 +75,8 @@ export class DocumentReader {
       : Object.values(schema.nodes).find((type) => type.isTextblock && type !== schema.topNodeType)!;
   }
 
-  read(blocks: readonly Block[]): RenderedDocument {
+  read(stored: readonly Block[]): RenderedDocument {
+    const blocks = this.#withStrayText(stored);
     const { topNodeType } = this.#schema;
     const document = topNodeType.create(null, this.#fitContent(topNodeType, this.#children(blocks, 0)));
     const leaves = leavesOf(document);
@@ -95,6 +105,29 @@ export class DocumentReader {
     });
     const textLength = blocks.reduce((sum, { length }) => sum + length, 0);
     return { document, leaves, sources, matches: mergeAdjacent(matches), textLength };
+  }
+
+  /**
+   * If a user types in a block that another user removes, the text joins the next block. If that block cannot hold text, such as
+   * a horizontal rule, the text is shown as a block without an end before it.
+   */
+  #withStrayText(stored: readonly Block[]): Block[] {
+    const blocks: Block[] = [];
+    for (const block of stored) {
+      const { pieces, format, length } = block;
+      if (pieces.length === 0 || this.#typeOf(format.type)?.inlineContent !== false) {
+        blocks.push(block);
+        continue;
+      }
+      const own = { type: this.defaultType.name, ...(format.in && { in: format.in }) };
+      const parts = this.#split.get(block) ?? [
+        { pieces, format: own, length: length - 1, hasEnd: false },
+        { pieces: [], format, length: 1, hasEnd: true },
+      ];
+      this.#split.set(block, parts);
+      blocks.push(...parts);
+    }
+    return blocks;
   }
 
   #find(blocks: readonly Block[], from: number, node: Node): number {
@@ -148,11 +181,8 @@ export class DocumentReader {
     const known = this.#nodes.get(block);
     if (known !== undefined) return known;
     const type = this.#typeOf(block.format.type) ?? this.defaultType;
-    const content = (of: NodeType): Fragment => {
-      if (of.inlineContent) return this.#inline(of, block);
-      if (block.pieces.length > 0) this.#parts.set(block, []);
-      return this.#fitContent(of, []);
-    };
+    const content = (of: NodeType): Fragment =>
+      of.inlineContent ? this.#inline(of, block) : this.#fitContent(of, []);
     const node =
       (type.isInline ? undefined : this.#createNode(type, block.format, content(type))) ??
       this.defaultType.create(null, content(this.defaultType));

@@ -1,29 +1,24 @@
 import type { EditableRichText } from "@coterie/crdt";
-import type { Node } from "prosemirror-model";
-import { type EditorState, Selection, type Transaction } from "prosemirror-state";
+import type { Node, Schema } from "prosemirror-model";
+import type { EditorState, Transaction } from "prosemirror-state";
 import type { EditorView } from "prosemirror-view";
-import { blockEndOf, formatOf, inlinePieces, isWhole, type Leaf, leavesOf, lengthOf } from "./block-text.ts";
+import { leavesOf, lengthOf } from "./block-text.ts";
 import { Blocks, type TextChange } from "./blocks.ts";
-import { assignContainerIds, type Region, regionBetween } from "./containers.ts";
-import { type Replacement, replacements } from "./difference.ts";
-import { type BlockSource, DocumentReader, type RenderedDocument } from "./document-reader.ts";
-import { editsBetween, textOf } from "./edits.ts";
-import { afterChange, commonEnds, composeMatches, type Matches, mapIndex, nextTextIndex } from "./matches.ts";
+import { DocumentReader } from "./document-reader.ts";
+import { afterChange } from "./matches.ts";
 import { isAddition, onlyMakesRoom } from "./plugin-edits.ts";
-import { TextWriter } from "./text-writer.ts";
-import { UndoHistory } from "./undo-history.ts";
+import { positionOf, textIndexOf } from "./positions.ts";
+import { type RemoteStep, stepBetween } from "./remote-step.ts";
+import { type Bookmark, bookmarkOf, selectionAfter, selectionAfterUndo } from "./selections.ts";
+import { estimate, type ShownDocument, TextChanges, type TextState } from "./shown-document.ts";
+import { type Change, TextWriter } from "./text-writer.ts";
+import { type LogEntry, takeEntries } from "./transaction-log.ts";
+import { type Recording, type Turn, UndoHistory } from "./undo-history.ts";
+import { changesTo, keptBy } from "./user-changes.ts";
 
 /** Marks transactions that come from the text, so that they are not written back to it. */
 export const fromText = "coterie:text";
 
-/** The number of transactions that have changed an editor, and the last few of them. */
-export interface RecentTransactions {
-  readonly count: number;
-  readonly last: readonly Transaction[];
-}
-
-/** After a change with more steps than this, `Matches` are estimated instead of updated step by step. */
-const stepsMax = 1_000;
 /** Maximum number of nested updates, which happen when a plugin reacts to each update with another change. */
 const roundsMax = 8;
 
@@ -36,119 +31,196 @@ export function bindingOf(view: EditorView | undefined): EditorBinding | undefin
 /**
  * Binds one editor to one rich text. The editor may not show everything in the text: its schema may lack a node, a plugin may
  * have rejected a change, and remote changes next to characters that are being composed are delayed. So only the user's own
- * changes are written to the text, never the difference between the two.
+ * steps are written to the text, never the difference between the two.
  */
 export class EditorBinding {
   readonly #view: EditorView;
+  readonly #schema: Schema;
   readonly #text: EditableRichText;
+  readonly #logOf: (state: EditorState) => LogEntry | undefined;
+  readonly #defaultType: string;
   readonly #reader: DocumentReader;
   readonly #blocks: Blocks;
+  readonly #changes: TextChanges;
   readonly #writer: TextWriter;
-  readonly #typing: UndoHistory;
+  readonly #history: UndoHistory;
   readonly #stop: () => void;
   /** The document that each dispatched transaction shows. A plugin may reject or delay the transaction. */
-  readonly #dispatched: WeakMap<Transaction, RenderedDocument> = new WeakMap();
-  #shown: RenderedDocument;
+  readonly #dispatched: WeakMap<Transaction, ShownDocument> = new WeakMap();
+  /** Documents that the editor showed earlier. A program that keeps the state may apply an edit to one of them. */
+  readonly #earlier: WeakMap<Node, ShownDocument> = new WeakMap();
+  /** Has no leaves until the editor is first compared with the text. */
+  #shown: ShownDocument;
   /** The document read last, unless the text has changed since. */
-  #lastRead: RenderedDocument | undefined;
-  #transactionCount: number;
+  #lastRead: ShownDocument | undefined;
+  /** Set during an undo or redo. */
+  #undoing: { readonly bookmark: Bookmark | undefined } | undefined;
   #rounds = 0;
   #isStale = true;
   #isWriting = false;
-  #isUndoing = false;
   #isDetached = false;
 
-  constructor(view: EditorView, text: EditableRichText, followed: RecentTransactions | undefined) {
+  constructor(view: EditorView, text: EditableRichText, logOf: (state: EditorState) => LogEntry | undefined) {
+    const { schema, doc } = view.state;
     this.#view = view;
+    this.#schema = schema;
     this.#text = text;
-    this.#reader = new DocumentReader(view.state.schema);
-    this.#blocks = new Blocks(text, this.#reader.defaultType.name);
-    this.#writer = new TextWriter(text, view.state.schema, this.#reader.defaultType.name);
-    this.#typing = new UndoHistory(text);
-    this.#shown = { document: view.state.doc, leaves: [], sources: [], matches: [], textLength: 0 };
-    this.#transactionCount = followed?.count ?? 0;
+    this.#logOf = logOf;
+    this.#reader = new DocumentReader(schema);
+    this.#defaultType = this.#reader.defaultType.name;
+    this.#blocks = new Blocks(text, this.#defaultType);
+    this.#changes = new TextChanges(text);
+    this.#writer = new TextWriter(text, schema, this.#defaultType);
+    this.#history = UndoHistory.open(text, this);
+    const { state } = this.#changes;
+    this.#shown = { document: doc, leaves: [], sources: [], matches: [], textLength: 0, state };
+    takeEntries(logOf(view.state));
     this.#stop = text.onChange((event) => this.#onTextChange(event));
     bindings.set(view, this);
     // The editor cannot be changed while it is being created.
     queueMicrotask(() => this.sync());
   }
 
-  /** Called after the editor has updated, with its transactions. */
-  update({ count, last }: RecentTransactions): void {
-    if (this.#isStale && this.#shown.leaves.length === 0 && !this.#adoptInitialText()) return;
-    const { document } = this.#shown;
-    const isLong = count - this.#transactionCount > last.length;
-    this.#transactionCount = count;
-    const same = last.findIndex(({ before }) => before === document);
-    const known = same < 0 ? last.findIndex(({ before }) => before.eq(document)) : same;
-    if (known >= 0) this.#processTransactions(last.slice(known));
-    else if (isLong) this.#write(this.#view.state.doc, Number.POSITIVE_INFINITY);
-    // The program has replaced the editor's state, which is not an edit by the user.
-    else this.#isStale = true;
-    this.sync();
-  }
-
-  #processTransactions(transactions: readonly Transaction[]): void {
-    for (const [index, transaction] of transactions.entries()) {
-      this.#typing.follow(transaction);
-      const offered = this.#dispatched.get(transaction);
-      if (offered !== undefined) {
-        this.#dispatched.delete(transaction);
-        this.#adopt(offered, transaction.doc);
-        continue;
-      }
-      const root = transaction.getMeta("appendedTransaction") as Transaction | undefined;
-      const isReaction = root?.getMeta(fromText) === true;
-      const onlyRoom =
-        root !== undefined &&
-        onlyMakesRoom(transaction, transactions.slice(transactions.indexOf(root), index));
-      transaction.steps.forEach((step, index) => {
-        let from = Number.POSITIVE_INFINITY;
-        step.getMap().forEach((start) => {
-          from = Math.min(from, start);
-        });
-        const document = transaction.docs[index + 1] ?? transaction.doc;
-        this.#write(document, from, onlyRoom ? "nothing" : isReaction ? "additions" : "all");
-      });
-    }
-  }
-
-  /** Called if the editor was changed before its first sync. Returns whether it showed the text before that change. */
-  #adoptInitialText(): boolean {
-    const { document } = this.#shown;
-    const next = this.#readText();
-    if (!next.document.eq(document)) return false;
-    this.#adopt(next, document);
-    return true;
-  }
-
-  /** Updates the editor if it may differ from the text. */
+  /** Writes the user's transactions, and updates the editor if it may differ from the text. */
   sync(): void {
-    if (this.#view.isDestroyed || !this.#isStale || this.#isWriting || this.#rounds >= roundsMax) return;
+    if (this.#view.isDestroyed || this.#isDetached || this.#isWriting) return;
+    this.#writePending();
+    if (!this.#isStale || this.#rounds >= roundsMax) return;
     const next = this.#readText();
     const { state } = this.#view;
-    const changes = replacements(state.doc, next.document);
-    if (changes.length === 0) {
+    if (state.doc.content.eq(next.document.content)) {
       this.#adopt(next, state.doc);
       return;
     }
-    if (!this.#touchesComposition(changes, state)) this.#show(next, changes);
-    const { document, leaves } = this.#shown;
-    if (leaves.length === 0 || document !== this.#view.state.doc) this.#guessMatches(next);
+    if (this.#shown.leaves.length === 0) this.#shown = estimate(state.doc, next, this.#defaultType);
+    const step = stepBetween(this.#current(), next);
+    if (!this.#touchesComposition(step, next.document)) this.#show(next, step);
   }
 
-  /** Dispatches changes to the editor. A plugin may reject them, or apply them later. */
-  #show(next: RenderedDocument, changes: readonly Replacement[]): void {
-    const transaction = this.#view.state.tr.setMeta(fromText, true).setMeta("addToHistory", false);
-    for (const { from, to, slice } of [...changes].reverse()) transaction.replace(from, to, slice);
-    // The result may be wrong where a change splits a surrogate pair.
-    if (!transaction.doc.eq(next.document))
-      transaction.replace(0, transaction.doc.content.size, next.document.slice(0));
-    if (this.#isUndoing) {
-      const { to } = changes.at(-1)!;
-      const end = transaction.doc.resolve(transaction.mapping.map(to));
-      transaction.setSelection(Selection.near(end, -1)).scrollIntoView();
+  /** Writes the transactions that led to the editor's state. Afterwards, `#shown` is the editor's document. */
+  #writePending(): void {
+    if (this.#isWriting) return;
+    this.#isWriting = true;
+    try {
+      // A listener of the text may dispatch further transactions.
+      for (let entries = this.#takeEntries(); entries.length > 0; entries = this.#takeEntries()) {
+        const transactions = entries.map(({ transaction }) => transaction);
+        for (const entry of entries) this.#process(entry, transactions);
+      }
+      const { doc } = this.#view.state;
+      if (this.#returnTo(doc)) return;
+      // The program has replaced the editor's state, which is not an edit by the user.
+      this.#shown = estimate(doc, this.#readText(), this.#defaultType);
+      this.#isStale = true;
+    } finally {
+      this.#isWriting = false;
     }
+  }
+
+  #takeEntries(): LogEntry[] {
+    return takeEntries(this.#logOf(this.#view.state));
+  }
+
+  /** Makes a document the shown one. Returns false if its matches are unknown. */
+  #returnTo(document: Node): boolean {
+    if (document === this.#shown.document) return true;
+    if (document.eq(this.#shown.document)) {
+      this.#shown = {
+        ...this.#shown,
+        document,
+        leaves: this.#shown.leaves.length > 0 ? leavesOf(document) : [],
+      };
+      return true;
+    }
+    const earlier = this.#earlier.get(document);
+    if (earlier === undefined) return false;
+    this.#shown = earlier;
+    this.#isStale = true;
+    return true;
+  }
+
+  #process({ transaction, selection }: LogEntry, all: readonly Transaction[]): void {
+    const recording = this.#history.follow(this, transaction);
+    const offered = this.#dispatched.get(transaction);
+    if (offered !== undefined) {
+      this.#dispatched.delete(transaction);
+      this.#adopt(offered, transaction.doc);
+      return;
+    }
+    if (!transaction.docChanged || !this.#returnTo(transaction.before)) return;
+    if (this.#shown.leaves.length === 0) {
+      // The editor was changed before its first sync. The change counts only if the editor already showed the text.
+      const next = this.#readText();
+      if (!next.document.content.eq(transaction.before.content)) return;
+      this.#adopt(next, transaction.before);
+    }
+    const shown = this.#current();
+    this.#earlier.set(shown.document, shown);
+    const { leaves, sources, changes } = changesTo(
+      shown,
+      transaction.doc,
+      keptBy(transaction),
+      this.#defaultType,
+    );
+    this.#shown = { ...shown, document: transaction.doc, leaves, sources };
+    if (!this.#isShared(transaction, all, changes)) {
+      let { matches } = shown;
+      for (const { start, edits } of changes.toReversed())
+        matches = afterChange(matches, "shown", start + edits.at, edits.removed, lengthOf(edits.inserted));
+      this.#shown = { ...this.#shown, matches };
+      return;
+    }
+    const bookmark = recording === "new" ? bookmarkOf(this.#text, shown, selection, transaction) : undefined;
+    this.#write(
+      this.#isStale ? changes.map((one) => ({ ...one, isPartial: true })) : changes,
+      recording,
+      bookmark,
+    );
+  }
+
+  /** Whether a transaction is written to the text. Some transactions of plugins change only this editor. */
+  #isShared(transaction: Transaction, all: readonly Transaction[], changes: readonly Change[]): boolean {
+    const root = transaction.getMeta("appendedTransaction") as Transaction | undefined;
+    if (root === undefined) return true;
+    if (root.getMeta(fromText)) return changes.every(({ edits }) => isAddition(edits, this.#defaultType));
+    return !onlyMakesRoom(transaction, all.slice(all.indexOf(root), all.indexOf(transaction)));
+  }
+
+  #write(changes: readonly Change[], recording: Recording, bookmark: Bookmark | undefined): void {
+    let { matches } = this.#shown;
+    let textLength = -1;
+    const states: TextState[] = [];
+    const stop = this.#text.onChange(() => void states.push(this.#changes.state));
+    try {
+      this.#history.write(recording, bookmark, () => {
+        matches = this.#writer.write(changes, matches);
+        textLength = this.#text.length;
+      });
+    } catch (error) {
+      // The text may be full, or a listener may have thrown. The editor returns to the text's content.
+      this.#isStale = true;
+      reportError(error);
+    } finally {
+      stop();
+    }
+    this.#shown = { ...this.#shown, matches, textLength, state: states[0] ?? this.#changes.state };
+    // A listener may have changed the text as well. Then the editor must be updated from the text.
+    this.#isStale ||=
+      states.length > 1 || textLength !== this.#text.length || changes.some(({ isPartial }) => isPartial);
+  }
+
+  /** Dispatches a change to the editor. A plugin may reject it, or apply it later. */
+  #show(next: ShownDocument, step: RemoteStep): void {
+    const { tr: transaction, selection, storedMarks, doc } = this.#view.state;
+    this.#earlier.set(doc, this.#shown);
+    transaction.setMeta(fromText, true).setMeta("addToHistory", false).step(step);
+    const kept = selectionAfter(step, transaction.doc, selection);
+    if (kept !== undefined) transaction.setSelection(kept);
+    if (this.#undoing !== undefined) {
+      const restored = selectionAfterUndo(this.#text, next, step, transaction, this.#undoing.bookmark);
+      transaction.setSelection(restored).scrollIntoView();
+      this.#undoing = undefined;
+    } else if (storedMarks !== null) transaction.setStoredMarks(storedMarks);
     this.#dispatched.set(transaction, next);
     this.#rounds++;
     try {
@@ -158,104 +230,61 @@ export class EditorBinding {
     }
   }
 
-  #readText(): RenderedDocument {
-    this.#lastRead = this.#reader.read(this.#blocks.read());
+  #readText(): ShownDocument {
+    this.#lastRead = { ...this.#reader.read(this.#blocks.read()), state: this.#changes.state };
     return this.#lastRead;
   }
 
   /** Records that the editor shows a document. Keeps the editor's own nodes, which compare faster. */
-  #adopt(next: RenderedDocument, document: Node): void {
-    const leaves = leavesOf(document);
+  #adopt(next: ShownDocument, document: Node): void {
+    const leaves = document === next.document ? next.leaves : leavesOf(document);
     this.#shown = { ...next, document, leaves };
     this.#isStale = next !== this.#lastRead;
     if (!this.#isStale) this.#reader.adopt(leaves);
   }
 
-  /** Estimates the matches when the editor does not show the dispatched document: a common prefix and suffix match. */
-  #guessMatches(next: RenderedDocument): void {
-    const { doc } = this.#view.state;
-    const leaves = leavesOf(doc);
-    const shift = next.leaves.length - leaves.length;
-    const isSame = (index: number, other: number): boolean => {
-      const [leaf, wanted] = [leaves[index]!, next.leaves[other]];
-      return wanted !== undefined && leaf.node.eq(wanted.node) && leaf.path.length === wanted.path.length;
-    };
-    let [first, last] = [0, leaves.length];
-    while (first < last && isSame(first, first)) first++;
-    while (last > first && isSame(last - 1, last - 1 + shift)) last--;
-    const sources = leaves.map((leaf, index): BlockSource => {
-      const same = index < first ? index : index >= last ? index + shift : -1;
-      return next.sources[same] ?? { ...this.#sourceOf(leaf, []), isWhole: false };
-    });
-    const common = commonEnds(lettersOf(sources), lettersOf(next.sources));
-    this.#shown = { ...next, document: doc, leaves, sources, matches: composeMatches(common, next.matches) };
-  }
-
-  #sourceOf(leaf: Leaf, ids: readonly string[]): BlockSource {
-    const pieces = [
-      ...inlinePieces(leaf.node),
-      blockEndOf(formatOf(leaf, ids), this.#reader.defaultType.name),
-    ];
-    return { pieces, length: lengthOf(pieces), hasEnd: true, isWhole: isWhole(leaf.node), ids };
-  }
-
-  /** Returns the matches. Estimates them if some changes to the text were missed. */
-  #matches(): Matches {
-    const { sources, textLength } = this.#shown;
-    if (textLength !== this.#text.length) {
-      const matches = commonEnds(lettersOf(sources), this.#text.toString());
-      this.#shown = { ...this.#shown, matches, textLength: this.#text.length };
-    }
-    return this.#shown.matches;
+  /** Returns the shown document, with matches for the current text. */
+  #current(): ShownDocument {
+    this.#shown = this.#changes.current(this.#shown);
+    return this.#shown;
   }
 
   /** Converts an editor position to a text index. */
   indexOf(pos: number): number {
-    const { leaves, sources } = this.#shown;
-    let at = 0;
-    for (const [index, { node, pos: start }] of leaves.entries()) {
-      const { length, hasEnd } = sources[index]!;
-      if (pos < start + node.nodeSize) {
-        at += Math.min(Math.max(0, pos - start - 1), length - Number(hasEnd));
-        break;
-      }
-      at += length;
-    }
-    return mapIndex("text", this.#matches(), at);
+    return textIndexOf(this.#current(), pos);
   }
 
   /** Converts a text index to an editor position. */
-  placeOf(place: number): number {
-    const { document, leaves, sources } = this.#shown;
-    const shown = mapIndex("shown", this.#matches(), place);
-    let at = 0;
-    for (const [index, { node, pos }] of leaves.entries()) {
-      const { length } = sources[index]!;
-      if (shown < at + length || index === leaves.length - 1)
-        return pos + (node.inlineContent ? 1 + Math.min(Math.max(0, shown - at), node.content.size) : 0);
-      at += length;
-    }
-    return document.content.size;
+  placeOf(index: number): number {
+    return positionOf(this.#current(), index);
   }
 
   /** Returns false if there is nothing to undo or redo. */
-  run(turn: "undo" | "redo"): boolean {
-    this.#isUndoing = true;
+  run(turn: Turn): boolean {
+    this.#writePending();
+    this.#undoing = { bookmark: turn === "undo" ? this.#history.bookmark : undefined };
     try {
-      return this.#typing.undo[turn]();
+      return this.#history.run(turn);
     } finally {
-      this.#isUndoing = false;
+      this.#undoing = undefined;
     }
   }
 
-  can(turn: "undo" | "redo"): boolean {
-    return turn === "undo" ? this.#typing.undo.canUndo : this.#typing.undo.canRedo;
+  depth(turn: Turn): number {
+    // A toolbar's plugin may be updated before this plugin.
+    this.#writePending();
+    return this.#history.depth(turn);
   }
 
-  /** Whether this binding can be reused. ProseMirror creates all plugin views again when any plugin is added or removed. */
-  canContinue(text: EditableRichText): boolean {
-    if (text !== this.#text || this.#view.state.doc !== this.#shown.document) return false;
+  /**
+   * Continues with new plugin views, which ProseMirror creates whenever the list of plugins changes. Returns false if the editor
+   * now has another text or schema.
+   */
+  resume(text: EditableRichText): boolean {
+    if (text !== this.#text || this.#view.state.schema !== this.#schema) return false;
     this.#isDetached = false;
+    this.#writePending();
+    queueMicrotask(() => this.sync());
     return true;
   }
 
@@ -267,103 +296,31 @@ export class EditorBinding {
   }
 
   destroy(): void {
+    this.#isDetached = true;
     this.#stop();
-    this.#typing.undo.stop();
+    this.#history.close(this);
+    if (bindings.get(this.#view) === this) bindings.delete(this.#view);
   }
 
   #onTextChange(event: TextChange): void {
     this.#blocks.applyChange(event);
+    this.#changes.add(event);
     this.#lastRead = undefined;
     if (this.#isWriting) return;
     this.#isStale = true;
-    const before = this.#shown;
     this.sync();
-    if (before !== this.#shown) return;
-    // The editor does not show the change, so the matches shift. After too many steps, they are estimated later instead.
-    let { matches, textLength } = before;
-    for (const { index, removed, inserted } of event.steps.length > stepsMax ? [] : event.steps) {
-      matches = afterChange(matches, "text", index, removed, inserted.length);
-      textLength += inserted.length - removed;
-    }
-    this.#shown = { ...before, matches, textLength };
   }
 
-  /** Writes the changes from the shown document to `document` to the text. `which` says which changes the user made. */
-  #write(document: Node, from: number, which: "all" | "additions" | "nothing" = "all"): void {
-    const matches = this.#matches();
-    const shown = this.#shown;
-    const leaves = leavesOf(document);
-    const { region, ids } = assignContainerIds(shown, leaves, regionBetween(shown.leaves, leaves));
-    const next = ids.map((own, index) => this.#sourceOf(leaves[region.from + index]!, own));
-    const old = shown.sources.slice(region.from, region.oldTo).flatMap(({ pieces }) => pieces);
-    const start = shown.sources.slice(0, region.from).reduce((at, { length }) => at + length, 0);
-    const nextPieces = next.flatMap(({ pieces }) => pieces);
-    const edits = editsBetween(old, nextPieces, placeOf(shown.leaves, region, from));
-    const sources = [...shown.sources.slice(0, region.from), ...next, ...shown.sources.slice(region.oldTo)];
-    this.#shown = { ...shown, document, leaves, sources };
-    if (which === "nothing" || (which === "additions" && !isAddition(edits, this.#reader.defaultType.name))) {
-      const length = lengthOf(edits.inserted);
-      const now = afterChange(matches, "shown", start + edits.at, edits.removed, length);
-      this.#shown = { ...this.#shown, matches: now };
-      return;
-    }
-    const isPartial = this.#isStale || this.#isPartial(shown, region, start, start + lengthOf(old));
-    let [events, textLength] = [0, shown.textLength];
-    const stop = this.#text.onChange(({ steps }) => {
-      if (events++ === 0) for (const { removed, inserted } of steps) textLength += inserted.length - removed;
-    });
-    const outermost = !this.#isWriting;
-    this.#isWriting = true;
-    try {
-      this.#typing.write(() => {
-        const now = this.#writer.write({ edits, start, old, isPartial }, matches);
-        this.#shown = { ...this.#shown, matches: now };
-      });
-    } catch (error) {
-      // The text may be full, or a listener may have thrown. The editor returns to the text's content.
-      this.#isStale = true;
-      reportError(error);
-    } finally {
-      stop();
-      if (outermost) this.#isWriting = false;
-    }
-    this.#shown = { ...this.#shown, textLength };
-    // A listener may have changed the text as well. Then the editor must be updated from the text.
-    const isPlain = !isPartial && next.every((source) => source.isWhole);
-    this.#isStale ||= !isPlain || events > 1 || textLength !== this.#text.length;
-  }
-
-  /** Whether the text has hidden content in or next to the changed blocks. */
-  #isPartial({ sources, matches }: RenderedDocument, region: Region, start: number, end: number): boolean {
-    const [first, last] = [mapIndex("text", matches, start), nextTextIndex(matches, end, this.#text.length)];
-    return (
-      last - first !== end - start ||
-      sources.slice(Math.max(0, region.from - 1), region.oldTo + 1).some((source) => !source.isWhole)
-    );
-  }
-
-  /** Whether changes touch the block that is being composed. Such changes would make the browser insert composed text twice. */
-  #touchesComposition(changes: readonly { from: number; to: number }[], { selection }: EditorState): boolean {
+  /** Whether a step touches the block that is being composed. Such a step would make the browser insert composed text twice. */
+  #touchesComposition(step: RemoteStep, next: Node): boolean {
     if (!this.#view.composing) return false;
-    const { $head } = selection;
-    const [start, end] = $head.depth === 0 ? [0, $head.doc.content.size] : [$head.before(), $head.after()];
-    return changes.some(({ from, to }) => from <= end && to >= start);
+    const { $head } = this.#view.state.selection;
+    if ($head.depth === 0) return true;
+    if (step.ranges.some(({ from, to }) => from <= $head.after() && to >= $head.before())) return true;
+    const $next = next.resolve(step.getMap().map($head.pos));
+    if ($next.depth !== $head.depth || !$next.parent.eq($head.parent)) return true;
+    for (let depth = 1; depth < $head.depth; depth++)
+      if (!$next.node(depth).sameMarkup($head.node(depth))) return true;
+    return false;
   }
-}
-
-const lettersOf = (sources: readonly BlockSource[]): string =>
-  textOf(sources.flatMap(({ pieces }) => pieces));
-
-/** Converts an editor position to an index within the changed blocks. */
-function placeOf(
-  leaves: readonly Leaf[],
-  { from, oldTo }: { from: number; oldTo: number },
-  pos: number,
-): number {
-  let at = 0;
-  for (const { node, pos: start } of leaves.slice(from, oldTo)) {
-    if (pos <= start + node.nodeSize) return at + Math.max(0, pos - start - 1);
-    at += node.content.size + 1;
-  }
-  return at;
 }

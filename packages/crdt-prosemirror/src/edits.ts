@@ -20,13 +20,19 @@ export interface Edits {
 
 export const textOf = (pieces: readonly Piece[]): string => pieces.map(({ insert }) => insert).join("");
 
-const isLow = (unit: number): boolean => unit >= 0xdc00 && unit < 0xe000;
+export const isLow = (unit: number): boolean => unit >= 0xdc00 && unit < 0xe000;
 
 /**
  * Returns the changes between two lists of pieces. `from` is the start of the change according to the editor: a comparison
- * cannot tell which of several equal letters in a row was inserted.
+ * cannot tell which of several equal letters in a row was inserted. If `to` is set, the characters up to it were typed over, so
+ * they are replaced even where the new characters are the same.
  */
-export function editsBetween(before: readonly Piece[], after: readonly Piece[], from: number): Edits {
+export function editsBetween(
+  before: readonly Piece[],
+  after: readonly Piece[],
+  from: number,
+  to?: number,
+): Edits {
   const [old, next] = [textOf(before), textOf(after)];
   const lengthMax = Math.min(old.length, next.length);
   let start = 0;
@@ -35,6 +41,8 @@ export function editsBetween(before: readonly Piece[], after: readonly Piece[], 
   while (end < lengthMax - start && old.at(-1 - end) === next.at(-1 - end)) end++;
   if (start + end < lengthMax)
     while (start < lengthMax - end && old.charCodeAt(start) === next.charCodeAt(start)) start++;
+  if (to !== undefined && old !== next)
+    [start, end] = [Math.min(start, from), Math.min(end, old.length - to)];
   // Do not split surrogate pairs.
   if (isLow(old.charCodeAt(start)) || isLow(next.charCodeAt(start))) start = Math.max(0, start - 1);
   if (end > 0 && (isLow(old.charCodeAt(old.length - end)) || isLow(next.charCodeAt(next.length - end))))

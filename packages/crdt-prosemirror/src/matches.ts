@@ -99,14 +99,65 @@ export function commonEnds(shown: string, text: string): Match[] {
 
 /** Composes matches from the editor to a document with matches from that document to the text. */
 export function composeMatches(first: Matches, second: Matches): Match[] {
-  return mergeAdjacent(
-    first.flatMap((one) =>
-      second.map((other) => {
-        const from = Math.max(one.text, other.shown);
-        const to = Math.min(one.text + one.length, other.shown + other.length);
-        const length = Math.max(0, to - from);
-        return { shown: from - one.text + one.shown, text: from - other.shown + other.text, length };
-      }),
-    ),
-  );
+  const found: Match[] = [];
+  for (let i = 0, j = 0; i < first.length && j < second.length; ) {
+    const [one, other] = [first[i]!, second[j]!];
+    const from = Math.max(one.text, other.shown);
+    const to = Math.min(one.text + one.length, other.shown + other.length);
+    if (from < to)
+      found.push({
+        shown: from - one.text + one.shown,
+        text: from - other.shown + other.text,
+        length: to - from,
+      });
+    if (one.text + one.length === to) i++;
+    else j++;
+  }
+  return mergeAdjacent(found);
+}
+
+export function invertMatches(matches: Matches): Match[] {
+  return matches.map(({ shown, text, length }) => ({ shown: text, text: shown, length }));
+}
+
+/** A replacement in a sequence. Its index counts the replacements before it. */
+export type Splice = readonly [index: number, removed: number, inserted: number];
+
+/**
+ * Returns the elements of a sequence that survive some replacements: `shown` is their old index, and `text` their new index.
+ * The runs are kept in a gap buffer, so replacements in ascending or descending order take constant time each.
+ */
+export function survivors(length: number, splices: Iterable<Splice>): Match[] {
+  type Run = readonly [old: number | undefined, length: number];
+  const left: Run[] = [];
+  const right: Run[] = [[0, length]];
+  let gap = 0;
+  const moveGap = (index: number): void => {
+    while (gap > index) {
+      right.push(left.pop()!);
+      gap -= right.at(-1)![1];
+    }
+    while (gap < index && right.length > 0) {
+      const [old, size] = right.pop()!;
+      const taken = Math.min(size, index - gap);
+      if (taken < size) right.push([old === undefined ? old : old + taken, size - taken]);
+      left.push([old, taken]);
+      gap += taken;
+    }
+  };
+  for (const [index, removed, inserted] of splices) {
+    moveGap(index);
+    const count = left.length;
+    moveGap(index + removed);
+    left.length = count;
+    if (inserted > 0) left.push([undefined, inserted]);
+    gap = index + inserted;
+  }
+  const found: Match[] = [];
+  let at = 0;
+  for (const [old, size] of left.concat(right.reverse())) {
+    if (old !== undefined) found.push({ shown: old, text: at, length: size });
+    at += size;
+  }
+  return mergeAdjacent(found);
 }

@@ -1,43 +1,49 @@
 import type { EditableRichText, Expand } from "@coterie/crdt";
 import type { Node, Schema } from "prosemirror-model";
-import { type Command, Plugin, PluginKey } from "prosemirror-state";
+import { type Command, type EditorState, Plugin, PluginKey } from "prosemirror-state";
+import type { EditorView } from "prosemirror-view";
 import { blockEndOf, blockName, formatOf, inlinePieces, leavesOf, nodeName } from "./block-text.ts";
 import { Blocks } from "./blocks.ts";
 import { createId } from "./containers.ts";
 import { DocumentReader } from "./document-reader.ts";
-import { bindingOf, EditorBinding, type RecentTransactions } from "./editor-binding.ts";
+import { bindingOf, EditorBinding } from "./editor-binding.ts";
 import { insertAll } from "./edits.ts";
+import { type LogEntry, withEntry } from "./transaction-log.ts";
+import { closesStep, type Turn } from "./undo-history.ts";
 
-/** If the editor gets more transactions than this between two updates, they are written as one change. */
-const transactionsMax = 32;
+const key = new PluginKey<LogEntry | undefined>("coterie");
 
-const key = new PluginKey<RecentTransactions>("coterie");
+/** The view that each plugin was last added to, for commands that are called without a view. */
+const views = new WeakMap<Plugin, EditorView>();
 
 /**
  * Binds a ProseMirror editor to a rich text: edits are written to the text, and changes to the text are shown in the editor.
  * Where the editor and the text differ, the text wins, also at the start. Do not use ProseMirror's `history` with it.
  */
 export function replicated(text: EditableRichText): Plugin {
-  return new Plugin<RecentTransactions>({
+  const plugin: Plugin = new Plugin<LogEntry | undefined>({
     key,
     state: {
-      init: () => ({ count: 0, last: [] }),
-      apply: (transaction, { count, last }) =>
-        transaction.docChanged
-          ? { count: count + 1, last: [...last.slice(1 - transactionsMax), transaction] }
-          : { count, last },
+      init: () => undefined,
+      apply: (transaction, last, { selection }) =>
+        transaction.docChanged || transaction.getMeta(closesStep)
+          ? withEntry(last, transaction, selection)
+          : last,
     },
     view(view) {
       const before = bindingOf(view);
-      const isSame = before?.canContinue(text) ?? false;
+      const isSame = before?.resume(text) ?? false;
       if (!isSame) before?.destroy();
-      const bound = isSame ? before! : new EditorBinding(view, text, key.getState(view.state));
+      const bound = isSame ? before! : new EditorBinding(view, text, (state) => key.getState(state));
+      views.set(plugin, view);
       return {
         update: (_, { doc }) => {
-          const followed = key.getState(view.state);
-          if (doc !== view.state.doc && followed !== undefined) bound.update(followed);
+          if (doc !== view.state.doc) bound.sync();
         },
-        destroy: () => bound.detach(),
+        destroy: () => {
+          bound.detach();
+          if (views.get(plugin) === view) views.delete(plugin);
+        },
       };
     },
     props: {
@@ -57,20 +63,36 @@ export function replicated(text: EditableRichText): Plugin {
       },
     },
   });
+  return plugin;
 }
 
-function undoCommand(turn: "undo" | "redo"): Command {
-  return (_, dispatch, view) => {
-    const bound = bindingOf(view);
-    return (dispatch ? bound?.run(turn) : bound?.can(turn)) ?? false;
+function bindingFor(state: EditorState, view?: EditorView): EditorBinding | undefined {
+  const plugin = key.get(state);
+  return bindingOf(view ?? (plugin && views.get(plugin)));
+}
+
+function undoCommand(turn: Turn): Command {
+  return (state, dispatch, view) => {
+    const bound = bindingFor(state, view);
+    return bound !== undefined && (dispatch ? bound.run(turn) : bound.depth(turn) > 0);
   };
 }
 
-/** Undoes the last edit made in this editor. Needs the view as its third argument. */
+/** Undoes this user's last edit. Without `dispatch`, returns whether there is one. */
 export const undo: Command = undoCommand("undo");
 
-/** Redoes the last undone edit. */
+/** Redoes the last undone edit. Without `dispatch`, returns whether there is one. */
 export const redo: Command = undoCommand("redo");
+
+/** Returns the number of steps that can be undone. */
+export function undoDepth(state: EditorState): number {
+  return bindingFor(state)?.depth("undo") ?? 0;
+}
+
+/** Returns the number of steps that can be redone. */
+export function redoDepth(state: EditorState): number {
+  return bindingFor(state)?.depth("redo") ?? 0;
+}
 
 /** Returns the marks of an editor's schema, for `createRichText({ marks })` and `schema.richText(marks)`. */
 export function marksFor(schema: Schema): Record<string, Expand> {

@@ -6,15 +6,19 @@ import {
   blockEndOf,
   blockName,
   lengthOf,
+  nodeName,
   type Piece,
   readFormat,
 } from "./block-text.ts";
 import { type Edits, insertAll, slicePieces, textOf } from "./edits.ts";
+import { isEqual } from "./equal.ts";
 import { afterChange, type Matches, mapIndex, nextTextIndex, textRanges, withMatch } from "./matches.ts";
 import { formattingAfter, formattingFor, isKnown, mergeBlockFormat } from "./merge.ts";
 
 /** Number of characters to read at a time when searching for a block's end. */
 const chunkSize = 1_024;
+/** One mark may span this many adjacent block ends. */
+const emptyBlocksMax = 16;
 
 type Range = readonly [from: number, to: number];
 
@@ -50,8 +54,43 @@ export class TextWriter {
     this.#defaultType = defaultType;
   }
 
-  /** Applies a change, and returns the new matches. */
-  write(change: Change, matches: Matches): Matches {
+  /** Applies changes, which must be in ascending order, and returns the new matches. */
+  write(changes: readonly Change[], matches: Matches): Matches {
+    this.#formatAll(
+      changes.filter(({ isPartial }) => !isPartial),
+      matches,
+    );
+    let now = matches;
+    for (const change of changes.toReversed())
+      if (change.isPartial) now = this.#writePartial(change, now);
+      else if (change.edits.removed > 0 || change.edits.inserted.length > 0) now = this.#replace(change, now);
+    return now;
+  }
+
+  /** Writes a mark that spans many pieces and blocks as one mark, because each mark slows down later edits. */
+  #formatAll(changes: readonly Change[], matches: Matches): void {
+    const ranges: { readonly name: string; readonly value: unknown; readonly from: number; to: number }[] =
+      [];
+    const lastOf = new Map<string, (typeof ranges)[number]>();
+    for (const { start, edits } of changes)
+      for (const { at, length, attributes } of edits.formats)
+        for (const [from, to] of textRanges(matches, start + at, start + at + length))
+          for (const [name, value] of Object.entries(attributes)) {
+            const last = name === blockName || name === nodeName ? undefined : lastOf.get(name);
+            if (last && isEqual(last.value, value) && this.#hasOnlyBlockEnds(last.to, from)) last.to = to;
+            else {
+              ranges.push({ name, value, from, to });
+              lastOf.set(name, ranges.at(-1)!);
+            }
+          }
+    for (const { name, value, from, to } of ranges) this.#text.format(from, to - from, { [name]: value });
+  }
+
+  #hasOnlyBlockEnds(from: number, to: number): boolean {
+    return from === to || (to - from <= emptyBlocksMax && /^\n*$/.test(this.#text.slice(from, to)));
+  }
+
+  #writePartial(change: Change, matches: Matches): Matches {
     const { edits } = change;
     // Applies the last change first, so that the positions of the other changes stay valid.
     const [before, after] = [0, 1].map((side) =>
@@ -64,13 +103,9 @@ export class TextWriter {
     return now;
   }
 
-  #format({ start, isPartial }: Change, format: Edits["formats"][number], matches: Matches): void {
+  #format({ start }: Change, format: Edits["formats"][number], matches: Matches): void {
     const { at, length, before, attributes } = format;
     for (const [from, to] of textRanges(matches, start + at, start + at + length)) {
-      if (!isPartial) {
-        this.#text.format(from, to - from, attributes);
-        continue;
-      }
       let place = from;
       for (const { insert, attributes: stored } of this.#text.runs(from, to)) {
         const merged = formattingAfter(this.#schema, this.#defaultType, stored, before, attributes);

@@ -1,31 +1,81 @@
 import type { EditableRichText, Undo } from "@coterie/crdt";
 import type { Transaction } from "prosemirror-state";
+import type { Bookmark } from "./selections.ts";
 
 /** A pause of this length begins a new undo step, as in ProseMirror's own history. */
 const pauseMs = 500;
 const stepsMax = 1_000;
 
-/** Groups typing into undo steps: a pause, or an edit elsewhere, begins a new step. */
-export class UndoHistory {
-  readonly undo: Undo;
-  readonly #text: EditableRichText;
-  #last: { readonly place: number; readonly atMs: number } | undefined;
-  /** Whether the next edit belongs to the same step as the last one. */
-  #continuesStep = false;
-  #isWriting = false;
+/** The meta key that `closeHistory` of prosemirror-history sets. */
+export const closesStep = "closeHistory$";
 
-  constructor(text: EditableRichText) {
-    this.#text = text;
-    this.undo = text.trackUndo({ stepsMax, joins: () => this.#joins() });
+export type Turn = "undo" | "redo";
+
+/** How a transaction is recorded: as a new undo step, as part of the last step, or not at all. */
+export type Recording = "new" | "joined" | "ignored";
+
+const histories = new WeakMap<EditableRichText, UndoHistory>();
+
+/**
+ * The undo history of a text. It outlives views, states and plugins, which frameworks create again at any time. It ends when the
+ * program edits the text while no editor is open.
+ */
+export class UndoHistory {
+  readonly #text: EditableRichText;
+  readonly #undo: Undo;
+  readonly #editors = new Set<object>();
+  /** The selection before each undo step, by the step's depth. */
+  readonly #bookmarks: (Bookmark | undefined)[] = [];
+  /** The end of the last edit, if the next edit may continue its step. */
+  #last: { readonly editor: object; readonly place: number; readonly atMs: number } | undefined;
+  /** Set while an editor writes. */
+  #recording: Recording | undefined;
+
+  static open(text: EditableRichText, editor: object): UndoHistory {
+    const history = histories.get(text) ?? new UndoHistory(text);
+    histories.set(text, history);
+    history.#editors.add(editor);
+    return history;
   }
 
-  follow(transaction: Transaction): void {
-    const last = this.#last;
-    if (transaction.getMeta("addToHistory") === false) {
-      this.#last = last && { ...last, place: transaction.mapping.map(last.place) };
-      return;
+  private constructor(text: EditableRichText) {
+    this.#text = text;
+    const options = { stepsMax, joins: () => this.#joins(), ignores: () => this.#recording === "ignored" };
+    this.#undo = text.trackUndo(options);
+  }
+
+  close(editor: object): void {
+    this.#editors.delete(editor);
+    if (this.#last?.editor === editor) this.#last = undefined;
+  }
+
+  depth(turn: Turn): number {
+    const { undoDepth, redoDepth, canUndo, canRedo } = this.#undo;
+    return turn === "undo" ? (undoDepth ?? Number(canUndo)) : (redoDepth ?? Number(canRedo));
+  }
+
+  /** The selection to restore with the next undo. */
+  get bookmark(): Bookmark | undefined {
+    return this.#bookmarks[this.depth("undo")];
+  }
+
+  run(turn: Turn): boolean {
+    this.#last = undefined;
+    return this.#undo[turn]();
+  }
+
+  /** Groups an editor's transactions into undo steps: a pause, or an edit elsewhere, begins a new step. */
+  follow(editor: object, transaction: Transaction): Recording {
+    if (transaction.getMeta(closesStep)) this.#last = undefined;
+    const last = this.#last?.editor === editor ? this.#last : undefined;
+    const root = transaction.getMeta("appendedTransaction") as Transaction | undefined;
+    const isIgnored =
+      !transaction.docChanged || [transaction, root].some((one) => one?.getMeta("addToHistory") === false);
+    if (isIgnored || (root?.docChanged && last !== undefined)) {
+      if (last) this.#last = { ...last, place: transaction.mapping.map(last.place, isIgnored ? -1 : 1) };
+      return isIgnored ? "ignored" : "joined";
     }
-    let [from, to, place] = [Number.POSITIVE_INFINITY, 0, 0];
+    let [from, to, place] = [Number.POSITIVE_INFINITY, 0, -1];
     for (const map of transaction.mapping.maps)
       map.forEach((start, end, _, newEnd) => {
         from = Math.min(from, start);
@@ -33,25 +83,41 @@ export class UndoHistory {
       });
     const isNear = last !== undefined && from <= last.place && last.place <= to;
     const isSoon = last !== undefined && transaction.time - last.atMs < pauseMs;
-    this.#continuesStep = isNear && (isSoon || transaction.getMeta("composition") !== undefined);
-    this.#last = { place, atMs: transaction.time };
+    this.#last = { editor, place, atMs: transaction.time };
+    return isNear && (isSoon || transaction.getMeta("composition") !== undefined) ? "joined" : "new";
   }
 
-  write(edits: () => void): void {
-    this.#isWriting = true;
+  /** Runs the edits of one editor transaction. `bookmark` is the selection before them. */
+  write(recording: Recording, bookmark: Bookmark | undefined, edits: () => void): void {
+    const [outer, before] = [this.#recording, this.depth("undo")];
+    this.#recording = recording;
     try {
       this.#text.transact(edits);
     } finally {
-      this.#isWriting = false;
-      // All steps of a transaction belong to one undo step.
-      this.#continuesStep = true;
+      const depth = this.depth("undo");
+      const isNew = depth > before || (recording === "new" && this.#recording === "joined");
+      // A full history discards its oldest step.
+      if (isNew && depth === before) this.#bookmarks.shift();
+      if (isNew) this.#bookmarks[depth] = bookmark;
+      // The edits changed nothing, so there is no step to continue.
+      else if (recording === "new") this.#last = undefined;
+      this.#recording = outer;
     }
   }
 
-  /** Changes that the text's listeners make in response to an edit belong to the same undo step as the edit. */
   #joins(): boolean {
-    const joins = this.#continuesStep;
-    this.#continuesStep = this.#isWriting;
-    return joins;
+    const recording = this.#recording;
+    // Changes that the text's listeners make in response to an edit belong to the same undo step as the edit.
+    if (recording !== undefined) this.#recording = "joined";
+    else this.#onProgramEdit();
+    return recording === "joined";
+  }
+
+  #onProgramEdit(): void {
+    this.#last = undefined;
+    this.#bookmarks.splice(this.depth("undo") + 1);
+    if (this.#editors.size > 0 || histories.get(this.#text) !== this) return;
+    histories.delete(this.#text);
+    queueMicrotask(() => this.#undo.stop());
   }
 }
