@@ -1,7 +1,8 @@
 import { type ChangeSet, type Text as Lines, Transaction } from "@codemirror/state";
 import { EditorView, logException, type ViewUpdate } from "@codemirror/view";
 import type { EditableText, TextEvent } from "@coterie/crdt";
-import { difference, wholeCharacters } from "./lines.ts";
+import { type Cause, type Edit, editsOf } from "./edits.ts";
+import { difference, narrowed, wholeCharacters } from "./lines.ts";
 import { Mirror } from "./mirror.ts";
 import { fromText, UndoHistory } from "./undo-history.ts";
 
@@ -29,10 +30,15 @@ export class EditorBinding {
   readonly #stop: () => void;
   #base: Lines;
   /** Edits that are not written to the text yet. */
-  #typed: ChangeSet | undefined;
+  readonly #typed: Edit[] = [];
+  /** For each update whose listeners are running, what changed in it. Listeners may start further updates. */
+  readonly #causes: (Cause | undefined)[] = [];
   /** Changes to the text that the editor does not show yet. */
   #pending: ChangeSet | undefined;
   #writing = false;
+  #isShowing = false;
+  /** Whether the text has changed since the editor last showed its changes. */
+  #hasTextChanged = false;
   #undoing = false;
   #isDestroyed = false;
   /** Whether showing the pending changes has failed once. */
@@ -52,25 +58,39 @@ export class EditorBinding {
 
   /** Records the editor's changes. CodeMirror does not allow changes to the editor during this call. */
   update(update: ViewUpdate): void {
-    this.#typing.follow(update);
     for (const transaction of update.transactions) {
+      const cause = this.#causes.findLast((one) => one !== undefined);
+      this.#typing.follow(transaction, cause);
       if (!transaction.docChanged) continue;
       if (transaction.annotation(fromText)) {
         this.#pending = undefined;
         this.#base = transaction.newDoc;
-      } else this.#typed = this.#typed?.compose(transaction.changes) ?? transaction.changes;
+      } else this.#typed.push(...editsOf(transaction, cause));
     }
+  }
+
+  /** Called before the other update listeners. Their transactions are reactions to this update. */
+  beforeListeners({ docChanged, changes, transactions }: ViewUpdate): void {
+    const isFromText = transactions.some((transaction) => transaction.annotation(fromText));
+    const isReaction = this.#causes.includes("text");
+    this.#causes.push(isFromText || isReaction ? "text" : docChanged ? changes : undefined);
+    this.#writeTyped();
+  }
+
+  afterListeners(): void {
+    this.#causes.pop();
+    if (this.#causes.length === 0) this.sync();
   }
 
   /** Writes the user's edits to the text, and shows changes to the text. */
   sync(): void {
-    if (this.#isDestroyed) return;
-    if (this.#typed !== undefined) this.#write(this.#typed);
+    this.#writeTyped();
     this.#show();
   }
 
   /** Returns false if there is nothing to undo or redo. */
   run(action: "undo" | "redo"): boolean {
+    if (this.#view.state.readOnly) return false;
     this.sync();
     this.#undoing = true;
     try {
@@ -83,17 +103,37 @@ export class EditorBinding {
   destroy(): void {
     this.#isDestroyed = true;
     this.#stop();
-    this.#typing.undo.stop();
+    this.#typing.release();
+    if (bindings.get(this.#view) === this) bindings.delete(this.#view);
   }
 
-  #write(typed: ChangeSet): void {
+  #writeTyped(): void {
+    while (this.#typed.length > 0 && !this.#isDestroyed) {
+      const { changes, written } = this.#typed.shift()!;
+      if (changes.empty) continue;
+      if (written === undefined) this.#hide(changes);
+      // A program that replaces the whole content, such as a formatter, usually keeps most of it.
+      else if (written.annotation(Transaction.userEvent)) this.#write(changes, written);
+      else this.#write(narrowed(changes, this.#base), written);
+    }
+  }
+
+  /** Records changes that only the editor has. */
+  #hide(changes: ChangeSet): void {
+    const shown = changes.apply(this.#base);
+    const back = narrowed(changes.invert(this.#base), shown);
+    this.#pending = this.#pending === undefined ? back : back.compose(this.#pending);
+    this.#base = shown;
+  }
+
+  #write(typed: ChangeSet, transaction: Transaction): void {
     const { mirror } = this;
-    const moved = (): ChangeSet => (this.#pending === undefined ? typed : typed.map(this.#pending));
+    // Typed text goes before hidden text at the same position, so that it continues the word and the line that the user sees.
+    const moved = (): ChangeSet => (this.#pending === undefined ? typed : typed.map(this.#pending, true));
     mirror.verify(this.#view.state, positionsOf(moved()));
     this.#compare();
     const changes = moved();
-    this.#pending = this.#pending?.map(typed, true);
-    this.#typed = undefined;
+    this.#pending = this.#pending?.map(typed);
     this.#base = typed.apply(this.#base);
     const edits: [index: number, removed: number, insert: string][] = [];
     changes.iterChanges((from, to, _from, _to, inserted) => {
@@ -104,7 +144,7 @@ export class EditorBinding {
     const outermost = !this.#writing;
     this.#writing = true;
     try {
-      this.#typing.write(() => {
+      this.#typing.write(transaction, () => {
         // Applies the last edit first, so that the positions of the other edits stay valid.
         for (const [index, removed, insert] of edits.reverse()) {
           if (removed > 0) this.#text.remove(index, removed);
@@ -123,11 +163,12 @@ export class EditorBinding {
 
   /** Handles all changes to the text, including changes made by this editor. */
   #onTextChange({ steps }: TextEvent): void {
-    const changes = this.mirror.applySteps(steps);
     // `#write` compares the editor and the text when it is done.
-    if (this.#writing) return;
+    if (this.#writing) return this.mirror.catchUp(steps);
+    const changes = this.mirror.applySteps(steps);
+    this.#hasTextChanged = true;
     this.#compare(changes);
-    if (this.#typed === undefined) this.#show();
+    if (this.#typed.length === 0) this.#show();
   }
 
   /** Updates `pending`. Prefers `changes`: a computed difference would also replace the text between two changes. */
@@ -147,12 +188,17 @@ export class EditorBinding {
       this.#pending = undefined;
       return;
     }
+    // A listener that hides what was just shown would otherwise be called without end.
+    if (this.#isShowing && !this.#hasTextChanged) return;
     if (this.#touchesComposition(pending)) return;
     let end = 0;
     pending.iterChanges((_fromA, _toA, _fromB, toB) => {
       end = toB;
     });
     const shownAs = this.#undoing ? { selection: { anchor: end }, scrollIntoView: true } : {};
+    const wasShowing = this.#isShowing;
+    this.#isShowing = true;
+    this.#hasTextChanged = false;
     try {
       this.#view.dispatch({
         ...shownAs,
@@ -171,6 +217,8 @@ export class EditorBinding {
       if (this.#hasRetried) logException(this.#view.state, error, "the replicated text");
       else this.#scheduleSync();
       this.#hasRetried = !this.#hasRetried;
+    } finally {
+      this.#isShowing = wasShowing;
     }
   }
 

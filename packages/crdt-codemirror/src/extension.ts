@@ -1,7 +1,11 @@
-import type { Extension } from "@codemirror/state";
+import { type Extension, Prec } from "@codemirror/state";
 import { type Command, EditorView, ViewPlugin } from "@codemirror/view";
 import type { EditableText } from "@coterie/crdt";
 import { bindingOf, EditorBinding } from "./editor-binding.ts";
+import { recordRequests } from "./edits.ts";
+
+/** One extension for each text, so that CodeMirror keeps the binding when a program configures the editor again. */
+const extensions = new WeakMap<EditableText, Extension>();
 
 /**
  * Binds a CodeMirror editor to a replicated text: edits are written to the text, and changes to the text are shown in the
@@ -9,6 +13,12 @@ import { bindingOf, EditorBinding } from "./editor-binding.ts";
  * not add CodeMirror's `history`.
  */
 export function replicated(text: EditableText): Extension {
+  const extension = extensions.get(text) ?? createExtension(text);
+  extensions.set(text, extension);
+  return extension;
+}
+
+function createExtension(text: EditableText): Extension {
   const plugin = ViewPlugin.define((view) => new EditorBinding(view, text), {
     eventHandlers: {
       keydown(event) {
@@ -34,10 +44,17 @@ export function replicated(text: EditableText): Extension {
         setTimeout(() => this.sync());
       },
     },
-    // CodeMirror calls update listeners after the update, when the editor can be changed again.
-    provide: (own) => EditorView.updateListener.of(({ view }) => view.plugin(own)?.sync()),
   });
-  return [plugin, EditorView.lineWrapping];
+  return [
+    plugin,
+    recordRequests,
+    // CodeMirror calls update listeners after the update, when the editor can be changed again.
+    Prec.highest(
+      EditorView.updateListener.of((update) => update.view.plugin(plugin)?.beforeListeners(update)),
+    ),
+    Prec.lowest(EditorView.updateListener.of(({ view }) => view.plugin(plugin)?.afterListeners())),
+    EditorView.lineWrapping,
+  ];
 }
 
 /** Undoes the last edit made in this editor. For buttons and custom keys. */

@@ -1,4 +1,4 @@
-import { ChangeSet, Text as Lines } from "@codemirror/state";
+import { ChangeSet, type ChangeSpec, Text as Lines } from "@codemirror/state";
 
 const isLow = (text: string, at: number): boolean => (text.charCodeAt(at) & 0xfc00) === 0xdc00;
 
@@ -14,6 +14,19 @@ export function difference(lines: Lines, wanted: Lines): ChangeSet {
   if (same > 0 && (isLow(after, after.length - same) || isLow(before, before.length - same))) same--;
   const insert = linesOf(after.slice(from, after.length - same));
   return ChangeSet.of({ from, to: before.length - same, insert }, before.length);
+}
+
+/** Returns equivalent changes that do not replace text with the same text. */
+export function narrowed(changes: ChangeSet, lines: Lines): ChangeSet {
+  const narrow: ChangeSpec[] = [];
+  changes.iterChanges((from, to, _from, _to, insert) => {
+    if (from === to || insert.length === 0) narrow.push({ from, to, insert });
+    else
+      difference(lines.slice(from, to), insert).iterChanges((start, end, _start, _end, insert) => {
+        narrow.push({ from: from + start, to: from + end, insert });
+      });
+  });
+  return ChangeSet.of(narrow, lines.length);
 }
 
 /** Splits a text whose only line end is `\n`. */

@@ -1,10 +1,10 @@
-import { ChangeSet, EditorState, type Text as Lines } from "@codemirror/state";
+import { ChangeSet, type ChangeSpec, EditorState, Text as Lines } from "@codemirror/state";
 import type { EditableText, TextStep } from "@coterie/crdt";
 import { type LineEnds, readLineEnds } from "./line-ends.ts";
 import { linesOf } from "./lines.ts";
 
-/** Beyond this number of steps, reading the whole text again is faster than applying the steps. */
-const STEPS_MAX = 500;
+/** Beyond this number of positions, reading the whole text again is faster than visiting each position. */
+const PLACES_MAX = 500;
 /** Number of characters to compare on each side of a position before writing there. */
 const AROUND = 32;
 
@@ -27,11 +27,18 @@ export class Mirror {
     this.#read();
   }
 
-  /** Applies a change to the text. Returns the equivalent change to the lines, or undefined if the text was read again. */
+  /** Applies a change to the text. Returns the equivalent change to the lines, which the caller must check. */
   applySteps(steps: readonly TextStep[]): ChangeSet | undefined {
-    const changes = this.#isCurrent && steps.length <= STEPS_MAX ? this.#changesOf(steps) : undefined;
-    if (changes === undefined) this.#read();
+    const { changes, isExact = false } = this.#changesOf(steps) ?? {};
+    if (this.#isCurrent && isExact) this.lines = changes!.apply(this.lines);
+    else this.#read();
     return changes;
+  }
+
+  /** Like `applySteps`, but faster for many steps, because it does not return the change. */
+  catchUp(steps: readonly TextStep[]): void {
+    if (this.#isCurrent && steps.length <= PLACES_MAX) this.applySteps(steps);
+    else this.#read();
   }
 
   /** Makes sure that the lines match the text at these positions, even if events are still missing. */
@@ -41,6 +48,7 @@ export class Mirror {
       this.#isCurrent &&
       separator === this.#separator &&
       this.indexOf(this.lines.length) === this.#text.length &&
+      places.length <= PLACES_MAX &&
       places.every((place) => this.#matchesAt(place));
     this.#separator = separator;
     if (!isUpToDate) this.#read();
@@ -77,20 +85,37 @@ export class Mirror {
     return this.toText(this.lines.sliceString(from, to)) === actual;
   }
 
-  #changesOf(steps: readonly TextStep[]): ChangeSet | undefined {
-    let changes = ChangeSet.empty(this.lines.length);
-    let lines = this.lines;
-    for (const { index, removed, inserted } of steps) {
-      const [from, to] = [this.#ends.placeOf(lines, index), this.#ends.placeOf(lines, index + removed)];
-      const insert = this.#ends.toEditor(inserted);
-      const isWhole =
-        this.#ends.indexOf(lines, from) === index && this.#ends.indexOf(lines, to) === index + removed;
-      if (insert === undefined || to > lines.length || !isWhole) return undefined;
-      const step = ChangeSet.of({ from, to, insert: linesOf(insert) }, lines.length);
-      changes = changes.compose(step);
-      lines = step.apply(lines);
-    }
-    this.lines = lines;
-    return changes;
+  /** Converts steps to changes of the lines. They are only an estimate if they split a line end, or add one of another kind. */
+  #changesOf(steps: readonly TextStep[]): { changes: ChangeSet; isExact: boolean } | undefined {
+    const combined = combine(steps, this.indexOf(this.lines.length));
+    if (combined === undefined) return undefined;
+    const changes: ChangeSpec[] = [];
+    let isExact = true;
+    combined.iterChanges((first, last, _first, _last, inserted) => {
+      const [from, to] = [this.placeOf(first), this.placeOf(last)];
+      const insert = this.#ends.toEditor(inserted.toString());
+      isExact &&= insert !== undefined && this.indexOf(from) === first && this.indexOf(to) === last;
+      changes.push({
+        from,
+        to,
+        insert: linesOf(insert ?? readLineEnds(inserted.toString(), this.#separator).content),
+      });
+    });
+    return { changes: ChangeSet.of(changes, this.lines.length), isExact };
   }
+}
+
+/** Combines steps into one change, in O(n log n). Returns undefined if the steps do not fit a text of this length. */
+function combine(steps: readonly TextStep[], length: number): ChangeSet | undefined {
+  let changes: ChangeSet[] = [];
+  for (const { index, removed, inserted } of steps) {
+    if (index + removed > length) return undefined;
+    changes.push(ChangeSet.of({ from: index, to: index + removed, insert: Lines.of([inserted]) }, length));
+    length += inserted.length - removed;
+  }
+  while (changes.length > 1)
+    changes = changes.flatMap((one, at, all) =>
+      at % 2 === 1 ? [] : all[at + 1] ? one.compose(all[at + 1]!) : one,
+    );
+  return changes[0] ?? ChangeSet.empty(length);
 }

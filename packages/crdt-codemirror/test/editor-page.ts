@@ -181,11 +181,11 @@ async function limited(): Promise<string[]> {
   one.meet();
   const faults = [
     ...wants(view.state.doc.toString(), "To all,!"),
-    ...wants(text.toString(), "> To all, a long sentence!"),
+    ...wants(text.toString(), "To > all,! a long sentence"),
   ];
-  peer.remove(9, 16);
+  peer.remove(10, 16);
   one.meet();
-  faults.push(...wants(view.state.doc.toString(), "> To all,!"), ...wants(peer.toString(), text.toString()));
+  faults.push(...wants(view.state.doc.toString(), "To > all,!"), ...wants(peer.toString(), text.toString()));
   view.destroy();
   return faults;
 }

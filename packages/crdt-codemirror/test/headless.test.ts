@@ -1,30 +1,9 @@
 // @ts-nocheck
 // What a browser's input methods and other users do to an editor, without a browser.
-import { EditorState } from "@codemirror/state";
-import { createText } from "@coterie/crdt";
 import test from "ava";
-import { carets, redo, replicated, undo } from "../src/index.ts";
-import { HeadlessView } from "./headless.ts";
-
-function pair(content = "", more = () => []) {
-  const texts = ["ann", "bob"].map((replica) => createText({ replica }));
-  texts[0].insert(0, content);
-  const meet = () => {
-    for (const one of texts)
-      for (const other of texts) if (one !== other) one.apply(other.updateSince(one.version()));
-  };
-  meet();
-  const views = texts.map(
-    (text) =>
-      new HeadlessView({
-        state: EditorState.create({ doc: content, extensions: [replicated(text), more(text)] }),
-      }),
-  );
-  return { texts, views, meet };
-}
-
-const type = (view, insert, from = view.state.doc.length, to = from, userEvent = "input.type") =>
-  view.dispatch({ changes: { from, to, insert }, selection: { anchor: from + insert.length }, userEvent });
+import { carets, redo, undo } from "../src/index.ts";
+import { pair, type } from "./pair.ts";
+import "./extensions.cases.ts";
 
 test("remote changes next to composed characters wait until the composition ends, and none are lost", async (t) => {
   const {

@@ -54,7 +54,15 @@ export function HeadlessView({
         focusChanged: false,
       };
       isUpdating = true;
-      for (const { value } of plugins) value.update?.(update);
+      // After a change of the configuration, the plugins that remain keep their values.
+      const before = plugins;
+      plugins = view.state
+        .facet(viewPlugins)
+        .map(({ plugin }) => before.find((one) => one.plugin === plugin) ?? { plugin });
+      for (const one of before) if (!plugins.includes(one)) one.value.destroy?.();
+      for (const one of plugins)
+        if (before.includes(one)) one.value.update?.(update);
+        else one.value = one.plugin.create(view);
       isUpdating = false;
       for (const listener of view.state.facet(EditorView.updateListener)) listener(update);
     },
