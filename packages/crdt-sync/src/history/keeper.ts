@@ -100,14 +100,14 @@ export class Keeper {
     while (this.#tasks.size > 0) await Promise.all(this.#tasks.values());
   }
 
-  #record(name: string, content: Content, opened: Uint8Array | undefined): Recorder {
+  #record(name: string, content: () => Content, opened: Uint8Array | undefined): Recorder {
     const recorder: Recorder = new Recorder(content, opened, {
       clock: this.#host.clock,
       everyMs: this.options.everyMs,
       removedBytesMax: 0.25 * this.options.bytesMax,
       saveVersion: (snapshot) => void this.#saveAutomatic(name, snapshot).catch(this.#warner(name)),
       storeClaims: () => void this.#storeClaims(name, recorder.witness).catch(this.#warner(name)),
-      keepAuthors: () => this.#keepAuthors(name, content, recorder.witness).catch(this.#warner(name)),
+      keepAuthors: () => this.#keepAuthors(name, content(), recorder.witness).catch(this.#warner(name)),
       closed: () => this.#recorders.delete(recorder),
     });
     this.#recorders.add(recorder);

@@ -3,7 +3,7 @@ import { deflateRawSync } from "node:zlib";
 import { encodeVersion } from "@coterie/crdt";
 import { decodeLike, encodeWithoutHistory, eraseHistory, hasHistoryGap } from "@coterie/crdt/history";
 import type { Clock } from "@coterie/node-kit";
-import { type Content, onOwnChange, seenIn } from "../content.ts";
+import { type Content, seenIn } from "../content.ts";
 import { type Entry, USERS_MAX } from "./archive.ts";
 import { type Sender, Witness } from "./witness.ts";
 
@@ -33,22 +33,29 @@ export class Recorder {
   changedMs: number | undefined;
   /** The number of restores since the document was opened. */
   restores = 0;
-  readonly #content: Content;
+  readonly #current: () => Content;
   readonly #parts: RecorderParts;
   readonly #users = new Set<string>();
-  readonly #stop: () => void;
   /** The document as it was opened, until the first change. No version has it after a crash, or if history was off before. */
   #opened: Uint8Array | undefined;
   #cancelVersion: (() => void) | undefined;
   #cancelClaims: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(content: Content, opened: Uint8Array | undefined, parts: RecorderParts) {
-    this.#content = content;
+  constructor(content: () => Content, opened: Uint8Array | undefined, parts: RecorderParts) {
+    this.#current = content;
     this.#opened = opened;
     this.#parts = parts;
     this.witness = new Witness(content, () => parts.clock.wall());
-    this.#stop = onOwnChange(content, () => this.#changed(""));
+  }
+
+  get #content(): Content {
+    return this.#current();
+  }
+
+  /** Called when the server's own program has changed the document. */
+  ownChange(): void {
+    this.#changed("");
   }
 
   /** Runs `apply`, which applies an update of a page or of another server, and returns the number of new operations. */
@@ -103,7 +110,6 @@ export class Recorder {
   close(savesVersion = true): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#stop();
     this.#cancelClaims?.();
     if (this.witness.unstored.size > 0) this.#parts.storeClaims();
     if (savesVersion && this.changedMs !== undefined) this.saveNow();

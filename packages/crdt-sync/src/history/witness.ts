@@ -10,7 +10,7 @@ export interface Sender {
 
 /** Notes which user has sent which operations to an open document. */
 export class Witness {
-  readonly #content: Content;
+  readonly #content: () => Content;
   readonly #wall: () => number;
   /** The number of operations of each replica before the next update; undefined if it must be read again. */
   #seen: Map<string, number> | undefined;
@@ -20,14 +20,14 @@ export class Witness {
   /** The user who has sent all pending updates, if there is one. */
   #pendingUser: string | undefined;
 
-  constructor(content: Content, wall: () => number) {
+  constructor(content: () => Content, wall: () => number) {
     this.#content = content;
     this.#wall = wall;
   }
 
   /** Runs `apply`, which applies an update and returns the number of new operations. Other servers are no senders. */
   observe(sender: Sender | undefined, apply: () => number): number {
-    const content = this.#content;
+    const content = this.#content();
     if (sender !== undefined) this.#seen ??= new Map(seenIn(content));
     const { pendingBytes } = content;
     const applied = apply();
@@ -61,7 +61,7 @@ export class Witness {
   #claim({ replica: own, user }: Sender, replica: string, to: number): void {
     const from = this.#seen!.get(replica) ?? 0;
     this.#seen!.set(replica, to);
-    if (to === from || replica === this.#content.replica || user === "") return;
+    if (to === from || replica === this.#content().replica || user === "") return;
     const latest = this.#latest.get(replica);
     const isOwn = replica === own;
     const claim =

@@ -75,7 +75,7 @@ export class Documents {
   /** The schemas of companion documents, by kind. */
   readonly companionSchemas: Map<string, Schema> = new Map();
   /** Starts to record the history of a document, given its bytes at the opening. Undefined if the server keeps no history. */
-  record: ((name: string, content: Content, opened: Uint8Array | undefined) => Recorder) | undefined;
+  record: ((name: string, content: () => Content, opened: Uint8Array | undefined) => Recorder) | undefined;
   #openings = 0;
   #failures = 0;
   #isSavingOldest = false;
@@ -311,12 +311,12 @@ export class Documents {
     const { whole, updates } = await this.#store.read(name);
     // Each opening gets a new replica id, because a failed write may have lost changes made under the previous id.
     // Companions are opened for each small change and would grow with each id. They get a new id only after a failure.
-    const opening = isCompanion(name) ? `c${this.#failures}` : this.#openings++;
+    const opening = isCompanion(name) && updates.length === 0 ? `c${this.#failures}` : this.#openings++;
     const replica = `${this.#host.id}.${this.#host.epoch}.${opening}`;
     const record = isCompanion(name) ? undefined : this.record;
     const content = createContent(kind, whole, { replica, history: record !== undefined });
     for (const update of updates) content.apply(update);
-    const recorder = record?.(name, content, updates.length > 0 ? content.encode() : whole);
+    const recorder = record?.(name, () => shared.content, updates.length > 0 ? content.encode() : whole);
     const open = (): Open => this.#open.get(name)!;
     const shared: SharedDocument = new SharedDocument(
       name,

@@ -158,6 +158,7 @@ export class SharedDocument {
   #forwardOwnChanges(): void {
     const update = this.source.take();
     if (update === undefined) return;
+    this.recorder?.ownChange();
     this.#broadcast(update);
     this.#hooks.changed();
     void this.#store(update);
