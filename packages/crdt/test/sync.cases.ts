@@ -14,6 +14,7 @@ import {
   decodeText,
   encode,
   gCounter,
+  json,
   type ORSet,
   orSet,
   pnCounter,
@@ -406,4 +407,19 @@ test("deltas are dropped as soon as no known peer lacks them", (t) => {
   t.is(ann!.messageFor("bob"), undefined);
   send("eve", eve);
   t.is(gCounter.value(eve!.state), 4);
+});
+
+test("a replica that restarts under its old id is seen again, whether or not its clock continues", (t) => {
+  for (const restartMs of [5_001, 0]) {
+    const [other, before, after] = ["other", "here", "here"].map((replica) =>
+      createAwareness(json, { replica }),
+    );
+    for (let caret = 0; caret <= 5; caret++) other!.apply(before!.set(caret, caret * 1_000), caret * 1_000);
+    other!.apply(after!.set("new", restartMs), 5_001);
+    if (restartMs === 0) {
+      after!.apply(other!.tick(5_002).message!, 1);
+      other!.apply(after!.tick(2).message!, 5_003);
+    }
+    t.deepEqual([other!.states.get("here"), other!.tick(5_004).message], ["new", undefined]);
+  }
 });

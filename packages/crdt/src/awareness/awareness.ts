@@ -33,7 +33,7 @@ export interface Awareness<T> {
   set(state: T | undefined, nowMs: number): Uint8Array;
   /**
    * Removes replicas that have been silent for too long. Call this at least twice per timeout, and broadcast `message` if it is
-   * set: the message keeps this replica online.
+   * set: the message keeps this replica online, and tells restarted replicas where to continue.
    */
   tick(nowMs: number): { readonly left: readonly string[]; readonly message: Uint8Array | undefined };
   /**
@@ -46,7 +46,7 @@ export interface Awareness<T> {
 }
 
 interface Entry<T> {
-  /** Incremented with each write by the replica. The state with the higher clock is newer. */
+  /** Grows with each write by the replica, to at least `nowMs`. The state with the higher clock is newer. */
   readonly clock: number;
   /** Undefined if the replica has left. The entry is kept until the timeout, so that late messages have no effect. */
   readonly state: T | undefined;
@@ -67,6 +67,8 @@ class AwarenessReplica<T> implements Awareness<T> {
   readonly #timeoutMs: number;
   readonly #replicasMax: number;
   readonly #entries = new Map<string, Entry<T>>();
+  /** Whether a replica has sent a lower clock than the known one. It may have been restarted under its old id. */
+  #hasSeenOlder = false;
   #lastSentMs = 0;
   /** The latest `nowMs` passed to this object. */
   #nowMs = 0;
@@ -90,7 +92,9 @@ class AwarenessReplica<T> implements Awareness<T> {
   }
 
   set(state: T | undefined, nowMs: number): Uint8Array {
-    const clock = (this.#entries.get(this.#replica)?.clock ?? 0) + 1;
+    // If the caller's clock continues across a restart, the first state after the restart is already the newest.
+    const time = Math.min(Math.floor(nowMs) || 0, CLOCK_MAX / 2);
+    const clock = Math.max((this.#entries.get(this.#replica)?.clock ?? 0) + 1, time);
     const entry = {
       clock,
       state: state === undefined ? state : normalizeValue(this.#codec, state),
@@ -113,7 +117,11 @@ class AwarenessReplica<T> implements Awareness<T> {
     }
     const own = this.#entries.get(this.#replica)?.state;
     const due = own !== undefined && nowMs - this.#lastSentMs >= this.#timeoutMs / 2;
-    return { left, message: due ? this.set(own, nowMs) : undefined };
+    const message = due ? this.set(own, nowMs) : undefined;
+    if (!this.#hasSeenOlder) return { left, message };
+    this.#hasSeenOlder = false;
+    // A restarted replica finds its old clock in the snapshot, and continues above it.
+    return { left, message: this.snapshot(nowMs) };
   }
 
   snapshot(nowMs: number = this.#nowMs): Uint8Array {
@@ -126,13 +134,18 @@ class AwarenessReplica<T> implements Awareness<T> {
 
   apply(message: Uint8Array, nowMs: number): AwarenessChange {
     const change = { joined: [] as string[], updated: [] as string[], left: [] as string[] };
-    const entries = this.#decode(message, nowMs);
+    const decoded = this.#decode(message, nowMs);
+    const [entries, isOwnMessage] = [withAges(decoded), decoded.length === 1];
     this.#nowMs = nowMs;
     for (const [replica, entry] of entries) {
       // The state has timed out, although the sender still considers the replica online.
       if (nowMs - entry.lastSeenMs >= this.#timeoutMs && replica !== this.#replica) continue;
       const before = this.#entries.get(replica);
-      if (before !== undefined && entry.clock <= before.clock) continue;
+      if (before !== undefined && entry.clock <= before.clock) {
+        // Only a replica's own message counts. Replicas that answered snapshots with snapshots might never stop.
+        this.#hasSeenOlder ||= isOwnMessage && entry.clock < before.clock && replica !== this.#replica;
+        continue;
+      }
       if (replica === this.#replica) this.#supersede(entry.clock, nowMs);
       else if (before !== undefined || this.#entries.size < this.#replicasMax) {
         this.#entries.set(replica, entry);
@@ -180,7 +193,7 @@ class AwarenessReplica<T> implements Awareness<T> {
       ]);
     }
     reader.finish();
-    return withAges(entries);
+    return entries;
   }
 }
 
