@@ -1,4 +1,4 @@
-// Copies in a real browser's database. pages.test.ts has everything that needs no browser.
+// Copies in a real browser's database, and connections through a real proxy. pages.test.ts has everything that needs no browser.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -10,7 +10,8 @@ import { build } from "esbuild";
 import { type Browser, chromium as browser, type Page } from "playwright-core";
 import type { ConnectOptions, DocumentClient, Room } from "../src/client.ts";
 import type { ServeOptions } from "../src/index.ts";
-import { serve, temporary } from "./served.ts";
+import { nginx, startNginx } from "./nginx.ts";
+import { serve, temporary, until } from "./served.ts";
 
 interface Context {
   readonly browser: Browser;
@@ -22,6 +23,7 @@ declare global {
   var client: DocumentClient;
   var room: Room;
   var text: Text;
+  var wasLost: boolean;
   function begin(url: string, options: ConnectOptions): Promise<void>;
   function fill(isFull: boolean): void;
 }
@@ -35,7 +37,7 @@ const program = `
   const add = IDBObjectStore.prototype.add;
   Object.assign(window, {
     begin(url, options) {
-      const text = createText({ replica: crypto.randomUUID().slice(0, 8) });
+      const text = createText({ replica: Math.random().toString(36).slice(2, 10) });
       const client = connectDocuments(url, { keep: "app", ...options });
       Object.assign(window, { text, client, room: client.open("notes", text) });
     },
@@ -65,7 +67,10 @@ if (chromium !== undefined) {
     });
     await once(pages.listen(0, "127.0.0.1").unref(), "listening");
     t.context = {
-      browser: await browser.launch({ executablePath, args: [...chromiumFlags] }),
+      browser: await browser.launch({
+        executablePath,
+        args: [...chromiumFlags, "--host-resolver-rules=MAP *.example.test 127.0.0.1"],
+      }),
       address: `http://127.0.0.1:${(pages.address() as AddressInfo).port}/`,
     };
   });
@@ -77,9 +82,9 @@ async function profile(t: ExecutionContext<Context>) {
   const context = await t.context.browser.newContext();
   context.setDefaultTimeout(60_000);
   t.teardown(() => context.close());
-  return async (url: string, options: ConnectOptions = {}): Promise<Page> => {
+  return async (url: string, options: ConnectOptions = {}, address = t.context.address): Promise<Page> => {
     const page = await context.newPage();
-    await page.goto(t.context.address);
+    await page.goto(address);
     await page.evaluate(([url, options]) => begin(url, options), [url, options] as const);
     return page;
   };
@@ -137,8 +142,14 @@ inBrowser(
     await is(page, "isKept");
     const session = await page.context().newCDPSession(page);
     const storage = { origin: new URL(t.context.address).origin, storageTypes: "indexeddb" };
+    await page.evaluate(() => {
+      globalThis.wasLost = false;
+      room.onStatus(({ isKept }) => {
+        wasLost ||= !isKept;
+      });
+    });
     await session.send("Storage.clearDataForOrigin", storage);
-    await page.waitForFunction(() => !room.status.isKept);
+    await page.waitForFunction(() => wasLost);
     await is(page, "isKept");
     const words = await shown(page);
     const other = await open(url);
@@ -146,5 +157,44 @@ inBrowser(
     await page.evaluate(() => client.deleteKept());
     await other.waitForFunction(() => !room.status.isKept);
     t.is(await countKept(page), 0);
+  },
+);
+
+(nginx === undefined ? test.skip : inBrowser)(
+  "behind nginx, the site's own pages connect, and other pages and a missing upgrade are reported",
+  async (t) => {
+    const { port: server, host } = await serve(t, await temporary(t));
+    const warnings: string[] = [];
+    Object.assign(host, { warn: (text: string) => warnings.push(text) });
+    const port = await startNginx(t, server, Number(new URL(t.context.address).port));
+    const open = await profile(t);
+    const own = await open("/sync/", {}, `http://app.example.test:${port}/`);
+    await write(own, "through nginx");
+    await shows(await open("/sync/", {}, `http://127.0.0.1:${port}/`), "through nginx");
+    t.deepEqual(warnings, []);
+    const url = `ws://app.example.test:${port}/sync/`;
+    for (const site of ["other.example.test", "127.0.0.1"]) {
+      const other = await open(url, {}, `http://${site}:${port}/`);
+      await other.waitForFunction(() => (room.status.error as { code?: string })?.code === "origin");
+      // A page that does not use the client sends all the cookies that it can read or set.
+      const code = await other.evaluate(
+        ([url, protocol]) =>
+          new Promise((resolve) => {
+            // biome-ignore lint/suspicious/noDocumentCookie: pages without HTTPS have no other way.
+            document.cookie = "coterie-origin-0=1; Domain=example.test";
+            const socket = new WebSocket(url, protocol);
+            socket.onopen = () => socket.send(document.cookie.replaceAll(/=1;?/g, ""));
+            socket.onmessage = () => resolve("accepted");
+            socket.onclose = ({ code }) => resolve(code);
+          }),
+        [url, "coterie.2.check"] as const,
+      );
+      t.deepEqual([code, await shown(other)], [4403, ""]);
+    }
+    const plain = await open("/plain/", {}, `http://127.0.0.1:${port}/`);
+    await plain.waitForFunction(() => room.status.problem?.code === "no-upgrade");
+    await until(() => warnings.length > 1);
+    t.is(warnings.length, 2);
+    t.regex(warnings.join("\n"), /other\.example\.test.*option origins.*\n.*plain HTTP request/);
   },
 );

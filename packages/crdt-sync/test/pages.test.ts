@@ -5,6 +5,7 @@ import test from "ava";
 import { pageMessages, serverMessages } from "../src/wire/messages.ts";
 import { Inbox, Outbox } from "../src/wire/outbox.ts";
 import { Pages, Server, turn } from "./pages.ts";
+import "./failures.cases.ts";
 
 const byToken = async (_, user) => (user === "" ? undefined : { mayWrite: true, user });
 const kept = { keep: "app" };

@@ -31,7 +31,7 @@ export async function serve(
 ): Promise<Served> {
   const host = await createHost({ id, listen: "tcp://127.0.0.1:*", directory });
   const documents = await serveDocuments(host, options);
-  const server = createServer().on("upgrade", documents.upgrade);
+  const server = createServer((_, response) => response.end()).on("upgrade", documents.upgrade);
   server.listen(port, "127.0.0.1");
   await once(server, "listening");
   const bound = (server.address() as AddressInfo).port;

@@ -214,6 +214,7 @@ export class BrowserStore {
       store.createIndex(OF_DOCUMENT, OF_DOCUMENT);
     };
     const database = await resultOf(request);
+    const opening = this.#database;
     const close = (): void => {
       database.close();
       this.#database = undefined;
@@ -226,8 +227,8 @@ export class BrowserStore {
     };
     // The user has cleared the site's data, or the browser needs the space.
     database.onclose = () => {
-      close();
-      this.#mayBeCleared();
+      // A transaction may have noticed it already.
+      if (this.#database === opening) this.#mayBeCleared();
     };
     return database;
   }

@@ -73,7 +73,8 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   let isStoring = keep !== undefined && typeof indexedDB !== "undefined";
   const storeLost: StoreLost = (isForGood, document) => {
     if (isForGood && document === undefined) isStoring = false;
-    for (const room of rooms.values()) if (room.name === (document ?? room.name)) room.storeLost(isForGood);
+    for (const room of rooms.values())
+      if (room.name === (document ?? room.name)) room.local?.storeLost(isForGood);
   };
   const store = isStoring ? new BrowserStore(database!, server, storeLost) : undefined;
   const channelOf = (name: string) => (user: string) =>
@@ -93,7 +94,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       for (const room of rooms.values()) room.disconnected();
     },
     unreachable() {
-      for (const room of rooms.values()) room.serverUnreachable();
+      for (const room of rooms.values()) room.local?.serverUnreachable();
     },
     received(message) {
       rooms.get(message.room)?.receive(message);
@@ -133,7 +134,7 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       const isShown = (user: unknown): boolean =>
         account !== undefined ||
         typeof user !== "string" ||
-        [...rooms.values()].some((room) => room.user === user);
+        [...rooms.values()].some((room) => room.local?.user === user);
       return store?.list(isShown) ?? [];
     },
     // As the listener of a button, this function gets an event.

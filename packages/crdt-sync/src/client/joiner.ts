@@ -9,7 +9,7 @@ const RETRY_MS_MAX = 10_000;
 export interface JoinSteps {
   token(): string | Promise<string>;
   /** Resolves once the room knows its version. */
-  readonly ready: Promise<unknown>;
+  readonly ready: Promise<unknown> | undefined;
   send(token: string): void;
   failed(problem: SyncProblemError): void;
 }

@@ -2,15 +2,14 @@ import type { SyncSource } from "@coterie/crdt";
 import { type Content, onOwnChange, sourceOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import type { ToPage, ToServer } from "../wire/messages.ts";
-import type { StoredUpdate, User } from "./browser-store.ts";
+import type { User } from "./browser-store.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
 import type { LocalCopy } from "./local-copy.ts";
-import { encodeAll, isEmpty, LocalCopyWriter } from "./local-copy-writer.ts";
+import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
 import { RemotePresences } from "./presences.ts";
 import { addListener, reportListenerError, StatusCell } from "./status.ts";
-import { Tabs } from "./tabs.ts";
 import { UnstoredUpdates } from "./unstored.ts";
 
 export interface RoomParts {
@@ -19,35 +18,30 @@ export interface RoomParts {
   readonly content: Content;
   readonly token: () => string | Promise<string>;
   readonly copy: LocalCopy | undefined;
-  /** Returns the name of the channel between a user's tabs on this document. Undefined if tabs do not exchange changes. */
-  readonly channel?: ((user: string) => string) | undefined;
+  readonly channel?: LocalParts["channel"];
   readonly link: Link;
   readonly closed: () => void;
 }
 
-/** How long to wait for the browser's database, and for the server before a withheld copy is shown. */
-const COPY_TIMEOUT_MS = 3_000;
 /** Delay before joining again when updates are missing, because the updates often arrive by themselves. */
 const REJOIN_MS = 500;
 /** Sent in place of a version to ask only whether the page may open the document, and who the page's user is. */
 const ACCESS_QUERY = new Uint8Array();
 
-/** The effect of an update: it changed the document, depends on missing updates, was known already, or was rejected. */
-type Applied = "changed" | "pending" | "known" | "rejected";
-
+/** Synchronizes one document with the server. */
 export class OpenRoom implements RetryableRoom {
   readonly loaded: Promise<void>;
   readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence());
   /** Receives the server's replies, and undefined when the room is closed. Set by `requestIn`. */
   onReply: ((reply: (ToPage & { readonly kind: "reply" }) | undefined) => void) | undefined;
+  /** Undefined if the browser keeps no copy. */
+  readonly local: LocalSync | undefined;
   readonly #parts: RoomParts;
   readonly #source: SyncSource;
-  readonly #copyWriter: LocalCopyWriter | undefined;
   readonly #status = new StatusCell();
   readonly #unstored = new UnstoredUpdates();
   readonly #joiner: Joiner;
   readonly #stop: () => void;
-  readonly #tabs: Tabs | undefined;
   /** `joining`: the page fetches a token, or waits for the reply. `refused`: the server has closed the room. */
   #phase: "idle" | "joining" | "joined" | "refused" = "idle";
   /** Stays true while a connected page joins again. */
@@ -67,17 +61,12 @@ export class OpenRoom implements RetryableRoom {
   #hasRejoined = false;
   /** Whether an update from another tab waits for updates that it depends on. */
   #isTabUpdatePending = false;
-  #hasWritten = false;
-  #isCopyLoaded = false;
   #isAccessQuery = false;
-  /** This page's user, once the server has named it. */
-  user: User | undefined;
   /** Whether the user may not see this document. */
   #isForbidden = false;
   #isClosed = false;
   /** The version at which the room was closed. */
   #closedVersion: string | undefined;
-  readonly #copyLoading: Promise<unknown>;
 
   constructor(parts: RoomParts) {
     this.#parts = parts;
@@ -86,14 +75,26 @@ export class OpenRoom implements RetryableRoom {
     this.loaded = new Promise((resolve) => {
       this.#resolveLoaded = resolve;
     });
-    const { copy, content } = parts;
-    this.#copyWriter = copy && new LocalCopyWriter(copy, content, () => this.updateStatus());
-    this.#tabs = parts.channel && new Tabs(parts.channel, (update) => this.#receiveFromTab(update));
-    this.#copyLoading =
-      copy === undefined ? Promise.resolve() : Promise.race([this.#loadCopy(copy), after(COPY_TIMEOUT_MS)]);
+    const { copy } = parts;
+    this.local =
+      copy &&
+      new LocalSync({
+        ...parts,
+        copy,
+        apply: (update) => this.#apply(update),
+        receiveFromTab: (update) => this.#receiveFromTab(update),
+        loaded: (hasChanged) => {
+          // The copy was loaded after joining, so the server may lack some of its changes.
+          if (hasChanged && this.#isConnected) this.#markBehind();
+          this.#resolveLoaded();
+        },
+        changed: () => this.updateStatus(),
+        isConnected: () => this.#isConnected,
+        mayShow: () => !this.#isForbidden,
+      });
     this.#joiner = new Joiner({
       token: parts.token,
-      ready: this.#copyLoading,
+      ready: this.local?.ready,
       send: (token) => this.#sendJoin(token),
       failed: (problem) => {
         this.#joinProblem = problem;
@@ -142,14 +143,7 @@ export class OpenRoom implements RetryableRoom {
     this.#hasSentJoin = false;
     this.#joinProblem = undefined;
     this.#suspend("idle");
-    this.serverUnreachable();
-  }
-
-  /** Shows the withheld copy, because no server can name the user. */
-  serverUnreachable(): void {
-    void this.#copyLoading.then(() => {
-      if (!this.#parts.link.isOpen) this.#showWithheld(undefined);
-    });
+    this.local?.serverUnreachable();
   }
 
   receive(message: ToPage): void {
@@ -204,21 +198,6 @@ export class OpenRoom implements RetryableRoom {
     this.#suspend("refused");
   }
 
-  /** Called when the browser's copy may have been deleted. `isForGood`: the program has deleted it, and none is kept any more. */
-  storeLost(isForGood: boolean): void {
-    const { copy } = this.#parts;
-    if (isForGood) {
-      copy?.stop();
-      return this.#copyWriter?.stop();
-    }
-    copy?.forgetKeys();
-    this.#copyWriter?.copyLost();
-    // Entries that have survived are read again, so that the whole document replaces them.
-    void (copy?.isWithheld ? Promise.resolve() : this.#loadMore()).then(
-      () => this.#isClosed || this.#copyWriter?.writeAll(),
-    );
-  }
-
   setPersistent(isPersistent: boolean | undefined): void {
     this.#status.set({ isPersistent });
   }
@@ -230,13 +209,13 @@ export class OpenRoom implements RetryableRoom {
     this.#status.set({
       isConnected: this.#isConnected,
       isStored: isSent && !this.#isBehind && this.#unstored.isEmpty,
-      isKept: isSent && this.#isCopyLoaded && this.#copyWriter?.isComplete === true,
+      isKept: isSent && this.local?.isKept === true,
       mayWrite: this.#mayWrite,
       error: this.#error ?? (isRefusal ? problem : undefined),
       problem:
         (isRefusal ? undefined : problem) ??
         this.#joinProblem ??
-        this.#copyWriter?.problem ??
+        this.local?.writer.problem ??
         this.#presenceProblem,
     });
   }
@@ -248,8 +227,7 @@ export class OpenRoom implements RetryableRoom {
     this.#closedVersion = String(this.#source.version());
     this.#stop();
     this.#joiner.cancel();
-    this.#copyWriter?.close();
-    this.#tabs?.close();
+    this.local?.close();
     this.#leave();
     this.#parts.closed();
     this.#isConnected = false;
@@ -277,81 +255,18 @@ export class OpenRoom implements RetryableRoom {
     this.#hasSentJoin = false;
   }
 
-  async #loadCopy(copy: LocalCopy): Promise<void> {
-    // The content may have changes from before the room was opened. The copy lacks them.
-    let isIncomplete = !isEmpty(this.#parts.content);
-    try {
-      this.#applyStored(await copy.load());
-    } catch {
-      // This happens in private windows, and when the disk is full. The server still has the document.
-      isIncomplete = true;
-    }
-    this.#isCopyLoaded = true;
-    if (isIncomplete) this.#copyWriter?.writeAll();
-    this.updateStatus();
-    if (!copy.isWithheld) return;
-    if (this.user !== undefined || this.#isConnected) this.#showWithheld(this.user);
-    else if (this.#parts.link.isUnreachable) this.#showWithheld(undefined);
-    else setTimeout(() => this.serverUnreachable(), COPY_TIMEOUT_MS);
-  }
-
-  /** Applies the withheld updates that belong to this user. */
-  #showWithheld(user: User | undefined): void {
-    const { copy } = this.#parts;
-    if (copy?.isWithheld !== true || this.#isClosed || this.#isForbidden) return;
-    this.#applyStored(copy.release(user));
-    this.#switchTabs(copy.user);
-  }
-
-  #applyStored(updates: readonly StoredUpdate[]): void {
-    const { copy } = this.#parts;
-    let hasChanged = false;
-    for (const found of updates) {
-      const applied = this.#apply(found.update);
-      hasChanged ||= applied === "changed";
-      if (applied === "changed" || applied === "known") copy?.markApplied(found);
-    }
-    if (copy?.isOutdated) this.#copyWriter?.writeAll();
-    if (updates.length === 0) return;
-    // The copy was loaded after joining, so the server may lack some of its changes.
-    if (hasChanged && this.#isConnected) this.#markBehind();
-    this.#resolveLoaded();
-  }
-
   /** Called when the server has let this page open the document. Applies the user's copy, and joins. */
   #accessGranted(): void {
     this.#isAccessQuery = false;
-    this.#showWithheld(this.user);
+    this.local?.showOwn();
     this.join();
   }
 
-  /** Called when the server has named this page's user. */
   #identified(user: User): void {
-    this.user = user;
-    const { copy } = this.#parts;
-    if (copy === undefined || copy.isWithheld) return;
-    if (!copy.identify(user)) {
-      this.#isForbidden = true;
-      this.#copyWriter?.stop();
-      const reason = "While offline, this page showed another user's copy of the document. Reload the page.";
-      return this.fail(new RefusedError("account", reason));
-    }
-    if (copy.isOutdated) this.#copyWriter?.writeAll();
-    this.#switchTabs(user);
-  }
-
-  /** Exchanges updates with the tabs of this user from now on. */
-  #switchTabs(user: User | undefined): void {
-    if (!this.#tabs?.switchUser(user ?? "")) return;
-    // Tabs lack each other's earlier changes, so this tab sends the whole document if it has written anything.
-    const written = this.#hasWritten ? encodeAll(this.#parts.content) : undefined;
-    if (written !== undefined) this.#tabs.send(written);
-    void this.#loadMore();
-  }
-
-  async #loadMore(): Promise<void> {
-    const updates = await this.#parts.copy?.load().catch(() => undefined);
-    if (updates !== undefined && !this.#isClosed) this.#applyStored(updates);
+    if (this.local?.identify(user) !== false) return;
+    this.#isForbidden = true;
+    const reason = "This page shows another user's copy of the document. Reload the page.";
+    this.fail(new RefusedError("account", reason));
   }
 
   #joined({ mayWrite, version, update }: ToPage & { readonly kind: "joined" }): void {
@@ -372,8 +287,14 @@ export class OpenRoom implements RetryableRoom {
     this.#unstored.clear();
     this.#isBehind = !mayWrite && !this.#includesLocalChanges(version);
     // Sends changes that were made offline, in this tab or in another tab.
-    const missing = mayWrite ? this.#source.since(version) : undefined;
-    if (missing !== undefined) this.#write(missing);
+    try {
+      const missing = mayWrite ? this.#source.since(version) : undefined;
+      if (missing !== undefined) this.#write(missing);
+    } catch (error) {
+      // The page has discarded history that the server lacks.
+      this.#isBehind = true;
+      return this.fail(error as Error);
+    }
     this.#sendPresence();
     this.updateStatus();
     this.#resolveLoaded();
@@ -399,17 +320,11 @@ export class OpenRoom implements RetryableRoom {
   #send(): void {
     if (!this.#isSendScheduled || this.#isClosed) return;
     this.#isSendScheduled = false;
-    this.#hasWritten = true;
     const update = this.#source.take();
-    if (update === undefined) {
-      // The program, or another room with the same document, has already taken the update from the document.
-      this.#copyWriter?.writeAll();
-      this.#markBehind();
-      return;
-    }
-    this.#tabs?.send(update);
-    this.#copyWriter?.add(update);
-    this.#write(update);
+    this.local?.addOwn(update);
+    // The program, or another room with the same document, has already taken the update from the document.
+    if (update === undefined) this.#markBehind();
+    else this.#write(update);
   }
 
   #write(update: Uint8Array): void {
@@ -434,10 +349,10 @@ export class OpenRoom implements RetryableRoom {
     if (applied !== "changed") return applied;
     // The update has also made pending updates applicable, which are not stored yet.
     if (this.#source.pendingBytes < pendingBytes) {
-      this.#copyWriter?.writeAll();
+      this.local?.writer.writeAll();
       if (this.#isTabUpdatePending) this.#markBehind();
       this.#isTabUpdatePending = this.#source.pendingBytes > 0 && this.#isTabUpdatePending;
-    } else this.#copyWriter?.add(update);
+    } else this.local?.writer.add(update);
     if (from === "tab") this.#write(update);
     else this.updateStatus();
     return applied;
@@ -503,7 +418,7 @@ export class OpenRoom implements RetryableRoom {
     // If this fails, the next page that opens the document deletes the copy.
     if (code === "deleted") this.#parts.copy?.delete().catch(() => {});
     this.fail(this.#error);
-    this.#showWithheld(this.user);
+    this.local?.showOwn();
   }
 
   /** Called when the document becomes unavailable. */
@@ -526,5 +441,3 @@ export class OpenRoom implements RetryableRoom {
     this.updateStatus();
   }
 }
-
-const after = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

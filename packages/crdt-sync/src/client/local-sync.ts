@@ -1,0 +1,158 @@
+import type { Content } from "../content.ts";
+import type { StoredUpdate, User } from "./browser-store.ts";
+import type { LocalCopy } from "./local-copy.ts";
+import { encodeAll, isEmpty, LocalCopyWriter } from "./local-copy-writer.ts";
+import { Tabs } from "./tabs.ts";
+
+/** How long to wait for the browser's database, and for the server before a withheld copy is shown. */
+const COPY_TIMEOUT_MS = 3_000;
+
+/** The effect of an update: it changed the document, depends on missing updates, was known already, or was rejected. */
+export type Applied = "changed" | "pending" | "known" | "rejected";
+
+export interface LocalParts {
+  readonly content: Content;
+  readonly copy: LocalCopy;
+  /** Returns the name of the channel between a user's tabs on this document. Undefined if tabs do not exchange changes. */
+  readonly channel?: ((user: string) => string) | undefined;
+  readonly link: { readonly isOpen: boolean; readonly isUnreachable: boolean };
+  apply(update: Uint8Array): Applied;
+  receiveFromTab(update: Uint8Array): void;
+  /** Called after stored updates were applied. */
+  loaded(hasChanged: boolean): void;
+  /** Called when `isKept` may have changed. */
+  changed(): void;
+  isConnected(): boolean;
+  /** False once the server has said that the user may not see the document. */
+  mayShow(): boolean;
+}
+
+/** Synchronizes a room's document within the browser: with its stored copy, and with the same user's other tabs. */
+export class LocalSync {
+  readonly writer: LocalCopyWriter;
+  /** Resolves once the copy has been read, or has taken too long. */
+  readonly ready: Promise<unknown>;
+  /** This page's user, once the server has named it. */
+  user: User | undefined;
+  readonly #parts: LocalParts;
+  readonly #copy: LocalCopy;
+  readonly #tabs: Tabs | undefined;
+  #hasWritten = false;
+  #isLoaded = false;
+  #isClosed = false;
+
+  constructor(parts: LocalParts) {
+    this.#parts = parts;
+    this.#copy = parts.copy;
+    this.writer = new LocalCopyWriter(parts.copy, parts.content, parts.changed);
+    this.#tabs = parts.channel && new Tabs(parts.channel, parts.receiveFromTab);
+    this.ready = Promise.race([this.#load(), new Promise((resolve) => setTimeout(resolve, COPY_TIMEOUT_MS))]);
+  }
+
+  get isKept(): boolean {
+    return this.#isLoaded && this.writer.isComplete;
+  }
+
+  /** Stores a change made in this tab, and sends it to the other tabs. Undefined if the change's update is not available. */
+  addOwn(update: Uint8Array | undefined): void {
+    this.#hasWritten = true;
+    if (update === undefined) return this.writer.writeAll();
+    this.#tabs?.send(update);
+    this.writer.add(update);
+  }
+
+  /** Called when the server has named this page's user. Returns false if the page already shows another user's copy. */
+  identify(user: User): boolean {
+    this.user = user;
+    if (this.#copy.isWithheld) return true;
+    if (!this.#copy.identify(user)) {
+      this.writer.stop();
+      return false;
+    }
+    if (this.#copy.isOutdated) this.writer.writeAll();
+    this.#switchTabs(user);
+    return true;
+  }
+
+  /** Applies the withheld updates of the user that the server has named. */
+  showOwn(): void {
+    this.#showWithheld(this.user);
+  }
+
+  /** Shows the withheld copy, because no server can name the user. */
+  serverUnreachable(): void {
+    void this.ready.then(() => {
+      if (!this.#parts.link.isOpen) this.#showWithheld(undefined);
+    });
+  }
+
+  /** Called when the copy may have been deleted. `isForGood`: the program has deleted it, and none is kept any more. */
+  storeLost(isForGood: boolean): void {
+    if (isForGood) {
+      this.#copy.stop();
+      return this.writer.stop();
+    }
+    this.#copy.forgetKeys();
+    this.writer.copyLost();
+    // Entries that have survived are read again, so that the whole document replaces them.
+    void (this.#copy.isWithheld ? Promise.resolve() : this.#loadMore()).then(
+      () => this.#isClosed || this.writer.writeAll(),
+    );
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.writer.close();
+    this.#tabs?.close();
+  }
+
+  async #load(): Promise<void> {
+    const { content, link, changed, isConnected } = this.#parts;
+    // The content may have changes from before the room was opened. The copy lacks them.
+    let isIncomplete = !isEmpty(content);
+    try {
+      this.#applyStored(await this.#copy.load());
+    } catch {
+      // This happens in private windows, and when the disk is full. The server still has the document.
+      isIncomplete = true;
+    }
+    this.#isLoaded = true;
+    if (isIncomplete) this.writer.writeAll();
+    changed();
+    if (!this.#copy.isWithheld) return;
+    if (this.user !== undefined || isConnected()) this.showOwn();
+    else if (link.isUnreachable) this.#showWithheld(undefined);
+    else setTimeout(() => this.serverUnreachable(), COPY_TIMEOUT_MS);
+  }
+
+  async #loadMore(): Promise<void> {
+    const updates = await this.#copy.load().catch(() => undefined);
+    if (updates !== undefined && !this.#isClosed) this.#applyStored(updates);
+  }
+
+  #showWithheld(user: User | undefined): void {
+    if (!this.#copy.isWithheld || this.#isClosed || !this.#parts.mayShow()) return;
+    this.#applyStored(this.#copy.release(user));
+    this.#switchTabs(this.#copy.user);
+  }
+
+  #applyStored(updates: readonly StoredUpdate[]): void {
+    let hasChanged = false;
+    for (const found of updates) {
+      const applied = this.#parts.apply(found.update);
+      hasChanged ||= applied === "changed";
+      if (applied === "changed" || applied === "known") this.#copy.markApplied(found);
+    }
+    if (this.#copy.isOutdated) this.writer.writeAll();
+    if (updates.length > 0) this.#parts.loaded(hasChanged);
+  }
+
+  /** Exchanges updates with the tabs of this user from now on. */
+  #switchTabs(user: User | undefined): void {
+    if (!this.#tabs?.switchUser(user ?? "")) return;
+    // Tabs lack each other's earlier changes, so this tab sends the whole document if it has written anything.
+    const written = this.#hasWritten ? encodeAll(this.#parts.content) : undefined;
+    if (written !== undefined) this.#tabs.send(written);
+    void this.#loadMore();
+  }
+}
