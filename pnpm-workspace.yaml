@@ -33,7 +33,16 @@ catalog:
   "@opentelemetry/sdk-trace-node": ^2.0.0
   "@stryker-mutator/api": 9.6.1
   "@stryker-mutator/instrumenter": 9.6.1
+  "@tiptap/core": 3.35.3
+  "@tiptap/extension-list": 3.35.3
+  "@tiptap/extension-table": 3.35.3
+  "@tiptap/extension-unique-id": 3.35.3
+  "@tiptap/extensions": 3.35.3
+  "@tiptap/pm": 3.35.3
+  "@tiptap/starter-kit": 3.35.3
   "@types/node": ^24.0.0
+  "@types/react": 19.3.4
+  "@types/react-dom": 19.3.0
   asciichart: 1.5.25
   ava: 8.1.2
   cli-progress: 3.12.0
@@ -46,6 +55,7 @@ catalog:
   esbuild: 0.28.2
   fast-check: 4.10.2
   fastify: 5.12.8
+  happy-dom: 21.0.4
   lit-html: ^3.3.0
   marked: ^18.4.0
   mysql2: ^3.11.0
@@ -65,6 +75,8 @@ catalog:
   prom-client: 15.1.3
   puppeteer-core: 26.3.0
   publint: 0.3.25
+  react: 19.3.1
+  react-dom: 19.3.1
   sorted-btree: ^2.1.0
   ts-proto: 2.18.0
   typescript: 7.0.2

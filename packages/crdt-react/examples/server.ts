@@ -1,0 +1,29 @@
+// Serves the example, and stores its document in a temporary folder: npm run example
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { servePage } from "@coterie/browser/page";
+import { serveDocuments } from "@coterie/crdt-sync";
+import { createHost } from "@coterie/host";
+import { todoList } from "./schema.ts";
+
+export async function serveExample(): Promise<{ readonly address: string; stop(): Promise<void> }> {
+  const directory = await mkdtemp(join(tmpdir(), "coterie-example-"));
+  const host = await createHost({ id: "s1", listen: "tcp://127.0.0.1:*", directory });
+  const documents = await serveDocuments(host, { content: todoList });
+  const { server, address } = await servePage(new URL("./", import.meta.url), 0);
+  server.on("upgrade", documents.upgrade);
+  const stop = async (): Promise<void> => {
+    server.close();
+    await documents[Symbol.asyncDispose]();
+    await host[Symbol.asyncDispose]();
+    await rm(directory, { recursive: true, force: true });
+  };
+  return { address, stop };
+}
+
+if (import.meta.main) {
+  const { address, stop } = await serveExample();
+  console.log(`Open ${address}#Ann and ${address}#Bob in two windows. Ctrl-C stops the server.`);
+  process.once("SIGINT", () => void stop());
+}

@@ -1,0 +1,2 @@
+import "./fields.cases.ts";
+import "./hooks.cases.ts";
