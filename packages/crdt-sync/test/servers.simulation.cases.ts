@@ -3,6 +3,9 @@ import { createDocument, schema as types } from "@coterie/crdt";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { serveDocuments } from "../src/index.ts";
+import { chooseServeOptions } from "../src/options.ts";
+import { DocumentStore } from "../src/server/document-store.ts";
+import { Documents } from "../src/server/documents.ts";
 
 /** Servers in virtual time. Only those in `cluster.peers` share their documents. */
 async function start(options = {}, nodes = 3) {
@@ -260,4 +263,45 @@ test("onChange waits for a pause, is repeated after an error, and is called afte
   await restart("n1");
   await world.runFor(3_000);
   t.true(calls.includes("f: 2"));
+});
+
+test("quiet open documents keep only their bytes, and lose nothing", async (t) => {
+  const content = types.map({ title: types.text(), likes: types.counter() });
+  const world = new World({
+    seed: "packing",
+    nodes: 1,
+    start: async (host) =>
+      new Documents(host, await DocumentStore.open(host.disk), {
+        ...chooseServeOptions({ content }),
+        idleMs: 1e6,
+      }),
+  });
+  await world.until(() => world.node("n1") !== undefined, 10_000);
+  const page = createDocument(content, { replica: "page" });
+  page.root.title.insert(0, "hello");
+  page.root.likes.add(1);
+  const first = page.takeUpdate();
+  const opened = [];
+  world.on("n1", async (documents) => {
+    for (let i = 0; i < 100; i++)
+      await documents.use(`d${i}`, (shared) => {
+        opened.push({ shared, before: i === 1 ? shared.source.pin() : shared.content });
+        return shared.write({ replica: "page", user: "" }, first);
+      });
+  });
+  await world.runFor(30_000);
+  const [{ shared, before }, pinned] = opened;
+  t.is(pinned.shared.content, pinned.before, "the server's program has used this one");
+  page.root.title.remove(0, 1);
+  page.root.likes.add(2);
+  const sent = [];
+  shared.join({ replica: "other", update: (update) => sent.push(update) }, shared.source.version());
+  world.on("n1", () => {
+    void shared.write({ replica: "page", user: "" }, page.takeUpdate());
+    shared.content.root.title.insert(4, "!");
+  });
+  await world.runFor(1_000);
+  t.not(shared.content, before);
+  for (const update of sent) page.apply(update);
+  for (const copy of [page, shared.content]) t.deepEqual(copy.value(), { title: "ello!", likes: 3 });
 });

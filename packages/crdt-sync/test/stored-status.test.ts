@@ -1,11 +1,15 @@
 // When a room reports changes as stored, and what a slow page receives.
+
 import { createText, encodeVersion } from "@coterie/crdt";
+import { systemClock } from "@coterie/node-kit";
 import test from "ava";
 import type { Link } from "../src/client/link.ts";
 import { OpenRoom } from "../src/client/room.ts";
+import type { Content } from "../src/content.ts";
 import { sourceOf } from "../src/content.ts";
 import { Connection } from "../src/server/connection.ts";
 import type { Documents } from "../src/server/documents.ts";
+import { PackedContent, Packer } from "../src/server/packing.ts";
 import { SharedDocument } from "../src/server/shared-document.ts";
 import { pageMessages, serverMessages, type ToServer } from "../src/wire/messages.ts";
 
@@ -38,6 +42,9 @@ function room(text = createText({ replica: "page" })) {
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+const unpacked = (content: Content): PackedContent =>
+  new PackedContent(new Packer(systemClock()), content, { encode: () => undefined, decode: () => content });
 
 test("a late reply to an earlier update does not count for a later one", async (t) => {
   const { room: opened, text, joined, numbers, stored } = room();
@@ -91,7 +98,7 @@ test("changes made after the room was closed do not count as stored", async (t) 
 test("the server replies to a joining page only when the whole document is on disk", async (t) => {
   const nothing = (): void => {};
   const writes: (() => void)[] = [];
-  const shared = new SharedDocument("notes", createText({ replica: "server" }), {
+  const shared = new SharedDocument("notes", unpacked(createText({ replica: "server" })), {
     store: () => new Promise((resolve) => void writes.push(resolve)),
     changed: nothing,
     presenceChanged: nothing,
@@ -165,7 +172,7 @@ test("a slow page gets one update for all that it missed", async (t) => {
     membersChanged: nothing,
   };
   const [written, page] = [createText({ replica: "server" }), createText({ replica: "page" })];
-  const shared = new SharedDocument("notes", written, keeper);
+  const shared = new SharedDocument("notes", unpacked(written), keeper);
   const documents = { use: async (_: string, act: (of: SharedDocument) => unknown) => act(shared) };
   const due: (() => void)[] = [];
   let updates = 0;

@@ -18,6 +18,7 @@ import { ChangeReports, type ReportSettings } from "./change-reports.ts";
 import { Deletion } from "./deletion.ts";
 import type { DocumentStore } from "./document-store.ts";
 import { companionKind, isCompanion, isTombstone, tombstoneOf } from "./names.ts";
+import { PackedContent, Packer } from "./packing.ts";
 import { Peers } from "./peers.ts";
 import { SharedDocument } from "./shared-document.ts";
 import { Turns } from "./turns.ts";
@@ -63,6 +64,7 @@ export class Documents {
   readonly #vacancies: Vacancies;
   /** Limits how many documents the server's own work opens at a time, so that pages do not wait behind all of them. */
   readonly #ownOpenings = new Turns(16);
+  readonly #packer: Packer;
   readonly #peers: Peers;
   readonly #reports: ChangeReports | undefined;
   readonly deletion: Deletion;
@@ -86,6 +88,7 @@ export class Documents {
     this.#store = store;
     this.#settings = settings;
     this.servers = otherServers(host.id, settings.peers);
+    this.#packer = new Packer(host.clock);
     this.#vacancies = new Vacancies(host.clock);
     this.#peers = new Peers(host, this.servers, async (name, server) => {
       if (this.isDeleted(name)) this.tellDeleted(server, name);
@@ -314,13 +317,18 @@ export class Documents {
     const opening = isCompanion(name) && updates.length === 0 ? `c${this.#failures}` : this.#openings++;
     const replica = `${this.#host.id}.${this.#host.epoch}.${opening}`;
     const record = isCompanion(name) ? undefined : this.record;
-    const content = createContent(kind, whole, { replica, history: record !== undefined });
+    const options = { replica, history: record !== undefined };
+    const content = createContent(kind, whole, options);
     for (const update of updates) content.apply(update);
     const recorder = record?.(name, () => shared.content, updates.length > 0 ? content.encode() : whole);
     const open = (): Open => this.#open.get(name)!;
     const shared: SharedDocument = new SharedDocument(
       name,
-      content,
+      new PackedContent(this.#packer, content, {
+        encode: (current) =>
+          open()?.holders === 0 ? current.encode({ history: options.history }) : undefined,
+        decode: (bytes) => createContent(kind, bytes, options),
+      }),
       {
         store: (update) => this.#append(shared, open(), update),
         changed: (user) => {

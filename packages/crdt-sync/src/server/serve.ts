@@ -90,7 +90,9 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
 
   const server: DocumentServer = {
     upgrade: (request, socket, head) => pages.upgrade(request, socket, head),
-    use: async (document, act) => documents.use(checkedName(document, true), ({ content }) => act(content)),
+    // The program may keep the content, for example to listen to its changes.
+    use: async (document, act) =>
+      documents.use(checkedName(document, true), ({ source }) => act(source.pin())),
     async reauthorize(which = {}, wait = {}) {
       const selected =
         typeof which === "string" ? { document: which } : { document: which.document, user: which.user };

@@ -1,7 +1,8 @@
-import { decodeDocumentVersion, HistoryForgottenError, type SyncSource } from "@coterie/crdt";
-import { type Content, onOwnChange, sourceOf } from "../content.ts";
+import { decodeDocumentVersion, HistoryForgottenError } from "@coterie/crdt";
+import type { Content } from "../content.ts";
 import type { Recorder } from "../history/recorder.ts";
 import type { Sender } from "../history/witness.ts";
+import type { PackedContent } from "./packing.ts";
 
 /** A page that has the document open. */
 export interface Member {
@@ -36,8 +37,7 @@ export interface DocumentHooks {
 /** An open document on the server. Each change by a member goes to the disk and to all other members. */
 export class SharedDocument {
   readonly name: string;
-  readonly content: Content;
-  readonly source: SyncSource;
+  readonly source: PackedContent;
   /** Undefined if the server keeps no history of this document. */
   readonly recorder: Recorder | undefined;
   isClosed = false;
@@ -45,17 +45,19 @@ export class SharedDocument {
   readonly #members = new Map<string, Member>();
   /** Presence states by replica, of members here and on other servers. */
   readonly #presences = new Map<string, Presence>();
-  readonly #stop: () => void;
   /** Updates that are being written to disk. */
   readonly #storing = new Set<Promise<void>>();
 
-  constructor(name: string, content: Content, hooks: DocumentHooks, recorder?: Recorder) {
+  constructor(name: string, source: PackedContent, hooks: DocumentHooks, recorder?: Recorder) {
     this.recorder = recorder;
     this.name = name;
-    this.content = content;
-    this.source = sourceOf(content);
+    this.source = source;
     this.#hooks = hooks;
-    this.#stop = onOwnChange(content, () => this.#forwardOwnChanges());
+    source.onOwnChange = () => this.#forwardOwnChanges();
+  }
+
+  get content(): Content {
+    return this.source.content;
   }
 
   get members(): number {
@@ -147,7 +149,7 @@ export class SharedDocument {
   /** Closes the document for all members. */
   close(isFinal: boolean, code: string, reason: string): void {
     this.isClosed = true;
-    this.#stop();
+    this.source.close();
     this.recorder?.close();
     const members = [...this.#members.values()];
     this.#members.clear();
