@@ -186,7 +186,7 @@ test("the state of a restarted replica replaces that from before the restart", (
   const [before, bob] = [createAwareness(text, options("ann")), createAwareness(text, options("bob"))];
   for (let i = 0; i < 5; i++) bob.apply(before.set(`old ${i}`, i), i);
   const again = createAwareness(text, options("ann"));
-  bob.apply(again.set("new", 10), 10);
+  bob.apply(again.set("new", 0), 10);
   t.is(bob.states.get("ann"), "old 4", "not yet");
   again.apply(bob.snapshot(), 20);
   bob.apply(again.tick(21).message!, 30);
