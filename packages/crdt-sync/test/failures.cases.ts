@@ -319,3 +319,15 @@ test.serial(
     t.is(times.length, 30);
   },
 );
+
+test.serial("a frozen page is not present, and is back as soon as it resumes", async (t) => {
+  using world = new Pages();
+  const server = await new Server(world).start();
+  const page = world.open("page");
+  t.true(await is(world, page, "isConnected"));
+  world.dispatch("freeze");
+  await world.runFor(60_000);
+  t.deepEqual([server.connections.size, page.room.status.isConnected], [0, false]);
+  world.dispatch("resume");
+  t.true(await world.until(() => page.room.status.isConnected, 20));
+});

@@ -90,6 +90,11 @@ export class Pages {
     for (const [listener, by] of this.#online) if (!by.isKilled) owner.run(by, listener);
   }
 
+  /** Sends an event of the page lifecycle to all pages. */
+  dispatch(type) {
+    for (const [listener, by] of this.#online) if (!by.isKilled) owner.run(by, listener, { type });
+  }
+
   later(ms, run, by = owner.getStore()) {
     const task = { at: this.now + (ms ?? 0), run, by };
     const after = this.#tasks.findIndex(({ at }) => at > task.at);

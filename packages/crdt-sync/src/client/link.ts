@@ -17,8 +17,8 @@ const CONNECT_MS = 20_000;
 const RETRY_MS = 500;
 const RETRY_MS_MAX = 30_000;
 const MESSAGE_BYTES_MAX = 1 << 28;
-/** After these events, the network may have changed, or the page may have slept. */
-const WAKE_EVENTS = ["online", "offline", "visibilitychange", "pageshow", "resume"];
+/** After `freeze`, the page runs no code. After the other events, the network may have changed, or the page may have slept. */
+const PAGE_EVENTS = ["online", "offline", "visibilitychange", "pageshow", "resume", "freeze"];
 
 export interface LinkEvents {
   opened(): void;
@@ -73,11 +73,18 @@ export class Link {
     this.#events.woke?.();
   };
 
+  readonly #onPageEvent = (event?: Event): void => {
+    if (event?.type !== "freeze") return this.wake();
+    // The browser may keep answering the server's pings, and others would still see this page's presence.
+    this.#cancelRetry?.();
+    this.#drop();
+  };
+
   constructor(url: string, events: LinkEvents) {
     this.#url = url;
     this.#events = events;
-    // Listens in the capture phase, because `resume` does not bubble up from the document.
-    for (const name of WAKE_EVENTS) globalThis.addEventListener?.(name, this.wake, true);
+    // Listens in the capture phase, because `freeze` and `resume` do not bubble up from the document.
+    for (const name of PAGE_EVENTS) globalThis.addEventListener?.(name, this.#onPageEvent, true);
     // Deferred, so that the caller has the link before the first event.
     queueMicrotask(() => this.#open());
   }
@@ -113,7 +120,7 @@ export class Link {
   close(): void {
     this.#isClosed = true;
     this.#cancelRetry?.();
-    for (const name of WAKE_EVENTS) globalThis.removeEventListener?.(name, this.wake, true);
+    for (const name of PAGE_EVENTS) globalThis.removeEventListener?.(name, this.#onPageEvent, true);
     this.#drop();
   }
 
