@@ -1,4 +1,4 @@
-import { addListener, notify } from "./status.ts";
+import { addListener, notify } from "./listeners.ts";
 
 /** State that pages share apart from the document, such as names and carets. A page's state disappears when it disconnects. */
 export interface Presences<State> {

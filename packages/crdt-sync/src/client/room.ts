@@ -6,10 +6,11 @@ import type { User } from "./browser-store.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
+import { addListener, reportListenerError } from "./listeners.ts";
 import type { LocalCopy } from "./local-copy.ts";
 import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
 import { RemotePresences } from "./presences.ts";
-import { addListener, reportListenerError, StatusCell } from "./status.ts";
+import { StatusCell } from "./status.ts";
 import { UnstoredUpdates } from "./unstored.ts";
 
 export interface RoomParts {

@@ -1,25 +1,5 @@
 import type { Status } from "./interface.ts";
-
-export function addListener<Listener>(listeners: Set<Listener>, listener: Listener): () => void {
-  listeners.add(listener);
-  return () => void listeners.delete(listener);
-}
-
-/** Reports an error of the program's listener as an uncaught error. Rooms and other listeners are not affected. */
-export function reportListenerError(error: unknown): void {
-  queueMicrotask(() => {
-    throw error;
-  });
-}
-
-export function notify<Listener>(listeners: Set<Listener>, call: (listener: Listener) => void): void {
-  for (const listener of listeners)
-    try {
-      call(listener);
-    } catch (error) {
-      reportListenerError(error);
-    }
-}
+import { notify } from "./listeners.ts";
 
 /** Errors are compared by their messages, so that a repeated failure is reported once. */
 const comparable = (value: unknown): unknown => (value instanceof Error ? value.message : value);
