@@ -1,6 +1,7 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/crdt-sync.suite.ts";
+import "./history.simulation.cases.ts";
 import "./servers.simulation.cases.ts";
 
 for (const seed of [1])
