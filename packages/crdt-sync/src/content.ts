@@ -5,7 +5,6 @@ import {
   type SyncSource,
   sequenceSource,
   type Text,
-  type Version,
 } from "@coterie/crdt";
 
 /** The data shared under one name: a text, or a document with a schema. */
@@ -14,11 +13,6 @@ export type Content = Text | Document<any>;
 
 export function sourceOf(content: Content): SyncSource {
   return "root" in content ? documentSource(content as Document<Schema>) : sequenceSource(content);
-}
-
-/** The number of operations of each replica. */
-export function seenIn(content: Content): Version {
-  return "root" in content ? content.version().seen : content.version();
 }
 
 /** Calls `run` after each local change; returns a function that stops it. */

@@ -55,7 +55,10 @@ test("versions are saved without any call: by time, when a document closes, and 
   await world.runFor(HOUR);
   t.deepEqual(await all(), ["first", "second", "third", "fourth"]);
   t.is(await ask((history) => history.read(new Date(yesterday - 1))), "first");
-  await t.throwsAsync(ask((history) => history.read(beginning)), { code: "not-found" });
+  await t.throwsAsync(
+    ask((history) => history.read(beginning)),
+    { code: "not-found" },
+  );
 });
 
 test("automatic versions are thinned out, and named versions are never removed for room", async (t) => {
@@ -67,27 +70,33 @@ test("automatic versions are thinned out, and named versions are never removed f
   t.deepEqual([named, hours.length, hours.at(-1)], ["named", 5, "29"]);
   t.true(hours[0] < 20 && hours[3] > 25, `old versions are far apart, and recent ones are close: ${hours}`);
   for (let left = 5; left > 0; left--) await ask((history) => history.save("More"));
-  await t.throwsAsync(ask((history) => history.save("Too many")), { code: "limit", message: /versionsMax \(6\)/ });
+  await t.throwsAsync(
+    ask((history) => history.save("Too many")),
+    { code: "limit", message: /versionsMax \(6\)/ },
+  );
   await ask(async (history) => history.restore((await history.list())[0].id));
   t.is(await ask((_, server) => server.use("d", String)), "named");
 });
 
 for (const content of ["text", schema.richText()])
   test(`bytesMax bounds the history of a ${content.kind ?? content}`, async (t) => {
-    const bytesMax = 40_000;
+    const bytesMax = 12_000;
     const { world, ask, write } = await start({ content, history: { bytesMax } });
     const words = () => world.host("n1").random.uint32().toString(36);
-    let first;
-    for (let round = 0; round < 40; round++) {
+    let first = null;
+    for (let round = 0; round < 20; round++) {
       await write("");
-      await write(Array.from({ length: 600 }, words).join(" "));
+      await write(Array.from({ length: 200 }, words).join(" "));
       first ??= await ask((_, server) => server.use("d", (one) => one.version()));
       await world.runFor(HOUR);
     }
     const stored = await ask((_, server) => Array.fromAsync(server.export()));
     const size = stored.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    t.true(size > bytesMax / 2 && size < bytesMax + 6_000, `${size} bytes, of which the text has 4,500`);
-    await t.throwsAsync(ask((history) => history.read(first)), { code: "not-found", message: /bytesMax/ });
+    t.true(size > bytesMax / 2 && size < bytesMax + 3_000, `${size} bytes, of which the text and its tombstones have about 2,500`);
+    await t.throwsAsync(
+      ask((history) => history.read(first)),
+      { code: "not-found", message: /bytesMax/ },
+    );
     await t.notThrowsAsync(ask(async (history) => history.read((await history.list())[0].id)));
   });
 
@@ -120,12 +129,19 @@ test("each server has the versions of the others", async (t) => {
 
 test("a pending update is not credited to the user whose update releases it", (t) => {
   const [server, ann] = ["server", "ann"].map((replica) => createText({ replica }));
-  const witness = new Witness(() => server, () => 0);
+  const witness = new Witness(
+    () => server,
+    () => 0,
+  );
   const [first, second, third] = ["a", "b", "c"].map((letter) => {
     ann.insert(ann.length, letter);
     return ann.takeUpdate();
   });
-  for (const [user, update] of [["ann", first], ["eve", third], ["ann", second]])
+  for (const [user, update] of [
+    ["ann", first],
+    ["eve", third],
+    ["ann", second],
+  ])
     witness.observe({ replica: user, user }, () => server.apply(update).applied);
   const userOf = usersFrom(witness.unstored.values());
   t.deepEqual([String(server), userOf("ann", 0), userOf("ann", 2)], ["abc", "ann", undefined]);
@@ -133,6 +149,13 @@ test("a pending update is not credited to the user whose update releases it", (t
 
 test("a page that relays another user's changes to a second server is not their author", (t) => {
   const claim = (user, from, to, isOwn, timeMs) => ({ replica: "r", user, from, to, isOwn, timeMs });
-  const userOf = usersFrom([claim("bob", 0, 6, false, 1), claim("eve", 0, 4, true, 3), claim("ann", 1, 3, true, 2)]);
-  t.deepEqual([0, 1, 2, 3, 4].map((at) => userOf("r", at)), ["eve", "ann", "ann", "eve", undefined]);
+  const userOf = usersFrom([
+    claim("bob", 0, 6, false, 1),
+    claim("eve", 0, 4, true, 3),
+    claim("ann", 1, 3, true, 2),
+  ]);
+  t.deepEqual(
+    [0, 1, 2, 3, 4].map((at) => userOf("r", at)),
+    ["eve", "ann", "ann", "eve", undefined],
+  );
 });

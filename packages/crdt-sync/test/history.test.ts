@@ -116,3 +116,44 @@ test("a page reads any earlier state, unless the server kept no history then", a
   await history.restore(moment);
   t.is(String(content), "kept for a moment");
 });
+
+test("authors survive forgetAfter, and are deleted with their document", async (t) => {
+  const content = schema.richText();
+  const options = { content, authorize, history: true, forgetAfter: 1, idleMs: 1 };
+  const { url, documents } = await serve(t, await temporary(t), options);
+  const page = (user) => open(t, url, user, createDocument(content, { replica: user }));
+  for (const user of ["ann", "bob"]) {
+    const { content, room, leave } = await page(user);
+    content.root.insert(0, `${user} was here `, { bold: true });
+    await until(() => room.status.isStored);
+    leave();
+    await until(() => documents.metrics().documents === 0);
+  }
+  const cat = await page("cat");
+  t.is(cat.content.version().epoch, 2);
+  t.deepEqual(await credits(cat.history), [
+    ["bob was here ", "bob"],
+    ["ann was here ", "ann"],
+  ]);
+  cat.content.root.insert(0, "last words");
+  await until(() => cat.room.status.isStored);
+  await documents.delete("plans");
+  await until(() => documents.metrics().documents === 0);
+  t.is((await Array.fromAsync(documents.export())).length, 1, "only the tombstone is left");
+});
+
+test("a page with its own history reads the states since the server's history was turned on", async (t) => {
+  const [content, directory] = [schema.lwwRegister(), await temporary(t)];
+  const set = (value) => (document) => {
+    document.root.set(value);
+    return document.version();
+  };
+  const first = await serve(t, directory, { content });
+  await first.documents.use("plans", set("before"));
+  await first.stop();
+  const { url, documents } = await serve(t, directory, { content, history: true });
+  const version = await documents.use("plans", set("yesterday"));
+  await documents.use("plans", set("today"));
+  const page = await open(t, url, "ann", createDocument(content, { replica: "ann", history: true }));
+  t.is(page.content.at(version), "yesterday");
+});

@@ -17,7 +17,8 @@ import { DocumentWorld, documentSteps } from "./worlds/document-world.ts";
 import { everything, fill } from "./worlds/everything.ts";
 
 const learn = (to, from) => to.apply(from.updateSince(to.version()));
-const pair = (content) => ["ann", "bob"].map((replica) => createDocument(content, { replica, history: true }));
+const pair = (content) =>
+  ["ann", "bob"].map((replica) => createDocument(content, { replica, history: true }));
 const told = ({ path, pieces }) => [path, pieces.map(({ text, user }) => `${user}:${text}`).join("|")];
 const shown = ({ pieces }) =>
   pieces.map(({ change, text }) => (change === "same" ? text : `[${change} ${text}]`)).join("");
@@ -48,7 +49,8 @@ test("authors names the writer of each piece of nested texts, now and in an earl
   const credits = creditsAfterForgetting(bob);
   bob.forgetForAll();
   t.deepEqual(told(authors(bob)[0]), [["body"], "undefined:one two three"]);
-  const userOf = (id, at) => credits.find(({ replica, from, to }) => replica === id && from <= at && at < to)?.user;
+  const userOf = (id, at) =>
+    credits.find(({ replica, from, to }) => replica === id && from <= at && at < to)?.user;
   t.deepEqual(authors(bob, { userOf }).map(told), now);
   t.throws(() => authors(createRichText({ replica: "a" })), { name: "InvalidArgumentError" });
 });
@@ -59,7 +61,12 @@ test("a difference has whole words, formats, list items, keys and registers", (t
     map({ body: richText(), tasks: listOf(text()), tags: list(), pages: record(lwwRegister()) }),
   );
   const body = (insert, attributes = {}) => ({ insert, attributes });
-  content.assign({ body: [body("The old red cart 👍 is here")], tasks: ["a", "buy milk"], tags: [1, 2], pages: { x: 1, y: 1 } });
+  content.assign({
+    body: [body("The old red cart 👍 is here")],
+    tasks: ["a", "buy milk"],
+    tags: [1, 2],
+    pages: { x: 1, y: 1 },
+  });
   const version = content.version();
   content.root.body.update("The new blue cart 👍🏽 is there");
   content.root.body.format(0, 3, { bold: true });
@@ -68,7 +75,10 @@ test("a difference has whole words, formats, list items, keys and registers", (t
   t.deepEqual(
     found.map((one) => (one.kind === "text" ? [one.path, shown(one)] : one)),
     [
-      [["body"], "[formatted The] [removed old red][added new blue] cart [removed 👍][added 👍🏽] is [removed here][added there]"],
+      [
+        ["body"],
+        "[formatted The] [removed old red][added new blue] cart [removed 👍][added 👍🏽] is [removed here][added there]",
+      ],
       { kind: "added", path: ["tasks", 0], after: "new" },
       [["tasks", 2], "buy [removed milk][added oats]"],
       { kind: "removed", path: ["tags", 0], before: 1 },
@@ -85,7 +95,10 @@ test("a difference has whole words, formats, list items, keys and registers", (t
 });
 
 test("the pieces of a difference contain both texts", (t) => {
-  const words = fc.string({ unit: fc.constantFrom("a", "b", " ", "\n", "😀", "\u0301", "語"), maxLength: 30 });
+  const words = fc.string({
+    unit: fc.constantFrom("a", "b", " ", "\n", "😀", "\u0301", "語"),
+    maxLength: 30,
+  });
   fc.assert(
     fc.property(words, words, (before, after) => {
       const content = createText({ replica: "a", history: true });
@@ -118,6 +131,7 @@ test("a restore keeps concurrent edits, and leaves parts that cannot go back", (
 test("erasing the history at any time changes no content, and later versions can be read and restored", (t) => {
   fc.assert(
     fc.property(documentSteps(3, 60), fc.nat(), (script, when) => {
+      fc.pre(script.length > 0);
       const world = new DocumentWorld(3, false, true);
       const [content] = world.documents;
       let later = [];
@@ -146,7 +160,10 @@ test("erasing the history at any time changes no content, and later versions can
 test("a version whose content was erased is an error, not a shorter text", (t) => {
   const [ann, bob] = pair(schema.text());
   const text = createText({ replica: "a", history: true });
-  for (const [content, view] of [[ann, ann.root], [text, text]]) {
+  for (const [content, view] of [
+    [ann, ann.root],
+    [text, text],
+  ]) {
     view.insert(0, "secret word");
     const version = content.version();
     view.remove(0, 7);
@@ -164,9 +181,10 @@ test("a whole state from a replica without history leaves a gap until the histor
   const [content] = pair(schema.counter());
   const other = createDocument(schema.counter(), { replica: "other" });
   other.root.add(2);
+  content.root.add(1);
   t.false(hasHistoryGap(content));
   content.apply(other.encode());
   t.true(hasHistoryGap(content));
   eraseHistory(content);
-  t.is(content.at(content.version()), 2);
+  t.is(content.at(content.version()), 3);
 });

@@ -35,6 +35,8 @@ export interface Entry extends Description {
 }
 
 export const USERS_MAX = 100;
+/** About what the keys and stamps of a version take in the archive. */
+const ENTRY_BYTES = 160;
 
 /** The saved versions of one document. */
 export class Archive {
@@ -84,7 +86,7 @@ const byTime = (a: Entry, b: Entry): number =>
   a.timeMs - b.timeMs || a.number - b.number || (a.id < b.id ? -1 : 1);
 
 function sizeOf({ state, ...description }: Entry): number {
-  return state.length + Buffer.byteLength(JSON.stringify(description));
+  return ENTRY_BYTES + state.length + Buffer.byteLength(JSON.stringify(description));
 }
 
 /** Removes automatic versions until the rest is within the bounds. The next version inherits the users of a removed one. */

@@ -8,6 +8,7 @@ import type { HistoryOptions } from "../options.ts";
 import { Companions } from "../server/companions.ts";
 import type { Documents } from "../server/documents.ts";
 import { companionName } from "../server/names.ts";
+import { Turns } from "../server/turns.ts";
 import { Archive, type ArchiveSchema, archiveSchema, type Entry } from "./archive.ts";
 import { type Claim, usersFrom } from "./claims.ts";
 import { Recorder, type Snapshot } from "./recorder.ts";
@@ -16,8 +17,9 @@ import { claimKey, type Witness } from "./witness.ts";
 type ClaimsSchema = RecordSchema<LeafSchema<"lwwRegister", RegisterView<Claim>, Claim | undefined>>;
 const claimsSchema: ClaimsSchema = schema.record(schema.lwwRegister<Claim>());
 
-/** How long a stopping server takes snapshots for automatic versions. */
-const CLOSING_MS = 500;
+/** How long a stopping server takes snapshots for automatic versions, and how long it starts to write them and the claims. */
+const SNAPSHOTS_MS = 500;
+const WRITES_MS = 5_000;
 
 /** Stores the versions and the authors of all documents, in two companions for each document. */
 export class Keeper {
@@ -29,6 +31,8 @@ export class Keeper {
   readonly #recorders = new Set<Recorder>();
   /** The last unfinished task of each document. Tasks never open the document itself, because closing it may wait for them. */
   readonly #tasks = new Map<string, Promise<unknown>>();
+  readonly #background = new Turns(64);
+  #writeUntil = Number.POSITIVE_INFINITY;
   #versionCount = 0;
 
   /** Returns undefined without options. The server then only stores the companions that peers and backups have. */
@@ -57,11 +61,13 @@ export class Keeper {
     documents.record = (name, content, opened) => this.#record(name, content, opened);
   }
 
+  get nowMs(): number {
+    return this.#host.clock.wall();
+  }
+
   /** Passes the versions of all servers to `act`, after the earlier tasks. Resolves once its changes are on disk. */
   withArchive<T>(name: string, act: (archive: Archive) => T): Promise<T> {
-    return this.#inTurn(name, () =>
-      this.#versions.use(name, (document) => act(new Archive(document)), { askPeers: true }),
-    );
+    return this.#inTurn(name, () => this.#openArchive(name, act));
   }
 
   /** Returns the new version; undefined if there is no room for it. */
@@ -95,7 +101,8 @@ export class Keeper {
   /** Stores what is still unsaved. Call it before the documents are closed. */
   async close(): Promise<void> {
     const { clock } = this.#host;
-    const until = clock.now() + CLOSING_MS;
+    const until = clock.now() + SNAPSHOTS_MS;
+    this.#writeUntil = clock.now() + WRITES_MS;
     for (const recorder of this.#recorders) recorder.close(clock.now() < until);
     while (this.#tasks.size > 0) await Promise.all(this.#tasks.values());
   }
@@ -106,7 +113,7 @@ export class Keeper {
       everyMs: this.options.everyMs,
       removedBytesMax: 0.25 * this.options.bytesMax,
       saveVersion: (snapshot) => void this.#saveAutomatic(name, snapshot).catch(this.#warner(name)),
-      storeClaims: () => void this.#storeClaims(name, recorder.witness).catch(this.#warner(name)),
+      storeClaims: () => this.#storeClaims(name, recorder.witness).catch(this.#warner(name)),
       keepAuthors: () => this.#keepAuthors(name, content(), recorder.witness).catch(this.#warner(name)),
       closed: () => this.#recorders.delete(recorder),
     });
@@ -115,17 +122,22 @@ export class Keeper {
   }
 
   #saveAutomatic(name: string, snapshot: Snapshot): Promise<void> {
-    return this.withArchive(name, (archive) => {
+    const save = (archive: Archive): void => {
       if (archive.entries().some(({ digest }) => digest === snapshot.digest)) return;
       if (this.add(archive, snapshot) === undefined)
         throw new Error(
           "A version does not fit into versionsMax and bytesMax. Raise them, or remove named versions.",
         );
-    });
+    };
+    return this.#inBackground(name, () => this.#openArchive(name, save));
+  }
+
+  #openArchive<T>(name: string, act: (archive: Archive) => T): Promise<T> {
+    return this.#versions.use(name, (document) => act(new Archive(document)), { askPeers: true });
   }
 
   #storeClaims(name: string, witness: Witness): Promise<void> {
-    return this.#inTurn(name, async () => {
+    return this.#inBackground(name, async () => {
       const claims = new Map(witness.unstored);
       if (claims.size > 0) await this.#writeClaims(name, claims.values());
       witness.markStored(claims);
@@ -146,6 +158,13 @@ export class Keeper {
     const credits = creditsAfterForgetting(content, usersFrom(await this.claims(name, witness)));
     const claims = credits.map((credit) => ({ ...credit, isOwn: true, timeMs: 0 }));
     await this.#inTurn(name, () => this.#writeClaims(name, claims));
+  }
+
+  /** Thousands of documents may close at once. Only a few of them write at a time, so that few files are open. */
+  #inBackground(name: string, task: () => Promise<void>): Promise<void> {
+    return this.#inTurn(name, () =>
+      this.#background.run(async () => (this.#host.clock.now() < this.#writeUntil ? task() : undefined)),
+    );
   }
 
   #inTurn<T>(name: string, task: () => Promise<T>): Promise<T> {

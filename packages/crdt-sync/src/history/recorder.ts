@@ -1,14 +1,20 @@
 import { createHash } from "node:crypto";
 import { deflateRawSync } from "node:zlib";
-import { encodeVersion } from "@coterie/crdt";
-import { decodeLike, encodeWithoutHistory, eraseHistory, hasHistoryGap } from "@coterie/crdt/history";
+import { decodeDocumentVersion, encodeVersion } from "@coterie/crdt";
+import {
+  decodeLike,
+  encodeWithoutHistory,
+  eraseHistory,
+  hasHistoryGap,
+  operationCounts,
+} from "@coterie/crdt/history";
 import type { Clock } from "@coterie/node-kit";
-import { type Content, seenIn } from "../content.ts";
+import type { Content } from "../content.ts";
 import { type Entry, USERS_MAX } from "./archive.ts";
 import { type Sender, Witness } from "./witness.ts";
 
-/** Claims are written together. After a crash, the changes of this last period have no author. */
-const CLAIMS_MS = 2_000;
+/** The least time between two writes of claims. After a crash, the changes of this last period may have no author. */
+const CLAIMS_MS = 1_000;
 
 /** A state that can become a version. */
 export type Snapshot = Pick<Entry, "state" | "digest" | "timeMs" | "users">;
@@ -19,8 +25,8 @@ export interface RecorderParts {
   readonly removedBytesMax: number;
   /** Saves an automatic version in the background, unless a version has the same state. */
   saveVersion(snapshot: Snapshot): void;
-  /** Stores the witness's claims in the background. */
-  storeClaims(): void;
+  /** Stores the witness's claims. Never rejects. */
+  storeClaims(): Promise<void>;
   /** Prepares for the loss of the document's operations. */
   keepAuthors(): Promise<void>;
   closed(): void;
@@ -55,6 +61,7 @@ export class Recorder {
 
   /** Called when the server's own program has changed the document. */
   ownChange(): void {
+    this.witness.ownChange();
     this.#changed("");
   }
 
@@ -65,11 +72,7 @@ export class Recorder {
     // The server that has received a change from a page saves the versions for it.
     if (sender === undefined) this.#opened = undefined;
     else this.#changed(sender.user);
-    if (this.witness.unstored.size > 0)
-      this.#cancelClaims ??= this.#later(CLAIMS_MS, () => {
-        this.#cancelClaims = undefined;
-        this.#parts.storeClaims();
-      });
+    if (this.#cancelClaims === undefined) this.#storeClaims();
     return applied;
   }
 
@@ -100,6 +103,15 @@ export class Recorder {
     return content.encode({ history: true });
   }
 
+  /** The whole document with its history, if a page at this version is new and could not rebuild the history from an update. */
+  wholeFor(version: Uint8Array): Uint8Array | undefined {
+    const content = this.#content;
+    if (!("root" in content)) return undefined;
+    const { seen } = decodeDocumentVersion(version);
+    const isNeeded = seen.size === 0 && hasHistoryGap(content, seen);
+    return isNeeded ? content.encode({ lengths: true, history: true }) : undefined;
+  }
+
   /** Called before `forgetAfter` discards the document's operations, which then stay on disk for good. */
   async beforeForgetting(): Promise<void> {
     await this.#parts.keepAuthors();
@@ -111,7 +123,7 @@ export class Recorder {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#cancelClaims?.();
-    if (this.witness.unstored.size > 0) this.#parts.storeClaims();
+    if (this.witness.unstored.size > 0) void this.#parts.storeClaims();
     if (savesVersion && this.changedMs !== undefined) this.saveNow();
     this.#reset();
     this.#parts.closed();
@@ -126,6 +138,16 @@ export class Recorder {
     const opened = decodeLike(this.#content, this.#opened, { replica: this.#content.replica });
     this.#opened = undefined;
     this.#parts.saveVersion(snapshotOf(opened, this.changedMs, []));
+  }
+
+  #storeClaims(): void {
+    this.#cancelClaims = undefined;
+    if (this.witness.unstored.size === 0) return;
+    // The pause begins after the write, so that a slow disk does not make writes pile up.
+    this.#cancelClaims = () => {};
+    void this.#parts.storeClaims().then(() => {
+      this.#cancelClaims = this.#later(CLAIMS_MS, () => this.#storeClaims());
+    });
   }
 
   #reset(): void {
@@ -149,7 +171,7 @@ function snapshotOf(content: Content, timeMs: number, users: readonly string[]):
 /** Ignores the epoch, because discarding history changes nothing that a user can see. */
 function digestOf(content: Content): string {
   return createHash("sha256")
-    .update(encodeVersion(seenIn(content)))
+    .update(encodeVersion(operationCounts(content)))
     .digest()
     .toString("base64", 0, 15);
 }

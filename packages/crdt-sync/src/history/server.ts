@@ -201,7 +201,7 @@ async function bytesFor({ keeper, shared, recorder }: Call, reference: Reference
       : content.encode({ history: true });
   }
   // No version has the latest changes yet.
-  const isCurrent = timeMs >= (recorder.changedMs ?? Number.POSITIVE_INFINITY);
+  const isCurrent = timeMs >= (recorder.changedMs ?? keeper.nowMs);
   if (id === undefined && isCurrent) return encodeWithoutHistory(content);
   const found = await keeper.withArchive(shared.name, (archive) =>
     archive.entries().findLast((entry) => (id === undefined ? entry.timeMs <= timeMs : entry.id === id)),

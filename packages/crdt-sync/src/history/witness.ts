@@ -1,5 +1,5 @@
-import { operationCount } from "@coterie/crdt/history";
-import { type Content, seenIn } from "../content.ts";
+import { operationCount, operationCounts } from "@coterie/crdt/history";
+import type { Content } from "../content.ts";
 import type { Claim } from "./claims.ts";
 
 /** The page that has sent an update. */
@@ -28,7 +28,7 @@ export class Witness {
   /** Runs `apply`, which applies an update and returns the number of new operations. Other servers are no senders. */
   observe(sender: Sender | undefined, apply: () => number): number {
     const content = this.#content();
-    if (sender !== undefined) this.#seen ??= new Map(seenIn(content));
+    if (sender !== undefined) this.#seen ??= new Map(operationCounts(content));
     const { pendingBytes } = content;
     const applied = apply();
     const user = sender?.user;
@@ -43,9 +43,14 @@ export class Witness {
     // Most updates only have operations of their sender. Reading the whole version would take time for each replica.
     const own = operationCount(content, sender.replica);
     const isOnlyOwn = own - (this.#seen!.get(sender.replica) ?? 0) === applied;
-    for (const [replica, to] of isOnlyOwn ? [[sender.replica, own] as const] : seenIn(content))
+    for (const [replica, to] of isOnlyOwn ? [[sender.replica, own] as const] : operationCounts(content))
       this.#claim(sender, replica, to);
     return applied;
+  }
+
+  /** Called when the server's own program has changed the document. No user is credited with that. */
+  ownChange(): void {
+    this.#seen = undefined;
   }
 
   /** The claims that are new or have grown since they were stored, by a key that stays the same while a claim grows. */
@@ -61,7 +66,7 @@ export class Witness {
   #claim({ replica: own, user }: Sender, replica: string, to: number): void {
     const from = this.#seen!.get(replica) ?? 0;
     this.#seen!.set(replica, to);
-    if (to === from || replica === this.#content().replica || user === "") return;
+    if (to === from || user === "") return;
     const latest = this.#latest.get(replica);
     const isOwn = replica === own;
     const claim =

@@ -119,8 +119,8 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     async [Symbol.asyncDispose]() {
       stop?.();
       pages.close();
-      copier?.close();
       await histories.close();
+      copier?.close();
       await documents.close().finally(() => claim[Symbol.dispose]());
     },
   };

@@ -91,11 +91,11 @@ export class SharedDocument {
   /** Returns the changes after a version, or the whole document for a new page if the early history was discarded. */
   #missingSince(version: Uint8Array): Uint8Array | undefined {
     try {
-      return this.source.since(version);
+      return this.recorder?.wholeFor(version) ?? this.source.since(version);
     } catch (error) {
       const isNew = error instanceof HistoryForgottenError && decodeDocumentVersion(version).seen.size === 0;
       // The encoding includes lengths, so that a page with an older schema can skip unknown fields.
-      if (isNew) return this.content.encode({ lengths: true });
+      if (isNew) return this.content.encode({ lengths: true, history: true });
       throw error;
     }
   }

@@ -33,6 +33,9 @@ export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
       ? -1
       : waitFor(state, bytes, { replica: nameOfDigest(read.digest), from: 0, to: 1 });
   }
+  // Merging would leave a gap in the history. Loading also takes the state at which the stored history begins.
+  if (read.lattices && history.base && isStored(bytes) && history.size + epoch.number === 0)
+    return replaceState(state, bytes);
   const update = contents.lattices.skipsUnknown ? withoutUnknown(read, contents) : read;
   const missing = missingDependency(state, update);
   if (missing !== undefined) return waitFor(state, bytes, missing);

@@ -30,7 +30,12 @@ export function engineOf(text: Content): Engine {
   return EngineReplica.inside(text as unknown as EngineReplica<string>).engine;
 }
 
-/** The number of operations of a replica, as in `version()`, in constant time. */
+/** The number of operations of each replica. `version()` of a text reports fewer if two writers have shared an id. */
+export function operationCounts(content: Content): Version {
+  return stateOf(content)?.history.version() ?? engineOf(content).version();
+}
+
+/** The number of operations of a replica, in constant time. */
 export function operationCount(content: Content, replica: string): number {
   return stateOf(content)?.history.next(replica) ?? (content as unknown as EngineText).countOf(replica);
 }

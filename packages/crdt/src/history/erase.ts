@@ -2,6 +2,7 @@ import { isDiscarded } from "../document/history.ts";
 import { decodedPart, type SequencePart, sequenceOptionsOf } from "../document/sequences.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import { dropRemoved } from "../sequence/past.ts";
+import type { Version } from "../sequence/version.ts";
 import { type Content, decodeLike, engineOf, stateOf } from "./content.ts";
 
 /**
@@ -49,11 +50,12 @@ function withoutOverwritten(list: SequencePart, options: SequenceOptions): Seque
 
 /**
  * Whether a document's history lacks changes, so that `at` fails for all later versions until `eraseHistory` is called. This
- * happens when a replica without history sends its whole state in place of single changes.
+ * happens when a replica without history sends its whole state in place of single changes. With `since`, tells
+ * whether a replica at that version would get a gap from `updateSince`.
  */
-export function hasHistoryGap(content: Content): boolean {
+export function hasHistoryGap(content: Content, since?: Version): boolean {
   const history = stateOf(content)?.history;
   if (history?.base === undefined) return false;
-  const { seen } = history.base;
+  const seen = since ?? history.base.seen;
   return [...history.replicas()].some((id) => history.since(id, seen.get(id) ?? 0).some(isDiscarded));
 }

@@ -8,7 +8,14 @@ export {
   type UserOf,
   type ValuePath,
 } from "./authors.ts";
-export { type Content, decodeLike, emptyLike, operationCount, type VersionOf } from "./content.ts";
+export {
+  type Content,
+  decodeLike,
+  emptyLike,
+  operationCount,
+  operationCounts,
+  type VersionOf,
+} from "./content.ts";
 export { type Difference, difference } from "./difference.ts";
 export { encodeWithoutHistory, eraseHistory, hasHistoryGap } from "./erase.ts";
 export { type Moment, restore, valueAt } from "./restore.ts";
