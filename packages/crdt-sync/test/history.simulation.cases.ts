@@ -92,7 +92,10 @@ for (const content of ["text", schema.richText()])
     }
     const stored = await ask((_, server) => Array.fromAsync(server.export()));
     const size = stored.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    t.true(size > bytesMax / 2 && size < bytesMax + 3_000, `${size} bytes, of which the text and its tombstones have about 2,500`);
+    t.true(
+      size > bytesMax / 2 && size < bytesMax + 3_000,
+      `${size} bytes, of which the text and its tombstones have about 2,500`,
+    );
     await t.throwsAsync(
       ask((history) => history.read(first)),
       { code: "not-found", message: /bytesMax/ },
