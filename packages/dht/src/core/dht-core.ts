@@ -81,6 +81,7 @@ export class DhtCore implements TableCore<DhtMessage> {
 
   advance(now: number): void {
     this.refreshPlacement(now);
+    this.replica.expire();
     this.#requests.advance(now);
     this.#calls.advance(now);
     this.#rebalancer.advance(now);

@@ -1,13 +1,13 @@
 import { OptionError, type Wait, warnOfUnknown } from "@coterie/host";
 
 const names = ["timeoutMs", "signal"] as const;
-const writes: readonly string[] = ["put", "delete"];
+const further: Readonly<Record<string, readonly string[]>> = { put: ["seen", "ttlMs"], delete: ["seen"] };
 
 /** Validates the last argument of a call and warns of unknown properties. Throws `OptionError`. */
 export function checkWait(call: string, wait: Wait): void {
   if (typeof wait !== "object" || wait === null)
     throw new OptionError(`The last argument of ${call} must be { timeoutMs, signal }, not ${String(wait)}.`);
-  warnOfUnknown(call, wait, writes.includes(call) ? [...names, "seen"] : names);
+  warnOfUnknown(call, wait, [...names, ...(further[call] ?? [])]);
   const { timeoutMs, signal } = wait;
   if (timeoutMs !== undefined && !(typeof timeoutMs === "number" && timeoutMs >= 0))
     throw new OptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);

@@ -28,6 +28,15 @@ export interface WriteOptions extends Wait {
   readonly seen?: string | undefined;
 }
 
+/** Options of `put`. */
+export interface PutOptions extends WriteOptions {
+  /**
+   * The value is deleted this long after the call, unless a later write has replaced it. Not for tables with `merge` or
+   * `siblings`. By default a value stays until it is deleted.
+   */
+  readonly ttlMs?: number | undefined;
+}
+
 /** The result of a write. */
 export interface Kept {
   /** The nodes that have the write on disk. The other holders receive it later. */
@@ -43,7 +52,7 @@ export interface Dht<Value> extends AsyncDisposable {
    * Writes a value. Resolves once a majority of its holders has it on disk. Throws `OptionError` if the key is empty or too
    * long, `ValueTooLargeError`, `TableFullError`, `TooFewHoldersError`, `StoppedError`, the signal's reason, or a codec error.
    */
-  put(key: string, value: Value, wait?: WriteOptions): Promise<Kept>;
+  put(key: string, value: Value, wait?: PutOptions): Promise<Kept>;
   /** Reads from a majority of the holders. Throws `TooFewHoldersError` if too few reply, and `UndecodableValueError`. */
   get(key: string, wait?: Wait): Promise<Found<Value>>;
   /** Deletes a key. It stays deleted, even if a node returns that still has the value. Resolves and throws like `put`. */

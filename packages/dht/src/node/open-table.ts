@@ -7,6 +7,7 @@ import type { TableCoreOptions } from "../core/table-core.ts";
 import { DhtRecord } from "../gen/dht.ts";
 import { type DhtOptions, laterWins } from "../options.ts";
 import type { WireLimits } from "./codecs.ts";
+import { type TableMessage, withLocalExpiries } from "./local-expiries.ts";
 
 /** The settings that all tables share. */
 export type TableSettings<Value> = Pick<
@@ -37,7 +38,7 @@ interface Place<Message> {
 }
 
 /** Opens the channel and journal of a table, and collects the options of its core. */
-export async function openTable<Value, Message>(
+export async function openTable<Value, Message extends TableMessage>(
   host: Host,
   settings: TableSettings<Value>,
   place: Place<Message>,
@@ -49,8 +50,10 @@ export async function openTable<Value, Message>(
   const limits = { keyLengthMax: settings.keyLengthMax, valueBytesMax: storedBytesMax(settings) };
   // Tables with and without siblings have different formats, so they use separate channels and folders.
   const kind = settings.siblings ? ".siblings" : "";
+  const wall = (): number => host.clock.wall();
+  const codec = withLocalExpiries(place.codec(limits), wall);
   // Open the channel first: it rejects a second table with this name, which would write to the same journal.
-  const channel = host.transport.open(`${place.channel}${kind}`, place.codec(limits), {
+  const channel = host.transport.open(`${place.channel}${kind}`, codec, {
     lane: "bulk",
     droppable: true,
   });
@@ -71,7 +74,7 @@ export async function openTable<Value, Message>(
     writer: `${host.id}#${host.epoch}`,
     batchBytesMax,
     after: host.epoch * 2 ** 31,
-    wall: () => host.clock.wall(),
+    wall,
     clock: createHybridClock(host.clock, { last: latestOf(found), driftMaxMs: Number.POSITIVE_INFINITY }),
     found,
     merge: mergeOf(settings),

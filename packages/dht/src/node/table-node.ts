@@ -14,13 +14,14 @@ import type { CompactingJournal } from "@coterie/storage";
 import type { QuorumCall } from "../core/calls/quorum-call.ts";
 import type { Identifier } from "../core/identifiers.ts";
 import type { Content } from "../core/storage/entry.ts";
+import { entryAt, ttlMsMax } from "../core/storage/expiry.ts";
 import { contentOf, contextOf, Dots, replacing, seenIn, siblingsIn } from "../core/storage/siblings.ts";
 import type { TableCore, TableEffect } from "../core/table-core.ts";
 import { TableFullError, TooFewHoldersError, UndecodableValueError, ValueTooLargeError } from "../errors.ts";
 import type { Contact, DhtRecord, Entry } from "../gen/dht.ts";
 import { laterWins } from "../options.ts";
 import { checkWait } from "./check-wait.ts";
-import type { Dht, Found, Kept, Route, WriteOptions } from "./dht.ts";
+import type { Dht, Found, Kept, PutOptions, Route, WriteOptions } from "./dht.ts";
 import { storedBytesMax, type TableSettings } from "./open-table.ts";
 import { seenAsText, seenFromText } from "./seen.ts";
 
@@ -82,8 +83,10 @@ export class TableNode<Value, Message> implements Dht<Value> {
     this.#driver.touch();
   }
 
-  async put(key: string, value: Value, wait: WriteOptions = {}): Promise<Kept> {
-    return this.#write("put", key, this.#settings.codec.encode(value).finish(), wait);
+  async put(key: string, value: Value, wait: PutOptions = {}): Promise<Kept> {
+    const bytes = this.#settings.codec.encode(value).finish();
+    if (wait?.ttlMs === undefined) return this.#write("put", key, bytes, wait);
+    return this.#write("put", key, bytes, wait, this.#expiryAfter(wait.ttlMs));
   }
 
   async delete(key: string, wait: WriteOptions = {}): Promise<Kept> {
@@ -95,7 +98,8 @@ export class TableNode<Value, Message> implements Dht<Value> {
     const { found, asked } = call;
     const agreed = call.agreed(found);
     if (!this.#settings.siblings) {
-      const values = found === undefined || found.deleted ? [] : [this.#decode(key, found.value)];
+      const isGone = found === undefined || entryAt(found, this.#host.clock.wall()).deleted;
+      const values = isGone ? [] : [this.#decode(key, found.value)];
       return { value: values[0], values, seen: "", agreed, asked };
     }
     const siblings = siblingsIn(found);
@@ -143,17 +147,30 @@ export class TableNode<Value, Message> implements Dht<Value> {
     await this.#journal[Symbol.asyncDispose]();
   }
 
+  #expiryAfter(ttlMs: number): number {
+    if (!(typeof ttlMs === "number" && ttlMs > 0 && ttlMs <= ttlMsMax))
+      throw new OptionError(
+        `ttlMs must be a number above 0 and at most ${ttlMsMax}, not ${String(ttlMs)}. Omit it for a value that stays.`,
+      );
+    if (this.#settings.siblings || this.#settings.merge !== laterWins)
+      throw new OptionError(
+        "ttlMs requires a table without merge and siblings, because their entries combine several writes. Use a second table for values that expire.",
+      );
+    return Math.ceil(this.#host.clock.wall() + ttlMs);
+  }
+
   async #write(
     name: "put" | "delete",
     key: string,
     value: Uint8Array | undefined,
     wait: WriteOptions,
+    expiresAtMs?: number,
   ): Promise<Kept> {
     const { siblings, merge } = this.#settings;
     if (wait?.seen && !siblings)
       throw new OptionError("seen requires a table with siblings. Create it with siblings: true.");
     if (siblings) return this.#replace(name, key, value, wait);
-    const content = { value: value ?? new Uint8Array(0), deleted: value === undefined };
+    const content = { value: value ?? new Uint8Array(0), deleted: value === undefined, expiresAtMs };
     if (merge === laterWins || content.deleted) return this.#keep(name, key, content, wait);
     // A merged value must follow the last deletion, because some node may still have older values.
     const { found, left } = await this.#look(name, key, wait);

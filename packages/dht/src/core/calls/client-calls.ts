@@ -2,6 +2,7 @@ import { type HybridClock, hybridStamp } from "@coterie/clocks";
 import type { Entry } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
 import type { Content, Merge } from "../storage/entry.ts";
+import { writerWithExpiry } from "../storage/expiry.ts";
 import type { TableEffect } from "../table-core.ts";
 import { QuorumCall } from "./quorum-call.ts";
 
@@ -57,12 +58,12 @@ export class ClientCalls {
   }
 
   /** Creates the entry to be written, with a new timestamp. */
-  entry(key: string, { value, deleted, after }: Content): Entry {
+  entry(key: string, { value, deleted, after, expiresAtMs }: Content): Entry {
     const { clock, writer } = this.#options;
     if (after) clock.receive(hybridStamp(after.wallMs, after.logical));
     const { wallMs, logical } = clock.now();
-    const stamp = { wallMs, logical, writer };
-    return { key, value, deleted, stamp, after };
+    const stamp = { wallMs, logical, writer: writerWithExpiry(writer, expiresAtMs) };
+    return { key, value, deleted, stamp, after, expiresAtMs };
   }
 
   /** Whether a caller is still waiting for this call. */

@@ -94,6 +94,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
 
   advance(now: number): void {
     this.#router.now = now;
+    this.replica.expire();
     this.#router.advance();
     this.#calls.advance(now);
     if (now >= this.#nextRoundAt) this.#startRound();
@@ -315,7 +316,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   /** This node's entry for a key, unless the key may have been deleted during a long absence. */
   #entryOf(key: string): Pick<Nearby, "entry" | "unverified"> {
     const unverified = this.#deletionCheck.has(key);
-    return { entry: unverified ? undefined : this.replica.store.get(key), unverified };
+    return { entry: unverified ? undefined : this.replica.get(key), unverified };
   }
 
   #send(to: NodeId, number: number, kind: Kind): void {

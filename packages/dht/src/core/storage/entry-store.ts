@@ -2,6 +2,7 @@ import { murmur3 } from "@coterie/hashing";
 import type { Entry, Span, Stamp } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, identifierOf, straight, xor } from "../identifiers.ts";
 import { bytesOf, isNewer, stampOf } from "./entry.ts";
+import { expiryOf } from "./expiry.ts";
 
 /** An entry with its position on the circle. */
 export interface StoredEntry {
@@ -23,6 +24,8 @@ export class EntryStore {
   readonly #byKey = new Map<string, StoredEntry>();
   readonly #slots: (Set<StoredEntry> | undefined)[] = new Array(slots);
   readonly #sums = new Float64Array(slots);
+  /** When each value with a time to live expires, by key. */
+  readonly expiries: Map<string, number> = new Map();
   /** The order of the last entry that was added. */
   order = 0;
   bytes = 0;
@@ -48,6 +51,8 @@ export class EntryStore {
     this.#slots[slot].add(kept);
     this.#sums[slot] = xor(this.#sums[slot]!, kept.sum);
     this.bytes += bytesOf(entry);
+    const expiry = expiryOf(entry);
+    if (expiry !== undefined) this.expiries.set(entry.key, expiry);
     return true;
   }
 
@@ -63,6 +68,7 @@ export class EntryStore {
     this.#slots[slot]!.delete(kept);
     this.#sums[slot] = xor(this.#sums[slot]!, kept.sum);
     this.bytes -= bytesOf(kept.entry);
+    this.expiries.delete(kept.entry.key);
   }
 
   values(): Iterable<StoredEntry> {

@@ -20,7 +20,7 @@ export function stampOf(entry: Entry): Stamp {
 }
 
 /** An entry without key and timestamp. */
-export type Content = Pick<Entry, "value" | "deleted"> & Partial<Pick<Entry, "after">>;
+export type Content = Pick<Entry, "value" | "deleted"> & Partial<Pick<Entry, "after" | "expiresAtMs">>;
 
 /** Merges two versions. Returns undefined if the merge fails. */
 export type Merge = (later: Content, earlier: Content) => Content | undefined;

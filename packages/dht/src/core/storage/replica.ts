@@ -15,6 +15,7 @@ import { distance, type Identifier, identifierBits } from "../identifiers.ts";
 import { RangeSet } from "../placement/range-set.ts";
 import { batches, bytesOf, combine, compareStamps, type Merge, stampOf } from "./entry.ts";
 import { EntryStore } from "./entry-store.ts";
+import { entryAt } from "./expiry.ts";
 
 export interface ReplicaOptions {
   readonly bytesMax: number;
@@ -36,6 +37,8 @@ const oldTombstonesShare = 1 / 32;
 const journalPartBytes = 2 ** 20;
 /** No further ranges are added to an answer once it contains this many versions. */
 const answerVersionsMax = 1_024;
+/** Minimum time between two searches for expired values. A read does not depend on these searches. */
+const expiryIntervalMs = 1_000;
 
 /**
  * The values that one node stores, with the ranges for which it has all values. `persist` writes the changes to disk, before any
@@ -48,6 +51,7 @@ export class Replica {
   /** The ranges for which this node has all values. */
   complete: RangeSet = new RangeSet();
   #records: DhtRecord[] = [];
+  #expiredAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ReplicaOptions, found: readonly DhtRecord[]) {
     this.#options = options;
@@ -76,6 +80,25 @@ export class Replica {
     return { foundedAt: isComplete && !stale ? this.state.foundedAt : 0, stale };
   }
 
+  /** Returns a key's entry. An expired value is first replaced by its tombstone. */
+  get(key: string): Entry | undefined {
+    const stored = this.store.get(key);
+    if (stored === undefined || !this.store.expiries.has(key)) return stored;
+    const entry = entryAt(stored, this.#options.wall());
+    if (this.store.put(entry)) this.#records.push({ kind: { $case: "entry", value: entry } });
+    return entry;
+  }
+
+  /** Replaces expired values by tombstones, which makes room and tells the other holders. */
+  expire(): void {
+    if (this.store.expiries.size === 0) return;
+    const wallMs = this.#options.wall();
+    // The wall clock may have been set back.
+    if (Math.abs(wallMs - this.#expiredAtMs) < expiryIntervalMs) return;
+    this.#expiredAtMs = wallMs;
+    for (const [key, expiry] of this.store.expiries) if (expiry <= wallMs) this.get(key);
+  }
+
   isDroppable(entry: Entry): boolean {
     const { forgottenMs = Number.POSITIVE_INFINITY } = this.state;
     return this.#isOldTombstone(entry) && entry.stamp!.wallMs <= forgottenMs;
@@ -100,7 +123,10 @@ export class Replica {
    * Stores entries that are newer than the stored ones, or merges both. Returns undefined if there is no room. Deletions are
    * stored nevertheless, because they make room.
    */
-  write(entries: readonly Entry[]): Omit<Written, "status" | "full"> | undefined {
+  write(received: readonly Entry[]): Omit<Written, "status" | "full"> | undefined {
+    this.expire();
+    const wallMs = this.#options.wall();
+    const entries = received.map((entry) => entryAt(entry, wallMs));
     if (this.#fits(entries)) return this.#write(entries);
     this.#write(entries.filter(({ deleted }) => deleted));
     return undefined;
@@ -142,7 +168,7 @@ export class Replica {
 
   /** Returns as many of the keys' entries as fit into one message, but at least one. */
   read(keys: readonly string[]): Pick<Entries, "entries"> {
-    const found = keys.flatMap((key) => this.store.get(key) ?? []);
+    const found = keys.flatMap((key) => this.get(key) ?? []);
     const [entries = []] = batches(found, this.#options.batchBytesMax);
     return { entries };
   }
