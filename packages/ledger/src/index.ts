@@ -5,6 +5,7 @@ export type { Cosigned } from "./core/cosignature.ts";
 export { drawReceipt } from "./core/draw-receipt.ts";
 export type { Entry } from "./core/entry.ts";
 export { type Hash, leafHash } from "./core/hashes.ts";
+export { type KeyPeriod, verifyKeys } from "./core/key-history.ts";
 export { createKey, type KeyKind, verifierOf } from "./core/keys.ts";
 export { MerkleTree } from "./core/merkle-tree.ts";
 export * from "./core/proofs.ts";

@@ -19,6 +19,12 @@ export interface LedgerOptions {
   readonly name: string;
   /** The log's secret key, from `createKey`. Default: a key that the ledger creates and stores in the folder. */
   readonly key?: string | null;
+  /**
+   * The keys that may have signed the folder before `key`: verifier keys, or secret keys, which then sign in addition to `key`.
+   * A folder that another key has signed is rejected. Without this option, the ledger accepts the key that the folder names, and
+   * warns.
+   */
+  readonly previousKeys?: readonly string[] | null;
   /** Witnesses that also sign the log's checkpoints. Default: none. */
   readonly witnesses?: readonly AskWitness[];
   /** Time limit for each witness. Publishing waits for all witnesses. Default: 10,000. */
@@ -35,11 +41,15 @@ export interface LedgerOptions {
   readonly pendingBytesMax?: number;
 }
 
-/** The options of a ledger, except for the key and the journal's limit. */
-export type LedgerSettings = Required<Omit<LedgerOptions, "key" | "pendingBytesMax">>;
+/** The options of a ledger, except for the keys and the journal's limit. */
+export type LedgerSettings = Required<Omit<LedgerOptions, "key" | "previousKeys" | "pendingBytesMax">>;
 
 function areFunctions(value: unknown): boolean {
   return Array.isArray(value) && value.every((one) => typeof one === "function");
+}
+
+function areKeys(value: unknown): boolean {
+  return value === null || (Array.isArray(value) && value.every((one) => typeof one === "string"));
 }
 
 export const ledgerTable: OptionTable<LedgerOptions> = {
@@ -48,6 +58,7 @@ export const ledgerTable: OptionTable<LedgerOptions> = {
     default: null,
     is: [(value) => value === null || typeof value === "string", "be a key from `createKey`"],
   },
+  previousKeys: { default: null, is: [areKeys, "be a list of verifier keys or secret keys"] },
   witnesses: { default: [], is: [areFunctions, "be a list of functions that send a request to a witness"] },
   witnessMs: { default: 10_000 },
   sync: { default: true },
@@ -58,7 +69,7 @@ export const ledgerTable: OptionTable<LedgerOptions> = {
 export interface WitnessOptions {
   /** The witness's secret key, from `createKey(name, "cosignature")`. */
   readonly key: string;
-  /** The verifier keys of the logs whose checkpoints the witness signs. */
+  /** The verifier keys of the logs whose checkpoints the witness signs. A log that changes its key can have several. */
   readonly logs: readonly string[];
 }
 
@@ -77,7 +88,8 @@ export type OpenLedgerLog = (
 ) => Promise<LedgerLog>;
 
 /** Options of `createSharedLedger`. Durations in milliseconds. */
-export interface SharedLedgerOptions extends Pick<LedgerOptions, "witnesses" | "witnessMs" | "publishMs"> {
+export interface SharedLedgerOptions
+  extends Pick<LedgerOptions, "previousKeys" | "witnesses" | "witnessMs" | "publishMs"> {
   /** Opens the replicated log that orders the entries: `createRaft`, or another function that returns a `ReplicatedLog`. */
   readonly log: OpenLedgerLog;
   /** The initial members of the group, including this node. */
@@ -94,6 +106,7 @@ export const sharedTable: OptionTable<SharedLedgerOptions> = {
   log: { is: [(value) => typeof value === "function", "be a function such as createRaft"] },
   voters: { is: [Array.isArray, "be a list of node ids"] },
   key: { is: [(value) => typeof value === "string", "be a key from `createKey`"] },
+  previousKeys: ledgerTable.previousKeys,
   witnesses: ledgerTable.witnesses,
   witnessMs: ledgerTable.witnessMs,
   group: { default: "ledger" },

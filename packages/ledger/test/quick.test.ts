@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./formats.cases.ts";
+import "./key-change.cases.ts";
 import "./ledger.cases.ts";
 import "./memory.cases.ts";
 import "./merkle.cases.ts";

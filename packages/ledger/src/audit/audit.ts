@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { type Disk, warnOfUnknown } from "@coterie/node-kit";
 import { type Checkpoint, readCheckpoint } from "../core/checkpoint.ts";
 import { isSame, leafHash } from "../core/hashes.ts";
+import { readKeyHistory } from "../core/key-history.ts";
 import { readVerifier, type Verifier, verifierOf } from "../core/keys.ts";
 import { openNote, readNote } from "../core/note.ts";
 import { readReceipt, receiptMark } from "../core/receipt.ts";
 import { LedgerOptionError } from "../errors.ts";
 import { PersonalFiles, personalFolder } from "../node/personal-data.ts";
-import { PublicFiles, publicFolder } from "../node/public-files.ts";
+import { keysPath, PublicFiles, publicFolder } from "../node/public-files.ts";
 import { TiledTree } from "../node/tiled-tree.ts";
 import { type CheckpointSnapshot, takeSnapshot } from "./checkpoint-snapshot.ts";
 import { describeFindings, type Finding, type RawFinding } from "./finding.ts";
@@ -44,9 +45,12 @@ export async function auditLedger(folder: string, options: AuditOptions = {}): P
     throw new LedgerOptionError(`The folder ${folder} does not exist.`);
   warnOfUnknown("auditLedger", options, ["log", "receipts"]);
   const verifier = readVerifier(options.log ?? (await verifierIn(folder)));
-  const receipts = (options.receipts ?? []).map((receipt) => checkpointOf(receipt, verifier));
   const isCopy = !existsSync(join(folder, publicFolder)) && existsSync(join(folder, "checkpoint"));
   const disk = isCopy ? asPublicFolder(readOnlyDisk(folder)) : readOnlyDisk(folder);
+  // A receipt can only add findings, so every key that the log has had is good enough for it.
+  const history = (await keysIn(new PublicFiles(disk))) ?? [];
+  const known = history.some(({ text }) => text === verifier.text) ? history : [verifier];
+  const receipts = (options.receipts ?? []).map((receipt) => checkpointOf(receipt, known));
   for (let tries = 1; ; tries++) {
     const snapshot = await takeSnapshot(disk, (note) => unsigned(note).size);
     const audit = await auditOnce(snapshot, verifier, receipts, isCopy);
@@ -68,10 +72,20 @@ function asPublicFolder(disk: Disk): Disk {
   return { ...disk, open: (path) => disk.open(within(path)), list: async () => [] };
 }
 
+/** The keys that the log has had, the current one last. Empty if there is no history, and undefined if it is damaged. */
+async function keysIn(files: PublicFiles): Promise<readonly Verifier[] | undefined> {
+  const note = await files.readKeys();
+  try {
+    return note === undefined ? [] : readKeyHistory(note).map(({ verifier }) => readVerifier(verifier));
+  } catch {
+    return undefined;
+  }
+}
+
 /** Parses the checkpoint in a receipt, or a checkpoint on its own. */
-function checkpointOf(text: string, verifier: Verifier): Checkpoint {
+function checkpointOf(text: string, verifiers: readonly Verifier[]): Checkpoint {
   const note = text.startsWith(receiptMark) ? readReceipt(text).checkpoint : text;
-  return readCheckpoint(openNote(note, verifier));
+  return readCheckpoint(openNote(note, verifiers));
 }
 
 async function auditOnce(
@@ -85,6 +99,10 @@ async function auditOnce(
   // An unsigned checkpoint still helps to check the other files.
   const { size, root } = signed ?? unsigned(note);
   const files = new PublicFiles(disk);
+  const keys = await keysIn(files);
+  const current = keys?.at(-1);
+  if (keys === undefined || (signed && current && !signedBy(current, note)))
+    facts.push({ what: "damaged", file: keysPath });
   const journal: JournalContents = isCopy ? { entries: [], facts: [] } : await readJournal(disk, size);
   facts.push(...(await new PublicAudit(files, size).run()), ...journal.facts);
   const total = size + journal.entries.length;

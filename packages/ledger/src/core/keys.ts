@@ -55,6 +55,10 @@ export function verifierOf(secret: string): string {
   return readSigner(secret).verifier.text;
 }
 
+export function isSecretKey(text: string): boolean {
+  return text.startsWith(secretPrefix);
+}
+
 /** Throws `NoteFormatError` if the text is not a secret key. */
 export function readSigner(secret: string): Signer {
   const { name, id, kind, bytes } = readKey(secret, secretPrefix);

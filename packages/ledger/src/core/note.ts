@@ -26,9 +26,11 @@ export function signatureLine({ name, id, bytes }: Signature): string {
 }
 
 /** Signs a text, which must end with a newline. */
-export function signNote(text: string, signer: Signer): string {
-  const { name, id } = signer.verifier;
-  return `${text}\n${signatureLine({ name, id, bytes: signer.sign(utf8(text)) })}`;
+export function signNote(text: string, ...signers: readonly Signer[]): string {
+  const lines = signers.map(({ verifier: { name, id }, sign }) =>
+    signatureLine({ name, id, bytes: sign(utf8(text)) }),
+  );
+  return `${text}\n${lines.join("")}`;
 }
 
 /** Parses a note without verifying it. Throws `NoteFormatError`. */
@@ -57,14 +59,19 @@ export function signaturesOf(note: Note, { name, id }: Verifier): Signature[] {
   return note.signatures.filter((signature) => signature.name === name && isSame(signature.id, id));
 }
 
-/** Returns a note's text if this key has signed it. Throws `NoteFormatError`, or `NotProvenError`. */
-export function openNote(note: string, verifier: Verifier): string {
+/**
+ * Returns a note's text if one of the keys has signed it. Signatures of other keys are ignored, but an invalid signature of one
+ * of these keys is an error. Throws `NoteFormatError`, or `NotProvenError`.
+ */
+export function openNote(note: string, trusted: Verifier | readonly Verifier[]): string {
   const read = readNote(note);
-  const signatures = signaturesOf(read, verifier);
-  if (signatures.length === 0) throw new NotProvenError(`${verifier.name} has not signed this note.`);
-  if (!signatures.every(({ bytes }) => verifier.verify(utf8(read.text), bytes)))
-    throw new NotProvenError(
-      `The signature of ${verifier.name} is not valid for this note: the text or the signature was changed.`,
-    );
+  const verifiers = [trusted].flat();
+  if (verifiers.every((verifier) => signaturesOf(read, verifier).length === 0))
+    throw new NotProvenError(`${verifiers[0]?.name} has not signed this note.`);
+  for (const verifier of verifiers)
+    if (!signaturesOf(read, verifier).every(({ bytes }) => verifier.verify(utf8(read.text), bytes)))
+      throw new NotProvenError(
+        `The signature of ${verifier.name} is not valid for this note: the text or the signature was changed.`,
+      );
   return read.text;
 }

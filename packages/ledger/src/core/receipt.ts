@@ -16,6 +16,8 @@ const hashesMax = 64;
 export interface Trust {
   /** The log's verifier key. */
   readonly log: string;
+  /** Earlier verifier keys of the log, for receipts from before a change of its key. Default: none. */
+  readonly previousKeys?: readonly string[];
   /** The verifier keys of witnesses. Default: none. */
   readonly witnesses?: readonly string[];
   /** Minimum number of witnesses that must have signed. Default: all. */
@@ -68,10 +70,16 @@ export function verifyReceipt(receipt: string, entry: Entry, trust: Trust): Veri
     throw new LedgerOptionError(
       "verifyReceipt expects the trusted keys as its third argument: `{ log: ledger.verifier }`.",
     );
-  warnOfUnknown("verifyReceipt", trust, ["log", "witnesses", "quorum"]);
+  warnOfUnknown("verifyReceipt", trust, ["log", "previousKeys", "witnesses", "quorum"]);
   const log = readVerifier(trust.log);
+  const { previousKeys = [] } = trust;
+  if (!Array.isArray(previousKeys))
+    throw new LedgerOptionError("previousKeys must be a list of verifier keys.");
+  const previous = previousKeys.map(readVerifier);
+  if (previous.some(({ name }) => name !== log.name))
+    throw new LedgerOptionError(`All previousKeys must be keys of the log ${log.name}.`);
   const { proof, checkpoint } = readReceipt(receipt);
-  const read = readCheckpoint(openNote(checkpoint, log));
+  const read = readCheckpoint(openNote(checkpoint, [log, ...previous]));
   if (read.origin !== log.name)
     throw new NotProvenError(`The receipt is from the log ${read.origin}, not from ${log.name}.`);
   if (!verifyInclusion(proof, leafHash(entryBytes(entry)), read.root))

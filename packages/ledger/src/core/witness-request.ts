@@ -44,7 +44,7 @@ const answer = (status: number, body: string): WitnessAnswer => ({ status, body:
 /** Parses a request, or returns the reason for its rejection with a status code of C2SP's `tlog-witness`. */
 export function readSignedRequest(
   text: string,
-  logs: ReadonlyMap<string, Verifier>,
+  logs: ReadonlyMap<string, Verifier | readonly Verifier[]>,
 ): SignedRequest | WitnessAnswer {
   let request: SignedRequest;
   try {

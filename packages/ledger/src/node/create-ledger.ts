@@ -3,10 +3,11 @@ import { open, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { chooseOptions, systemClock } from "@coterie/node-kit";
 import { fileDisk, lockFolder } from "@coterie/storage";
-import { createKey, readSigner, type Signer } from "../core/keys.ts";
+import { createKey, readSigner, type Verifier } from "../core/keys.ts";
 import { LedgerDamagedError, LedgerOptionError } from "../errors.ts";
 import { type LedgerOptions, ledgerTable } from "../options.ts";
 import type { Ledger } from "./ledger.ts";
+import { readLogKeys } from "./log-keys.ts";
 import { openLedger } from "./open-ledger.ts";
 import { publicFolder } from "./public-files.ts";
 
@@ -20,19 +21,31 @@ const segmentBytes = 2 ** 23;
 export async function createLedger(folder: string, options: LedgerOptions): Promise<Ledger> {
   if (typeof folder !== "string" || folder === "")
     throw new LedgerOptionError(`The first argument must be a folder, not ${JSON.stringify(folder)}.`);
-  const { key, ...chosen } = chooseOptions("createLedger", options, ledgerTable, LedgerOptionError);
+  const { key, previousKeys, ...chosen } = chooseOptions(
+    "createLedger",
+    options,
+    ledgerTable,
+    LedgerOptionError,
+  );
   const settings = { ...chosen, segmentBytes };
   const disk = fileDisk(folder);
   await disk.createFolder("");
   const lock = await lockFolder(folder);
   try {
-    const signer = readSigner(key ?? (await keyIn(folder, settings.name)));
-    checkKey(signer, settings.name);
-    return await openLedger({ disk, clock: systemClock(), signer, settings, lock });
+    const keys = readLogKeys(key ?? (await keyIn(folder, settings.name)), previousKeys, settings.name);
+    const stored = await storedVerifier(folder);
+    return await openLedger({ disk, clock: systemClock(), ...keys, stored, settings, lock });
   } catch (error) {
     await lock[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+/** The verifier of the key file, if there is a valid one. Folders of earlier releases name their key nowhere else. */
+function storedVerifier(folder: string): Promise<Verifier | undefined> {
+  return readFile(join(folder, "key"), "utf8")
+    .then((secret) => readSigner(secret.trim()).verifier)
+    .catch(() => undefined);
 }
 
 /** Returns the key in the folder, or creates it on the first start. Only the file's owner can read the key. */
@@ -45,7 +58,7 @@ async function keyIn(folder: string, name: string): Promise<string> {
   }
   if (existsSync(join(folder, publicFolder)))
     throw new LedgerDamagedError(
-      `${path} is missing. Restore it, or pass the key in the option key. A new key would start a different log.`,
+      `${path} is missing. Restore it, or pass the key or a new one in the option key.`,
     );
   const key = createKey(name);
   const file = await open(`${path}.draft`, "w", 0o600);
@@ -58,13 +71,4 @@ async function keyIn(folder: string, name: string): Promise<string> {
   // Writing the first checkpoint syncs the folder, which also makes the key durable.
   await rename(`${path}.draft`, path);
   return key;
-}
-
-function checkKey({ verifier: { name, kind } }: Signer, wanted: string): void {
-  if (kind !== "note")
-    throw new LedgerOptionError("This is a witness's key. Create the log's key with `createKey(name)`.");
-  if (name !== wanted)
-    throw new LedgerOptionError(
-      `The key belongs to ${name}, but the ledger's name is ${wanted}. A log cannot be renamed, as every receipt contains its name.`,
-    );
 }

@@ -1,18 +1,19 @@
 import { type Journal, openJournal } from "@coterie/storage";
-import { checkpointText, readCheckpoint, type SignedCheckpoint } from "../core/checkpoint.ts";
+import { checkpointText } from "../core/checkpoint.ts";
 import { emptyRoot, leafHash } from "../core/hashes.ts";
-import type { Signer } from "../core/keys.ts";
-import { openNote, signNote } from "../core/note.ts";
+import { signNote } from "../core/note.ts";
 import { LedgerDamagedError } from "../errors.ts";
 import type { LedgerSettings } from "../options.ts";
 import { decodeRecord, type JournalLimits, JournalWriter } from "./journal-writer.ts";
+import { adoptKey, type SignedFolder, verifyFolder } from "./key-change.ts";
 import { type Ledger, LedgerNode, type LedgerParts } from "./ledger.ts";
+import type { LogKeys } from "./log-keys.ts";
 import { MerkleLog } from "./merkle-log.ts";
 import { PublicFiles } from "./public-files.ts";
 import { Publisher } from "./publisher.ts";
 import { unsyncedDisk } from "./unsynced-disk.ts";
 
-export interface LedgerEnvironment extends Omit<LedgerParts, "merkleLog" | "writer" | "publisher"> {
+export interface LedgerEnvironment extends Omit<LedgerParts, "merkleLog" | "writer" | "publisher">, LogKeys {
   readonly settings: LedgerSettings & JournalLimits;
 }
 
@@ -21,16 +22,20 @@ export const journalFolder = "journal";
 
 /** Opens or creates the ledger on a disk: verifies the public files against the signed root, and replays the journal. */
 export async function openLedger(parts: LedgerEnvironment): Promise<Ledger> {
-  const { disk, signer, settings } = parts;
+  const { disk, settings } = parts;
   const files = new PublicFiles(disk);
   if ((await files.readCheckpoint()) === undefined && (await disk.list(journalFolder)).length > 0)
     throw new LedgerDamagedError("The folder has a journal but no checkpoint. Restore public/checkpoint.");
-  const { merkleLog, published } = await openMerkleLog(files, signer);
+  const { merkleLog, signed } = await openMerkleLog(files, parts);
   if (settings.sync && merkleLog.size > 0 && (await disk.list(journalFolder)).length === 0)
     throw new LedgerDamagedError(
       "The journal is missing, and with it the latest entries. Restore it, or start a new ledger in another folder.",
     );
   const journal = await (settings.sync ? replay : replayUnsynced)(parts, merkleLog);
+  const published = await adoptKey(files, signed, parts).catch(async (error: unknown) => {
+    await journal[Symbol.asyncDispose]();
+    throw error;
+  });
   const writer = new JournalWriter(journal, merkleLog, settings);
   const publisher = new Publisher({ ...parts, merkleLog, writer, published });
   // Publishes the replayed entries, because a power failure could remove them from the journal.
@@ -38,30 +43,21 @@ export async function openLedger(parts: LedgerEnvironment): Promise<Ledger> {
   return new LedgerNode({ ...parts, merkleLog, writer, publisher });
 }
 
-/** Opens the published state, or creates an empty state. */
+/** Opens the published state, or creates an empty state. Call `adoptKey` once the rest of the folder has been checked. */
 export async function openMerkleLog(
   files: PublicFiles,
-  signer: Signer,
-): Promise<{ readonly merkleLog: MerkleLog; readonly published: SignedCheckpoint }> {
-  const note = (await files.readCheckpoint()) ?? (await createCheckpoint(files, signer));
-  const { origin, size, root } = readCheckpoint(signedText(note, signer));
-  if (origin !== signer.verifier.name)
-    throw new LedgerDamagedError(`The checkpoint is of the log ${origin}, not ${signer.verifier.name}.`);
-  return { merkleLog: await MerkleLog.open(files, size, root), published: { size, note } };
-}
-
-function signedText(note: string, { verifier }: Signer): string {
-  try {
-    return openNote(note, verifier);
-  } catch (cause) {
-    const text =
-      "The checkpoint in the folder is not signed by this key: it was changed, or the key belongs to another log.";
-    throw new LedgerDamagedError(text, { cause });
-  }
+  keys: LogKeys,
+): Promise<{ readonly merkleLog: MerkleLog; readonly signed: SignedFolder }> {
+  const note = (await files.readCheckpoint()) ?? (await createCheckpoint(files, keys));
+  const signed = verifyFolder(note, await files.readKeys(), keys);
+  const { size, root } = signed.checkpoint;
+  return { merkleLog: await MerkleLog.open(files, size, root), signed };
 }
 
 /** Writes a checkpoint for the empty ledger, so that a missing checkpoint can later be recognized as a loss. */
-async function createCheckpoint(files: PublicFiles, signer: Signer): Promise<string> {
+async function createCheckpoint(files: PublicFiles, { signer }: LogKeys): Promise<string> {
+  if ((await files.readKeys()) !== undefined)
+    throw new LedgerDamagedError("The folder has public/keys but no checkpoint. Restore public/checkpoint.");
   const text = checkpointText({ origin: signer.verifier.name, size: 0, root: emptyRoot });
   const note = signNote(text, signer);
   await files.writeCheckpoint(note);

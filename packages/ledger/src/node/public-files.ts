@@ -4,6 +4,7 @@ import { Tile, type TilePlace, tilePath, tileWidth } from "../core/tiles.ts";
 /** The public part of a ledger's folder. Any static web server can serve it (C2SP tlog-tiles). */
 export const publicFolder = "public";
 const checkpointPath = `${publicFolder}/checkpoint`;
+export const keysPath: string = `${publicFolder}/keys`;
 
 /** Read limit, much larger than any checkpoint with its signatures. */
 const checkpointBytesMax = 2 ** 20;
@@ -69,16 +70,32 @@ export class PublicFiles {
   }
 
   /** Replaces the checkpoint atomically, so that readers see either the old or the new checkpoint. */
-  async writeCheckpoint(note: string): Promise<void> {
-    const draft = `${checkpointPath}.draft`;
+  writeCheckpoint(note: string): Promise<void> {
+    return this.#replaceNote(checkpointPath, note);
+  }
+
+  writeKeys(note: string): Promise<void> {
+    return this.#replaceNote(keysPath, note);
+  }
+
+  async #replaceNote(path: string, note: string): Promise<void> {
+    const draft = `${path}.draft`;
     await this.#makeFolder(publicFolder);
     await this.#writeFile(draft, Buffer.from(note));
-    await this.#disk.rename(draft, checkpointPath);
+    await this.#disk.rename(draft, path);
     await this.#disk.syncFolder(publicFolder);
   }
 
-  async readCheckpoint(): Promise<string | undefined> {
-    const bytes = await readFile(this.#disk, checkpointPath, checkpointBytesMax);
+  readCheckpoint(): Promise<string | undefined> {
+    return this.#readNote(checkpointPath);
+  }
+
+  readKeys(): Promise<string | undefined> {
+    return this.#readNote(keysPath);
+  }
+
+  async #readNote(path: string): Promise<string | undefined> {
+    const bytes = await readFile(this.#disk, path, checkpointBytesMax);
     return bytes && Buffer.from(bytes).toString("utf8");
   }
 

@@ -1,17 +1,16 @@
 import type { Cancel, Clock } from "@coterie/node-kit";
 import { checkpointText, type SignedCheckpoint } from "../core/checkpoint.ts";
-import type { Signer } from "../core/keys.ts";
 import { signNote } from "../core/note.ts";
 import { completedFolders, partialPaths, tilePath, tileWidth } from "../core/tiles.ts";
 import type { LedgerSettings } from "../options.ts";
+import type { LogKeys } from "./log-keys.ts";
 import type { MerkleLog } from "./merkle-log.ts";
 import { type PublicFile, parentOf } from "./public-files.ts";
 import { WitnessClients } from "./witness-clients.ts";
 import type { Writer } from "./writer.ts";
 
-export interface PublisherParts {
+export interface PublisherParts extends LogKeys {
   readonly clock: Clock;
-  readonly signer: Signer;
   readonly settings: LedgerSettings;
   readonly merkleLog: MerkleLog;
   readonly writer: Writer;
@@ -68,11 +67,11 @@ export class Publisher {
   }
 
   #sign(): SignedCheckpoint {
-    const { merkleLog, writer, settings, signer } = this.#parts;
+    const { merkleLog, writer, settings, signer, previousSigners = [] } = this.#parts;
     const size = writer.durable;
     if (this.#signed?.size !== size) {
       const text = checkpointText({ origin: settings.name, size, root: merkleLog.tree.root(size) });
-      this.#signed = { size, note: signNote(text, signer) };
+      this.#signed = { size, note: signNote(text, signer, ...previousSigners) };
     }
     return this.#signed;
   }

@@ -28,7 +28,7 @@ export async function createWitness(folder: string, options: WitnessOptions): Pr
   const signer = readSigner(key);
   if (signer.verifier.kind !== "cosignature")
     throw new LedgerOptionError('Create the witness\'s key with `createKey(name, "cosignature")`.');
-  const known = new Map(logs.map(readVerifier).map((log) => [log.name, log]));
+  const known = Map.groupBy(logs.map(readVerifier), ({ name }) => name);
   const disk = fileDisk(folder);
   await disk.createFolder("");
   const lock = await lockFolder(folder);
@@ -39,7 +39,7 @@ interface WitnessParts {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly signer: Signer;
-  readonly logs: ReadonlyMap<string, Verifier>;
+  readonly logs: ReadonlyMap<string, readonly Verifier[]>;
   readonly lock: AsyncDisposable;
 }
 

@@ -1,7 +1,7 @@
 import { chooseOptions, type Host } from "@coterie/node-kit";
-import { readSigner } from "../core/keys.ts";
 import { LedgerOptionError } from "../errors.ts";
 import { type Ledger, LedgerNode } from "../node/ledger.ts";
+import { readLogKeys } from "../node/log-keys.ts";
 import { type SharedLedgerOptions, sharedTable } from "../options.ts";
 import { folderDisk } from "./folder-disk.ts";
 import { LedgerMachine } from "./ledger-machine.ts";
@@ -14,16 +14,15 @@ import { LogWriter } from "./log-writer.ts";
  */
 export async function createSharedLedger(host: Host, options: SharedLedgerOptions): Promise<Ledger> {
   const chosen = chooseOptions("createSharedLedger", options, sharedTable, LedgerOptionError);
-  const { log: openLog, voters, group, timeoutMs, key, ...rest } = chosen;
-  const signer = readSigner(key);
-  if (signer.verifier.kind !== "note")
-    throw new LedgerOptionError("This is a witness's key. Create the log's key with `createKey(name)`.");
+  const { log: openLog, voters, group, timeoutMs, key, previousKeys, ...rest } = chosen;
+  const keys = readLogKeys(key, previousKeys);
+  const { signer } = keys;
   const disk = folderDisk(host.disk, `ledger/${group}`);
   const { clock } = host;
   const writer = new LogWriter();
   // Applied entries can be signed at once (`sync: true`), because they are already stored on a majority of disks.
   const settings = { ...rest, name: signer.verifier.name, sync: true };
-  const machine = new LedgerMachine(disk, { clock, signer, settings, writer });
+  const machine = new LedgerMachine(disk, { clock, ...keys, settings, writer });
   writer.machine = machine;
   writer.log = await openLog(host, { group, voters, stateMachine: machine, timeoutMs });
   const { merkleLog, publisher } = machine;

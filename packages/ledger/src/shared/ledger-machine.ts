@@ -11,6 +11,7 @@ import { readBundle, writeBundle } from "../core/bundle.ts";
 import { hashBytes, isSame, leafHash } from "../core/hashes.ts";
 import { tileWidth } from "../core/tiles.ts";
 import { LedgerDamagedError, NoteFormatError } from "../errors.ts";
+import { adoptKey } from "../node/key-change.ts";
 import type { MerkleLog } from "../node/merkle-log.ts";
 import { openMerkleLog } from "../node/open-ledger.ts";
 import { PublicFiles } from "../node/public-files.ts";
@@ -20,7 +21,7 @@ import { type Applied, appliedPath, decodeApplied, encodeApplied } from "./appli
 
 const headerBytes = 8 + hashBytes;
 
-type MachineParts = Pick<PublisherParts, "clock" | "signer" | "settings" | "writer">;
+type MachineParts = Omit<PublisherParts, "merkleLog" | "published">;
 
 /** A command is a bundle of entries. Commands are validated, because members of a BFT log may send invalid data. */
 const bundles: ByteCodec<Uint8Array> = {
@@ -61,9 +62,9 @@ export class LedgerMachine implements OnDiskStateMachine<Uint8Array, number, nul
   }
 
   async open(): Promise<ReplicaRecords> {
-    const { merkleLog, published } = await openMerkleLog(new PublicFiles(this.#disk), this.#parts.signer);
+    const files = new PublicFiles(this.#disk);
+    const { merkleLog, signed } = await openMerkleLog(files, this.#parts);
     this.merkleLog = merkleLog;
-    this.publisher = new Publisher({ ...this.#parts, merkleLog, published });
     this.#file = await openAtomicFile(this.#disk, appliedPath);
     if (this.#file.value) this.#stored = decodeApplied(this.#file.value);
     // The file tells an audit that this folder has no journal.
@@ -72,6 +73,8 @@ export class LedgerMachine implements OnDiskStateMachine<Uint8Array, number, nul
       throw new LedgerDamagedError(
         `${this.#stored.size} entries were applied, but the public files have only ${merkleLog.size}. Restore them.`,
       );
+    const published = await adoptKey(files, signed, this.#parts);
+    this.publisher = new Publisher({ ...this.#parts, merkleLog, published });
     this.#size = this.#stored.size;
     this.#records = new Map(this.#stored.records);
     return new Map(this.#records);
@@ -156,6 +159,7 @@ export class LedgerMachine implements OnDiskStateMachine<Uint8Array, number, nul
   }
 
   async close(): Promise<void> {
-    await this.publisher.close(false);
+    // There is no publisher if the folder was rejected.
+    await this.publisher?.close(false);
   }
 }

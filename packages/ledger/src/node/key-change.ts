@@ -1,0 +1,88 @@
+import { type Checkpoint, readCheckpoint, type SignedCheckpoint } from "../core/checkpoint.ts";
+import { type KeyPeriod, keyHistoryText, readKeyHistory } from "../core/key-history.ts";
+import { readVerifier, type Verifier } from "../core/keys.ts";
+import { openNote, readNote, signatureLine, signaturesOf, signNote } from "../core/note.ts";
+import { LedgerDamagedError } from "../errors.ts";
+import type { LogKeys } from "./log-keys.ts";
+import { keysPath, type PublicFiles } from "./public-files.ts";
+
+/** The verified checkpoint of a folder, and the keys that the folder has had. */
+export interface SignedFolder {
+  readonly note: string;
+  readonly checkpoint: Checkpoint;
+  readonly keysNote: string | undefined;
+  /** Never empty. The last key has signed the checkpoint. */
+  readonly history: readonly KeyPeriod[];
+}
+
+/** Verifies a folder's checkpoint with the ledger's key or a previous one. Throws `LedgerDamagedError`. */
+export function verifyFolder(note: string, keysNote: string | undefined, keys: LogKeys): SignedFolder {
+  const { verifier } = keys.signer;
+  const recorded =
+    keysNote === undefined
+      ? undefined
+      : orDamaged(`${keysPath} was changed. Restore it.`, () => readKeyHistory(keysNote));
+  const named = recorded ? readVerifier(recorded.at(-1)!.verifier) : keys.stored;
+  const trusted = [...(keys.previous ?? (named ? [named] : [])), verifier];
+  const checkpoint = orDamaged(
+    "The checkpoint in the folder is not signed by this key: it was changed, or the key belongs to another log. If the log has a new key, pass the verifier of the last one in the option previousKeys.",
+    () => readCheckpoint(openNote(note, trusted)),
+  );
+  if (checkpoint.origin !== verifier.name)
+    throw new LedgerDamagedError(`The checkpoint is of the log ${checkpoint.origin}, not ${verifier.name}.`);
+  if (recorded)
+    orDamaged(
+      `The last key in ${keysPath} has not signed the checkpoint. Restore both from one backup.`,
+      () => openNote(note, named!),
+    );
+  const signedBy = trusted.find((one) => signaturesOf(readNote(note), one).length > 0)!;
+  return { note, checkpoint, keysNote, history: recorded ?? [{ verifier: signedBy.text, since: 0 }] };
+}
+
+function orDamaged<Result>(message: string, read: () => Result): Result {
+  try {
+    return read();
+  } catch (cause) {
+    throw new LedgerDamagedError(message, { cause });
+  }
+}
+
+/** Signs a verified folder with the ledger's keys, and records a new key. Resolves with the published checkpoint. */
+export async function adoptKey(
+  files: PublicFiles,
+  folder: SignedFolder,
+  { signer, previousSigners = [], previous }: LogKeys,
+): Promise<SignedCheckpoint> {
+  const { size } = folder.checkpoint;
+  const signers = [signer, ...previousSigners];
+  const last = readVerifier(folder.history.at(-1)!.verifier);
+  const isNew = last.text !== signer.verifier.text;
+  if (isNew && !previous?.some(({ text }) => text === last.text)) warnOfChange(folder, last, signer.verifier);
+  // The last key's signature stays, because the folder must also open after a crash between the two writes.
+  const read = readNote(folder.note);
+  const missing = signers.filter(({ verifier }) => signaturesOf(read, verifier).length === 0);
+  let { note } = folder;
+  if (missing.length > 0) {
+    const kept = signaturesOf(read, last);
+    const witnesses = read.signatures.filter(({ name }) => name !== last.name);
+    const others = signers.filter(({ verifier }) => verifier.text !== last.text);
+    note = signNote(read.text, ...others) + [...kept, ...witnesses].map(signatureLine).join("");
+    await files.writeCheckpoint(note);
+  }
+  const history = isNew
+    ? [...folder.history, { verifier: signer.verifier.text, since: size }]
+    : folder.history;
+  const keysNote = signNote(keyHistoryText(history), ...signers);
+  if (keysNote !== folder.keysNote) await files.writeKeys(keysNote);
+  return { size, note };
+}
+
+function warnOfChange({ history, checkpoint }: SignedFolder, last: Verifier, next: Verifier): void {
+  const isRetired = history.some(({ verifier }) => verifier === next.text);
+  process.emitWarning(
+    `The ledger ${next.name} changes its key at ${checkpoint.size} entries, from ${last.text} to ${next.text}${isRetired ? ", which it had replaced before" : ""}. ` +
+      "If the new key is a mistake, open the ledger with the right key again. If you do not know the previous key, the folder was replaced: restore it. " +
+      "Set the option previousKeys to allow only intended changes.",
+    { type: "CoterieWarning", code: "LEDGER_KEY_CHANGED" },
+  );
+}
