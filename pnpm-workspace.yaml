@@ -56,21 +56,27 @@ catalog:
   fast-check: 4.10.2
   fastify: 5.12.8
   happy-dom: 21.0.4
+  linkedom: 0.18.15
   lit-html: ^3.3.0
+  "@types/markdown-it": 14.1.2
+  markdown-it: 14.3.4
   marked: ^18.4.0
   mysql2: ^3.11.0
   nx: 24.0.6
+  parse5: 8.1.1
   "@types/pg": ^8.15.0
   pg: ^8.16.0
   pino: 10.4.0
   playwright-core: 1.65.1
   prosemirror-commands: 1.7.2
   prosemirror-keymap: 1.2.3
+  prosemirror-markdown: 1.13.9
   prosemirror-model: 1.25.13
   prosemirror-schema-basic: 1.2.5
   prosemirror-schema-list: 1.6.1
   prosemirror-state: 1.4.4
   prosemirror-transform: 1.13.0
+  prosemirror-tables: 1.8.5
   prosemirror-view: 1.44.4
   prom-client: 15.1.3
   puppeteer-core: 26.3.0
