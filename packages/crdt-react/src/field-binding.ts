@@ -74,7 +74,8 @@ export class FieldBinding {
   /** Browsers clear their own undo history when a script sets the value, and then send no `historyUndo`. */
   #onKey(event: KeyboardEvent): void {
     if (!(event.ctrlKey || event.metaKey) || event.altKey || this.#isComposing) return;
-    const key = event.key.toLowerCase();
+    // With a layout that is not Latin, shortcuts use the position of the key.
+    const key = (/^[ -~]+$/.test(event.key) ? event.key : event.code.replace("Key", "")).toLowerCase();
     if (key === "z") this.#revert(event.shiftKey ? "redo" : "undo", event);
     else if (key === "y" && event.ctrlKey) this.#revert("redo", event);
   }

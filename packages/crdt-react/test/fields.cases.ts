@@ -110,6 +110,8 @@ test("the undo keys revert continuous typing, but not other users' edits", async
   t.deepEqual([field.value, field.selectionStart], ["<ab!", 2]);
   press("y");
   t.deepEqual([field.value, field.selectionStart], ["<axyzb!", 5]);
+  field.dispatchEvent(new window.KeyboardEvent("keydown", { key: "я", code: "KeyZ", ctrlKey: true }));
+  t.is(field.value, "<ab!");
 });
 
 test("an unmounted field is neither read nor changed", async (t) => {

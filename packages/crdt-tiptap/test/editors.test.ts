@@ -173,8 +173,11 @@ test("UniqueID gives each new paragraph one id", async (t) => {
   t.is(new Set(before.filter(Boolean)).size, 2);
   t.deepEqual(ids(bob), before);
   // A paragraph without an id does not get a different id in each editor.
-  a.shared.root.body.insert(a.text.length, "three\n", {});
-  await meet();
+  const program = createDocument(article, { replica: "program" });
+  program.apply(a.shared.encode());
+  program.root.body.insert(a.text.length, "three\n", {});
+  b.shared.apply(program.takeUpdate()!);
+  t.deepEqual(ids(bob), [...before, null]);
   t.is(b.shared.takeUpdate(), undefined);
 });
 
