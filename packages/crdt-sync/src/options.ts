@@ -39,7 +39,8 @@ export interface ServeOptions {
   /** The documents' content: `"text"`, a schema, or a function that returns either for a document's name. Default: `"text"`. */
   readonly content?: "text" | Schema | ((document: string) => "text" | Schema);
   /**
-   * Returns a page's rights to a document, or `undefined` to reject the page. Called each time a page opens a document.
+   * Returns a page's rights to a document, or `undefined` to reject the page. Called each time a page opens a document. If it
+   * throws or takes more than 15 seconds, the page tries again.
    * Default: every page may write.
    */
   readonly authorize?: (
@@ -78,11 +79,12 @@ export interface ServeOptions {
   readonly openMax?: number;
   /** Maximum number of documents that one page may have open. Default: 1,000. */
   readonly roomsMax?: number;
-  /** Maximum size of a message from a page, such as a document that the server does not have yet. Default: 67,108,864. */
+  /** Maximum size of a message from a page, such as a document that the server does not have yet. A larger message closes
+   * only its document. Default: 67,108,864. */
   readonly messageBytesMax?: number;
   /** Maximum number of bytes buffered for a page. Beyond that, changes are combined into one update. Default: 1,048,576. */
   readonly outboxBytesMax?: number;
-  /** Maximum size of a page's presence state as JSON. Default: 4,096. */
+  /** Maximum size of a page's presence state as JSON. A larger state is not shared. Default: 4,096. */
   readonly presenceBytesMax?: number;
 }
 

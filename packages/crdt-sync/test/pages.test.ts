@@ -379,32 +379,28 @@ test.serial("a silent connection ends after the timeout, and one with pings stay
   t.deepEqual([wasConnected, page.room.status.isConnected], [true, false]);
 });
 
-test.serial(
-  "a document can be opened again as soon as another one was closed, and errors free its place",
-  async (t) => {
-    using world = new Pages();
-    const server = await served(world, { openMax: 2, idleMs: 100 });
-    const use = (name, act = () => name) => server.do(() => server.documents.use(name, act));
-    for (let round = 0; round < 3; round++) {
-      await use("a");
-      await t.throwsAsync(
-        use("b", () => {
-          throw new Error("from the program");
-        }),
-        { message: "from the program" },
-      );
-      await t.throwsAsync(use("c"), { code: "SYNC_DOCUMENTS_FULL" });
-      t.is(server.documents.count, 2);
-      await world.runFor(50);
-      await use("a");
-      await world.runFor(60);
-      t.is(server.documents.count, 1, "only b has been idle for long enough");
-      t.is(await use("c"), "c");
-      await world.runFor(200);
-      t.is(server.documents.count, 0);
-    }
-  },
-);
+test.serial("an unused document makes room for another one, and errors free its place", async (t) => {
+  using world = new Pages();
+  const server = await served(world, { openMax: 2, idleMs: 100 });
+  const use = (name, act = () => name) => server.do(() => server.documents.use(name, act));
+  for (let round = 0; round < 3; round++) {
+    await use("a");
+    await t.throwsAsync(
+      use("b", () => {
+        throw new Error("from the program");
+      }),
+      { message: "from the program" },
+    );
+    t.is(await use("c"), "c");
+    t.is(server.documents.count, 2);
+    await world.runFor(50);
+    await use("b");
+    await world.runFor(60);
+    t.is(server.documents.count, 1, "only c has been idle for long enough");
+    await world.runFor(200);
+    t.is(server.documents.count, 0);
+  }
+});
 
 test.serial(
   "documents are saved, the journal is trimmed, and everything is there after a restart",
@@ -419,22 +415,22 @@ test.serial(
         t.true(await is(world, page, "isStored"));
       }
     // Document a was saved once it had 64 KiB of updates, and b never.
-    t.true(server.store.unsavedBytes("a") < 70_000);
-    t.true(server.store.unsavedBytes("b") > 120);
-    t.deepEqual([...server.store.unsaved].sort(), ["a", "b"]);
+    t.true(server.store.unsaved.bytes("a") < 70_000);
+    t.true(server.store.unsaved.bytes("b") > 120);
+    t.deepEqual([...server.store.unsaved.names].sort(), ["a", "b"]);
     server.kill();
     await server.start();
     for (const [at, name] of ["a", "b"].entries()) t.is(await server.read(name), `${pages[at].content}`);
     write(pages[0], "y".repeat(2_200_000));
     t.true(await is(world, pages[0], "isStored"));
-    t.is(server.store.unsavedBytes("a"), 0, "a long update is saved with the whole document");
+    t.is(server.store.unsaved.bytes("a"), 0, "a long update is saved with the whole document");
     server.kill();
     await server.start();
     t.is((await server.read("a")).length, pages[0].content.length);
     t.true(await is(world, pages[1], "isConnected"));
     for (const page of pages) page.close();
     await world.runFor(20_000);
-    t.deepEqual(server.store.unsaved, []);
+    t.deepEqual(server.store.unsaved.names, []);
   },
 );
 

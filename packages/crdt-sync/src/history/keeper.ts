@@ -58,7 +58,7 @@ export class Keeper {
     this.#documents = documents;
     this.#versions = versions;
     this.#authors = authors;
-    documents.record = (name, content, opened) => this.#record(name, content, opened);
+    documents.loader.record = (name, content, opened) => this.#record(name, content, opened);
   }
 
   get nowMs(): number {

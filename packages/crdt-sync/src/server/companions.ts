@@ -15,7 +15,7 @@ export class Companions<S extends Schema> {
   constructor(documents: Documents, kind: string, schema: S) {
     this.#documents = documents;
     this.#kind = kind;
-    documents.companionSchemas.set(kind, schema);
+    documents.loader.companionSchemas.set(kind, schema);
   }
 
   /**

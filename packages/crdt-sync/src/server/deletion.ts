@@ -1,8 +1,19 @@
 import { type Document, schema } from "@coterie/crdt";
 import { errorText, type Host } from "@coterie/node-kit";
 import type { Content } from "../content.ts";
-import type { Documents } from "./documents.ts";
+import type { Catalog } from "./catalog.ts";
+import type { Loader } from "./loader.ts";
 import { COMPANIONS, companionPrefix, isCompanion, isTombstone, TOMBSTONE, tombstoneOf } from "./names.ts";
+import type { SharedDocument } from "./shared-document.ts";
+
+/** The part of `Documents` that deletion uses. */
+interface Documents {
+  readonly catalog: Catalog;
+  readonly loader: Loader;
+  isDeleted(name: string): boolean;
+  visit(name: string, act: (shared: SharedDocument) => Promise<void>): Promise<void>;
+  discard(name: string): Promise<void>;
+}
 
 const tombstone = schema.map({ document: schema.lwwRegister<string>() });
 
@@ -18,7 +29,7 @@ export class Deletion {
   constructor(host: Host, documents: Documents) {
     this.#host = host;
     this.#documents = documents;
-    documents.companionSchemas.set(TOMBSTONE, tombstone);
+    documents.loader.companionSchemas.set(TOMBSTONE, tombstone);
   }
 
   /** Hides what remains of deleted documents after a restart, and removes it in the background. */

@@ -1,36 +1,22 @@
-import { createHash } from "node:crypto";
-import {
-  createDocument,
-  createText,
-  decodeDocument,
-  decodeText,
-  type Schema,
-  type TextOptions,
-} from "@coterie/crdt";
 import type { Chosen, Host } from "@coterie/node-kit";
 import { JournalFailedError } from "@coterie/storage";
-import type { Content } from "../content.ts";
 import { DocumentDeletedError, DocumentsFullError } from "../errors.ts";
-import type { Recorder } from "../history/recorder.ts";
 import type { ServeOptions } from "../options.ts";
 import type { Catalog } from "./catalog.ts";
 import { ChangeReports, type ReportSettings } from "./change-reports.ts";
 import { Deletion } from "./deletion.ts";
 import type { DocumentStore } from "./document-store.ts";
-import { companionKind, isCompanion, isTombstone, tombstoneOf } from "./names.ts";
-import { PackedContent, Packer } from "./packing.ts";
+import { Loader } from "./loader.ts";
+import { isCompanion, isTombstone, tombstoneOf } from "./names.ts";
 import { Peers } from "./peers.ts";
-import { SharedDocument } from "./shared-document.ts";
+import { digestOfVersion, Saver, type SaverHooks } from "./saver.ts";
+import { type DocumentHooks, SharedDocument } from "./shared-document.ts";
 import { Turns } from "./turns.ts";
 import { Vacancies } from "./vacancies.ts";
 
-/** A document is saved again when the updates since its last save are larger than the document, and at least this large. */
-const UNSAVED_BYTES = 1 << 16;
 /** Beyond this journal size, documents are saved, oldest updates first, so that the journal can be truncated. */
 const JOURNAL_BYTES = 1 << 26;
 const CLOSING_SAVES_MS = 500;
-/** A longer update may not fit into the journal, so the whole document is saved instead. */
-const UPDATE_BYTES_MAX = 1 << 21;
 /** Beyond this number of open documents that are not in use, the oldest are closed before `idleMs` is over. */
 const IDLE_MAX = 1_000;
 /** Without pages, a document is not synchronized. So the peers are asked again if their answer is older than this. */
@@ -42,9 +28,7 @@ interface Open {
   shared: Promise<SharedDocument>;
   /** Number of running calls of `use`. */
   holders: number;
-  /** Resolves once all saves so far have finished. */
-  saving: Promise<void>;
-  savedBytes: number;
+  readonly saver: Saver;
   cancelIdle: (() => void) | undefined;
   /** Set by `use`. Resolves once the peers were asked for their changes. */
   fetched?: Promise<void>;
@@ -64,7 +48,6 @@ export class Documents {
   readonly #vacancies: Vacancies;
   /** Limits how many documents the server's own work opens at a time, so that pages do not wait behind all of them. */
   readonly #ownOpenings = new Turns(16);
-  readonly #packer: Packer;
   readonly #peers: Peers;
   readonly #reports: ChangeReports | undefined;
   readonly deletion: Deletion;
@@ -74,12 +57,12 @@ export class Documents {
   fetch: (name: string) => Promise<void> = async () => {};
   /** Tells a server that a document which it has announced was deleted. */
   tellDeleted: (server: string, name: string) => void = () => {};
-  /** The schemas of companion documents, by kind. */
-  readonly companionSchemas: Map<string, Schema> = new Map();
-  /** Starts to record the history of a document, given its bytes at the opening. Undefined if the server keeps no history. */
-  record: ((name: string, content: () => Content, opened: Uint8Array | undefined) => Recorder) | undefined;
-  #openings = 0;
-  #failures = 0;
+  readonly loader: Loader;
+  readonly #saverHooks: SaverHooks = {
+    isDeleted: (name) => this.isDeleted(name),
+    isReportDue: (name) => this.#reports?.isDue(name) === true,
+    failed: (shared, error) => this.#closeFailed(shared, error),
+  };
   #isSavingOldest = false;
   #isClosed = false;
 
@@ -88,7 +71,7 @@ export class Documents {
     this.#store = store;
     this.#settings = settings;
     this.servers = otherServers(host.id, settings.peers);
-    this.#packer = new Packer(host.clock);
+    this.loader = new Loader(host, store, settings.content);
     this.#vacancies = new Vacancies(host.clock);
     this.#peers = new Peers(host, this.servers, async (name, server) => {
       if (this.isDeleted(name)) this.tellDeleted(server, name);
@@ -224,7 +207,7 @@ export class Documents {
       this.#peers.remove(shared);
       shared.close(true, "deleted", new DocumentDeletedError(name).message);
     }
-    await open?.saving;
+    await open?.saver.saving;
     await this.#store.remove(name);
   }
 
@@ -246,7 +229,7 @@ export class Documents {
     const { digest } = await this.#store.summary(name);
     if (digest !== undefined && !this.#open.has(name) && !this.#store.unsaved.has(name)) return digest;
     return this.visit(name, async (shared) => {
-      const current = versionDigest(shared);
+      const current = digestOfVersion(shared.source.version());
       await shared.whenStored();
       return current;
     });
@@ -278,19 +261,19 @@ export class Documents {
       if (shared === undefined) continue;
       shared.close(false, "stopping", "The server stops.");
       if (this.#store.unsaved.has(name) && clock.now() < saveUntil)
-        await this.#save(shared, open).catch(() => undefined);
-      await open.saving;
+        await open.saver.save(shared).catch(() => undefined);
+      await open.saver.saving;
     }
     this.#open.clear();
     await this.#store[Symbol.asyncDispose]();
   }
 
   #openDocument(name: string): Open {
+    const saver = new Saver(this.#store, this.#saverHooks);
     const open: Open = {
-      shared: this.#load(name),
+      shared: this.#load(name, saver),
+      saver,
       holders: 0,
-      saving: Promise.resolve(),
-      savedBytes: 0,
       cancelIdle: undefined,
       fetchedMs: 0,
     };
@@ -299,99 +282,44 @@ export class Documents {
     return open;
   }
 
-  #kindOf(name: string): "text" | Schema {
-    const { content } = this.#settings;
-    const companion = companionKind(name);
-    if (companion === undefined) return typeof content === "function" ? content(name) : content;
-    const found = this.companionSchemas.get(companion);
-    if (found === undefined)
-      throw new Error(`This server does not know data of the kind ${companion}. Upgrade it.`);
-    return found;
-  }
-
-  async #load(name: string): Promise<SharedDocument> {
-    const kind = this.#kindOf(name);
-    const { whole, updates } = await this.#store.read(name);
-    // Each opening gets a new replica id, because a failed write may have lost changes made under the previous id.
-    // Companions are opened for each small change and would grow with each id. They get a new id only after a failure.
-    const opening = isCompanion(name) && updates.length === 0 ? `c${this.#failures}` : this.#openings++;
-    const replica = `${this.#host.id}.${this.#host.epoch}.${opening}`;
-    const record = isCompanion(name) ? undefined : this.record;
-    const options = { replica, history: record !== undefined };
-    const content = createContent(kind, whole, options);
-    for (const update of updates) content.apply(update);
-    const recorder = record?.(name, () => shared.content, updates.length > 0 ? content.encode() : whole);
-    const open = (): Open => this.#open.get(name)!;
-    const shared: SharedDocument = new SharedDocument(
-      name,
-      new PackedContent(this.#packer, content, {
-        encode: (current) =>
-          open()?.holders === 0 ? current.encode({ history: options.history }) : undefined,
-        decode: (bytes) => createContent(kind, bytes, options),
-      }),
-      {
-        store: (update) => this.#append(shared, open(), update),
-        changed: (user) => {
-          this.#peers.changed(shared);
-          this.#report(name, true, user);
-        },
-        presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
-        membersChanged: () => {
-          this.#peers.membersChanged(shared);
-          const current = this.#open.get(name);
-          if (shared.members > 0) this.#withPages.add(name);
-          else if (this.#withPages.delete(name) && current !== undefined) void this.#released(name, current);
-        },
+  async #load(name: string, saver: Saver): Promise<SharedDocument> {
+    const { source, recorder } = await this.loader.load(name, () => {
+      const open = this.#open.get(name);
+      return open?.holders !== 0 || open.unloading !== undefined;
+    });
+    const hooks: DocumentHooks = {
+      store: (update) => this.#append(shared, saver, update),
+      changed: (user) => {
+        this.#peers.changed(shared);
+        this.#report(name, true, user);
       },
-      recorder,
-    );
+      presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
+      membersChanged: () => {
+        this.#peers.membersChanged(shared);
+        const current = this.#open.get(name);
+        if (shared.members > 0) this.#withPages.add(name);
+        else if (this.#withPages.delete(name) && current !== undefined) void this.#released(name, current);
+      },
+    };
+    const shared = new SharedDocument(name, source, hooks, recorder);
     this.#peers.add(shared);
     return shared;
   }
 
-  async #append(shared: SharedDocument, open: Open, update: Uint8Array): Promise<void> {
+  async #append(shared: SharedDocument, saver: Saver, update: Uint8Array): Promise<void> {
     const { name } = shared;
     if (this.isDeleted(name)) throw new DocumentDeletedError(name);
     this.catalog.changed(name);
     this.#report(name, false);
-    try {
-      if (update.length <= UPDATE_BYTES_MAX) await this.#store.append(name, update);
-      else if (!(await this.#save(shared, open)))
-        throw new Error("A long update depends on changes that are missing.");
-    } catch (error) {
-      this.#closeFailed(shared, error);
-      throw error;
-    }
-    // If the document was closed during the write, the next one to open it saves it.
-    if (this.#isClosed || this.#open.get(name) !== open) return;
-    if (this.#store.unsaved.bytes(name) > Math.max(UNSAVED_BYTES, open.savedBytes))
-      void this.#save(shared, open);
+    await saver.append(shared, update);
     if (this.#store.journalBytes > JOURNAL_BYTES) void this.#saveOldest();
-  }
-
-  /** Saves the whole document after earlier saves. Resolves with false if that is not possible yet. */
-  #save(shared: SharedDocument, open: Open, mayKeepPlace = true): Promise<boolean> {
-    const saving = open.saving.then(async () => {
-      // Pending updates are only in the journal: encode() leaves them out.
-      if (shared.source.pendingBytes > 0 || this.isDeleted(shared.name)) return false;
-      const bytes = shared.recorder?.encode() ?? shared.content.encode();
-      open.savedBytes = bytes.length;
-      const keepsPlace = mayKeepPlace && this.#reports?.isDue(shared.name) === true;
-      await this.#store.save(shared.name, bytes, versionDigest(shared), keepsPlace);
-      return true;
-    });
-    open.saving = saving.then(
-      () => {},
-      (error) => this.#closeFailed(shared, error),
-    );
-    return saving;
   }
 
   async #saveOldest(): Promise<void> {
     const oldest = this.#store.unsaved.oldest?.name;
     if (oldest === undefined || this.#isClosed || this.#isSavingOldest) return;
     this.#isSavingOldest = true;
-    await this.visit(oldest, (shared) => this.#save(shared, this.#open.get(oldest)!, false)).catch(
+    await this.visit(oldest, (shared) => this.#open.get(oldest)!.saver.save(shared, false)).catch(
       (error: unknown) => this.#host.warn?.(`The document ${oldest} could not be saved: ${String(error)}`),
     );
     this.#isSavingOldest = false;
@@ -401,7 +329,7 @@ export class Documents {
   #closeFailed(shared: SharedDocument, error: unknown): void {
     // The state of the disk is unknown until the process restarts and reads it.
     if (error instanceof JournalFailedError) this.#host.fail(error);
-    this.#failures++;
+    this.loader.failures++;
     if (!this.#drop(shared.name)) return;
     this.#host.warn?.(`The document ${shared.name} could not be stored: ${String(error)}`);
     this.#peers.remove(shared);
@@ -416,21 +344,6 @@ export class Documents {
       open.cancelIdle = undefined;
       void this.#unload(name, open);
     });
-  }
-
-  /** Discards a document's history if it is long enough. No page has the document open, so no undo is lost. */
-  async #discardHistory(shared: SharedDocument, open: Open): Promise<SharedDocument> {
-    const { name, content, source } = shared;
-    if (!("root" in content) || source.pendingBytes > 0) return shared;
-    const changes = [...content.version().seen.values()].reduce((sum, count) => sum + count, 0);
-    const before = (await this.#store.historyLengths(name)).at(-1) ?? 0;
-    if (changes - before < this.#settings.forgetAfter) return shared;
-    await shared.recorder?.beforeForgetting();
-    const forgotten = content.forgetForAll();
-    if (forgotten === undefined) return shared;
-    await this.#store.saveHistory(name, changes, forgotten);
-    await this.#save(shared, open);
-    return shared;
   }
 
   /** Returns a document's discarded history, for a page that was offline. */
@@ -453,14 +366,14 @@ export class Documents {
     // The last page calls `released` when it leaves.
     if (shared.members > 0) return;
     if (isNeeded()) return this.#scheduleUnload(name, open);
-    if (this.#store.unsaved.has(name)) await this.#save(shared, open).catch(() => undefined);
-    await open.saving;
+    if (this.#store.unsaved.has(name)) await open.saver.save(shared).catch(() => undefined);
+    await open.saver.saving;
     if (this.#open.get(name) !== open) return;
     // A page may have opened the document during the save.
     if (isNeeded()) return this.#scheduleUnload(name, open);
     if (this.#settings.forgetAfter > 0 && !isCompanion(name)) {
       // Pages that open the document now wait until its history has been discarded.
-      open.shared = this.#discardHistory(shared, open);
+      open.shared = open.saver.discardHistory(shared, this.#settings.forgetAfter).then(() => shared);
       await open.shared.catch((error: unknown) => this.#closeFailed(shared, error));
       if (this.#open.get(name) !== open) return;
       if (isNeeded()) return this.#scheduleUnload(name, open);
@@ -477,17 +390,4 @@ function otherServers(id: string, peers: Settings["peers"]): (() => readonly str
   if (typeof peers === "function") return () => others(peers());
   const fixed = others(peers);
   return fixed.length === 0 ? undefined : () => fixed;
-}
-
-function versionDigest({ source }: SharedDocument): string {
-  return digestOfVersion(source.version());
-}
-
-export function digestOfVersion(version: Uint8Array): string {
-  return createHash("sha256").update(version).digest().toString("base64", 0, 15);
-}
-
-function createContent(kind: "text" | Schema, whole: Uint8Array | undefined, options: TextOptions): Content {
-  if (kind === "text") return whole === undefined ? createText(options) : decodeText(whole, options);
-  return whole === undefined ? createDocument(kind, options) : decodeDocument(kind, whole, options);
 }

@@ -10,7 +10,8 @@ import {
   UnreachableError,
 } from "@coterie/transport";
 import { DocumentDeletedError } from "../errors.ts";
-import { type Documents, digestOfVersion } from "./documents.ts";
+import type { Documents } from "./documents.ts";
+import { digestOfVersion } from "./saver.ts";
 
 // The field names of requests and responses are part of the protocol. Bytes are written in base64.
 

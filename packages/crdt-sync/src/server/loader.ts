@@ -1,0 +1,81 @@
+import {
+  createDocument,
+  createText,
+  decodeDocument,
+  decodeText,
+  type Schema,
+  type TextOptions,
+} from "@coterie/crdt";
+import type { Chosen, Host } from "@coterie/node-kit";
+import type { Content } from "../content.ts";
+import type { Recorder } from "../history/recorder.ts";
+import type { ServeOptions } from "../options.ts";
+import type { DocumentStore } from "./document-store.ts";
+import { companionKind, isCompanion } from "./names.ts";
+import { PackedContent, Packer } from "./packing.ts";
+
+export interface Loaded {
+  readonly source: PackedContent;
+  readonly recorder: Recorder | undefined;
+}
+
+/** Reads documents from disk, each with its schema and a replica id. */
+export class Loader {
+  /** The schemas of companion documents, by kind. */
+  readonly companionSchemas: Map<string, Schema> = new Map();
+  /** Starts to record the history of a document, given its bytes at the opening. Undefined if the server keeps no history. */
+  record: ((name: string, content: () => Content, opened: Uint8Array | undefined) => Recorder) | undefined;
+  /** The number of failed writes. */
+  failures = 0;
+  readonly #host: Host;
+  readonly #store: DocumentStore;
+  readonly #content: Chosen<ServeOptions>["content"];
+  readonly #packer: Packer;
+  #openings = 0;
+
+  constructor(host: Host, store: DocumentStore, content: Chosen<ServeOptions>["content"]) {
+    this.#host = host;
+    this.#store = store;
+    this.#content = content;
+    this.#packer = new Packer(host.clock);
+  }
+
+  /** The content is not packed while `isHeld` returns true. */
+  async load(name: string, isHeld: () => boolean): Promise<Loaded> {
+    const kind = this.#kindOf(name);
+    const { whole, updates } = await this.#store.read(name);
+    // Each opening gets a new replica id, because a failed write may have lost changes made under the previous id.
+    // Companions are opened for each small change and would grow with each id. They get a new id only after a failure.
+    const opening = isCompanion(name) && updates.length === 0 ? `c${this.failures}` : this.#openings++;
+    const record = isCompanion(name) ? undefined : this.record;
+    const options = {
+      replica: `${this.#host.id}.${this.#host.epoch}.${opening}`,
+      history: record !== undefined,
+    };
+    const content = createContent(kind, whole, options);
+    for (const update of updates) content.apply(update);
+    const source = new PackedContent(this.#packer, content, {
+      encode: (current) => (isHeld() ? undefined : current.encode({ history: options.history })),
+      decode: (bytes) => createContent(kind, bytes, options),
+    });
+    return {
+      source,
+      recorder: record?.(name, () => source.content, updates.length > 0 ? content.encode() : whole),
+    };
+  }
+
+  #kindOf(name: string): "text" | Schema {
+    const companion = companionKind(name);
+    if (companion === undefined)
+      return typeof this.#content === "function" ? this.#content(name) : this.#content;
+    const found = this.companionSchemas.get(companion);
+    if (found === undefined)
+      throw new Error(`This server does not know data of the kind ${companion}. Upgrade it.`);
+    return found;
+  }
+}
+
+function createContent(kind: "text" | Schema, whole: Uint8Array | undefined, options: TextOptions): Content {
+  if (kind === "text") return whole === undefined ? createText(options) : decodeText(whole, options);
+  return whole === undefined ? createDocument(kind, options) : decodeDocument(kind, whole, options);
+}
