@@ -299,12 +299,17 @@ test.serial("the status shows whether the browser has granted persistent storage
   using world = new Pages();
   navigator.storage = { persist: async () => true, persisted: async () => false };
   t.teardown(() => delete navigator.storage);
-  const pages = [kept, { ...kept, persist: false }, {}].map((options) => world.open("page", options));
+  const pages = [{ ...kept, persist: true }, kept, {}].map((options) => world.open("page", options));
   await world.runFor(10);
   t.deepEqual(
     pages.map(({ room }) => room.status.isPersistent),
     [true, false, undefined],
   );
+  // There is no server, so the browser has the only copy of this change.
+  await world.runFor(1_000);
+  write(pages[1], "offline");
+  await world.runFor(10);
+  t.true(pages[1].room.status.isPersistent);
 });
 
 test.serial(

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@coterie/crdt";
-import type { Content } from "../content.ts";
+import { type Content, onOwnChange } from "../content.ts";
 import { RefusedError } from "../errors.ts";
 import { BrowserStore, type StoreLost } from "./browser-store.ts";
 import type { KeptDocument, RetryableRoom, Room } from "./interface.ts";
@@ -17,7 +17,10 @@ export interface ConnectOptions {
    * the page open the document. If no server can be reached, the copy is shown to any user of the browser.
    */
   readonly account?: string | undefined;
-  /** Whether to ask the browser never to delete the copies by itself. Firefox asks the user. Default: true, with `keep`. */
+  /**
+   * With `keep`, whether to ask the browser never to delete the copies by itself. Firefox then asks the user. Default: ask at
+   * the first change that is made offline.
+   */
   readonly persist?: boolean | undefined;
 }
 
@@ -80,11 +83,14 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   const channelOf = (name: string) => (user: string) =>
     JSON.stringify(["coterie", database, server, account === undefined ? user : "", name]);
   let isPersistent: boolean | undefined;
-  if (isStoring)
-    void askForPersistence(options.persist ?? true).then((answer) => {
-      isPersistent = answer;
-      for (const room of rooms.values()) room.setPersistent(answer);
-    });
+  let hasRequested = false;
+  const checkPersistence = async (mayRequest: boolean): Promise<void> => {
+    hasRequested ||= mayRequest;
+    const answer = await askForPersistence(mayRequest);
+    isPersistent ||= answer;
+    for (const room of rooms.values()) room.setPersistent(isPersistent);
+  };
+  if (isStoring) void checkPersistence(options.persist === true);
   let number = 0;
   const link = new Link(address, {
     opened() {
@@ -115,6 +121,10 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
           "A rich text can only be shared as part of a document. Use createDocument(schema.richText(marks)), and give the server the same schema as its content.",
         );
       const own = number++;
+      const stopWatching = onOwnChange(content, () => {
+        const isOnlyCopy = isStoring && link.isUnreachable;
+        if (isOnlyCopy && options.persist === undefined && !hasRequested) void checkPersistence(true);
+      });
       const room = new OpenRoom({
         number: own,
         name,
@@ -123,7 +133,10 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
         copy: store && isStoring ? new LocalCopy(store, name, account !== undefined) : undefined,
         channel: isStoring && typeof BroadcastChannel === "function" ? channelOf(name) : undefined,
         link,
-        closed: () => rooms.delete(own),
+        closed() {
+          stopWatching();
+          rooms.delete(own);
+        },
       });
       rooms.set(own, room);
       room.setPersistent(isPersistent);
