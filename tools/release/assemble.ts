@@ -42,6 +42,13 @@ export async function assemble(into: string): Promise<void> {
       manifest.name.startsWith("@") ? join(into, "packages", basename(folder)) : into,
       { recursive: true, filter: (source) => !/\.(map|tsbuildinfo)$/.test(source) },
     );
+  // Node and bundlers look up imports such as "#dom" in the nearest package.json.
+  for (const { manifest, folder } of packages)
+    if (manifest.imports)
+      await writeFile(
+        join(into, "packages", basename(folder), "package.json"),
+        JSON.stringify({ type: "module", imports: manifest.imports }).replaceAll('"./dist/', '"./'),
+      );
   const places = entries(packages);
   for (const entry of await readdir(into, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
