@@ -70,12 +70,15 @@ export class Observer {
     const { doc, tr } = this.#view.state;
     const blocks = blocksOf(doc);
     const gaps = this.#gaps(plan.title);
-    const starts = plan.kind === "join" ? gaps.filter(({ index }) => index === 0) : gaps;
+    const reaches = (from: Gap, to: Gap | undefined): boolean =>
+      to !== undefined && to.pos >= from.pos && (plan.mayReshape === true || to.block === from.block);
+    const starts = gaps.filter((gap, index) => {
+      if (plan.kind === "join") return gap.index === 0;
+      return (plan.kind !== "delete" && plan.kind !== "replace") || reaches(gap, gaps[index + 1]);
+    });
     const from = starts[Math.floor(plan.at * starts.length)];
     if (from === undefined) return undefined;
-    const ends = gaps.filter(
-      ({ pos, block }) => pos >= from.pos && (plan.mayReshape || block === from.block),
-    );
+    const ends = gaps.filter((gap) => reaches(from, gap));
     const to = ends[Math.min(plan.length ?? 0, ends.length - 1)]!;
     this.#view.dispatch(tr.setSelection(TextSelection.create(doc, from.pos, to.pos)));
     const words = [...(plan.words ?? []), ...(plan.completion === undefined ? [] : [plan.completion])];
