@@ -149,7 +149,9 @@ test("a page with its own history reads the states since the server's history wa
     return document.version();
   };
   const first = await serve(t, directory, { content });
-  await first.documents.use("plans", set("before"));
+  const before = await open(t, first.url, "bob", createDocument(content, { replica: "bob" }));
+  before.content.root.set("before");
+  await until(() => before.room.status.isStored);
   await first.stop();
   const { url, documents } = await serve(t, directory, { content, history: true });
   const version = await documents.use("plans", set("yesterday"));
