@@ -1,4 +1,5 @@
 import { ChangeSet, type ChangeSpec, Text as Lines } from "@codemirror/state";
+import { textHunks } from "@coterie/crdt";
 
 const isLow = (text: string, at: number): boolean => (text.charCodeAt(at) & 0xfc00) === 0xdc00;
 
@@ -22,9 +23,8 @@ export function narrowed(changes: ChangeSet, lines: Lines): ChangeSet {
   changes.iterChanges((from, to, _from, _to, insert) => {
     if (from === to || insert.length === 0) narrow.push({ from, to, insert });
     else
-      difference(lines.slice(from, to), insert).iterChanges((start, end, _start, _end, insert) => {
-        narrow.push({ from: from + start, to: from + end, insert });
-      });
+      for (const [first, last, start, end] of textHunks(lines.sliceString(from, to), insert.toString()))
+        narrow.push({ from: from + first, to: from + last, insert: insert.slice(start, end) });
   });
   return ChangeSet.of(narrow, lines.length);
 }

@@ -127,10 +127,10 @@ test("the caret stays at its word after many remote edits, whatever the line end
 
 test("a program that replaces the whole content writes only the difference", async (t) => {
   const { text, bob, view, meet } = await annWith([], "one\ntwo\nthree");
-  view.dispatch({ changes: { from: 0, to: 13, insert: "one\ntwo\nthree;" } });
+  view.dispatch({ changes: { from: 0, to: 13, insert: "> one\ntwo\nthree;" } });
   bob.insert(7, " more");
   meet();
-  t.is(text.toString(), "one\ntwo more\nthree;");
+  t.is(text.toString(), "> one\ntwo more\nthree;");
 });
 
 test("undo survives a new configuration and a new state", async (t) => {

@@ -20,6 +20,8 @@ export { type BoundedCounter, type BoundedCounterType, boundedCounter } from "./
 export { type CausalCounterType, causalCounter } from "./counters/causal-counter.ts";
 export { type GCounterType, gCounter } from "./counters/g-counter.ts";
 export { type PNCounter, type PNCounterType, pnCounter } from "./counters/pn-counter.ts";
+export type { Hunk } from "./diff/hunks.ts";
+export { textHunks } from "./diff/text-hunks.ts";
 export { schema } from "./document/all-parts.ts";
 export { createDocument, type Document, decodeDocument } from "./document/document.ts";
 export type { DocumentEvent, DocumentListener } from "./document/events.ts";
