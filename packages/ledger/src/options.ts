@@ -21,10 +21,9 @@ export interface LedgerOptions {
   readonly key?: string | null;
   /**
    * The keys that may have signed the folder before `key`: verifier keys, or secret keys, which then sign in addition to `key`.
-   * A folder that another key has signed is rejected. Without this option, the ledger accepts the key that the folder names, and
-   * warns.
+   * A folder that another key has signed is rejected. Default: none.
    */
-  readonly previousKeys?: readonly string[] | null;
+  readonly previousKeys?: readonly string[];
   /** Witnesses that also sign the log's checkpoints. Default: none. */
   readonly witnesses?: readonly AskWitness[];
   /** Time limit for each witness. Publishing waits for all witnesses. Default: 10,000. */
@@ -49,7 +48,7 @@ function areFunctions(value: unknown): boolean {
 }
 
 function areKeys(value: unknown): boolean {
-  return value === null || (Array.isArray(value) && value.every((one) => typeof one === "string"));
+  return Array.isArray(value) && value.every((one) => typeof one === "string");
 }
 
 export const ledgerTable: OptionTable<LedgerOptions> = {
@@ -58,7 +57,7 @@ export const ledgerTable: OptionTable<LedgerOptions> = {
     default: null,
     is: [(value) => value === null || typeof value === "string", "be a key from `createKey`"],
   },
-  previousKeys: { default: null, is: [areKeys, "be a list of verifier keys or secret keys"] },
+  previousKeys: { default: [], is: [areKeys, "be a list of verifier keys or secret keys"] },
   witnesses: { default: [], is: [areFunctions, "be a list of functions that send a request to a witness"] },
   witnessMs: { default: 10_000 },
   sync: { default: true },

@@ -23,21 +23,18 @@ const notProven = { code: "LEDGER_NOT_PROVEN" };
 async function sceneFor(t: ExecutionContext) {
   const folder = await mkdtemp(join(tmpdir(), "coterie-keys-"));
   const [old, next] = [createKey(name), createKey(name)];
-  const warnings: string[] = [];
-  const listener = ({ message }: Error) => message.includes(verifierOf(next)) && warnings.push(message);
-  process.setMaxListeners(process.getMaxListeners() + 1).on("warning", listener);
-  t.teardown(() => process.off("warning", listener) && rm(folder, { recursive: true, force: true }));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
   /** Opens the ledger, adds an entry, and returns its receipt. */
   const add = async (entry: string, options: Partial<LedgerOptions>) => {
     await using ledger = await createLedger(folder, { name, ...options });
     return await ledger.receipt(await ledger.append(entry));
   };
   const file = (path: string) => join(folder, "public", path);
-  return { folder, old, next, warnings, add, file };
+  return { folder, old, next, add, file };
 }
 
 test("a ledger continues with a new key, and old receipts stay valid with the old key", async (t) => {
-  const { folder, old, next, warnings, add, file } = await sceneFor(t);
+  const { folder, old, next, add, file } = await sceneFor(t);
   const first = await add("a", { key: old });
   const second = await add("b", { key: next, previousKeys: [verifierOf(old)] });
   await add("c", { key: next, previousKeys: [] });
@@ -51,19 +48,15 @@ test("a ledger continues with a new key, and old receipts stay valid with the ol
     { verifier: verifierOf(old), since: 0 },
     { verifier: log, since: 1 },
   ]);
-  t.deepEqual(warnings, []);
 });
 
-test("an unannounced key causes a warning, or an error if previousKeys is set", async (t) => {
-  const { old, next, warnings, add } = await sceneFor(t);
+test("an unannounced key is rejected, and the old key still opens the folder", async (t) => {
+  const { old, next, add } = await sceneFor(t);
   await add("a", { key: old });
-  for (const previousKeys of [[], [verifierOf(createKey(name))]])
-    await t.throwsAsync(add("b", { key: next, previousKeys }), damaged);
+  for (const options of [{}, { previousKeys: [verifierOf(createKey(name))] }])
+    await t.throwsAsync(add("b", { key: next, ...options }), damaged);
   await t.throwsAsync(add("b", { key: next, previousKeys: [createKey("other")] }), { code: "LEDGER_OPTION" });
-  await add("b", { key: next });
-  t.is(warnings.length, 1);
-  t.is(verifyReceipt(await add("c", { key: old }), "c", { log: verifierOf(old) }).index, 2);
-  t.regex(warnings[1]!, /replaced before/);
+  t.is(verifyReceipt(await add("b", { key: old }), "b", { log: verifierOf(old) }).index, 1);
 });
 
 test("a new key does not sign a damaged folder", async (t) => {
@@ -77,22 +70,20 @@ test("a new key does not sign a damaged folder", async (t) => {
   ] as [string, (bytes: Buffer) => string | Uint8Array][]) {
     const bytes = await readFile(file(path));
     await writeFile(file(path), change(bytes));
-    await t.throwsAsync(add("b", { key: next }), damaged, path);
+    await t.throwsAsync(add("b", { key: next, previousKeys: [verifierOf(old)] }), damaged, path);
     t.not((await auditLedger(folder, { log: verifierOf(old) })).findings.length, 0, path);
     await writeFile(file(path), bytes);
     t.is(await readFile(file("checkpoint"), "utf8"), checkpoint);
   }
 });
 
-test("a folder without a list of keys changes its key if the key file or the caller names the old one", async (t) => {
-  const { folder, old, next, add, file } = await sceneFor(t);
+test("a folder without a list of keys changes its key if the caller names the old one", async (t) => {
+  const { old, next, add, file } = await sceneFor(t);
   await add("a", { key: old });
   await rm(file("keys"));
   await t.throwsAsync(add("b", { key: next }), { ...damaged, message: /previousKeys/ });
-  await add("b", { key: next, previousKeys: [verifierOf(old)] });
-  await rm(file("keys"));
-  await writeFile(join(folder, "key"), `${next}\n`);
-  t.is(verifyReceipt(await add("c", { key: old }), "c", { log: verifierOf(old) }).index, 2);
+  const receipt = await add("b", { key: next, previousKeys: [verifierOf(old)] });
+  t.is(verifyReceipt(receipt, "b", { log: verifierOf(next) }).index, 1);
 });
 
 test("either key opens a folder after a crash in the middle of a change", async (t) => {

@@ -3,7 +3,7 @@ import { open, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { chooseOptions, systemClock } from "@coterie/node-kit";
 import { fileDisk, lockFolder } from "@coterie/storage";
-import { createKey, readSigner, type Verifier } from "../core/keys.ts";
+import { createKey } from "../core/keys.ts";
 import { LedgerDamagedError, LedgerOptionError } from "../errors.ts";
 import { type LedgerOptions, ledgerTable } from "../options.ts";
 import type { Ledger } from "./ledger.ts";
@@ -33,19 +33,11 @@ export async function createLedger(folder: string, options: LedgerOptions): Prom
   const lock = await lockFolder(folder);
   try {
     const keys = readLogKeys(key ?? (await keyIn(folder, settings.name)), previousKeys, settings.name);
-    const stored = await storedVerifier(folder);
-    return await openLedger({ disk, clock: systemClock(), ...keys, stored, settings, lock });
+    return await openLedger({ disk, clock: systemClock(), ...keys, settings, lock });
   } catch (error) {
     await lock[Symbol.asyncDispose]();
     throw error;
   }
-}
-
-/** The verifier of the key file, if there is a valid one. Folders of earlier releases name their key nowhere else. */
-function storedVerifier(folder: string): Promise<Verifier | undefined> {
-  return readFile(join(folder, "key"), "utf8")
-    .then((secret) => readSigner(secret.trim()).verifier)
-    .catch(() => undefined);
 }
 
 /** Returns the key in the folder, or creates it on the first start. Only the file's owner can read the key. */

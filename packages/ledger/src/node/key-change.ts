@@ -1,6 +1,6 @@
 import { type Checkpoint, readCheckpoint, type SignedCheckpoint } from "../core/checkpoint.ts";
 import { type KeyPeriod, keyHistoryText, readKeyHistory } from "../core/key-history.ts";
-import { readVerifier, type Verifier } from "../core/keys.ts";
+import { readVerifier } from "../core/keys.ts";
 import { openNote, readNote, signatureLine, signaturesOf, signNote } from "../core/note.ts";
 import { LedgerDamagedError } from "../errors.ts";
 import type { LogKeys } from "./log-keys.ts";
@@ -22,8 +22,8 @@ export function verifyFolder(note: string, keysNote: string | undefined, keys: L
     keysNote === undefined
       ? undefined
       : orDamaged(`${keysPath} was changed. Restore it.`, () => readKeyHistory(keysNote));
-  const named = recorded ? readVerifier(recorded.at(-1)!.verifier) : keys.stored;
-  const trusted = [...(keys.previous ?? (named ? [named] : [])), verifier];
+  // The list of keys is not trusted: an attacker who rewrites the folder can replace it, too.
+  const trusted = [...(keys.previous ?? []), verifier];
   const checkpoint = orDamaged(
     "The checkpoint in the folder is not signed by this key: it was changed, or the key belongs to another log. If the log has a new key, pass the verifier of the last one in the option previousKeys.",
     () => readCheckpoint(openNote(note, trusted)),
@@ -33,7 +33,7 @@ export function verifyFolder(note: string, keysNote: string | undefined, keys: L
   if (recorded)
     orDamaged(
       `The last key in ${keysPath} has not signed the checkpoint. Restore both from one backup.`,
-      () => openNote(note, named!),
+      () => openNote(note, readVerifier(recorded.at(-1)!.verifier)),
     );
   const signedBy = trusted.find((one) => signaturesOf(readNote(note), one).length > 0)!;
   return { note, checkpoint, keysNote, history: recorded ?? [{ verifier: signedBy.text, since: 0 }] };
@@ -51,13 +51,12 @@ function orDamaged<Result>(message: string, read: () => Result): Result {
 export async function adoptKey(
   files: PublicFiles,
   folder: SignedFolder,
-  { signer, previousSigners = [], previous }: LogKeys,
+  { signer, previousSigners = [] }: LogKeys,
 ): Promise<SignedCheckpoint> {
   const { size } = folder.checkpoint;
   const signers = [signer, ...previousSigners];
   const last = readVerifier(folder.history.at(-1)!.verifier);
   const isNew = last.text !== signer.verifier.text;
-  if (isNew && !previous?.some(({ text }) => text === last.text)) warnOfChange(folder, last, signer.verifier);
   // The last key's signature stays, because the folder must also open after a crash between the two writes.
   const read = readNote(folder.note);
   const missing = signers.filter(({ verifier }) => signaturesOf(read, verifier).length === 0);
@@ -75,14 +74,4 @@ export async function adoptKey(
   const keysNote = signNote(keyHistoryText(history), ...signers);
   if (keysNote !== folder.keysNote) await files.writeKeys(keysNote);
   return { size, note };
-}
-
-function warnOfChange({ history, checkpoint }: SignedFolder, last: Verifier, next: Verifier): void {
-  const isRetired = history.some(({ verifier }) => verifier === next.text);
-  process.emitWarning(
-    `The ledger ${next.name} changes its key at ${checkpoint.size} entries, from ${last.text} to ${next.text}${isRetired ? ", which it had replaced before" : ""}. ` +
-      "If the new key is a mistake, open the ledger with the right key again. If you do not know the previous key, the folder was replaced: restore it. " +
-      "Set the option previousKeys to allow only intended changes.",
-    { type: "CoterieWarning", code: "LEDGER_KEY_CHANGED" },
-  );
 }

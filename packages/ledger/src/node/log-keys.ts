@@ -6,28 +6,25 @@ export interface LogKeys {
   readonly signer: Signer;
   /** Previous keys that sign too, for readers and witnesses that do not know the new key yet. */
   readonly previousSigners?: readonly Signer[];
-  /** The keys that may have signed the folder. Undefined if the caller has not named them. */
-  readonly previous?: readonly Verifier[] | undefined;
-  /** The key in the folder's key file. */
-  readonly stored?: Verifier | undefined;
+  /** The keys that may have signed the folder. */
+  readonly previous?: readonly Verifier[];
 }
 
 /** Verifiers of signed notes must accept 16 signatures, and witnesses need some of them. */
 const previousSignersMax = 4;
 
 /** Parses the options `key` and `previousKeys`. Throws `LedgerOptionError`, or `NoteFormatError`. */
-export function readLogKeys(key: string, previousKeys: readonly string[] | null, name?: string): LogKeys {
+export function readLogKeys(key: string, previousKeys: readonly string[], name?: string): LogKeys {
   const signer = readSigner(key);
   const secrets = [...new Set(previousKeys)].filter((one) => isSecretKey(one) && one !== key);
   if (secrets.length > previousSignersMax)
     throw new LedgerOptionError(
       `previousKeys can have at most ${previousSignersMax} secret keys. Pass verifier keys for the others.`,
     );
-  const previous = previousKeys?.map((one) =>
+  const previous = previousKeys.map((one) =>
     isSecretKey(one) ? readSigner(one).verifier : readVerifier(one),
   );
-  for (const verifier of [signer.verifier, ...(previous ?? [])])
-    checkKey(verifier, name ?? signer.verifier.name);
+  for (const verifier of [signer.verifier, ...previous]) checkKey(verifier, name ?? signer.verifier.name);
   return { signer, previousSigners: secrets.map(readSigner), previous };
 }
 
