@@ -515,6 +515,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../packages/host
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../packages/storage
       lit-html:
         specifier: 'catalog:'
         version: 3.3.3

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import test from "ava";
 import { type Browser, type BrowserContext, chromium as browser, type Page } from "playwright-core";
+import "./api.cases.ts";
 import { connection, server } from "./server.ts";
 
 const inBrowser = chromium === undefined ? test.skip : test;
@@ -121,5 +122,154 @@ inBrowser("Enter, Backspace and pasted lists change items, and a silent server i
   child.kill("SIGCONT");
   await page.getByText("saved · 4 left").waitFor();
   await bothShow([page], ["milk and honey", "tea", "salts", "bread"]);
+  t.deepEqual(errors, []);
+});
+
+const press = (page: Page, name: string): Promise<void> =>
+  page.getByRole("button", { name, exact: true }).last().click();
+
+/** `action` is the label of the form's button. */
+async function signIn(page: Page, user: string, action: string): Promise<void> {
+  await press(page, "Sign in");
+  await page.getByLabel("Name", { exact: true }).fill(user);
+  await page.getByLabel("Password").fill(`password of ${user}`);
+  await press(page, action);
+  await page.getByText(`Signed in as ${user}`).waitFor();
+}
+
+/** Creates an account and a private list with one item. */
+async function withList(page: Page, user: string, item: string): Promise<void> {
+  await signIn(page, user, "Create account");
+  await page.getByText("New list").click();
+  await page.getByText("your private list").waitFor();
+  await page.getByLabel("The list's name").click();
+  await page.keyboard.type("Picnic");
+  await add(page, item);
+  await page.getByText("saved · 1 left").waitFor();
+}
+
+/** The names of the documents in all of the browser's databases. */
+const kept = (page: Page): Promise<string[]> =>
+  page.evaluate(async () => {
+    const resultOf = <T>(request: IDBRequest<T>) =>
+      new Promise<T>((resolve) => request.addEventListener("success", () => resolve(request.result)));
+    const names = new Set<string>();
+    for (const { name } of await indexedDB.databases()) {
+      const database = await resultOf(indexedDB.open(name!));
+      if (database.objectStoreNames.contains("updates"))
+        for (const entry of await resultOf(database.transaction("updates").objectStore("updates").getAll()))
+          names.add(entry.document);
+      database.close();
+    }
+    return [...names];
+  });
+
+inBrowser("an owner shares a list, restores a version, withdraws access and deletes the list", async (t) => {
+  t.timeout(300_000);
+  const folder = await mkdtemp(join(tmpdir(), "notes-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const errors: string[] = [];
+  const address = `http://127.0.0.1:${(await server(t, folder, 0)).port}/`;
+  const [ann, bob] = [
+    await opened(await person(errors), address),
+    await opened(await person(errors), address),
+  ];
+  await withList(ann, "ann", "green tea");
+  await bob.goto(ann.url());
+  await bob.getByText("This list is private").waitFor();
+  await signIn(bob, "bob", "Create account");
+  await bob.getByText("You have no access").waitFor();
+
+  await press(ann, "Share");
+  await ann.getByRole("textbox", { name: "Account" }).fill("bob");
+  await ann.getByRole("combobox").selectOption("reader");
+  await press(ann, "Add");
+  await ann.getByLabel("Role of bob").waitFor();
+  await press(bob, "Lists");
+  await bob.getByRole("link", { name: "Picnic" }).click();
+  await bob.getByText("shared by ann, read only").waitFor();
+  await bob.locator("ol > li .cm-content").click();
+  await bob.keyboard.type("no\n");
+  t.deepEqual(await texts(bob), ["green tea"]);
+
+  await ann.getByLabel("Role of bob").selectOption("writer");
+  await ann.keyboard.press("Escape");
+  await press(ann, "Versions");
+  await ann.keyboard.type("First plan\n");
+  await ann.getByText("First plan").waitFor();
+  await add(bob, "cake");
+  await bob.locator("ol > li .cm-content").first().click();
+  await bob.keyboard.type(" with <b>mint");
+  await bothShow([ann, bob], ["green tea with <b>mint", "cake"]);
+  await ann.getByText("First plan").click();
+  await ann.locator(".changes").waitFor();
+  t.deepEqual(await ann.locator(".changes small").allInnerTexts(), [
+    "Item, written by bob",
+    "New item, written by bob",
+  ]);
+  t.deepEqual(await ann.locator(".changes ins").allTextContents(), [" with <b>mint", "cake"]);
+  await press(ann, "Restore this version");
+  await bothShow([ann, bob], ["green tea"]);
+
+  await press(ann, "Share");
+  await press(ann, "Withdraw from bob");
+  await bob.getByText("You have no access").waitFor();
+  t.deepEqual(await texts(bob), []);
+  await ann.keyboard.press("Escape");
+  await press(ann, "Delete");
+  await press(ann, "Delete for good");
+  await ann.getByText("This list was deleted").waitFor();
+  await ann.reload();
+  await ann.getByText("This list was deleted").waitFor();
+  t.deepEqual(await kept(ann), []);
+  t.deepEqual(errors, []);
+});
+
+inBrowser("signing out warns of unsent changes in any list, and clears the browser offline", async (t) => {
+  t.timeout(300_000);
+  const folder = await mkdtemp(join(tmpdir(), "notes-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  const errors: string[] = [];
+  const { address, cut, heal } = await connection(t, (await server(t, folder, 0)).port);
+  const page = await opened(await person(errors), address);
+  await page.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
+  cut();
+  await page.goto(`${address}?list=other`);
+  await add(page, "by a guest");
+  await page.getByText("offline, kept in this browser").waitFor();
+  await page.goto("about:blank");
+  heal();
+  await page.goto(address);
+  await withList(page, "ann", "milk");
+  const privateList = page.url();
+  cut();
+  await add(page, "salt");
+  await page.getByText("offline, kept in this browser").waitFor();
+  await page.goto(address);
+  const tab = await page.context().newPage();
+  await tab.goto(privateList);
+  await bothShow([tab], ["milk", "salt"]);
+  t.deepEqual(await kept(page), [new URL(privateList).searchParams.get("list")]);
+
+  await press(page, "Sign out");
+  await page.getByRole("dialog").getByRole("link", { name: "Picnic" }).waitFor();
+  await press(page, "Discard changes and sign out");
+  for (const each of [page, tab]) await each.getByText("A shared to-do list").waitFor();
+  t.deepEqual(await texts(tab), []);
+  t.deepEqual(await kept(page), []);
+  t.deepEqual(await page.evaluate(() => Object.keys(localStorage)), []);
+
+  await tab.close();
+  heal();
+  await page.goto(privateList);
+  await page.getByText("This list is private").waitFor();
+  await signIn(page, "ann", "Sign in");
+  await page.getByText("saved · 1 left").waitFor();
+  await press(page, "Sign out");
+  await page.getByText("A shared to-do list").waitFor();
+  t.deepEqual(await page.context().cookies(), []);
+  // The first sign-in has sent the guest's change.
+  await page.goto(`${address}?list=other`);
+  await bothShow([page], ["by a guest"]);
   t.deepEqual(errors, []);
 });

@@ -16,7 +16,8 @@ export async function server(
     stdio: ["ignore", "pipe", "inherit"],
   });
   t.teardown(() => child.kill("SIGKILL"));
-  const [line] = await once(child.stdout, "data");
+  const [line] = await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
+  if (child.exitCode !== null) throw new Error("The server has ended before it listened.");
   return { child, port: Number(/:(\d+)\//.exec(String(line))![1]) };
 }
 

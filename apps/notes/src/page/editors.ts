@@ -1,5 +1,5 @@
 import { defaultKeymap } from "@codemirror/commands";
-import { EditorState, type Extension, Prec } from "@codemirror/state";
+import { Compartment, EditorState, type Extension, Prec } from "@codemirror/state";
 import { EditorView, keymap, placeholder } from "@codemirror/view";
 import type { TextView } from "@coterie/crdt";
 import { carets, type Others, replicated, textIn } from "@coterie/crdt-codemirror";
@@ -10,6 +10,17 @@ import { me } from "./people.ts";
 const editors = new Map<string, EditorView>();
 const keyOf = ({ path }: TextView): string => path.join("/");
 
+const rights = new Compartment();
+let isReadOnly = false;
+
+/** Locks or unlocks all editors. They still take the focus, so that readers can select text with the keyboard. */
+export function setReadOnly(next: boolean): void {
+  if (next === isReadOnly) return;
+  isReadOnly = next;
+  for (const editor of editors.values())
+    editor.dispatch({ effects: rights.reconfigure(EditorState.readOnly.of(next)) });
+}
+
 /**
  * The extensions of a text with a single line. `onLines` gets the lines that the user begins with Enter, or pastes after the
  * first one.
@@ -17,7 +28,7 @@ const keyOf = ({ path }: TextView): string => path.join("/");
 function singleLine(onLines: (lines: readonly string[]) => void): Extension {
   const paste = (event: ClipboardEvent, editor: EditorView): boolean => {
     const lines = (event.clipboardData?.getData("text/plain") ?? "").split(/\r\n|\r|\n/);
-    if (lines.length < 2) return false;
+    if (lines.length < 2 || isReadOnly) return false;
     event.preventDefault();
     editor.dispatch(editor.state.replaceSelection(lines[0]!), { userEvent: "input.paste" });
     const others = lines.slice(1).filter((line) => line.trim() !== "");
@@ -25,7 +36,7 @@ function singleLine(onLines: (lines: readonly string[]) => void): Extension {
     return true;
   };
   const enter = (): boolean => {
-    onLines([""]);
+    if (!isReadOnly) onLines([""]);
     return true;
   };
   return [
@@ -51,9 +62,11 @@ export function editorOf(
     doc: view.toString(),
     extensions: [
       replicated(text),
+      rights.of(EditorState.readOnly.of(isReadOnly)),
       carets(text, others, me),
       onLines ? singleLine(onLines) : [],
       placeholder(label),
+      EditorView.lineWrapping,
       keymap.of(defaultKeymap),
       EditorView.contentAttributes.of({ "aria-label": label }),
     ],

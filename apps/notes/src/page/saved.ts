@@ -29,8 +29,9 @@ export class SavedState {
   }
 
   get words(): string {
-    const { isConnected, isStored, isKept, error } = this.#status();
-    if (error !== undefined) return error.message;
+    const { isConnected, isStored, isKept, mayWrite, error } = this.#status();
+    if (error !== undefined) return "closed";
+    if (isConnected && mayWrite === false) return isStored ? "up to date" : "your last changes were rejected";
     if (isConnected && !this.#isSilent) return isStored ? "saved" : "saving";
     if (isStored) return "offline";
     return isKept ? "offline, kept in this browser" : "offline, not saved";
