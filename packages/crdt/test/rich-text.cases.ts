@@ -321,3 +321,28 @@ test("invalid arguments are rejected and change nothing", (t) => {
   t.deepEqual(text.encode(), before);
   t.is(text.at(text.version()), "abc");
 });
+
+test("a text with hundreds of marks has the same formatting with and without a listener", (t) => {
+  const edits = fc.array(fc.tuple(fc.nat(3), fc.nat(), fc.nat(6)), { minLength: 600, maxLength: 600 });
+  fc.assert(
+    fc.property(edits, (script) => {
+      const [watched, plain] = [0, 1].map(() => createRichText({ replica: "a", marks })) as [
+        RichText,
+        RichText,
+      ];
+      watched.onChange(() => {});
+      for (const text of [watched, plain]) text.insert(0, "a😀bc".repeat(200));
+      const names = Object.keys(marks);
+      for (const [kind, place, size] of script) {
+        const at = place % (plain.length - 12);
+        for (const text of [watched, plain])
+          if (kind === 0) text.insert(at, "xy😀");
+          else if (kind === 1) text.remove(at, size);
+          else text.format(at, size, { [names[place % names.length]!]: size });
+        t.deepEqual(watched.runs(at, at + 3), plain.runs(at, at + 3));
+      }
+      t.deepEqual(watched.runs(), plain.runs());
+    }),
+    { numRuns: 2, endOnFailure: true },
+  );
+});

@@ -2,7 +2,7 @@ import type { FlagType } from "../flags/flags.ts";
 import type { Causal } from "../kernel/causal.ts";
 import type { DotSet } from "../kernel/dot-set.ts";
 import { runThenNotify } from "../sequence/listeners.ts";
-import { type UndoOptions, UndoSteps } from "../sequence/undo.ts";
+import { never, type UndoOptions, UndoSteps } from "../sequence/undo.ts";
 import type { Target, Write } from "./assign/plan.ts";
 import { Change } from "./change.ts";
 import type { Contents } from "./contents.ts";
@@ -160,8 +160,11 @@ export class Writing extends UndoSteps<Step> {
     return this.stepsMax > 0;
   }
 
-  trackUndo(options: Required<UndoOptions>): void {
-    Object.assign(this, options);
+  trackUndo({ stepsMax, joins, ignores }: Required<UndoOptions>): void {
+    // A toolbar that asks for the history later must not remove the rules of the editors.
+    if (joins !== never || !this.isTracked) this.joins = joins;
+    if (ignores !== never || !this.isTracked) this.ignores = ignores;
+    this.stepsMax = stepsMax;
     for (const part of this.contents.sequences.values()) this.follow(part);
   }
 

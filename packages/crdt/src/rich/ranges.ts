@@ -1,18 +1,26 @@
 import type { Step } from "../sequence/changes.ts";
 
-/** The ranges of inserted text after all steps have been applied. */
+/** The ranges of inserted text after all steps have been applied. Steps in ascending or descending order take O(1) each. */
 export function insertedRanges(steps: readonly Step<string>[]): [from: number, to: number][] {
-  let ranges: [number, number][] = [];
+  // The ranges before the last step, and in reverse order those after it, which still have to be moved by `shift`.
+  const before: [number, number][] = [];
+  const after: [number, number][] = [];
+  let shift = 0;
   for (const { index, removed, inserted } of steps) {
-    const moved = inserted.length - removed;
-    ranges = ranges.flatMap(([from, to]): [number, number][] => {
-      const before: [number, number] = [from, Math.min(to, index)];
-      const behind: [number, number] = [Math.max(from, index + removed) + moved, to + moved];
-      return [before, behind].filter(([start, end]) => start < end);
-    });
-    if (inserted.length > 0) ranges.push([index, index + inserted.length]);
+    while ((before.at(-1)?.[1] ?? 0) > index) {
+      const [from, to] = before.pop()!;
+      after.push([from - shift, to - shift]);
+    }
+    const end = index + removed;
+    while ((after.at(-1)?.[0] ?? Infinity) + shift < end) {
+      const [from, to] = after.pop()!;
+      if (from + shift < index) before.push([from + shift, Math.min(to + shift, index)]);
+      if (to + shift > end) after.push([end - shift, to]);
+    }
+    shift += inserted.length - removed;
+    if (inserted.length > 0) before.push([index, index + inserted.length]);
   }
-  return ranges;
+  return before.concat(after.reverse().map(([from, to]) => [from + shift, to + shift]));
 }
 
 /** Sorts ranges, and joins ranges that touch or overlap. */

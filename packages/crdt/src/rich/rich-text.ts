@@ -244,20 +244,20 @@ class EngineRichText extends EngineText implements RichText {
     const before = this.#formatted(from, to);
     for (const recorder of this.changes.recorders)
       recorder.addInverse((replacementOf) => {
-        for (const { elements, wanted } of before)
+        for (const { elements, attributes } of before)
           for (const range of elements)
             for (const [index, length] of visibleRanges(this.engine.sequence, range, replacementOf))
-              this.#setFormat(index, length, wanted);
+              this.#setFormat(index, length, toMarks(attributes));
       });
   }
 
   #formatted(
     from: number,
     to: number,
-  ): { readonly elements: readonly ElementRange[]; readonly wanted: ReadonlyMap<string, string> }[] {
+  ): { readonly elements: readonly ElementRange[]; readonly attributes: Attributes }[] {
     return this.#formatting.ranges(from, to).map(({ index, length, attributes }) => ({
       elements: elementRanges(this.engine.sequence, index, index + length),
-      wanted: toMarks(attributes),
+      attributes,
     }));
   }
 
@@ -268,13 +268,13 @@ class EngineRichText extends EngineText implements RichText {
     const made = { time, replica: self, at: this.content.count(self) };
     for (const recorder of this.changes.recorders)
       recorder.addInverse((replacementOf) => {
-        for (const { elements, wanted } of before)
+        for (const { elements, attributes } of before)
           for (const range of elements) {
             const visible = (which: "replacements" | "originals"): [index: number, length: number][] =>
               visibleRanges(this.engine.sequence, range, replacementOf, which);
             // Text that an undo inserted again is not covered by the old marks, so its previous formatting is set directly.
             for (const [index, length] of visible("replacements"))
-              this.#setFormat(index, length, wanted, [name]);
+              this.#setFormat(index, length, toMarks(attributes), [name]);
             for (const [index, length] of visible("originals"))
               this.#revert(index, index + length, name, value, made);
           }

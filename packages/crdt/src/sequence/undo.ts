@@ -33,9 +33,12 @@ export interface UndoOptions {
   readonly ignores?: () => boolean;
 }
 
+/** The default of `joins` and `ignores`. */
+export const never = (): boolean => false;
+
 /** Returns the options with defaults. Throws if an option is invalid. */
 export function undoOptions(options: UndoOptions): Required<UndoOptions> {
-  const { stepsMax = 256, joins = () => false, ignores = () => false } = options;
+  const { stepsMax = 256, joins = never, ignores = never } = options;
   checkFunction("joins", joins);
   checkFunction("ignores", ignores);
   return { stepsMax: checkCount("stepsMax", stepsMax), joins, ignores };
@@ -47,8 +50,8 @@ export abstract class UndoSteps<Step> implements Undo {
   protected mode: "edit" | "undo" | "redo" = "edit";
   /** 0 if transactions are not recorded. */
   protected stepsMax = 0;
-  protected joins: () => boolean = () => false;
-  protected ignores: () => boolean = () => false;
+  protected joins: () => boolean = never;
+  protected ignores: () => boolean = never;
   protected undoable: Step[] = [];
   protected redoable: Step[] = [];
   #lastWasUndo = false;
@@ -160,6 +163,7 @@ export class UndoHistory<Content extends Joinable>
   readonly #self: number;
   readonly #stop: () => void;
   #current: Step<Content> = [];
+  /** Sorted by replica and seq. An element is replaced at most once. */
   #replacements: Replacement[] = [];
 
   constructor(
@@ -230,7 +234,8 @@ export class UndoHistory<Content extends Joinable>
       to = this.#endOfStretch(replica, seq, from, to, removed);
       const own = log.next(this.#self);
       this.#target.insertBehind(replica, seq + to - 1, removed.slice(from, to) as Content);
-      this.#replacements.push({ replica, seq: seq + from, size: to - from, own });
+      const replacement = { replica, seq: seq + from, size: to - from, own };
+      this.#replacements.splice(this.#replacementsUpTo(replica, seq + from), 0, replacement);
     }
   }
 
@@ -280,13 +285,16 @@ export class UndoHistory<Content extends Joinable>
   }
 
   #replacementOf(replica: number, seq: number): readonly [replica: number, seq: number] {
-    let replacement: readonly [number, number] = [replica, seq];
-    for (const next of this.#replacements) {
-      const offset = replacement[1] - next.seq;
-      if (next.replica === replacement[0] && offset >= 0 && offset < next.size)
-        replacement = [this.#self, next.own + offset];
+    for (;;) {
+      const next = this.#replacements[this.#replacementsUpTo(replica, seq) - 1];
+      if (next?.replica !== replica || seq >= next.seq + next.size) return [replica, seq];
+      [replica, seq] = [this.#self, next.own + seq - next.seq];
     }
-    return replacement;
+  }
+
+  #replacementsUpTo(replica: number, seq: number): number {
+    const all = this.#replacements;
+    return firstIndex(0, all.length, (at) => (all[at]!.replica - replica || all[at]!.seq - seq) > 0);
   }
 }
 
