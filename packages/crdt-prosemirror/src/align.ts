@@ -4,6 +4,7 @@ const depthMax = 32;
 /**
  * Returns pairs of indexes of equal items, in ascending order (patience diff): the common start and end match, and so does the
  * longest ascending series of items that occur once on each side. The ranges between them are aligned in the same way.
+ * Ranges of equal length without unique items are compared item by item.
  */
 export function align(old: readonly string[], next: readonly string[]): [old: number, next: number][] {
   const pairs: [number, number][] = [];
@@ -21,6 +22,8 @@ export function align(old: readonly string[], next: readonly string[]): [old: nu
       [from, newFrom] = [at + 1, newAt + 1];
     }
     if (common.length > 0) between(from, to, newFrom, newTo, depth + 1);
+    else if (to - from === newTo - newFrom)
+      for (; from < to; from++, newFrom++) if (old[from] === next[newFrom]) pairs.push([from, newFrom]);
     while (to < end) pairs.push([to++, newTo++]);
   };
   between(0, old.length, 0, next.length, 0);

@@ -25,7 +25,13 @@ export function assign(text: EditableRichText, document: Node): void {
     commonPositions(shown.leaves, leavesOf(document)),
     defaultType,
   );
-  text.transact(() => void new TextWriter(text, schema, defaultType).write(changes, shown.matches));
+  // A text caches the positions of its marks only while it has a listener.
+  const stop = text.onChange(() => {});
+  try {
+    text.transact(() => void new TextWriter(text, schema, defaultType).write(changes, shown.matches));
+  } finally {
+    stop();
+  }
 }
 
 function checkDocument(document: Node): void {
@@ -59,9 +65,7 @@ function commonPositions(old: readonly Leaf[], next: readonly Leaf[]): Match[] {
   const keyOf = ({ node }: Leaf): string => `${node.nodeSize} ${node.textContent}`;
   let [from, newFrom] = [0, 0];
   for (const [to, newTo] of [...align(old.map(keyOf), next.map(keyOf)), [old.length, next.length] as const]) {
-    // An equal number of blocks is taken as the same blocks, edited.
-    if (to - from !== newTo - newFrom) keepWords(old.slice(from, to), next.slice(newFrom, newTo));
-    else for (let at = 0; at < to - from; at++) keepWords([old[from + at]!], [next[newFrom + at]!]);
+    keepWords(old.slice(from, to), next.slice(newFrom, newTo));
     const leaf = old[to];
     if (leaf !== undefined)
       kept.push({ shown: leaf.pos, text: next[newTo]!.pos, length: leaf.node.nodeSize });

@@ -109,13 +109,13 @@ export function isWhole(block: Node): boolean {
 }
 
 export function attributesOf(marks: readonly Mark[]): Attributes {
-  return Object.fromEntries(
-    marks.map(({ type, attrs }) => {
-      const value = Object.keys(attrs).length > 0 ? attrs : true;
-      // If marks of one type may overlap, each set of attributes needs its own name.
-      return [type.excludes(type) ? type.name : `${type.name}:${digest(JSON.stringify(attrs))}`, value];
-    }),
-  );
+  const attributes: Record<string, unknown> = {};
+  for (const { type, attrs } of marks) {
+    // If marks of one type may overlap, each set of attributes needs its own name.
+    const name = type.excludes(type) ? type.name : `${type.name}:${digest(JSON.stringify(attrs))}`;
+    attributes[name] = Object.keys(attrs).length > 0 ? attrs : true;
+  }
+  return attributes;
 }
 
 /** An FNV-1a hash. It must never change, because stored mark names contain it. */

@@ -46,14 +46,8 @@ export function assignContainerIds(
   let { from, newTo } = region;
   const shift = region.oldTo - region.newTo;
   const previousSource = (index: number): BlockSource | undefined => sources[origins[index] ?? -1];
-  // Also includes the previous block if both blocks are in a container that only the schema required so far, or if the previous
-  // block has no end character yet.
-  while (
-    from > 0 &&
-    from < newTo &&
-    (isUnnamedAround(next, from, sources[from - 1]!.ids) || !sources[from - 1]!.hasEnd)
-  )
-    from--;
+  // Also includes the previous block if both blocks are in a container that only the schema required so far.
+  while (from > 0 && from < newTo && isUnnamedAround(next, from, sources[from - 1]!.ids)) from--;
   const ids: string[][] = [];
   let before: Ids = from > 0 ? sources[from - 1]!.ids : [];
   for (let index = from; index < next.length; index++) {
@@ -63,8 +57,12 @@ export function assignContainerIds(
       return findContainerId(next, index, depth, previousSource, before[depth]) ?? createId();
     });
     if (index >= newTo) {
-      const had = previousSource(index)!.ids;
-      if (own.every((id, depth) => id === had[depth] || (had[depth] ?? before[depth]) === undefined)) break;
+      const { ids: had, length } = previousSource(index)!;
+      // A container that only the schema requires stays unwritten.
+      const isRequired = (depth: number): boolean =>
+        had[depth] === undefined &&
+        (before[depth] === undefined || (length === 0 && startsContainer(leaf, next[index - 1], depth)));
+      if (own.every((id, depth) => id === had[depth] || isRequired(depth))) break;
       newTo = index + 1;
     }
     ids.push(own);

@@ -17,6 +17,7 @@ import {
 import type { Block } from "./blocks.ts";
 import { isEqual } from "./equal.ts";
 import { type Match, type Matches, mergeAdjacent } from "./matches.ts";
+import { evenRows } from "./tables.ts";
 
 /** An editor block as text. */
 export interface BlockSource {
@@ -62,6 +63,8 @@ export class DocumentReader {
   /** The visible ranges of blocks that are not completely visible. */
   readonly #parts: WeakMap<Block, Parts> = new WeakMap();
   readonly #split: WeakMap<Block, readonly Block[]> = new WeakMap();
+  /** For a default block that replaces a block that does not fit, that block. */
+  readonly #originals: WeakMap<Node, Node> = new WeakMap();
   /** Container ids by node. */
   readonly #ids: WeakMap<Node, string> = new WeakMap();
   /** For each block of the document, the block of the text that it shows. */
@@ -85,9 +88,10 @@ export class DocumentReader {
     this.#shown = [];
     const sources = leaves.map((leaf): BlockSource => {
       const ids = leaf.path.map(({ node }) => this.#ids.get(node));
-      const at = next < blocks.length ? this.#find(blocks, next, leaf.node) : next;
+      const original = this.#originals.get(leaf.node);
+      const at = this.#find(blocks, next, original ?? leaf.node);
       const block = blocks[at];
-      this.#shown.push(block);
+      this.#shown.push(original ? undefined : block);
       if (block === undefined) return { pieces: [], length: 0, hasEnd: false, isWhole: true, ids };
       // Skips the text of blocks that the document does not show.
       for (; next < at; next++) text += blocks[next]!.length;
@@ -144,10 +148,11 @@ export class DocumentReader {
   }
 
   #pieces(leaf: Leaf, block: Block, ids: BlockSource["ids"]): Pick<BlockSource, "pieces" | "isWhole"> {
-    const known = ids.length === 0 ? this.#known.get(block) : undefined;
+    const isPlain = ids.length === 0 && !this.#originals.has(leaf.node);
+    const known = isPlain ? this.#known.get(block) : undefined;
     if (known !== undefined) return known;
     const pieces = shownPieces(leaf, block, ids, this.defaultType.name);
-    if (ids.length === 0) this.#known.set(block, pieces);
+    if (isPlain) this.#known.set(block, pieces);
     return pieces;
   }
 
@@ -171,7 +176,8 @@ export class DocumentReader {
   #container(container: Container, children: readonly Node[]): readonly Node[] {
     const type = this.#typeOf(container.type);
     if (type === undefined || type.isLeaf || type.inlineContent) return children;
-    const node = this.#createNode(type, container, this.#fitContent(type, children));
+    const content = type.spec.tableRole === "table" ? evenRows(children, this.#ids) : children;
+    const node = this.#createNode(type, container, this.#fitContent(type, content));
     if (node === undefined) return children;
     this.#ids.set(node, container.id);
     return [node];
@@ -249,23 +255,32 @@ export class DocumentReader {
     }
   }
 
-  /** Makes children valid for a node type: adds required nodes, wraps children if necessary, and omits invalid children. */
+  /**
+   * Makes children valid for a node type: adds required nodes, and wraps children if necessary. If a child still does not fit,
+   * its blocks are shown without it, or its text in a default block.
+   */
   #fitContent(type: NodeType, children: readonly Node[]): Fragment {
     const content: Node[] = [];
     let match = type.contentMatch;
-    for (const child of children) {
+    const add = (child: Node): void => {
       const filler = match.matchType(child.type) ? Fragment.empty : match.fillBefore(Fragment.from(child));
-      const wrapping = filler === null ? match.findWrapping(child.type) : [];
-      if (wrapping === null) continue;
-      const whole = wrapping.reduceRight<Node | null>(
+      const wrapping = filler ? [] : (match.findWrapping(child.type) ?? match.findWrapping(this.defaultType));
+      const whole = wrapping?.reduceRight<Node | null>(
         (inner, outer) => inner && outer.createAndFill(null, inner),
         child,
       );
       const next = whole && match.matchFragment(filler ?? Fragment.empty)?.matchType(whole.type);
-      if (!next) continue;
-      content.push(...(filler?.content ?? []), whole);
-      match = next;
-    }
+      if (next) {
+        content.push(...(filler?.content ?? []), whole);
+        match = next;
+      } else if (!child.inlineContent) child.forEach(add);
+      else if (child.type !== this.defaultType && this.defaultType.validContent(child.content)) {
+        const plain = this.defaultType.create(null, child.content);
+        this.#originals.set(plain, child);
+        add(plain);
+      }
+    };
+    children.forEach(add);
     return Fragment.from([...content, ...(match.fillBefore(Fragment.empty, true)?.content ?? [])]);
   }
 }

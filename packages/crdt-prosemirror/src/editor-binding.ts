@@ -19,6 +19,9 @@ import { changesTo, keptBy } from "./user-changes.ts";
 /** Marks transactions that come from the text, so that they are not written back to it. */
 export const fromText = "coterie:text";
 
+/** Marks the repairs of prosemirror-tables. All editors make the same repair of a remote change, so none of them shares it. */
+const repairsTables = "fix-tables$";
+
 /** Maximum number of nested updates, which happen when a plugin reacts to each update with another change. */
 const roundsMax = 8;
 
@@ -182,6 +185,7 @@ export class EditorBinding {
   #isShared(transaction: Transaction, all: readonly Transaction[], changes: readonly Change[]): boolean {
     const root = transaction.getMeta("appendedTransaction") as Transaction | undefined;
     if (root === undefined) return true;
+    if (root.getMeta(fromText) && transaction.getMeta(repairsTables)) return false;
     if (root.getMeta(fromText)) return changes.every(({ edits }) => isAddition(edits, this.#defaultType));
     return !onlyMakesRoom(transaction, all.slice(all.indexOf(root), all.indexOf(transaction)));
   }

@@ -18,7 +18,11 @@ export interface Edits {
   readonly origin: number;
 }
 
-export const textOf = (pieces: readonly Piece[]): string => pieces.map(({ insert }) => insert).join("");
+export function textOf(pieces: readonly Piece[]): string {
+  let text = "";
+  for (const { insert } of pieces) text += insert;
+  return text;
+}
 
 export const isLow = (unit: number): boolean => unit >= 0xdc00 && unit < 0xe000;
 
@@ -34,6 +38,10 @@ export function editsBetween(
   to?: number,
 ): Edits {
   const [old, next] = [textOf(before), textOf(after)];
+  if (old === next) {
+    const at = Math.min(from, old.length);
+    return { origin: at, at, removed: 0, inserted: [], formats: formatsBetween(before, after, 0) };
+  }
   const lengthMax = Math.min(old.length, next.length);
   let start = 0;
   while (start < Math.min(lengthMax, from) && old.charCodeAt(start) === next.charCodeAt(start)) start++;
@@ -41,8 +49,7 @@ export function editsBetween(
   while (end < lengthMax - start && old.at(-1 - end) === next.at(-1 - end)) end++;
   if (start + end < lengthMax)
     while (start < lengthMax - end && old.charCodeAt(start) === next.charCodeAt(start)) start++;
-  if (to !== undefined && old !== next)
-    [start, end] = [Math.min(start, from), Math.min(end, old.length - to)];
+  if (to !== undefined) [start, end] = [Math.min(start, from), Math.min(end, old.length - to)];
   // Do not split surrogate pairs.
   if (isLow(old.charCodeAt(start)) || isLow(next.charCodeAt(start))) start = Math.max(0, start - 1);
   if (end > 0 && (isLow(old.charCodeAt(old.length - end)) || isLow(next.charCodeAt(next.length - end))))
@@ -91,7 +98,7 @@ function formatsBetween(before: readonly Piece[], after: readonly Piece[], start
     const [old, next] = [before[i]!, after[j]!];
     const length = Math.min(old.insert.length - usedBefore, next.insert.length - usedAfter);
     const attributes = difference(old.attributes, next.attributes);
-    if (Object.keys(attributes).length > 0) formats.push({ at, length, before: old.attributes, attributes });
+    if (attributes !== undefined) formats.push({ at, length, before: old.attributes, attributes });
     at += length;
     usedBefore += length;
     usedAfter += length;
@@ -101,10 +108,12 @@ function formatsBetween(before: readonly Piece[], after: readonly Piece[], start
   return formats;
 }
 
-function difference(before: Attributes, after: Attributes): Attributes {
-  const names = new Set([...Object.keys(before), ...Object.keys(after)]);
-  const changed = [...names].filter((name) => !isEqual(before[name], after[name]));
-  return Object.fromEntries(changed.map((name) => [name, after[name] ?? null]));
+function difference(before: Attributes, after: Attributes): Attributes | undefined {
+  let changed: Record<string, unknown> | undefined;
+  for (const name in before) if (!(name in after)) changed = { ...changed, [name]: null };
+  for (const name in after)
+    if (!isEqual(before[name], after[name])) changed = { ...changed, [name]: after[name] ?? null };
+  return changed;
 }
 
 /** Inserts pieces. All text is inserted before any of it is formatted: otherwise formatting would extend to the next piece. */

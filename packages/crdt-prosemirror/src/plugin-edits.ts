@@ -1,4 +1,5 @@
 import type { Transaction } from "prosemirror-state";
+import type { StepMap } from "prosemirror-transform";
 import { blockName } from "./block-text.ts";
 import type { Edits } from "./edits.ts";
 
@@ -9,7 +10,8 @@ import type { Edits } from "./edits.ts";
 export function onlyMakesRoom(transaction: Transaction, between: readonly Transaction[]): boolean {
   const [root] = between;
   if (root === undefined || transaction.getMeta("appendedTransaction") !== root) return false;
-  let isRoom = transaction.steps.length > 0;
+  // Steps that change marks or attributes remove nothing.
+  let isRoom = transaction.docChanged && transaction.mapping.maps.every(removesContent);
   const inserted: (readonly [from: number, to: number])[] = [];
   root.mapping.maps.forEach((map, index) => {
     const rest = root.mapping.slice(index + 1);
@@ -28,6 +30,14 @@ export function onlyMakesRoom(transaction: Transaction, between: readonly Transa
       ranges = ranges.map(([from, to]) => [map.map(from, -1), map.map(to)]);
     }
   return isRoom;
+}
+
+function removesContent(map: StepMap): boolean {
+  let removes = false;
+  map.forEach((from, to) => {
+    removes ||= from < to;
+  });
+  return removes;
 }
 
 /** Whether edits only add to the existing content. */

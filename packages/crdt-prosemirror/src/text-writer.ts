@@ -17,8 +17,6 @@ import { formattingAfter, formattingFor, isKnown, mergeBlockFormat } from "./mer
 
 /** Number of characters to read at a time when searching for a block's end. */
 const chunkSize = 1_024;
-/** One mark may span this many adjacent block ends. */
-const emptyBlocksMax = 16;
 
 type Range = readonly [from: number, to: number];
 
@@ -72,22 +70,24 @@ export class TextWriter {
     const ranges: { readonly name: string; readonly value: unknown; readonly from: number; to: number }[] =
       [];
     const lastOf = new Map<string, (typeof ranges)[number]>();
+    let letters: string | undefined;
+    const isAdjacent = (end: number, start: number): boolean => {
+      if (end === start) return true;
+      letters ??= this.#text.toString();
+      return /^\n*$/.test(letters.slice(end, start));
+    };
     for (const { start, edits } of changes)
       for (const { at, length, attributes } of edits.formats)
         for (const [from, to] of textRanges(matches, start + at, start + at + length))
           for (const [name, value] of Object.entries(attributes)) {
             const last = name === blockName || name === nodeName ? undefined : lastOf.get(name);
-            if (last && isEqual(last.value, value) && this.#hasOnlyBlockEnds(last.to, from)) last.to = to;
+            if (last && isEqual(last.value, value) && isAdjacent(last.to, from)) last.to = to;
             else {
               ranges.push({ name, value, from, to });
               lastOf.set(name, ranges.at(-1)!);
             }
           }
     for (const { name, value, from, to } of ranges) this.#text.format(from, to - from, { [name]: value });
-  }
-
-  #hasOnlyBlockEnds(from: number, to: number): boolean {
-    return from === to || (to - from <= emptyBlocksMax && /^\n*$/.test(this.#text.slice(from, to)));
   }
 
   #writePartial(change: Change, matches: Matches): Matches {
@@ -118,7 +118,7 @@ export class TextWriter {
   #replace(change: Change, matches: Matches): Matches {
     const { edits, start, isPartial } = change;
     const at = start + edits.at;
-    const place = this.#insertIndex(at, matches);
+    const place = this.#insertIndex(at, matches, edits.inserted);
     let removed: Range[] = textRanges(matches, at, at + edits.removed);
     let { inserted } = edits;
     if (isPartial) [removed, inserted] = this.#keepHidden(change, matches, place, removed);
@@ -135,12 +135,23 @@ export class TextWriter {
     return withMatch(now, { shown: at, text: place, length });
   }
 
-  /** Returns the text index for an insertion: after the preceding visible text and, at a block's start, after hidden blocks. */
-  #insertIndex(at: number, matches: Matches): number {
+  /**
+   * Returns the text index for an insertion: after the preceding visible text and, at a block's start, after hidden blocks. A
+   * new block that continues the previous block's container goes before hidden blocks of other containers.
+   */
+  #insertIndex(at: number, matches: Matches, inserted: readonly Piece[]): number {
     const text = this.#text;
     const [place, next] = [mapIndex("text", matches, at), nextTextIndex(matches, at, text.length)];
-    const isFirst = place === 0 || text.slice(place - 1, place) === blockEnd;
-    return isFirst && place < next ? place + text.slice(place, next).lastIndexOf(blockEnd) + 1 : place;
+    if (place >= next || (place > 0 && text.slice(place - 1, place) !== blockEnd)) return place;
+    const behind = place + text.slice(place, next).lastIndexOf(blockEnd) + 1;
+    const end = inserted.find(({ insert }) => insert.includes(blockEnd));
+    if (end === undefined || place === 0) return behind;
+    const own = readFormat(end.attributes, this.#defaultType).in ?? [];
+    const sharedBefore = (index: number): number => {
+      const around = readFormat(text.runs(index - 1, index)[0]!.attributes, this.#defaultType).in ?? [];
+      return own.filter(({ id }) => around.some((one) => one.id === id)).length;
+    };
+    return sharedBefore(place) > sharedBefore(behind) ? place : behind;
   }
 
   /** Inserts pieces. Text typed inside a mark that the schema does not know gets that mark too. */

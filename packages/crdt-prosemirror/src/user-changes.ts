@@ -1,10 +1,10 @@
 import type { Node } from "prosemirror-model";
 import { ReplaceAroundStep, type Transform } from "prosemirror-transform";
-import { type Leaf, leavesOf } from "./block-text.ts";
+import { type Leaf, leavesOf, type Piece } from "./block-text.ts";
 import { assignContainerIds, hasSameContainers, type Region } from "./containers.ts";
-import { type RenderedDocument, sourceOf } from "./document-reader.ts";
+import { type BlockSource, type RenderedDocument, sourceOf } from "./document-reader.ts";
 import { editsBetween, isLow, slicePieces, textOf } from "./edits.ts";
-import { type Matches, mapIndex, nextTextIndex, type Splice, survivors } from "./matches.ts";
+import { composeMatches, type Matches, mapIndex, nextTextIndex, type Splice, survivors } from "./matches.ts";
 import { shownIndexOf } from "./positions.ts";
 import type { ChangedRange } from "./remote-step.ts";
 import type { Change } from "./text-writer.ts";
@@ -54,7 +54,7 @@ export function changesTo(
   const sources = shown.sources.slice(0, region.from);
   const next = { leaves, sources };
   const changes: Change[] = [];
-  const gaps = gapsOf(kept);
+  const gaps = gapsOf(composeMatches(storedPositions(shown), kept));
   let [start, gap] = [sources.reduce((at, { length }) => at + length, 0), 0];
   for (const group of within(groups, region)) {
     const { oldFrom, oldTo, newFrom, newTo } = group;
@@ -71,10 +71,11 @@ export function changesTo(
       if (oldFrom < oldTo && newFrom < newTo) {
         const [from, to] = [shown.leaves[oldFrom]!.pos, endOf(shown.leaves[oldTo - 1]!)];
         while (gap < gaps.length && gaps[gap]!.to < from) gap++;
-        for (let at = gap; at < gaps.length && gaps[at]!.from < to; at++) {
+        for (let at = gap, block = newFrom; at < gaps.length && gaps[at]!.from < to; at++) {
           const one = gaps[at]!;
-          const block = leaves.slice(newFrom, newTo).find((leaf) => one.newTo < endOf(leaf));
-          const isTypedOver = one.from < one.to && one.to < to && (block?.pos ?? Infinity) < one.newFrom;
+          while (block < newTo - 1 && endOf(leaves[block]!) <= one.newTo) block++;
+          const isInBlock = leaves[block]!.pos < one.newFrom && one.newTo < endOf(leaves[block]!);
+          const isTypedOver = one.from < one.to && one.to < to && isInBlock;
           cuts.push({
             old: shownIndexOf(shown, one.from, oldFrom),
             next: shownIndexOf(next, one.newFrom, newFrom),
@@ -84,14 +85,16 @@ export function changesTo(
       }
       const isPartial =
         hasHiddenContent(shown, group, start, start + length) || made.some(({ isWhole }) => !isWhole);
-      const [before, after] = [old, made].map((all) => all.flatMap(({ pieces }) => pieces));
-      for (const change of changesWithin({ start, old: before!, isPartial }, after!, cuts))
+      for (const change of changesWithin({ start, old: piecesOf(old), isPartial }, piecesOf(made), cuts))
         changes.push(change);
     }
     start += length;
   }
   return { leaves, sources: sources.concat(shown.sources.slice(region.oldTo)), changes };
 }
+
+const piecesOf = (sources: readonly BlockSource[]): readonly Piece[] =>
+  sources.length === 1 ? sources[0]!.pieces : sources.flatMap(({ pieces }) => pieces);
 
 const endOf = ({ node, pos }: Leaf): number => pos + node.nodeSize;
 
@@ -123,18 +126,21 @@ function pairBlocks(
     while (at < next.length - 1 && endOf(next[at]!) <= now) at++;
     return now;
   };
+  /** Whether a block needs its end character when its neighbors change. An empty block alone in a container does not. */
+  const lacksEnd = (index: number): boolean =>
+    sources[index]?.hasEnd === false &&
+    (sources[index].length > 0 || old[index]!.path.at(-1)?.node.childCount !== 1);
   for (let index = 0; index < old.length; index++) {
     const leaf = old[index]!;
-    // A block without an end character stays in the group of the next block, so it gets its end when that block changes.
     if (follow(leaf.pos) === next[at]?.pos) {
-      if (sources[index - 1]?.hasEnd !== false) endGroup(index, at);
+      if (!lacksEnd(index - 1) && !lacksEnd(index)) endGroup(index, at);
       origins[at] ??= index;
       isPaired[index] = 1;
     }
     if (follow(endOf(leaf) - 1) === endOf(next[at] ?? leaf) - 1 && at < next.length) {
       origins[at] ??= index;
       isPaired[index] = 1;
-      if (sources[index]!.hasEnd) endGroup(index + 1, at + 1);
+      if (!lacksEnd(index)) endGroup(index + 1, at + 1);
     }
   }
   endGroup(old.length, next.length);
@@ -161,6 +167,15 @@ function within(groups: readonly Group[], { from, oldTo, newTo }: Region): Group
       oldTo: Math.min(group.oldTo, oldTo),
       newTo: Math.min(group.newTo, newTo),
     }));
+}
+
+/** Leaves out the ends of blocks that have no end character yet. Adding that character is a replacement of its own. */
+function storedPositions({ document, leaves, sources }: RenderedDocument): Matches {
+  const open = leaves.filter((_, index) => !sources[index]!.hasEnd);
+  return survivors(
+    document.content.size,
+    open.map((leaf): Splice => [endOf(leaf) - 1, 1, 1]),
+  );
 }
 
 /** Returns the replaced ranges of the old document. The last range is open. */
@@ -198,8 +213,10 @@ interface Cut {
 /** Returns one change for each replacement in a group, so that the characters between replacements stay in the text. */
 function changesWithin(whole: Omit<Change, "edits">, next: Change["old"], cuts: readonly Cut[]): Change[] {
   const { start, old, isPartial } = whole;
+  const [first, ...rest] = cuts;
+  if (rest.length === 0 || first === undefined)
+    return [{ ...whole, edits: editsBetween(old, next, first?.old ?? Infinity, first?.to) }];
   const [before, after] = [textOf(old), textOf(next)];
-  const [first = { old: before.length, next: after.length }, ...rest] = cuts;
   const later = rest.filter(
     (cut) => !isLow(before.charCodeAt(cut.old)) && !isLow(after.charCodeAt(cut.next)),
   );

@@ -4,6 +4,10 @@ import test from "ava";
 import type { Node } from "prosemirror-model";
 import { documentOf, marksFor, redo, undo } from "../src/index.ts";
 import { commands, Editor, schema } from "./editor.ts";
+import "./carets.cases.ts";
+import "./random.cases.ts";
+import "./tables.cases.ts";
+import "./undo.cases.ts";
 
 const marks = marksFor(schema);
 

@@ -1,0 +1,130 @@
+import { createDocument, schema as shapes } from "@coterie/crdt";
+import test from "ava";
+import { EditorState, Plugin } from "prosemirror-state";
+import { marksFor, redo, redoDepth, replicated, textIn, undo, undoDepth } from "../src/index.ts";
+import { commands, Editor, schema } from "./editor.ts";
+import { after, caretIn, linesIn, team } from "./team.ts";
+
+const rebuilds: Record<string, (editor: Editor, plugin: Plugin) => void> = {
+  "a plugin is added together with an edit"(editor) {
+    const { state } = editor;
+    const plugins = [...state.plugins, new Plugin({})];
+    editor.updateState(state.apply(state.tr.insertText("!")).reconfigure({ plugins }));
+  },
+  "the state is created again"(editor, plugin) {
+    editor.updateState(EditorState.create({ schema, plugins: [plugin] }));
+  },
+};
+
+for (const [name, rebuild] of Object.entries(rebuilds))
+  test(`the undo history survives when ${name}`, async (t) => {
+    const { ann, texts } = await team(["one"]);
+    ann.type(" two");
+    rebuild(ann, replicated(texts[0]!));
+    await Promise.resolve();
+    t.is(`${linesIn(ann)}\n`, texts[0]!.toString());
+    t.regex(linesIn(ann), name.includes("edit") ? /^one two!$/ : /^one two$/);
+    t.true(ann.run(undo));
+    t.is(linesIn(ann), "one");
+  });
+
+test("a new view of the same text continues the history, unless the program edited in between", async (t) => {
+  const { ann, texts } = await team(["one"]);
+  const reopen = async (editor: Editor, between: () => void): Promise<Editor> => {
+    editor.close();
+    await Promise.resolve();
+    between();
+    const next = new Editor(texts[0]!);
+    await Promise.resolve();
+    return next;
+  };
+  ann.type(" two");
+  const second = await reopen(ann, () => {});
+  t.is(undoDepth(second.state), 1);
+  const third = await reopen(second, () => texts[0]!.insert(0, "by a program "));
+  t.false(third.run(undo));
+});
+
+test("changes outside the history are shared, are not undone, and keep the redo", async (t) => {
+  const { ann, bob, meet } = await team(["one"]);
+  const stamp = (): void => ann.dispatch(ann.state.tr.insertText("#", 1).setMeta("addToHistory", false));
+  ann.type("a");
+  stamp();
+  ann.type("b");
+  ann.run(undo);
+  stamp();
+  meet();
+  t.is(linesIn(bob), "##one");
+  t.deepEqual([undoDepth(ann.state), redoDepth(ann.state)], [0, 1]);
+  ann.run(redo);
+  t.is(caretIn(ann), "##oneab|");
+});
+
+test("a plugin's appended transaction is undone with the edit that caused it", async (t) => {
+  const closing = new Plugin({
+    appendTransaction: ([root], _, { tr, doc }) =>
+      !root!.getMeta("coterie:text") && doc.childCount === 1 ? tr.insert(0, schema.node("paragraph")) : null,
+  });
+  const { ann } = await team(["one"], [closing]);
+  for (const letter of "abc") ann.type(letter);
+  t.is(linesIn(ann), "/oneabc");
+  ann.run(undo);
+  t.is(linesIn(ann), "one");
+  t.false(undo(ann.state));
+});
+
+test("undo restores the selection, also after changes by others", async (t) => {
+  const { ann, bob, meet } = await team(["alpha", "beta"]);
+  for (const edit of [() => ann.type("x"), () => ann.run(commands.bold!), () => ann.run(commands.quote!)]) {
+    ann.select(after(ann, "al"), after(ann, "alph"));
+    edit();
+    ann.select(after(ann, "beta"));
+    bob.dispatch(bob.state.tr.insert(0, schema.node("horizontal_rule")));
+    meet();
+    ann.run(undo);
+    t.is(caretIn(ann), "al[ph]a");
+  }
+});
+
+test("a toolbar sees the depth at once, and needs no view", async (t) => {
+  const depths: number[] = [];
+  const toolbar = new Plugin({ view: () => ({ update: ({ state }) => void depths.push(undoDepth(state)) }) });
+  const { ann } = await team(["one"]);
+  ann.updateState(ann.state.reconfigure({ plugins: [toolbar, ...ann.state.plugins] }));
+  ann.type("!");
+  t.true(undo(ann.state, ann.dispatch));
+  t.deepEqual(depths, [1, 0]);
+});
+
+test("the browser's own undo and redo events use the history", async (t) => {
+  const { ann } = await team(["one"]);
+  const [plugin] = ann.state.plugins;
+  const send = (inputType: string): boolean => {
+    const event = Object.assign(new Event("beforeinput", { cancelable: true }), { inputType });
+    plugin!.props.handleDOMEvents!.beforeinput!.call(plugin!, ann.view, event as InputEvent);
+    return event.defaultPrevented;
+  };
+  ann.type("!");
+  t.deepEqual([send("historyUndo"), linesIn(ann)], [true, "one"]);
+  t.deepEqual([send("historyRedo"), linesIn(ann)], [true, "one!"]);
+  t.false(send("insertText"));
+});
+
+test("a document's button and its editor share one history", async (t) => {
+  const shape = { title: shapes.text(), body: shapes.richText(marksFor(schema)) };
+  const document = createDocument(shapes.map(shape), { replica: "ann" });
+  const editor = new Editor(textIn(document, document.root.body));
+  await Promise.resolve();
+  const button = document.trackUndo();
+  editor.dispatch(editor.state.tr.insertText("# ").setMeta("addToHistory", false));
+  for (const letter of "word") editor.type(letter);
+  document.root.title.insert(0, "title");
+  editor.type("!");
+  t.is(undoDepth(editor.state), 3);
+  const states = [() => button.undo(), () => editor.run(undo), () => button.undo()].map((press) => {
+    press();
+    return `${document.root.title}/${linesIn(editor)}`;
+  });
+  t.deepEqual(states, ["title/# word", "/# word", "/# "]);
+  t.false(editor.run(undo));
+});
