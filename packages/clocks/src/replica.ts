@@ -19,7 +19,7 @@ export interface Dot {
 export const replicaIdBytesMax = 255;
 
 /** Maximum number of replicas in a vector, context or matrix. */
-export const replicasMax = 65_536;
+export const replicasMax = 8_388_608;
 
 const utf8 = new TextEncoder();
 

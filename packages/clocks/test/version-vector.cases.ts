@@ -1,6 +1,7 @@
 import test from "ava";
 import fc from "fast-check";
 import { compare, type Ordering, type VersionVector, versionVector } from "../src/index.ts";
+import { Roster } from "../src/vector/roster.ts";
 import { counter, dots, id, ids, type Model, model } from "./arbitraries.ts";
 
 const vector = model.map((of) => versionVector(dots(of)));
@@ -192,7 +193,8 @@ test("values returned by a vector cannot be used to change it", (t) => {
   t.is(vector.get("a"), 1);
 });
 
-test("the number of replicas in a vector is limited", (t) => {
+test("the number of replicas in a vector is limited, but exceeds the visitors of many years", (t) => {
   const many = Array.from({ length: 65_537 }, (_, i) => ({ id: `r${i}`, counter: 1 }));
-  t.throws(() => versionVector(many), { code: "CLOCKS_TOO_LARGE" });
+  t.is(versionVector(many).size, 65_537);
+  t.throws(() => new Roster(new Array(8_388_609)), { code: "CLOCKS_TOO_LARGE" });
 });

@@ -16,6 +16,7 @@ import "./forgetting-parts.cases.ts";
 import "./late-updates.cases.ts";
 import "./laws.cases.ts";
 import "./list.cases.ts";
+import "./many-writers.cases.ts";
 import "./meaning.cases.ts";
 import "./mixed-updates.cases.ts";
 import "./movable-list.cases.ts";

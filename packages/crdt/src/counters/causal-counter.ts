@@ -4,7 +4,7 @@ import { type Causal, type CausalType, causal, replace } from "../kernel/causal.
 import { INTEGER_MAX, integer } from "../kernel/codec.ts";
 import { nextDot } from "../kernel/context.ts";
 import { type DotFun, dotFun } from "../kernel/dot-fun.ts";
-import { compareDots } from "../kernel/dots.ts";
+import { placeOf } from "../kernel/dots.ts";
 
 export interface CausalCounterType extends CausalType<DotFun<number>> {
   /** Adds an integer, positive or negative; returns the delta. */
@@ -28,7 +28,10 @@ export const causalCounter: CausalCounterType = {
   dots,
   add(state, replica, by) {
     const { store } = state;
-    const own = store.length === 0 ? store : store.filter(({ id }) => id === replica);
+    const first = placeOf(store, { id: replica, counter: 0 });
+    let end = first;
+    while (end < store.length && store[end]!.id === replica) end++;
+    const own = store.slice(first, end);
     const value = own.reduce((total, entry) => total + entry.value, by);
     if (!Number.isSafeInteger(by) || Math.abs(value) > INTEGER_MAX)
       throw new InvalidArgumentError(
@@ -37,8 +40,7 @@ export const causalCounter: CausalCounterType = {
     const { id, counter } = nextDot(state.context, replica);
     const share = [{ id, counter, value }];
     if (store.length === 0) return replace(state, share, share);
-    const others = store.filter(({ id }) => id !== replica);
-    return replace(state, [...others, ...share].sort(compareDots), [...share, ...own], share);
+    return replace(state, store.toSpliced(first, own.length, share[0]!), [...share, ...own], share);
   },
   reset: (state) => replace(state, [], state.store),
   value: (state) => state.store.reduce((total, { value }) => total + value, 0),

@@ -1,4 +1,5 @@
 import { HistoryForgottenError } from "../errors.ts";
+import { REPLICAS_MAX } from "../sequence/options.ts";
 import { findReplica, type MissingCause, nameOfDigest } from "../sequence/replicas.ts";
 import type { Contents } from "./contents.ts";
 import { DocumentState } from "./document-state.ts";
@@ -10,7 +11,7 @@ import { decodeLong } from "./lengths.ts";
 import { decodeShort, isShort, type UnknownReplica, writerOf } from "./short-format.ts";
 import { isStored, missingChangesIn, readStored } from "./stored-document.ts";
 import { type Section, type Update, withoutRuns } from "./update-format.ts";
-import { BASE, REPLICAS_MAX } from "./version.ts";
+import { BASE } from "./version.ts";
 
 /**
  * Applies an update completely or not at all. Returns the number of new operations, or -1 if the update is buffered because

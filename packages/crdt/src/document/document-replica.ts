@@ -7,7 +7,7 @@ import { assign, type ValuePath } from "./assign/plan.ts";
 import { encodeDocument } from "./document-format.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
-import { ownUpdate, updateSince } from "./exchange.ts";
+import { ownUpdate, updateFrom, updateSince } from "./exchange.ts";
 import { beginEpoch } from "./forgetting/new-epoch.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
 import type { DocumentEncodeOptions } from "./options.ts";
@@ -16,21 +16,18 @@ import { applyWaiting, openState, receiveUpdate } from "./receive-update.ts";
 import type { Schema } from "./schema.ts";
 import { DOCUMENT } from "./stored-document.ts";
 import { UPDATE } from "./update-format.ts";
-import {
-  checkDocumentVersion,
-  type DocumentVersion,
-  isLengthsNeeded,
-  joinOf,
-  needsLengths,
-} from "./version.ts";
+import { checkDocumentVersion, type DocumentVersion, isLengthsNeeded, needsLengths } from "./version.ts";
 import { viewOf } from "./views.ts";
 
 export class DocumentReplica {
   readonly replica: string;
   readonly root: unknown;
   readonly #state: DocumentState;
-  /** The version before the first remote operations that arrived while `takeUpdate` still had to return local ones. */
-  #beforeRemote: ReadonlyMap<string, number> | undefined;
+  /**
+   * Set when the first remote update arrives while `takeUpdate` still has to return local operations: the number of local
+   * operations at that time, and what they may depend on.
+   */
+  #beforeRemote: { readonly own: number; readonly causes: Map<string, number> } | undefined;
 
   /** Creates an empty document, or decodes one from `bytes`. */
   constructor(schema: Schema, options: OpenOptions, bytes?: Uint8Array) {
@@ -80,20 +77,33 @@ export class DocumentReplica {
   takeUpdate(): Uint8Array | undefined {
     this.#assertClosed();
     const state = this.#state;
-    const { replica, history, epoch, taken: from, reported } = state;
+    const { replica, history, epoch, taken: from, raw } = state;
     const next = history.next(replica);
     if (next === from) return undefined;
-    const seen = joinOf(epoch.base, this.#beforeRemote ?? history.version());
-    const isBetween = this.#beforeRemote !== undefined && seen.get(replica) !== next;
+    const { own, causes } = this.#beforeRemote ?? this.#takeCauses();
     this.#beforeRemote = undefined;
     state.taken = next;
-    state.reported = isBetween ? history.version() : seen;
+    if (own === next) {
+      if (raw?.lacksOwnDeltas(from)) return raw.encode(UPDATE);
+      return ownUpdate(state, replica, from, causes, state.options.shortUpdates ? state.known : undefined);
+    }
     // The remote operations may depend on the first of these local operations, and the last local operation may depend on the
     // remote ones. In separate updates, each side would wait for the other, so the update includes both.
-    if (isBetween) return this.updateSince({ ...this.version(), seen: seen.set(replica, from) });
-    if (state.raw?.lacksOwnDeltas(from)) return state.raw.encode(UPDATE);
-    const causes = new Map([...seen].filter(([id, count]) => id !== replica && reported.get(id) !== count));
-    return ownUpdate(state, replica, from, causes, state.options.shortUpdates ? state.known : undefined);
+    const firsts = history.changed(epoch.base).set(replica, from);
+    if (raw === undefined) return updateFrom(state, firsts, causes);
+    return this.updateSince({ ...this.version(), seen: new Map([...history.version(), ...firsts]) });
+  }
+
+  /**
+   * The operations by other replicas since the last call. An update need not list earlier ones: its receivers have the writer's
+   * earlier operations and the start of the epoch, and so everything on which these depend.
+   */
+  #takeCauses(): { own: number; causes: Map<string, number> } {
+    const { replica, history, epoch } = this.#state;
+    const causes = new Map<string, number>();
+    for (const id of history.changed(epoch.base).keys()) if (id !== replica) causes.set(id, history.next(id));
+    history.resetChanged();
+    return { own: history.next(replica), causes };
   }
 
   updateSince(version: DocumentVersion): Uint8Array {
@@ -115,7 +125,7 @@ export class DocumentReplica {
     const state = this.#state;
     const { history, replica, taken, pending, events } = state;
     if (this.#beforeRemote === undefined && history.next(replica) > taken)
-      this.#beforeRemote = history.version();
+      this.#beforeRemote = this.#takeCauses();
     const applied = receiveUpdate(state, bytes);
     const held = applied < 0 ? 1 : 0;
     let total = Math.max(0, applied);

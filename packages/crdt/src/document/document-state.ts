@@ -1,6 +1,6 @@
 import type { Compression } from "../sequence/body.ts";
 import { Pending } from "../sequence/pending.ts";
-import { Replicas } from "../sequence/replicas.ts";
+import type { Replicas } from "../sequence/replicas.ts";
 import { Contents } from "./contents.ts";
 import { decodeInto } from "./document-format.ts";
 import { type Epoch, FIRST_EPOCH } from "./epoch.ts";
@@ -38,9 +38,6 @@ export class DocumentState implements Replica {
   awaitsLengths = false;
   /** The number of local operations that `takeUpdate` has returned. */
   taken = 0;
-  /** The operations by other replicas that were known at the last `takeUpdate`. */
-  reported: ReadonlyMap<string, number> = new Map();
-  readonly #replicas = new Replicas(Number.POSITIVE_INFINITY);
 
   /** Creates an empty document. `skipsUnknown` allows loading bytes with parts that the schema lacks. */
   constructor(schema: Schema, options: OpenOptions, skipsUnknown = false) {
@@ -73,8 +70,7 @@ export class DocumentState implements Replica {
 
   /** All replicas that have written to the document, for looking up digests. */
   get known(): Replicas {
-    for (const replica of this.history.replicas()) this.#replicas.intern(replica);
-    return this.#replicas;
+    return this.history.known;
   }
 
   /** Loads a stored document. If this throws, discard the state. */

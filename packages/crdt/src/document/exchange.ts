@@ -91,20 +91,32 @@ export function missingAt(source: Source, version: DocumentVersion): Update<Uint
     throw new HistoryForgottenError("The replica lacks discarded history.");
   if (version.epoch === epoch.number && version.mark !== epoch.mark)
     throw new HistoryForgottenError("The replica discarded history at another version.");
-  const sections: Section[] = [];
-  for (const id of [...history.replicas()].sort()) {
-    const from = version.seen.get(id) ?? 0;
-    const runs = history.since(id, from);
-    if (runs.length > 0) sections.push({ replica: id, from, runs });
+  const firsts = new Map<string, number>();
+  // The update may depend on any operation that both replicas know. The receiver checks the start of the epoch separately.
+  const causes = new Map<string, number>();
+  for (const id of history.replicas()) {
+    const [seen, next] = [version.seen.get(id) ?? 0, history.next(id)];
+    if (seen < next) firsts.set(id, seen);
+    if (seen > 0 && Math.min(seen, next) !== epoch.base.get(id)) causes.set(id, Math.min(seen, next));
   }
+  return { ...operationsFrom(source, firsts, causes), withBase };
+}
+
+/** Encodes the operations of some replicas, each from the given number on. */
+export function updateFrom(replica: Replica, firsts: Version, causes: Version): Uint8Array {
+  return encodeUpdate(operationsFrom(asSource(replica), firsts, causes));
+}
+
+function operationsFrom(source: Source, firsts: Version, causes: Version): Update<Uint8Array> {
+  const { history, epoch } = source;
+  const sections = [...firsts.keys()].sort().map((replica) => {
+    const from = firsts.get(replica)!;
+    return { replica, from, runs: history.since(replica, from) };
+  });
   const parts = new Map<string, Uint8Array>();
-  for (const [key, firsts] of history.firstSeqs(version.seen)) {
-    const engine = source.engineAt(key);
-    parts.set(key, engine.updateSince(new Map([...engine.version(), ...firsts])));
-  }
-  // The update may depend on any operation that both replicas know.
-  const causes = new Map([...version.seen].map(([id, count]) => [id, Math.min(count, history.next(id))]));
-  return withLattices(source, { epoch, withBase, causes, parts, sections });
+  for (const [key, seqs] of history.firstSeqs(firsts, firsts.keys()))
+    parts.set(key, source.engineAt(key).updateFrom(seqs));
+  return withLattices(source, { epoch, withBase: false, causes, parts, sections });
 }
 
 /** Adds the whole lattice state if deltas in the update were discarded. */

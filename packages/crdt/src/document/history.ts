@@ -1,4 +1,5 @@
 import { firstIndex, getOrCreate } from "../collections.ts";
+import { Replicas } from "../sequence/replicas.ts";
 import type { Version } from "../sequence/version.ts";
 import type { Change } from "./change.ts";
 
@@ -28,12 +29,18 @@ export interface Base {
 export class History {
   readonly #bytesMax: number;
   readonly #runs = new Map<string, Run[]>();
-  readonly #nexts = new Map<string, number>();
-  #young: Run[] = [];
-  #old: Run[] = [];
+  #nexts: Map<string, number>;
+  #size: number;
+  #known: Replicas | undefined;
+  /** For each replica with operations since the last `resetChanged`, its number of operations at that time. */
+  #changed: Map<string, number> | undefined;
+  /** The changes with deltas, by replica. */
+  #young: Map<string, Run[]> | undefined;
+  #old: Map<string, Run[]> | undefined;
   #youngBytes = 0;
   /** The last change. Its size has not been counted yet. */
   #newest: Run | undefined;
+  #newestWriter = "";
   /** The start of the history; undefined if earlier versions are not kept. */
   base: Base | undefined;
   /** Called before deltas are discarded. */
@@ -42,7 +49,8 @@ export class History {
   constructor(bytesMax: number, nexts: Version = new Map(), base?: Base) {
     this.base = base;
     this.#bytesMax = bytesMax;
-    for (const [replica, next] of nexts) this.#nexts.set(replica, next);
+    this.#nexts = new Map(nexts);
+    this.#size = sizeOf(nexts);
   }
 
   next(replica: string): number {
@@ -50,16 +58,50 @@ export class History {
   }
 
   version(): Map<string, number> {
-    return new Map([...this.#nexts].sort(([a], [b]) => (a < b ? -1 : 1)));
+    let last = "";
+    for (const replica of this.#nexts.keys()) {
+      if (replica < last) {
+        // Keeps the order, so that the next call need not sort.
+        this.#nexts = new Map([...this.#nexts].sort((a, b) => (a[0] < b[0] ? -1 : 1)));
+        break;
+      }
+      last = replica;
+    }
+    return new Map(this.#nexts);
+  }
+
+  /** All writers, for looking up digests. */
+  get known(): Replicas {
+    if (this.#known === undefined) {
+      this.#known = new Replicas(Number.POSITIVE_INFINITY);
+      for (const replica of this.#nexts.keys()) this.#known.intern(replica);
+    }
+    return this.#known;
+  }
+
+  /**
+   * The replicas with operations since the last `resetChanged`, each with its earlier number of operations. Before the first
+   * reset, these are the replicas with operations after `start`.
+   */
+  changed(start: Version): Map<string, number> {
+    if (this.#changed === undefined) {
+      this.#changed = new Map();
+      for (const replica of this.#runs.keys()) this.#changed.set(replica, start.get(replica) ?? 0);
+    }
+    return this.#changed;
+  }
+
+  resetChanged(): void {
+    this.#changed = new Map();
   }
 
   get writers(): number {
     return this.#nexts.size;
   }
 
-  /** The number of operations ever seen. O(replicas). */
+  /** The number of operations ever seen. */
   get size(): number {
-    return sizeOf(this.#nexts);
+    return this.#size;
   }
 
   replicas(): Iterable<string> {
@@ -77,7 +119,7 @@ export class History {
     const last = runs[runs.length - 1];
     if (last !== undefined && last.seq + last.size === seq && last.part === part) last.size += size;
     else runs.push({ from: this.next(replica), size, part, seq, delta: undefined });
-    this.#nexts.set(replica, this.next(replica) + size);
+    this.#advance(replica, size);
   }
 
   /** Appends a replica's next lattice changes: one change with its delta, or several changes whose deltas were discarded. */
@@ -88,8 +130,18 @@ export class History {
     const joins = delta === undefined && last !== undefined && isDiscarded(last);
     if (joins) last.size += size;
     else runs.push({ from: this.next(replica), size, part: undefined, seq: 0, delta });
-    this.#nexts.set(replica, this.next(replica) + size);
-    if (delta !== undefined) this.#newest = runs[runs.length - 1]!;
+    this.#advance(replica, size);
+    if (delta === undefined) return;
+    this.#newest = runs[runs.length - 1]!;
+    this.#newestWriter = replica;
+  }
+
+  #advance(replica: string, size: number): void {
+    const next = this.next(replica);
+    if (next === 0) this.#known?.intern(replica);
+    if (this.#changed?.has(replica) === false) this.#changed.set(replica, next);
+    this.#nexts.set(replica, next + size);
+    this.#size += size;
   }
 
   /** A replica's runs with operations in `[from, to)`. The first run is trimmed to start at `from`. O(log n + result). */
@@ -104,9 +156,12 @@ export class History {
   }
 
   /** For each text or list with operations after a version: the first of these operations, by replica. */
-  firstSeqs(version: Version): Map<string, Map<string, number>> {
+  firstSeqs(
+    version: Version,
+    replicas: Iterable<string> = this.#runs.keys(),
+  ): Map<string, Map<string, number>> {
     const parts = new Map<string, Map<string, number>>();
-    for (const replica of this.#nexts.keys()) {
+    for (const replica of replicas) {
       for (const { part, seq } of this.since(replica, version.get(replica) ?? 0)) {
         if (part === undefined) continue;
         const firsts = getOrCreate(parts, part, () => new Map());
@@ -132,7 +187,7 @@ export class History {
   restart(lattices: Uint8Array | undefined): void {
     this.beforeDiscard?.();
     this.base &&= { seen: this.version(), lattices };
-    [this.#young, this.#old, this.#youngBytes, this.#newest] = [[], [], 0, undefined];
+    [this.#young, this.#old, this.#youngBytes, this.#newest] = [undefined, undefined, 0, undefined];
     for (const [replica, runs] of this.#runs) {
       for (const run of runs) run.delta = undefined;
       this.#runs.set(replica, joined(runs));
@@ -151,15 +206,18 @@ export class History {
     const run = this.#newest;
     if (run === undefined) return;
     this.#newest = undefined;
-    this.#young.push(run);
+    this.#young ??= new Map();
+    getOrCreate(this.#young, this.#newestWriter, () => []).push(run);
     this.#youngBytes += run.delta!.sizeWithin(this.#bytesMax);
     if (2 * this.#youngBytes <= this.#bytesMax) return;
     this.beforeDiscard?.();
-    for (const old of this.#old) old.delta = undefined;
+    for (const [replica, runs] of this.#old ?? []) {
+      for (const old of runs) old.delta = undefined;
+      this.#runs.set(replica, joined(this.#runs.get(replica)!));
+    }
     this.#old = this.#young;
-    this.#young = [];
+    this.#young = undefined;
     this.#youngBytes = 0;
-    for (const [replica, runs] of this.#runs) this.#runs.set(replica, joined(runs));
   }
 }
 

@@ -3,7 +3,6 @@ import {
   type Dot,
   encodeCausalContext,
   type MutableCausalContext,
-  mutableCausalContext,
   type ReadonlyCausalContext,
 } from "@coterie/clocks";
 import type { Reader } from "../bytes/reader.ts";
@@ -15,6 +14,7 @@ import { readDot } from "../kernel/dots.ts";
 import { Entry, visit, visitInOrder } from "./entry.ts";
 import { KeyLookup, UnknownPartError } from "./key-lookup.ts";
 import type { Shape } from "./shape.ts";
+import { SharedContext } from "./shared-context.ts";
 
 /** Maximum number of events that are compared one by one. */
 const FEW = 8;
@@ -38,7 +38,7 @@ export interface ForeignLattices {
 export class Lattices {
   /** The root of the document. */
   readonly top: Entry;
-  readonly #context: MutableCausalContext = mutableCausalContext();
+  readonly #context: MutableCausalContext = new SharedContext();
   /** Whether to skip parts that the schema lacks, if their lengths are known. */
   skipsUnknown = false;
 

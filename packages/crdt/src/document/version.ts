@@ -2,14 +2,14 @@ import { checkVersion, describe } from "../arguments.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, InvalidArgumentError, InvalidUpdateError } from "../errors.ts";
+import { REPLICAS_MAX } from "../sequence/options.ts";
 import { checkReplicaId } from "../sequence/replicas.ts";
 import { type Version, writeVersion } from "../sequence/version.ts";
 
 /** The id that owns the content kept when history was discarded. In an ApplyReport, it means that an epoch is missing. */
 export const BASE = "~";
 
-/** The maximum number of replicas in a version, and the maximum size of an id in bytes. Version vectors have these limits. */
-export const REPLICAS_MAX = 65_536;
+/** The maximum size of an id in bytes. Version vectors have this limit, and also that of REPLICAS_MAX. */
 const REPLICA_ID_BYTES_MAX = 255;
 const utf8 = new TextEncoder();
 

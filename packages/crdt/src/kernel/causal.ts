@@ -210,12 +210,24 @@ export class Delta<Store> implements Causal<Store> {
   }
 
   get context(): MutableCausalContext {
-    if (this.#context === undefined) {
-      this.#context = mutableCausalContext();
-      for (const { id, counter } of this.#events) this.#context.add(id, counter);
-    }
+    this.#context ??= contextWith(this.#events);
     return this.#context;
   }
+}
+
+function contextWith(events: readonly Dot[]): MutableCausalContext {
+  if (events.length <= 64) {
+    const context = mutableCausalContext();
+    for (const { id, counter } of events) context.add(id, counter);
+    return context;
+  }
+  // Adding dots one by one would copy all ids for each new replica.
+  const sets: Record<string, number[]> = Object.create(null);
+  for (const { id, counter } of events) {
+    sets[id] ??= [];
+    sets[id].push(counter, counter);
+  }
+  return mutableCausalContext(sets);
 }
 
 /** The events of a delta, without creating a context. */

@@ -1,6 +1,7 @@
 import type { Dot, ReadonlyCausalContext } from "@coterie/clocks";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
+import { firstIndex } from "../collections.ts";
 import { CorruptBytesError } from "../errors.ts";
 import type { DotStore } from "./causal.ts";
 
@@ -83,7 +84,7 @@ export function joinDots<Entry extends Dot>(
   if (store.length === 1 && other.length === 1 && isSame(store[0]!, other[0]!)) return store;
   if (store.length === 0 && isNew(other, context)) return other;
   if (other.length === 0 && isNew(store, otherContext)) return store;
-  const kept = store.filter((dot) => includes(other, dot) || !otherContext.has(dot.id, dot.counter));
+  const kept = store.filter((dot) => hasDot(other, dot) || !otherContext.has(dot.id, dot.counter));
   const fresh = other.filter(({ id, counter }) => !context.has(id, counter));
   if (fresh.length === 0) return kept.length === store.length ? store : kept;
   return [...kept, ...fresh].sort(compareDots);
@@ -96,9 +97,33 @@ export function joinFew<Entry extends Dot>(
   other: readonly Entry[],
   events: readonly Dot[],
 ): readonly Entry[] {
-  const kept = store.filter((dot) => !includes(events, dot) || includes(other, dot));
   const fresh = other.filter(({ id, counter }) => !context.has(id, counter));
+  if (store.length > SCAN_MAX) {
+    const joined = store.slice();
+    for (const event of events) {
+      const at = placeOf(joined, event);
+      if (at < joined.length && isSame(joined[at]!, event) && !includes(other, event)) joined.splice(at, 1);
+    }
+    for (const dot of fresh) joined.splice(placeOf(joined, dot), 0, dot);
+    return joined;
+  }
+  const kept = store.filter((dot) => !includes(events, dot) || includes(other, dot));
   return kept.length === 0 ? fresh : [...kept, ...fresh].sort(compareDots);
+}
+
+/** Larger stores are searched instead of scanned. A counter has a dot for each replica that ever added to it. */
+const SCAN_MAX = 32;
+
+/** The index of a dot in a sorted store, or the index at which it belongs. */
+export function placeOf(store: readonly Dot[], dot: Dot): number {
+  return firstIndex(0, store.length, (at) => compareDots(store[at]!, dot) >= 0);
+}
+
+/** Like `includes`, for a sorted store. */
+function hasDot(store: readonly Dot[], wanted: Dot): boolean {
+  if (store.length <= SCAN_MAX) return includes(store, wanted);
+  const found = store[placeOf(store, wanted)];
+  return found !== undefined && isSame(found, wanted);
 }
 
 function includes(dots: readonly Dot[], wanted: Dot): boolean {

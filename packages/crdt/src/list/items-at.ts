@@ -2,7 +2,7 @@ import { type Step, Steps } from "../sequence/changes.ts";
 import { INSERT_LEFT } from "../sequence/log.ts";
 import type { Past } from "../sequence/past.ts";
 import type { Sequence } from "../sequence/sequence.ts";
-import { type Element, isNewer, keyOf, type Latest } from "./items.ts";
+import { type Element, type ElementKey, isNewer, keyOf, type Latest } from "./items.ts";
 import { isItem, type Slot, type Slots } from "./slots.ts";
 import { joined } from "./values.ts";
 
@@ -16,12 +16,12 @@ export class ItemsAt<T> {
   readonly #sequence: Sequence;
   readonly #slots: Slots<T>;
   readonly #past: Past;
-  readonly #registers: { readonly [R in Register]: Map<number, Latest> } = {
+  readonly #registers: { readonly [R in Register]: Map<ElementKey, Latest> } = {
     place: new Map(),
     value: new Map(),
   };
   /** The items that were moved, by the elements to which they moved. */
-  readonly #movedTo = new Map<number, Element>();
+  readonly #movedTo = new Map<ElementKey, Element>();
 
   constructor(sequence: Sequence, slots: Slots<T>, past: Past) {
     this.#sequence = sequence;

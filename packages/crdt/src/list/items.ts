@@ -29,8 +29,11 @@ export function isNewer({ replicas }: Sequence, a: Latest, b: Latest): boolean {
 
 type Record<T> = Moved | Replaced<T>;
 
-/** A numeric key for an element. It is unique, because there are far fewer than 2^20 replicas. */
-export const keyOf = ({ replica, seq }: Element): number => replica * 2 ** 32 + seq;
+export type ElementKey = number | string;
+
+/** A unique key for an element. It is a number for as long as a number is exact. */
+export const keyOf = ({ replica, seq }: Element): ElementKey =>
+  replica < 2 ** 21 ? replica * 2 ** 32 + seq : `${replica} ${seq}`;
 
 /**
  * Two last-writer-wins registers for each item: its position and its value. An item is identified by the element that inserted
@@ -40,11 +43,11 @@ export const keyOf = ({ replica, seq }: Element): number => replica * 2 ** 32 + 
 export class Items<T> {
   readonly #sequence: Sequence;
   readonly #slots: Slots<T>;
-  readonly #places = new Map<number, Latest>();
-  readonly #values = new Map<number, Latest>();
+  readonly #places = new Map<ElementKey, Latest>();
+  readonly #values = new Map<ElementKey, Latest>();
   readonly #retention: Retention;
   /** Removed items whose content is still kept. */
-  readonly #removed = new Set<number>();
+  readonly #removed = new Set<ElementKey>();
 
   constructor(sequence: Sequence, slots: Slots<T>, retention: Retention) {
     this.#sequence = sequence;
@@ -146,7 +149,7 @@ export class Items<T> {
     });
   }
 
-  #register(kind: Record<T>["kind"]): Map<number, Latest> {
+  #register(kind: Record<T>["kind"]): Map<ElementKey, Latest> {
     return kind === "moved" ? this.#places : this.#values;
   }
 

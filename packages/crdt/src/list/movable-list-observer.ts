@@ -1,6 +1,6 @@
 import type { Changes } from "../sequence/changes.ts";
 import type { Sequence, SequenceObserver } from "../sequence/sequence.ts";
-import { type Element, type Items, keyOf } from "./items.ts";
+import { type Element, type ElementKey, type Items, keyOf } from "./items.ts";
 import { isItem } from "./slots.ts";
 
 /**
@@ -12,7 +12,7 @@ export class MovableListObserver<T> implements SequenceObserver {
   readonly #items: Items<T>;
   readonly #changes: Changes<readonly T[]>;
   /** Where removed items were shown, for undo. Filled only while edits are recorded. */
-  readonly #lastPlaces = new Map<number, Element>();
+  readonly #lastPlaces = new Map<ElementKey, Element>();
   /** Elements that arrived before their item, which comes later in the same update. Listeners have not been told about them. */
   #early: Element[] = [];
   #hiding = false;

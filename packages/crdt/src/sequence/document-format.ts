@@ -1,4 +1,5 @@
 import { Writer } from "../bytes/writer.ts";
+import { inCanonicalOrder } from "./canonical-order.ts";
 import type { Content } from "./content.ts";
 import { INSERT_LEFT, INSERT_RIGHT, REMOVE_BACKWARD, REMOVE_FORWARD, ROOT } from "./log.ts";
 import { Replicas } from "./replicas.ts";
@@ -60,8 +61,8 @@ export class DocumentWriter {
   body(history: boolean): Uint8Array {
     const runs: number[] = [];
     const { replicas, log } = this.#source;
-    const start = new Array<number>(replicas.size).fill(0);
-    log.inCanonicalOrder(replicas, start, (replica, run) => {
+    const start = this.#table.map((replica) => [replica, 0] as const);
+    inCanonicalOrder(this.#source, start, (replica, run) => {
       this.#run(replica, run);
       if (log.kind(run) <= INSERT_LEFT) runs.push(replica, run);
     });

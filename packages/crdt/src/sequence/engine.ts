@@ -46,11 +46,8 @@ export class Engine {
   readonly #updates: UpdateWriter;
   readonly #reader = new Reader(noBytes);
   #taken: number;
-  /**
-   * The version before the first remote operations that arrived while `takeUpdate` still had to return local ones, and the
-   * number of local operations at that time.
-   */
-  #beforeRemote: { readonly seen: Version; readonly own: number } | undefined;
+  /** The number of local operations when the first remote update arrived while `takeUpdate` still had to return local ones. */
+  #ownBeforeRemote = 0;
 
   private constructor(sequence: Sequence, content: Content, options: EngineOptions) {
     this.sequence = sequence;
@@ -117,18 +114,28 @@ export class Engine {
     return this.#updates.since(version);
   }
 
+  /** The operations of some replicas, each from the given number on. */
+  updateFrom(firsts: Version): Uint8Array {
+    const { replicas } = this.sequence;
+    const from = new Map<number, number>();
+    // A stored document may list a writer that its text lacks. The receiver then rejects the update.
+    for (const [id, seq] of firsts) from.set(replicas.find(id) ?? replicas.size, seq);
+    return this.#updates.some(from);
+  }
+
   takeUpdate(): Uint8Array | undefined {
     const from = this.#taken;
-    const { log, replicas } = this.sequence;
-    const next = log.next(this.self);
+    const next = this.sequence.log.next(this.self);
     if (from === next) return undefined;
     this.#taken = next;
-    const beforeRemote = this.#beforeRemote;
-    this.#beforeRemote = undefined;
-    if (beforeRemote === undefined || beforeRemote.own === next) return this.ownSince(from);
+    const arrived = this.#stage?.arrived;
+    if (arrived === undefined) return this.ownSince(from);
+    this.staging.arrived = undefined;
     // The remote operations may depend on the first of these local operations, and the last local operation may depend on the
     // remote ones. In separate updates, each side would wait for the other, so the update includes both.
-    return this.#updates.since(new Map([...beforeRemote.seen, [replicas.id(this.self), from]]));
+    return this.#ownBeforeRemote === next
+      ? this.ownSince(from)
+      : this.#updates.some(arrived.set(this.self, from));
   }
 
   /** Throws if `size` more local removals would exceed a limit. Returns how many removals are still possible. */
@@ -186,8 +193,10 @@ export class Engine {
 
   apply(updates: Uint8Array | readonly Uint8Array[]): ApplyReport {
     const own = this.sequence.log.next(this.self);
-    if (this.#beforeRemote === undefined && own > this.#taken)
-      this.#beforeRemote = { seen: this.version(), own };
+    if (own > this.#taken && this.staging.arrived === undefined) {
+      this.staging.arrived = new Map();
+      this.#ownBeforeRemote = own;
+    }
     let held: readonly Uint8Array[] = none;
     let applied = -1;
     if (updates instanceof Uint8Array) {

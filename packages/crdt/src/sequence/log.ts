@@ -1,5 +1,4 @@
 import { grown } from "./columns.ts";
-import type { Replicas } from "./replicas.ts";
 
 /** The parent of the first elements: the root of Fugue's tree. This number is never used for a replica. */
 export const ROOT = 0xffffffff;
@@ -227,33 +226,6 @@ export class Log {
     this.#refReplicas = grown(this.#refReplicas, size);
     this.#refSeqs = grown(this.#refSeqs, size);
     this.#contents = grown(this.#contents, size);
-  }
-
-  /**
-   * Visits the runs from the given sequence numbers on, in an order that depends only on the operations. Replicas are sorted by
-   * id. Each replica is visited until one of its operations refers to an element that has not been visited yet. Parents precede
-   * their children, and targets precede their removals, so at least one replica can always continue.
-   */
-  inCanonicalOrder(
-    replicas: Replicas,
-    from: readonly number[],
-    visit: (replica: number, run: number) => void,
-  ): void {
-    const known = [...from];
-    const places = known.map((seq, replica) => (seq < this.next(replica) ? this.placeOf(replica, seq) : 0));
-    let waiting = replicas.sorted().filter((replica) => known[replica]! < this.next(replica));
-    while (waiting.length > 0)
-      waiting = waiting.filter((replica) => {
-        const count = this.runCount(replica);
-        for (; places[replica]! < count; places[replica]!++) {
-          const run = this.run(replica, places[replica]!);
-          const ref = this.#refReplicas[run]!;
-          if (ref !== ROOT && ref !== replica && this.highestRef(run) >= known[ref]!) return true;
-          visit(replica, run);
-          known[replica] = this.last(run) + 1;
-        }
-        return false;
-      });
   }
 
   eachRun(visit: (replica: number, run: number) => void): void {

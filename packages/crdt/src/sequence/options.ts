@@ -7,7 +7,7 @@ export interface SequenceLimits {
    * bytes. Default 33,554,432.
    */
   readonly elementsMax: number;
-  /** Maximum number of replicas that have ever written. Default 1,048,576. */
+  /** Maximum number of replicas that have ever written. Default 8,388,608. */
   readonly replicasMax: number;
   /**
    * Maximum size of pending updates in bytes. An update is pending until the updates it depends on arrive. Default 4,194,304.
@@ -31,9 +31,12 @@ export interface SequenceOptions extends Partial<SequenceLimits> {
   readonly history?: boolean;
 }
 
+/** The default of `replicasMax`. Each writer takes bytes in its update, so an update cannot claim memory out of proportion. */
+export const REPLICAS_MAX: number = 1 << 23;
+
 const DEFAULT_LIMITS: SequenceLimits = {
   elementsMax: 1 << 25,
-  replicasMax: 1 << 20,
+  replicasMax: REPLICAS_MAX,
   pendingBytesMax: 1 << 22,
 };
 

@@ -49,6 +49,9 @@ export class Stage {
   /** Replica ids that are used by two writers, each with the number of the first operation that differs. */
   readonly reused: Map<number, number> = new Map();
 
+  /** If set, collects the number of the first operation that is applied from now on, by replica. */
+  arrived: Map<number, number> | undefined;
+
   /** The elements that staged content refers to. */
   #references: ElementId[] = [];
 
@@ -215,7 +218,8 @@ export class Stage {
     this.#beginningSize = 0;
   }
 
-  #apply({ replica, size, kind, refReplica, refSeq, content, hidden }: Operation): void {
+  #apply({ replica, seq, size, kind, refReplica, refSeq, content, hidden }: Operation): void {
+    if (this.arrived?.has(replica) === false) this.arrived.set(replica, seq);
     if (kind > INSERT_LEFT) {
       this.#sequence.removeRun(replica, size, kind, refReplica, refSeq);
       return;

@@ -1,4 +1,5 @@
 import { Writer } from "../bytes/writer.ts";
+import { inCanonicalOrder } from "./canonical-order.ts";
 import type { Content } from "./content.ts";
 import { INSERT_LEFT, INSERT_RIGHT, REMOVE_FORWARD, ROOT } from "./log.ts";
 import { writeDigest } from "./replicas.ts";
@@ -78,24 +79,33 @@ export class UpdateWriter {
   /** Everything that a replica at `version` lacks. */
   since(version: Version): Uint8Array {
     const { log, replicas } = this.#sequence;
-    const from: number[] = [];
-    for (let replica = 0; replica < replicas.size; replica++)
-      from.push(this.#whole(replica, Math.min(version.get(replicas.id(replica)) ?? 0, log.next(replica))));
+    const from = new Map<number, number>();
+    for (let replica = 0; replica < replicas.size; replica++) {
+      const seen = version.get(replicas.id(replica)) ?? 0;
+      if (seen < log.next(replica)) from.set(replica, seen);
+    }
+    return this.some(from);
+  }
+
+  /** The operations of some replicas, each from the given number on. Changes `from`. */
+  some(from: Map<number, number>): Uint8Array {
+    const { log } = this.#sequence;
+    for (const [replica, seq] of from) from.set(replica, this.#whole(replica, seq));
     this.#begin();
     let current = -1;
     let first = 0;
     const flush = (): void => {
       if (current >= 0) this.#section(current, first);
     };
-    log.inCanonicalOrder(replicas, from, (replica, run) => {
+    inCanonicalOrder(this.#sequence, from, (replica, run) => {
       if (replica !== current) {
         flush();
         current = replica;
-        first = Math.max(from[replica]!, log.seq(run));
+        first = Math.max(from.get(replica)!, log.seq(run));
         ops.reset();
         this.#opCount = 0;
       }
-      this.#run(replica, run, from[replica]!);
+      this.#run(replica, run, from.get(replica)!);
     });
     flush();
     return this.#end();

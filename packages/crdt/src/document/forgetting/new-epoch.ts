@@ -62,7 +62,6 @@ function discardReferences(state: DocumentState, base: Version): void {
   state.writing.forgetSteps();
   state.members?.clear();
   state.taken = Math.max(state.taken, base.get(state.replica) ?? 0);
-  state.reported = new Map();
 }
 
 /**

@@ -1,5 +1,6 @@
 import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
+import { inCanonicalOrder } from "../../sequence/canonical-order.ts";
 import type { ElementId } from "../../sequence/content.ts";
 import { ElementsAt } from "../../sequence/elements-at.ts";
 import type { Engine } from "../../sequence/engine.ts";
@@ -49,12 +50,12 @@ export class Rebase {
   }
 
   run(): void {
-    const { log, replicas } = this.old.sequence;
+    const { log } = this.old.sequence;
     this.elements = this.#elementsAt();
     this.layBase();
     this.insert(this.base, 1, this.behind(this.elements.count));
     this.afterBase();
-    log.inCanonicalOrder(replicas, this.past.seen, (replica, run) => {
+    inCanonicalOrder(this.old.sequence, this.past.seen.entries(), (replica, run) => {
       const skip = Math.max(0, this.past.seen[replica]! - log.seq(run));
       if (log.kind(run) <= INSERT_LEFT) this.#insertions(replica, run, skip);
       else this.#removals(replica, run, skip);
