@@ -20,8 +20,8 @@ export const planted = [
     name: "duplicate-is-new",
     what: "treats a duplicate message as new",
     file: "src/awareness/awareness.ts",
-    find: "entry.clock <= before.clock) continue;",
-    replace: "entry.clock < before.clock) continue;",
+    find: "entry.clock <= before.clock) {",
+    replace: "entry.clock < before.clock) {",
     test: "test/replicas.test.ts",
   },
   {

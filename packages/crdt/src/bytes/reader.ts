@@ -35,7 +35,7 @@ export class Reader {
 
   /** A reader for bytes that end with a checksum: verifies the checksum, and then reads only the bytes before it. */
   static sealed(bytes: Uint8Array): Reader {
-    const reader = new Reader(new Uint8Array(0));
+    const reader = new Reader(bytes, 0, 0);
     reader.open(bytes);
     return reader;
   }

@@ -3,6 +3,7 @@ import { Writer } from "../bytes/writer.ts";
 import { eventsOf } from "../kernel/causal.ts";
 import { compareDots, writeDot } from "../kernel/dots.ts";
 import { isBefore } from "./entry.ts";
+import { latticePlugin } from "./lattice-plugin.ts";
 import type { AnyLattices, Deltas } from "./lattices.ts";
 
 /** Minimum size of an entry with its event. */
@@ -36,7 +37,7 @@ export class Change {
 
   get bytes(): Uint8Array {
     if (this.#bytes === undefined) {
-      this.#bytes = writeDeltas(this.#deltas!);
+      this.#bytes = latticePlugin.required.writeDeltas(this.#deltas!);
       this.#deltas = undefined;
       this.size = this.#bytes.length;
     }
@@ -72,7 +73,7 @@ export function inOrder(deltas: Deltas): Deltas {
 }
 
 /** Encodes a change for the history. Equal changes have equal bytes. */
-function writeDeltas(deltas: Deltas): Uint8Array {
+export function writeDeltas(deltas: Deltas): Uint8Array {
   const writer = new Writer();
   writer.uint(deltas.length);
   for (const [entry, delta] of inOrder(deltas)) {

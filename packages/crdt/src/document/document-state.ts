@@ -19,6 +19,8 @@ const HISTORY_BYTES_MAX = 1 << 20;
 const LONG_HISTORY_BYTES_MAX = 1 << 28;
 const PENDING_BYTES_MAX = 1 << 22;
 
+const noClock = (): number => 0;
+
 export type OpenOptions = DocumentOptions & { readonly compression?: Compression };
 
 /** The internal state of a document: contents, history, pending updates, and what is known about other replicas. */
@@ -42,7 +44,7 @@ export class DocumentState implements Replica {
   /** Creates an empty document. `skipsUnknown` allows loading bytes with parts that the schema lacks. */
   constructor(schema: Schema, options: OpenOptions, skipsUnknown = false) {
     checkOptions(options);
-    const { replica, members, history, nowMs = () => 0, pendingBytesMax = PENDING_BYTES_MAX } = options;
+    const { replica, members, history, nowMs = noClock, pendingBytesMax = PENDING_BYTES_MAX } = options;
     const { historyBytesMax = history ? LONG_HISTORY_BYTES_MAX : HISTORY_BYTES_MAX } = options;
     this.replica = replica;
     this.options = { ...options, historyBytesMax };

@@ -115,24 +115,23 @@ export class History {
   }
 
   addPartOperations(replica: string, part: string, seq: number, size: number): void {
-    const runs = this.#runsOf(replica);
-    const last = runs[runs.length - 1];
+    const last = this.#runs.get(replica)?.at(-1);
     if (last !== undefined && last.seq + last.size === seq && last.part === part) last.size += size;
-    else runs.push({ from: this.next(replica), size, part, seq, delta: undefined });
+    else this.#push(replica, { from: this.next(replica), size, part, seq, delta: undefined });
     this.#advance(replica, size);
   }
 
   /** Appends a replica's next lattice changes: one change with its delta, or several changes whose deltas were discarded. */
   addLatticeChanges(replica: string, size: number, delta: Change | undefined): void {
     this.#countNewest();
-    const runs = this.#runsOf(replica);
-    const last = runs[runs.length - 1];
+    const last = this.#runs.get(replica)?.at(-1);
+    const run = { from: this.next(replica), size, part: undefined, seq: 0, delta };
     const joins = delta === undefined && last !== undefined && isDiscarded(last);
     if (joins) last.size += size;
-    else runs.push({ from: this.next(replica), size, part: undefined, seq: 0, delta });
+    else this.#push(replica, run);
     this.#advance(replica, size);
     if (delta === undefined) return;
-    this.#newest = runs[runs.length - 1]!;
+    this.#newest = run;
     this.#newestWriter = replica;
   }
 
@@ -194,8 +193,9 @@ export class History {
     }
   }
 
-  #runsOf(replica: string): Run[] {
-    return getOrCreate(this.#runs, replica, () => []);
+  /** Most writers have one run. An array that grows from empty would have room for seventeen. */
+  #push(replica: string, run: Run): void {
+    if (this.#runs.get(replica)?.push(run) === undefined) this.#runs.set(replica, [run]);
   }
 
   /**

@@ -12,7 +12,8 @@ import { type Causal, Delta, eventsOf } from "../kernel/causal.ts";
 import { decodeCausalContext } from "../kernel/context.ts";
 import { readDot } from "../kernel/dots.ts";
 import { Entry, visit, visitInOrder } from "./entry.ts";
-import { KeyLookup, UnknownPartError } from "./key-lookup.ts";
+import { UnknownPartError } from "./key-lookup.ts";
+import { KeyReader } from "./key-reader.ts";
 import type { Shape } from "./shape.ts";
 import { SharedContext } from "./shared-context.ts";
 
@@ -184,7 +185,7 @@ export class Lattices {
     read: (entry: Entry) => void,
     attaches = false,
   ): void {
-    const keys = new KeyLookup(this.top, attaches);
+    const keys = new KeyReader(this.top, attaches);
     const count = reader.count(2);
     for (let left = count; left > 0; left--) {
       const entry = this.skipsUnknown ? keys.readKnown(reader) : keys.read(reader);

@@ -1,6 +1,8 @@
 import { enableWinsFlag } from "../flags/flags.ts";
+import { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import { planLattice } from "./assign/plan-lattices.ts";
 import { LatticeCell } from "./cells.ts";
+import { writeDeltas } from "./change.ts";
 import { readChange, writeChange } from "./change-format.ts";
 import { markShape } from "./entry.ts";
 import { latticeChange, latticeChanges } from "./lattice-changes.ts";
@@ -24,6 +26,8 @@ export function includeLattices(): void {
   markShape.provided = shapeOf(presence);
   latticePlugin.provided = {
     lattices: (shape) => new Lattices(shape),
+    writeDeltas,
+    lookupIn: (keys) => new OrderedLookup(keys),
     writeChange,
     readChange,
     withLengths,

@@ -4,6 +4,14 @@ import { type Element, Siblings } from "./siblings.ts";
 const EMPTY = 0xfffffffd;
 const MANY = 0xfffffffe;
 
+/** The cells of a row: the parent, its side, and the child. */
+const REPLICA = 0;
+const SEQ = 1;
+const SIDE = 2;
+const CHILD_REPLICA = 3;
+const CHILD_SEQ = 4;
+const WIDTH = 5;
+
 /** The sides of a parent. */
 export const RIGHT = 0;
 export const LEFT = 1;
@@ -12,16 +20,13 @@ export type Side = 0 | 1;
 
 /**
  * The part of Fugue's tree that is not in the log: for each element and side, the first elements of the runs that are its
- * children. This is an open-addressing hash table in typed arrays. Nearly all entries have a single child, which is stored in
+ * children. This is an open-addressing hash table in a typed array. Nearly all entries have a single child, which is stored in
  * the row. Other entries refer to a list of siblings.
  */
 export class Children {
-  #replicas = new Uint32Array(16).fill(EMPTY);
-  /** Sequence numbers and sides of the parents. */
-  #seqs = new Uint32Array(16);
-  #sides = new Uint8Array(16);
-  #childReplicas = new Uint32Array(16);
-  #childSeqs = new Uint32Array(16);
+  #rows = new Uint32Array(4 * WIDTH).fill(EMPTY);
+  /** The number of rows minus one. */
+  #mask = 3;
   #used = 0;
   readonly #many: Siblings[] = [];
   readonly #ids: Replicas;
@@ -31,32 +36,33 @@ export class Children {
   }
 
   has(replica: number, seq: number, side: Side): boolean {
-    return this.#replicas[this.#row(replica, seq, side)] !== EMPTY;
+    return this.#rows[this.#row(replica, seq, side) * WIDTH + REPLICA] !== EMPTY;
   }
 
   add(replica: number, seq: number, side: Side, childReplica: number, childSeq: number): void {
     let row = this.#row(replica, seq, side);
-    if (this.#replicas[row] !== EMPTY) {
+    if (this.#rows[row * WIDTH + REPLICA] !== EMPTY) {
       this.#siblingsAt(row).add(childReplica, childSeq);
       return;
     }
-    if (4 * (this.#used + 1) > 3 * this.#replicas.length) {
+    if (4 * (this.#used + 1) > 3 * (this.#mask + 1)) {
       this.#grow();
       row = this.#row(replica, seq, side);
     }
     this.#used++;
-    this.#replicas[row] = replica;
-    this.#seqs[row] = seq;
-    this.#sides[row] = side;
-    this.#childReplicas[row] = childReplica;
-    this.#childSeqs[row] = childSeq;
+    this.#rows[row * WIDTH + REPLICA] = replica;
+    this.#rows[row * WIDTH + SEQ] = seq;
+    this.#rows[row * WIDTH + SIDE] = side;
+    this.#rows[row * WIDTH + CHILD_REPLICA] = childReplica;
+    this.#rows[row * WIDTH + CHILD_SEQ] = childSeq;
   }
 
   /** Finds the first or the last child of an element on one side, and writes it to `found`. Returns false if there is none. */
   find(which: "first" | "last", replica: number, seq: number, side: Side, found: Element): boolean {
     const row = this.#row(replica, seq, side);
-    if (this.#replicas[row] === EMPTY) return false;
-    if (this.#childReplicas[row] === MANY) this.#many[this.#childSeqs[row]!]![which](found);
+    if (this.#rows[row * WIDTH + REPLICA] === EMPTY) return false;
+    if (this.#rows[row * WIDTH + CHILD_REPLICA] === MANY)
+      this.#many[this.#rows[row * WIDTH + CHILD_SEQ]!]![which](found);
     else this.#only(row, found);
     return true;
   }
@@ -64,9 +70,9 @@ export class Children {
   /** Finds the first child after `child`, and writes it to `found`. Returns false if there is none. O(log n). */
   after(replica: number, seq: number, side: Side, child: Element, found: Element): boolean {
     const row = this.#row(replica, seq, side);
-    if (this.#replicas[row] === EMPTY) return false;
-    if (this.#childReplicas[row] === MANY)
-      return this.#many[this.#childSeqs[row]!]!.after(child.replica, child.seq, found);
+    if (this.#rows[row * WIDTH + REPLICA] === EMPTY) return false;
+    if (this.#rows[row * WIDTH + CHILD_REPLICA] === MANY)
+      return this.#many[this.#rows[row * WIDTH + CHILD_SEQ]!]!.after(child.replica, child.seq, found);
     this.#only(row, found);
     return this.order(child, found) < 0;
   }
@@ -77,50 +83,48 @@ export class Children {
   }
 
   #only(row: number, found: Element): void {
-    found.replica = this.#childReplicas[row]!;
-    found.seq = this.#childSeqs[row]!;
+    found.replica = this.#rows[row * WIDTH + CHILD_REPLICA]!;
+    found.seq = this.#rows[row * WIDTH + CHILD_SEQ]!;
   }
 
   #siblingsAt(row: number): Siblings {
-    if (this.#childReplicas[row] === MANY) return this.#many[this.#childSeqs[row]!]!;
+    if (this.#rows[row * WIDTH + CHILD_REPLICA] === MANY)
+      return this.#many[this.#rows[row * WIDTH + CHILD_SEQ]!]!;
     const siblings = new Siblings(this.#ids);
-    siblings.add(this.#childReplicas[row]!, this.#childSeqs[row]!);
-    this.#childReplicas[row] = MANY;
-    this.#childSeqs[row] = this.#many.push(siblings) - 1;
+    siblings.add(this.#rows[row * WIDTH + CHILD_REPLICA]!, this.#rows[row * WIDTH + CHILD_SEQ]!);
+    this.#rows[row * WIDTH + CHILD_REPLICA] = MANY;
+    this.#rows[row * WIDTH + CHILD_SEQ] = this.#many.push(siblings) - 1;
     return siblings;
   }
 
   /** The row of an entry, or the free row for it. */
   #row(replica: number, seq: number, side: Side): number {
-    const mask = this.#replicas.length - 1;
+    const mask = this.#mask;
     let hash = Math.imul(seq ^ Math.imul(replica + 1, 0x85ebca6b), 0x9e3779b1) ^ side;
     hash ^= hash >>> 15;
     let row = hash & mask;
     for (;;) {
-      const there = this.#replicas[row]!;
-      if (there === EMPTY || (there === replica && this.#seqs[row] === seq && this.#sides[row] === side))
+      const there = this.#rows[row * WIDTH + REPLICA]!;
+      if (
+        there === EMPTY ||
+        (there === replica &&
+          this.#rows[row * WIDTH + SEQ] === seq &&
+          this.#rows[row * WIDTH + SIDE] === side)
+      )
         return row;
       row = (row + 1) & mask;
     }
   }
 
   #grow(): void {
-    const [replicas, seqs, sides] = [this.#replicas, this.#seqs, this.#sides];
-    const [childReplicas, childSeqs] = [this.#childReplicas, this.#childSeqs];
-    const size = 2 * replicas.length;
-    this.#replicas = new Uint32Array(size).fill(EMPTY);
-    this.#seqs = new Uint32Array(size);
-    this.#sides = new Uint8Array(size);
-    this.#childReplicas = new Uint32Array(size);
-    this.#childSeqs = new Uint32Array(size);
-    for (let old = 0; old < replicas.length; old++) {
-      if (replicas[old] === EMPTY) continue;
-      const row = this.#row(replicas[old]!, seqs[old]!, sides[old]! as Side);
-      this.#replicas[row] = replicas[old]!;
-      this.#seqs[row] = seqs[old]!;
-      this.#sides[row] = sides[old]!;
-      this.#childReplicas[row] = childReplicas[old]!;
-      this.#childSeqs[row] = childSeqs[old]!;
+    const old = this.#rows;
+    const rows = new Uint32Array(2 * old.length).fill(EMPTY);
+    this.#rows = rows;
+    this.#mask = rows.length / WIDTH - 1;
+    for (let from = 0; from < old.length; from += WIDTH) {
+      if (old[from + REPLICA] === EMPTY) continue;
+      const to = WIDTH * this.#row(old[from + REPLICA]!, old[from + SEQ]!, old[from + SIDE] as Side);
+      for (let cell = 0; cell < WIDTH; cell++) rows[to + cell] = old[from + cell]!;
     }
   }
 }

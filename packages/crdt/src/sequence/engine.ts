@@ -25,6 +25,9 @@ export interface ApplyReport {
   readonly missing: readonly MissingCause[];
 }
 
+/** Shared by all sequences, so that none of them keeps its last update in memory. */
+const reader = new Reader(noBytes);
+
 const none: readonly Uint8Array[] = [];
 const ONE_APPLIED: ApplyReport = Object.freeze({ applied: 1, held: 0, missing: Object.freeze([]) });
 
@@ -44,7 +47,6 @@ export class Engine {
   #stage: Stage | undefined;
   readonly #pending: Pending;
   readonly #updates: UpdateWriter;
-  readonly #reader = new Reader(noBytes);
   #taken: number;
   /** The number of local operations when the first remote update arrived while `takeUpdate` still had to return local ones. */
   #ownBeforeRemote = 0;
@@ -187,8 +189,7 @@ export class Engine {
   }
 
   #add(update: Uint8Array): MissingCause | undefined {
-    this.#reader.open(update);
-    return this.staging.add(this.#reader);
+    return this.staging.add(Reader.sealed(update));
   }
 
   apply(updates: Uint8Array | readonly Uint8Array[]): ApplyReport {
@@ -217,8 +218,8 @@ export class Engine {
 
   #applySmall(bytes: Uint8Array): number {
     try {
-      this.#reader.open(bytes);
-      return this.staging.applySmall(this.#reader);
+      reader.open(bytes);
+      return this.staging.applySmall(reader);
     } catch (error) {
       this.staging.clear();
       throw error;

@@ -14,7 +14,7 @@ export class FugueTree {
   readonly #replicas: Replicas;
   #table: Children | undefined;
   /** For each run, the sorted elements with right children other than the next element of the run. */
-  readonly #branches = new Map<number, number[]>();
+  #branches: Map<number, number[]> | undefined;
 
   constructor(log: Log, replicas: Replicas) {
     this.#log = log;
@@ -96,7 +96,7 @@ export class FugueTree {
   #toEndOfChain(element: Element): void {
     const run = this.#log.runOf(element.replica, element.seq);
     const end = this.#log.last(run);
-    const branches = this.#branches.get(run);
+    const branches = this.#branches?.get(run);
     if (branches !== undefined) {
       const child = { replica: 0, seq: 0 };
       for (let at = firstAtLeast(branches, element.seq); at < branches.length; at++) {
@@ -132,6 +132,7 @@ export class FugueTree {
   }
 
   #addBranch(replica: number, seq: number): void {
+    this.#branches ??= new Map();
     const branches = getOrCreate(this.#branches, this.#log.runOf(replica, seq), () => []);
     const at = firstAtLeast(branches, seq);
     if (branches[at] !== seq) branches.splice(at, 0, seq);

@@ -15,12 +15,13 @@ interface Queued<Event> {
  * listeners have received the earlier events. An error in one listener does not affect the others.
  */
 export class Listeners<Event> {
-  readonly #listeners = new Set<(event: Event) => void>();
+  /** Replaced at each change, so that queued events can share it. */
+  #listeners: readonly ((event: Event) => void)[] = [];
   #queue: Queued<Event>[] = [];
   #isNotifying = false;
 
   get size(): number {
-    return this.#listeners.size;
+    return this.#listeners.length;
   }
 
   /** Returns a function that removes the listener. */
@@ -28,13 +29,15 @@ export class Listeners<Event> {
     checkFunction("onChange", listener);
     // Wrap the function for each call, so that a function that was added twice can be removed once.
     const own = (event: Event): void => listener(event);
-    this.#listeners.add(own);
-    return () => this.#listeners.delete(own);
+    this.#listeners = this.#listeners.concat(own);
+    return () => {
+      this.#listeners = this.#listeners.filter((other) => other !== own);
+    };
   }
 
   /** Queues an event for the next `notify`. */
   enqueue(event: Event): void {
-    if (this.size > 0) this.#queue.push({ event, listeners: [...this.#listeners] });
+    if (this.size > 0) this.#queue.push({ event, listeners: this.#listeners });
   }
 
   /**
@@ -67,7 +70,7 @@ export class Listeners<Event> {
 
   #notifyOf({ event, listeners }: Queued<Event>, errors: unknown[]): void {
     for (const listener of listeners) {
-      if (!this.#listeners.has(listener)) continue;
+      if (listeners !== this.#listeners && !this.#listeners.includes(listener)) continue;
       try {
         listener(event);
       } catch (error) {

@@ -1,4 +1,4 @@
-import { grown } from "./columns.ts";
+import { grown, noUints } from "./columns.ts";
 
 /** The parent of the first elements: the root of Fugue's tree. This number is never used for a replica. */
 export const ROOT = 0xffffffff;
@@ -14,6 +14,16 @@ export const REMOVE_BACKWARD = 3;
 
 export type Kind = 0 | 1 | 2 | 3;
 
+/** The cells of a run's row. */
+const SEQ = 0;
+const SIZE = 1;
+const KIND = 2;
+const REF_REPLICA = 3;
+const REF_SEQ = 4;
+/** The number of elements that the run's replica inserted before. The content of the run begins at this position. */
+const CONTENT = 5;
+const WIDTH = 6;
+
 /**
  * All applied operations, in runs. Insertions and removals share one sequence of numbers per replica, so a single number per
  * replica describes which of its operations have been seen.
@@ -23,18 +33,13 @@ export type Kind = 0 | 1 | 2 | 3;
  * regardless of the order of arrival, so equal logs have equal runs.
  */
 export class Log {
-  #seqs = new Uint32Array(16);
-  #sizes = new Uint32Array(16);
-  #kinds = new Uint8Array(16);
-  #refReplicas = new Uint32Array(16);
-  #refSeqs = new Uint32Array(16);
-  /** For each run, the number of elements that its replica inserted before. The content of the run begins at this position. */
-  #contents = new Uint32Array(16);
+  /** One row for each run. A single array needs much less memory than six, if a server holds thousands of small texts. */
+  #rows = noUints;
   #runs = 0;
   /** For each replica: its runs in order, its next sequence number, and the number of elements it inserted. */
-  readonly #byReplica: (number[] | undefined)[] = [];
-  readonly #nexts: number[] = [];
-  readonly #inserted: number[] = [];
+  readonly #byReplica: (number[] | undefined)[] = [undefined, undefined];
+  readonly #nexts: number[] = [0, 0];
+  readonly #inserted: number[] = [0, 0];
   #elements = 0;
   /** The result of the last lookup. The next lookup is often in the same run. */
   #hotReplica = -1;
@@ -66,17 +71,20 @@ export class Log {
   /** The index of the run with operation `seq`, which must exist. O(log n), or O(1) for the last run. */
   placeOf(replica: number, seq: number): number {
     const runs = this.#byReplica[replica]!;
-    const seqs = this.#seqs;
     let high = runs.length - 1;
-    if (seqs[runs[high]!]! <= seq) return high;
+    if (this.#rows[runs[high]! * WIDTH + SEQ]! <= seq) return high;
     if (replica === this.#hotReplica) {
       const hot = runs[this.#hotPlace]!;
-      if (seqs[hot]! <= seq && seq < seqs[hot]! + this.#sizes[hot]!) return this.#hotPlace;
+      if (
+        this.#rows[hot * WIDTH + SEQ]! <= seq &&
+        seq < this.#rows[hot * WIDTH + SEQ]! + this.#rows[hot * WIDTH + SIZE]!
+      )
+        return this.#hotPlace;
     }
     let low = 0;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
-      if (seqs[runs[middle]!]! <= seq) low = middle;
+      if (this.#rows[runs[middle]! * WIDTH + SEQ]! <= seq) low = middle;
       else high = middle - 1;
     }
     this.#hotReplica = replica;
@@ -90,49 +98,49 @@ export class Log {
 
   /** Whether operation `seq` exists and inserted an element. */
   isElement(replica: number, seq: number): boolean {
-    return seq < this.next(replica) && this.#kinds[this.runOf(replica, seq)]! <= INSERT_LEFT;
+    return seq < this.next(replica) && this.#rows[this.runOf(replica, seq) * WIDTH + KIND]! <= INSERT_LEFT;
   }
 
   seq(run: number): number {
-    return this.#seqs[run]!;
+    return this.#rows[run * WIDTH + SEQ]!;
   }
 
   size(run: number): number {
-    return this.#sizes[run]!;
+    return this.#rows[run * WIDTH + SIZE]!;
   }
 
   /** The sequence number of the run's last operation. */
   last(run: number): number {
-    return this.#seqs[run]! + this.#sizes[run]! - 1;
+    return this.#rows[run * WIDTH + SEQ]! + this.#rows[run * WIDTH + SIZE]! - 1;
   }
 
   kind(run: number): Kind {
-    return this.#kinds[run]! as Kind;
+    return this.#rows[run * WIDTH + KIND]! as Kind;
   }
 
   refReplica(run: number): number {
-    return this.#refReplicas[run]!;
+    return this.#rows[run * WIDTH + REF_REPLICA]!;
   }
 
   refSeq(run: number): number {
-    return this.#refSeqs[run]!;
+    return this.#rows[run * WIDTH + REF_SEQ]!;
   }
 
   content(run: number): number {
-    return this.#contents[run]!;
+    return this.#rows[run * WIDTH + CONTENT]!;
   }
 
   /** The index of an element's content in the content of its replica. */
   contentOf(replica: number, seq: number): number {
     const run = this.runOf(replica, seq);
-    return this.#contents[run]! + seq - this.#seqs[run]!;
+    return this.#rows[run * WIDTH + CONTENT]! + seq - this.#rows[run * WIDTH + SEQ]!;
   }
 
   /** Whether the replica's next element would extend its last run if it had this parent. */
   continues(replica: number, refReplica: number, refSeq: number): boolean {
     if (refReplica !== replica || refSeq + 1 !== this.next(replica)) return false;
     const runs = this.#byReplica[replica];
-    return runs !== undefined && this.#kinds[runs[runs.length - 1]!]! <= INSERT_LEFT;
+    return runs !== undefined && this.#rows[runs[runs.length - 1]! * WIDTH + KIND]! <= INSERT_LEFT;
   }
 
   /** Appends insertions; returns true if they extended the last run. */
@@ -169,10 +177,10 @@ export class Log {
     const runs = this.#byReplica[replica];
     if (runs === undefined) return 0;
     const run = runs[runs.length - 1]!;
-    const before = this.#kinds[run]!;
-    if (before < REMOVE_FORWARD || this.#refReplicas[run] !== refReplica) return 0;
-    const have = this.#sizes[run]!;
-    const first = this.#refSeqs[run]!;
+    const before = this.#rows[run * WIDTH + KIND]!;
+    if (before < REMOVE_FORWARD || this.#rows[run * WIDTH + REF_REPLICA] !== refReplica) return 0;
+    const have = this.#rows[run * WIDTH + SIZE]!;
+    const first = this.#rows[run * WIDTH + REF_SEQ]!;
     const upwards = refSeq === first + have && (before === REMOVE_FORWARD || have === 1);
     const downwards = refSeq === first - have && (before === REMOVE_BACKWARD || have === 1);
     if (!upwards && !downwards) return 0;
@@ -180,27 +188,27 @@ export class Log {
     // If several removals go in the opposite direction to the run, only the first of them joins it, as if they had arrived one
     // by one.
     const taken = size === 1 || kind === direction ? size : 1;
-    this.#kinds[run] = direction;
+    this.#rows[run * WIDTH + KIND] = direction;
     this.#lengthen(replica, taken);
     return taken;
   }
 
   #lengthen(replica: number, size: number): void {
     const runs = this.#byReplica[replica]!;
-    this.#sizes[runs[runs.length - 1]!]! += size;
+    this.#rows[runs[runs.length - 1]! * WIDTH + SIZE]! += size;
     this.#nexts[replica]! += size;
   }
 
   #append(replica: number, size: number, kind: Kind, refReplica: number, refSeq: number): void {
     const run = this.#runs++;
     this.#enter(replica, run);
-    if (run === this.#seqs.length) this.#grow();
-    this.#seqs[run] = this.#nexts[replica]!;
-    this.#sizes[run] = size;
-    this.#kinds[run] = kind;
-    this.#refReplicas[run] = refReplica;
-    this.#refSeqs[run] = refSeq;
-    this.#contents[run] = this.#inserted[replica]!;
+    if (run * WIDTH === this.#rows.length) this.#rows = grown(this.#rows, (run + 1) * WIDTH);
+    this.#rows[run * WIDTH + SEQ] = this.#nexts[replica]!;
+    this.#rows[run * WIDTH + SIZE] = size;
+    this.#rows[run * WIDTH + KIND] = kind;
+    this.#rows[run * WIDTH + REF_REPLICA] = refReplica;
+    this.#rows[run * WIDTH + REF_SEQ] = refSeq;
+    this.#rows[run * WIDTH + CONTENT] = this.#inserted[replica]!;
     this.#nexts[replica]! += size;
   }
 
@@ -218,16 +226,6 @@ export class Log {
     else runs.push(run);
   }
 
-  #grow(): void {
-    const size = this.#runs + 1;
-    this.#seqs = grown(this.#seqs, size);
-    this.#sizes = grown(this.#sizes, size);
-    this.#kinds = grown(this.#kinds, size);
-    this.#refReplicas = grown(this.#refReplicas, size);
-    this.#refSeqs = grown(this.#refSeqs, size);
-    this.#contents = grown(this.#contents, size);
-  }
-
   eachRun(visit: (replica: number, run: number) => void): void {
     for (const [replica, runs] of this.#byReplica.entries())
       for (const run of runs ?? []) visit(replica, run);
@@ -235,13 +233,17 @@ export class Log {
 
   /** The lowest sequence number that a run refers to. */
   lowestRef(run: number): number {
-    const first = this.#refSeqs[run]!;
-    return this.#kinds[run] === REMOVE_BACKWARD ? first - this.#sizes[run]! + 1 : first;
+    const first = this.#rows[run * WIDTH + REF_SEQ]!;
+    return this.#rows[run * WIDTH + KIND] === REMOVE_BACKWARD
+      ? first - this.#rows[run * WIDTH + SIZE]! + 1
+      : first;
   }
 
   /** The highest sequence number that a run refers to. */
   highestRef(run: number): number {
-    const first = this.#refSeqs[run]!;
-    return this.#kinds[run] === REMOVE_FORWARD ? first + this.#sizes[run]! - 1 : first;
+    const first = this.#rows[run * WIDTH + REF_SEQ]!;
+    return this.#rows[run * WIDTH + KIND] === REMOVE_FORWARD
+      ? first + this.#rows[run * WIDTH + SIZE]! - 1
+      : first;
   }
 }

@@ -3,6 +3,9 @@ import { grown, noBytes, noInts, noUints } from "./columns.ts";
 const FAN = 32;
 const NONE = -1;
 
+/** The parent and the successor of a tree's only leaf. All small trees share this column, and copy it at their first split. */
+export const ONE_LEAF: Int32Array = Int32Array.of(NONE);
+
 /**
  * The inner nodes of the span tree, with the number of visible elements below each node. They convert between indexes and
  * leaves in O(log n). This class knows only the number of each leaf and how many visible elements the leaf has.
@@ -10,7 +13,7 @@ const NONE = -1;
 export class Nodes {
   /** Columns of the leaves. */
   #visible: Uint32Array = new Uint32Array(1);
-  #parents: Int32Array = new Int32Array(1).fill(NONE);
+  #parents: Int32Array = ONE_LEAF;
   #leaves = 1;
 
   /** Columns of the inner nodes. The children of nodes at level 1 are leaves. */

@@ -60,7 +60,7 @@ export class Replicas {
   /**
    * The number for each digest, or -1 if several ids have the digest. Digests are computed on demand, in the order of the ids.
    */
-  readonly #digested = new Map<number, number>();
+  #digested: Map<number, number> | undefined;
   readonly #digests: number[] = [];
   readonly replicasMax: number;
 
@@ -88,7 +88,7 @@ export class Replicas {
     for (const id of this.#ids.splice(left)) this.#indexes.delete(id);
     if (this.#bytes.length > left) this.#bytes.length = left;
     if (this.#digests.length <= left) return;
-    this.#digested.clear();
+    this.#digested = undefined;
     this.#digests.length = 0;
   }
 
@@ -98,6 +98,7 @@ export class Replicas {
 
   /** The number of the id with this digest; undefined if there is no such id, and AMBIGUOUS if there are several. */
   findDigest(digest: number): number | undefined {
+    this.#digested ??= new Map();
     while (this.#digests.length < this.#ids.length) {
       const index = this.#digests.length;
       const known = digestOf(this.bytes(index));
@@ -114,7 +115,7 @@ export class Replicas {
     // Computes all missing digests.
     this.findDigest(0);
     const digest = this.#digests[index]!;
-    return this.#digested.get(digest) === index ? digest : undefined;
+    return this.findDigest(digest) === index ? digest : undefined;
   }
 
   id(index: number): string {

@@ -80,7 +80,7 @@ export interface Started<Inserted extends Joinable> {
 
 /** The base of all sequences: delegates replication to the engine. */
 export abstract class EngineReplica<Inserted extends Joinable> implements Replicated, Undoable<Inserted> {
-  readonly #start: () => Started<Inserted>;
+  #start: (() => Started<Inserted>) | undefined;
   #started: Started<Inserted> | undefined;
 
   /** `start` is called on first use. */
@@ -97,7 +97,11 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
   }
 
   #parts(): Started<Inserted> {
-    this.#started ??= this.#start();
+    if (this.#started === undefined) {
+      this.#started = this.#start!();
+      // The function may hold the bytes from which the text was loaded.
+      this.#start = undefined;
+    }
     return this.#started;
   }
 

@@ -1,6 +1,6 @@
 import { grown } from "./columns.ts";
 import { LeafIndexes } from "./leaf-indexes.ts";
-import { Nodes } from "./nodes.ts";
+import { Nodes, ONE_LEAF } from "./nodes.ts";
 
 /** Maximum number of spans per leaf. */
 const LEAF = 32;
@@ -29,7 +29,7 @@ export class SpanTree {
 
   /** Columns of the leaves. */
   #counts = new Uint8Array(1);
-  #nexts = new Int32Array(1).fill(NONE);
+  #nexts: Int32Array = ONE_LEAF;
   readonly #nodes = new Nodes();
 
   #length = 0;
@@ -115,8 +115,9 @@ export class SpanTree {
     const count = this.#counts[this.leaf]!;
     if (slot < count && this.#seekIn(slot, replica, seq)) return;
     if (slot > 0 && slot <= count && this.#seekIn(slot - 1, replica, seq)) return;
-    this.#index ??= this.#indexed();
-    this.leaf = this.#index.find(replica, seq);
+    // A single leaf needs no index.
+    if (this.#nexts !== ONE_LEAF) this.#index ??= this.#indexed();
+    this.leaf = this.#index?.find(replica, seq) ?? 0;
     for (let at = 0; !this.#seekIn(at, replica, seq); at++);
   }
 

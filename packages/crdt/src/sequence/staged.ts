@@ -4,28 +4,32 @@ import { INSERT_LEFT, INSERT_RIGHT, type Kind, REMOVE_BACKWARD, REMOVE_FORWARD }
 import type { Operation } from "./operation.ts";
 import type { Sequence } from "./sequence.ts";
 
+/** The cells of an operation's row. */
+const REPLICA = 0;
+const SEQ = 1;
+const SIZE = 2;
+const KIND = 3;
+const REF_REPLICA = 4;
+const REF_SEQ = 5;
+const CONTENT = 6;
+const HIDDEN = 7;
+const WIDTH = 8;
+
 /**
- * Staged operations, in columns. The methods show the sequence as if these operations had been applied, because later
+ * Staged operations, in rows. The methods show the sequence as if these operations had been applied, because later
  * operations of an update may refer to earlier ones.
  */
 export class Staged {
   readonly #sequence: Sequence;
   readonly content: Content;
-  readonly #replicas: number[] = [];
-  readonly #seqs: number[] = [];
-  readonly #sizes: number[] = [];
-  readonly #kinds: Kind[] = [];
-  readonly #refReplicas: number[] = [];
-  readonly #refSeqs: number[] = [];
-  readonly #contents: number[] = [];
-  readonly #hidden: boolean[] = [];
+  #cells: number[] = [];
   #count = 0;
   #elements = 0;
 
   /** The state at the last `mark`. The last row may have been extended since. */
   #markCount = 0;
   #markSize = 0;
-  #markKind: Kind = INSERT_RIGHT;
+  #markKind = 0;
   #markElements = 0;
   #markContent = 0;
 
@@ -50,20 +54,20 @@ export class Staged {
     const rows = this.#count === 0 ? undefined : this.#rows[replica];
     if (rows === undefined || rows.length === 0) return this.#sequence.log.next(replica);
     const row = rows[rows.length - 1]!;
-    return this.#seqs[row]! + this.#sizes[row]!;
+    return this.#cells[row * WIDTH + SEQ]! + this.#cells[row * WIDTH + SIZE]!;
   }
 
   push(operation: Operation): void {
     if (operation.kind > INSERT_LEFT && this.#joinRemoval(operation)) return;
     const row = this.#count++;
-    this.#replicas[row] = operation.replica;
-    this.#seqs[row] = operation.seq;
-    this.#sizes[row] = operation.size;
-    this.#kinds[row] = operation.kind;
-    this.#refReplicas[row] = operation.refReplica;
-    this.#refSeqs[row] = operation.refSeq;
-    this.#contents[row] = operation.content;
-    this.#hidden[row] = operation.hidden;
+    this.#cells[row * WIDTH + REPLICA] = operation.replica;
+    this.#cells[row * WIDTH + SEQ] = operation.seq;
+    this.#cells[row * WIDTH + SIZE] = operation.size;
+    this.#cells[row * WIDTH + KIND] = operation.kind;
+    this.#cells[row * WIDTH + REF_REPLICA] = operation.refReplica;
+    this.#cells[row * WIDTH + REF_SEQ] = operation.refSeq;
+    this.#cells[row * WIDTH + CONTENT] = operation.content;
+    this.#cells[row * WIDTH + HIDDEN] = Number(operation.hidden);
     if (operation.kind <= INSERT_LEFT) this.#elements += operation.size;
     while (this.#rows.length <= operation.replica) this.#rows.push([]);
     this.#rows[operation.replica]!.push(row);
@@ -75,19 +79,20 @@ export class Staged {
    */
   lengthen(operation: Operation): boolean {
     const row = this.#count - 1;
-    if (row < 0 || operation.kind !== INSERT_RIGHT || this.#kinds[row]! > INSERT_LEFT) return false;
+    if (row < 0 || operation.kind !== INSERT_RIGHT || this.#cells[row * WIDTH + KIND]! > INSERT_LEFT)
+      return false;
     const { replica, seq, size, content } = operation;
-    const have = this.#sizes[row]!;
+    const have = this.#cells[row * WIDTH + SIZE]!;
     if (
       operation.refSeq !== seq - 1 ||
-      this.#seqs[row]! + have !== seq ||
-      this.#replicas[row] !== replica ||
+      this.#cells[row * WIDTH + SEQ]! + have !== seq ||
+      this.#cells[row * WIDTH + REPLICA] !== replica ||
       operation.refReplica !== replica ||
-      this.#contents[row]! + have !== content ||
-      this.#hidden[row] !== operation.hidden
+      this.#cells[row * WIDTH + CONTENT]! + have !== content ||
+      this.#cells[row * WIDTH + HIDDEN] !== Number(operation.hidden)
     )
       return false;
-    this.#sizes[row] = have + size;
+    this.#cells[row * WIDTH + SIZE] = have + size;
     this.#elements += size;
     return true;
   }
@@ -95,35 +100,40 @@ export class Staged {
   /** Joins removals that continue the last staged removals in the same direction. */
   #joinRemoval({ replica, seq, size, kind, refReplica, refSeq }: Operation): boolean {
     const row = this.#count - 1;
-    if (row < 0 || this.#replicas[row] !== replica || this.#refReplicas[row] !== refReplica) return false;
-    const before = this.#kinds[row]!;
-    const have = this.#sizes[row]!;
-    if (before <= INSERT_LEFT || this.#seqs[row]! + have !== seq) return false;
-    const direction = refSeq > this.#refSeqs[row]! ? REMOVE_FORWARD : REMOVE_BACKWARD;
+    if (
+      row < 0 ||
+      this.#cells[row * WIDTH + REPLICA] !== replica ||
+      this.#cells[row * WIDTH + REF_REPLICA] !== refReplica
+    )
+      return false;
+    const before = this.#cells[row * WIDTH + KIND]!;
+    const have = this.#cells[row * WIDTH + SIZE]!;
+    if (before <= INSERT_LEFT || this.#cells[row * WIDTH + SEQ]! + have !== seq) return false;
+    const direction = refSeq > this.#cells[row * WIDTH + REF_SEQ]! ? REMOVE_FORWARD : REMOVE_BACKWARD;
     const step = direction === REMOVE_FORWARD ? have : -have;
-    if (refSeq !== this.#refSeqs[row]! + step) return false;
+    if (refSeq !== this.#cells[row * WIDTH + REF_SEQ]! + step) return false;
     if ((have > 1 && before !== direction) || (size > 1 && kind !== direction)) return false;
-    this.#kinds[row] = direction;
-    this.#sizes[row] = have + size;
+    this.#cells[row * WIDTH + KIND] = direction;
+    this.#cells[row * WIDTH + SIZE] = have + size;
     return true;
   }
 
   read(row: number, operation: Operation): void {
-    operation.replica = this.#replicas[row]!;
-    operation.seq = this.#seqs[row]!;
-    operation.size = this.#sizes[row]!;
-    operation.kind = this.#kinds[row]!;
-    operation.refReplica = this.#refReplicas[row]!;
-    operation.refSeq = this.#refSeqs[row]!;
-    operation.content = this.#contents[row]!;
-    operation.hidden = this.#hidden[row]!;
+    operation.replica = this.#cells[row * WIDTH + REPLICA]!;
+    operation.seq = this.#cells[row * WIDTH + SEQ]!;
+    operation.size = this.#cells[row * WIDTH + SIZE]!;
+    operation.kind = this.#cells[row * WIDTH + KIND] as Kind;
+    operation.refReplica = this.#cells[row * WIDTH + REF_REPLICA]!;
+    operation.refSeq = this.#cells[row * WIDTH + REF_SEQ]!;
+    operation.content = this.#cells[row * WIDTH + CONTENT]!;
+    operation.hidden = this.#cells[row * WIDTH + HIDDEN] === 1;
   }
 
   /** Whether operation `seq`, applied or staged, inserts an element. */
   isElement(replica: number, seq: number): boolean {
     const { log } = this.#sequence;
     if (seq < log.next(replica)) return log.isElement(replica, seq);
-    return this.#kinds[this.#rowOf(replica, seq)]! <= INSERT_LEFT;
+    return this.#cells[this.#rowOf(replica, seq) * WIDTH + KIND]! <= INSERT_LEFT;
   }
 
   /** The last sequence number of the run that contains `seq`, which may be applied or staged. */
@@ -131,7 +141,7 @@ export class Staged {
     const { log } = this.#sequence;
     if (seq < log.next(replica)) return log.last(log.runOf(replica, seq));
     const row = this.#rowOf(replica, seq);
-    return this.#seqs[row]! + this.#sizes[row]! - 1;
+    return this.#cells[row * WIDTH + SEQ]! + this.#cells[row * WIDTH + SIZE]! - 1;
   }
 
   /** Whether a position before element `seq` would split a character. */
@@ -139,8 +149,8 @@ export class Staged {
     const { log } = this.#sequence;
     if (seq < log.next(replica)) return this.content.splits(replica, log.contentOf(replica, seq));
     const row = this.#rowOf(replica, seq);
-    const offset = seq - this.#seqs[row]!;
-    return offset > 0 && this.content.splitsStaged(this.#contents[row]! + offset);
+    const offset = seq - this.#cells[row * WIDTH + SEQ]!;
+    return offset > 0 && this.content.splitsStaged(this.#cells[row * WIDTH + CONTENT]! + offset);
   }
 
   /** Whether an element is hidden because of its content. */
@@ -160,7 +170,7 @@ export class Staged {
 
   #contentOf(replica: number, seq: number): number {
     const row = this.#rowOf(replica, seq);
-    return this.#contents[row]! + seq - this.#seqs[row]!;
+    return this.#cells[row * WIDTH + CONTENT]! + seq - this.#cells[row * WIDTH + SEQ]!;
   }
 
   /** Saves the current state for `rollBack`. */
@@ -170,24 +180,27 @@ export class Staged {
     this.#markElements = this.#elements;
     this.#markContent = this.content.staged;
     if (last < 0) return;
-    this.#markSize = this.#sizes[last]!;
-    this.#markKind = this.#kinds[last]!;
+    this.#markSize = this.#cells[last * WIDTH + SIZE]!;
+    this.#markKind = this.#cells[last * WIDTH + KIND]!;
   }
 
   /** Restores the state of the last `mark`. */
   rollBack(): void {
     const last = this.#markCount - 1;
-    for (let row = this.#markCount; row < this.#count; row++) this.#rows[this.#replicas[row]!]!.pop();
+    for (let row = this.#markCount; row < this.#count; row++)
+      this.#rows[this.#cells[row * WIDTH + REPLICA]!]!.pop();
     this.#count = this.#markCount;
     this.#elements = this.#markElements;
     this.content.unstage(this.#markContent);
     if (last < 0) return;
-    this.#sizes[last] = this.#markSize;
-    this.#kinds[last] = this.#markKind;
+    this.#cells[last * WIDTH + SIZE] = this.#markSize;
+    this.#cells[last * WIDTH + KIND] = this.#markKind;
   }
 
   clear(): void {
-    for (let row = 0; row < this.#count; row++) this.#rows[this.#replicas[row]!]!.length = 0;
+    for (let row = 0; row < this.#count; row++) this.#rows[this.#cells[row * WIDTH + REPLICA]!]!.length = 0;
+    // Memory for a large update is not kept, because the next update is usually a keystroke.
+    if (this.#count > 1) this.#cells = [];
     this.#count = 0;
     this.#elements = 0;
     this.content.unstage(0);
@@ -196,7 +209,7 @@ export class Staged {
   #rowOf(replica: number, seq: number): number {
     const rows = this.#rows[replica]!;
     const last = rows.length - 1;
-    if (this.#seqs[rows[last]!]! <= seq) return rows[last]!;
-    return rows[firstIndex(1, last, (at) => this.#seqs[rows[at]!]! > seq) - 1]!;
+    if (this.#cells[rows[last]! * WIDTH + SEQ]! <= seq) return rows[last]!;
+    return rows[firstIndex(1, last, (at) => this.#cells[rows[at]! * WIDTH + SEQ]! > seq) - 1]!;
   }
 }

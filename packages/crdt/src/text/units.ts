@@ -99,7 +99,7 @@ export class Units extends PlainContent implements ShownContent<string> {
 
   unstage(length: number): void {
     this.#staged = length;
-    if (length === 0 && this.#stage.length > 1 << 16) this.#stage = noUnits;
+    if (length === 0 && this.#stage.length > 32) this.#stage = noUnits;
   }
 
   matches(replica: number, at: number, stagedAt: number, count: number): boolean {
@@ -149,13 +149,18 @@ export class Units extends PlainContent implements ShownContent<string> {
 
   #extend(replica: number, count: number): number {
     while (this.#columns.length <= replica) {
-      this.#columns.push(new Uint16Array(8));
+      this.#columns.push(noUnits);
       this.#lengths.push(0);
     }
     const at = this.#lengths[replica]!;
     this.#lengths[replica] = at + count;
-    if (at + count > this.#columns[replica]!.length)
-      this.#columns[replica] = grown(this.#columns[replica]!, at + count);
+    const column = this.#columns[replica]!;
+    if (at + count > column.length) {
+      // Columns are most of a small text's memory, so they grow by a quarter instead of doubling.
+      const larger = new Uint16Array(Math.max(at + count, at + (at >> 2) + 8));
+      larger.set(column);
+      this.#columns[replica] = larger;
+    }
     return at;
   }
 }
