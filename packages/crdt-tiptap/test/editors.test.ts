@@ -163,6 +163,21 @@ test("CharacterCount limits this user's input, and shows all text of other users
   t.is(long.bob.getText(), "far too lon");
 });
 
+test("only the editor in which an address is typed makes a link", async (t) => {
+  const { ann, bob, b, meet } = await pair(t, [block("paragraph", "see ")]);
+  type(ann, 5, "example.com ");
+  await meet();
+  t.regex(bob.getHTML(), /href="http:\/\/example.com">example.com<\/a> /);
+  ann
+    .chain()
+    .setMeta("preventAutolink", true)
+    .insertContentAt(17, { type: "text", text: "example.org " })
+    .run();
+  await meet();
+  t.notRegex(bob.getHTML(), /example.org<\/a>/);
+  t.is(b.shared.takeUpdate(), undefined);
+});
+
 test("UniqueID gives each new paragraph one id", async (t) => {
   const { ann, bob, a, b, meet } = await pair(t, [], [UniqueID.configure({ types: ["paragraph"] })]);
   type(ann, 1, "onetwo");
@@ -196,6 +211,21 @@ test("concurrent edits to a task list are merged", async (t) => {
   ]);
 });
 
+test("a row and a column that are added at the same time give a whole table", async (t) => {
+  const { ann, bob, meet } = await pair(t, []);
+  ann.commands.setContent("<table><tr><td>a1</td><td>a2</td></tr><tr><td>b1</td><td>b2</td></tr></table>");
+  await meet();
+  ann.chain().setTextSelection(endOf(ann, "b1")).addRowAfter().insertContent("!").run();
+  bob.chain().setTextSelection(endOf(bob, "a2")).addColumnAfter().insertContent("?").run();
+  await meet();
+  const rows = ann.state.doc.firstChild!.children.map((row) => row.children.map((cell) => cell.textContent));
+  t.deepEqual(rows, [
+    ["a1", "a2?", ""],
+    ["b1!", "b2", ""],
+    ["", "", ""],
+  ]);
+});
+
 test("users are listed and renamed, and a destroyed editor leaves no caret or listener", async (t) => {
   const { ann, bob, meet, states, listeners } = await pair(t, [block("paragraph", "text")]);
   const names = () => bob.storage.collaborationCaret.users.map(({ name, color }) => `${name} ${color}`);
@@ -208,7 +238,6 @@ test("users are listed and renamed, and a destroyed editor leaves no caret or li
   t.true(ann.can().updateUser({ name: "never" }));
   t.is(states.get("ann")!.name, "ann");
   ann.commands.updateUser({ name: "Anne" });
-  ann.commands.setTextSelection(2);
   await meet();
   t.deepEqual([names(), caret()], [["bob red", "Anne red"], "Anne"]);
   ann.destroy();
