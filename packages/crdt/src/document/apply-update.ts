@@ -19,13 +19,13 @@ import { BASE } from "./version.ts";
  */
 export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
   const { contents, history, epoch, events } = state;
+  const mayLoad = history.size + epoch.number === 0 && isStored(bytes);
   let read: Update | UnknownReplica;
   try {
     read = isShort(bytes) ? decodeShort(bytes, contents.top, state.known) : decoded(state, bytes);
   } catch (error) {
     // A new replica can load a whole document, even if history has been discarded.
-    const isNew = history.size + epoch.number === 0;
-    if (error instanceof HistoryForgottenError && isNew && isStored(bytes)) return replaceState(state, bytes);
+    if (error instanceof HistoryForgottenError && mayLoad) return replaceState(state, bytes);
     throw error;
   }
   if ("digest" in read) {
@@ -35,8 +35,7 @@ export function applyUpdate(state: DocumentState, bytes: Uint8Array): number {
       : waitFor(state, bytes, { replica: nameOfDigest(read.digest), from: 0, to: 1 });
   }
   // Merging would leave a gap in the history. Loading also takes the state at which the stored history begins.
-  if (read.lattices && history.base && isStored(bytes) && history.size + epoch.number === 0)
-    return replaceState(state, bytes);
+  if (read.lattices && history.base && mayLoad) return replaceState(state, bytes);
   const update = contents.lattices.skipsUnknown ? withoutUnknown(read, contents) : read;
   const missing = missingDependency(state, update);
   if (missing !== undefined) return waitFor(state, bytes, missing);

@@ -16,7 +16,7 @@ import { BASE, type DocumentVersion } from "./version.ts";
 /** Throws HistoryNotKeptError if a text or list has content in a version that a replica without history has erased since. */
 export function checkNotErased({ sequence, content }: Engine, version: Version): void {
   if (isErasedSince(sequence, content, version))
-    throw new HistoryNotKeptError("Content of this version was removed and then erased.");
+    throw new HistoryNotKeptError("The version has content that was erased.");
 }
 
 export class PastPart implements ReadablePart {
