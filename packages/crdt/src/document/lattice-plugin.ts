@@ -22,6 +22,8 @@ export interface LatticePlugin {
   readChange(reader: Reader, places: PathReader, count: number): Change;
   withLengths(update: Uint8Array, lattices: AnyLattices): Uint8Array;
   documentWithLengths(document: Uint8Array, lattices: AnyLattices): Uint8Array;
+  /** The value of a record, or of a list of nested values. */
+  recordValue(entry: Entry): unknown;
   /** The current value of a lattice, as a change. */
   change(entry: Entry): AnyChange;
   changesBetween(was: AnyLattices, is: AnyLattices): AnyChange[];

@@ -155,16 +155,20 @@ function plainValue(entry: Entry): unknown {
   const { shape, part } = entry;
   if (shape.leaf !== undefined) return shape.leaf.value(opened(entry));
   if (shape.sequence !== undefined) return part?.value() ?? (shape.sequence.kind === "text" ? "" : []);
-  if (shape.isList) {
-    const items = entry.field(shape.numberOf("items")!);
+  if (shape.isList || shape.values !== undefined) return latticePlugin.required.recordValue(entry);
+  const values: Record<string, unknown> = {};
+  for (let at = 0; at < shape.names.length; at++) put(values, shape.names[at]!, plainValue(entry.field(at)));
+  return values;
+}
+
+/** The value of a record, or of a list of nested values. */
+export function recordValue(entry: Entry): unknown {
+  if (entry.shape.isList) {
+    const items = entry.field(entry.shape.numberOf("items")!);
     return idsOf(entry).map((id) => plainValue(items.under(id)));
   }
   const values: Record<string, unknown> = {};
-  if (shape.values !== undefined)
-    for (const below of entriesOf(entry)) put(values, below.name as string, plainValue(below));
-  else
-    for (let at = 0; at < shape.names.length; at++)
-      put(values, shape.names[at]!, plainValue(entry.field(at)));
+  for (const below of entriesOf(entry)) put(values, below.name as string, plainValue(below));
   return values;
 }
 

@@ -10,6 +10,7 @@ import { latticePlugin } from "./lattice-plugin.ts";
 import { Lattices } from "./lattices.ts";
 import { type FlagView, flagLeaf } from "./leaves/flag.ts";
 import { documentWithLengths, withLengths } from "./lengths.ts";
+import { recordValue } from "./reading.ts";
 import { listOfView, recordView, removalCheck } from "./record-views.ts";
 import type { LeafSchema } from "./schema.ts";
 import { shapeOf } from "./shape.ts";
@@ -32,6 +33,7 @@ export function includeLattices(): void {
     readChange,
     withLengths,
     documentWithLengths,
+    recordValue,
     change: latticeChange,
     changesBetween: latticeChanges,
   };
