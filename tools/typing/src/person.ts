@@ -74,6 +74,7 @@ export class Person {
       [4, () => this.#do("cut", () => server.cut(this.name))],
       [6, () => this.#do("heal", () => this.heal())],
       [2, () => this.#do("reload", () => this.#reload())],
+      [3, () => this.#typeOfflineAndReload({ kind: "type", ...place })],
       [3, () => this.#changeTab()],
       [1, () => this.#do("restart", () => server.restart().then(() => this.heal()))],
     ];
@@ -142,6 +143,13 @@ export class Person {
       await page.keyboard.press(key);
       if (index === 0 && plan.kind === "replace") isAbandoned = await call(page, "isAbandoned");
     }
+  }
+
+  /** After this, only the browser's copy or a second tab has the words. */
+  async *#typeOfflineAndReload(plan: Plan): Action {
+    await this.#do("cut", () => this.#world.server.cut(this.name));
+    yield* this.#type(plan);
+    await this.#do("reload", () => this.#reload());
   }
 
   /** Lets a plugin refuse the other person's words for the rest of the round. */
