@@ -48,6 +48,17 @@ function mergeMarkup(schema: Schema, stored: Markup, shown: Markup, next: Markup
   });
 }
 
+/** Returns the new ids of containers that a change which the editor does not show has split or joined. */
+function renamedIds(stored: readonly Container[], shown: readonly Container[]): Map<string, string> {
+  const fresh = stored.filter(({ id }) => !shown.some((one) => one.id === id));
+  const renamed = new Map<string, string>();
+  for (const { id, type } of shown) {
+    const at = stored.some((one) => one.id === id) ? -1 : fresh.findIndex((one) => one.type === type);
+    if (at >= 0) renamed.set(id, fresh.splice(at, 1)[0]!.id);
+  }
+  return renamed;
+}
+
 /** Merges a block's containers. Hidden containers stay inside the same outer container. */
 function mergeContainers(
   schema: Schema,
@@ -55,8 +66,12 @@ function mergeContainers(
   shown: BlockFormat,
   next: BlockFormat,
 ): Container[] {
-  const [heldIn, shownIn] = [stored.in ?? [], shown.in ?? []];
-  const all = (next.in ?? []).map((one, depth) => {
+  const heldIn = stored.in ?? [];
+  const renamed = renamedIds(heldIn, shown.in ?? []);
+  const [shownIn, nextIn] = [shown, next].map(({ in: around = [] }) =>
+    around.map((one) => ({ ...one, id: renamed.get(one.id) ?? one.id })),
+  ) as [Container[], Container[]];
+  const all = nextIn.map((one, depth) => {
     // The second part of a split list has a new id, so the container is found by its depth.
     const before = shownIn.find(({ id }) => id === one.id) ?? shownIn[depth];
     const now = heldIn.find(({ id }) => id === before?.id);

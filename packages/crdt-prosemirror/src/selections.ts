@@ -7,7 +7,8 @@ import type { RemoteStep } from "./remote-step.ts";
 
 /**
  * Returns a selection after a remote change. A caret stays behind the character before it, so the words of two users who type
- * at the same place do not mix. At the start of a block, it stays before the next character. A range does not grow at its ends.
+ * at the same place do not mix. At the start of a block, it stays at the start of the block that has the next
+ * character. A range does not grow at its ends.
  */
 export function selectionAfter(
   step: RemoteStep,
@@ -20,6 +21,10 @@ export function selectionAfter(
     const side = $pos.parentOffset === 0 || $pos.pos < selection.to ? 1 : -1;
     const { pos, deleted } = map.mapResult($pos.pos, side);
     const $now = document.resolve(pos);
+    // In an empty document, the caret goes to the end of the content that arrives.
+    const isAtStart = selection.empty && $pos.parentOffset === 0 && $pos.doc.content.size > 2;
+    if (isAtStart && !deleted && $now.parent.inlineContent)
+      return document.resolve(Math.max(map.map($pos.pos, -1), $now.start()));
     const isLost = deleted && $now.parent.textContent !== $pos.parent.textContent;
     return (isLost ? inMovedBlock(step, document, $pos) : undefined) ?? $now;
   };

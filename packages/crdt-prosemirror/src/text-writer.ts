@@ -96,9 +96,12 @@ export class TextWriter {
     const [before, after] = [0, 1].map((side) =>
       edits.formats.filter(({ at }) => Number(at >= edits.at) === side).toReversed(),
     );
-    for (const format of after!) this.#format(change, format, matches);
+    const formatAfter = (): void => {
+      for (const format of after!) this.#format(change, format, matches);
+    };
     const isText = edits.removed > 0 || edits.inserted.length > 0;
-    const now = isText ? this.#replace(change, matches) : matches;
+    if (!isText) formatAfter();
+    const now = isText ? this.#replace(change, matches, formatAfter) : matches;
     for (const format of before!) this.#format(change, format, matches);
     return now;
   }
@@ -115,13 +118,22 @@ export class TextWriter {
     }
   }
 
-  #replace(change: Change, matches: Matches): Matches {
+  /** `formatAfter` formats the text behind a partial change. */
+  #replace(change: Change, matches: Matches, formatAfter?: () => void): Matches {
     const { edits, start, isPartial } = change;
     const at = start + edits.at;
     const place = this.#insertIndex(at, matches, edits.inserted);
     let removed: Range[] = textRanges(matches, at, at + edits.removed);
     let { inserted } = edits;
-    if (isPartial) [removed, inserted] = this.#keepHidden(change, matches, place, removed);
+    if (isPartial) {
+      // New block ends take their hidden parts from the formats that the blocks had before this change.
+      const original = this.#blockEndsAround(place, removed);
+      formatAfter?.();
+      const ends = this.#blockEndsAround(place, removed);
+      removed = this.#keepHidden(change, matches, place, removed, ends);
+      const kept = ends.map((end, index) => ({ ...end, stored: original[index]!.stored }));
+      inserted = this.#addBlockEnds(change, kept, place);
+    }
     const length = lengthOf(edits.inserted);
     let now = afterChange(matches, "shown", at, edits.removed, length);
     for (const [from, to] of removed.toReversed()) {
@@ -170,8 +182,7 @@ export class TextWriter {
   }
 
   /** Reduces a replacement so that it does not remove hidden content. */
-  #keepHidden(change: Change, matches: Matches, place: number, removed: Range[]): [Range[], Piece[]] {
-    const ends = this.#blockEndsAround(place, removed);
+  #keepHidden(change: Change, matches: Matches, place: number, removed: Range[], ends: BlockEnd[]): Range[] {
     const hasContent = (index: number): boolean => {
       const [from, to] = [(ends[index - 1]?.index ?? -1) + 1, ends[index]!.index];
       const gone = removed.reduce((sum, [a, b]) => sum + Math.max(0, Math.min(b, to) - Math.max(a, from)), 0);
@@ -192,13 +203,12 @@ export class TextWriter {
       if (next >= 0 && !this.#canReceiveText(ends, next, matches)) ends[index]!.isKept = true;
     }
     const kept = ends.filter(({ isKept, isRemoved }) => isKept && isRemoved).map(({ index }) => index);
-    const spared = removed.flatMap(([from, to]) => {
+    return removed.flatMap(([from, to]) => {
       const within = kept.filter((index) => from <= index && index < to);
       return [from, ...within.map((index) => index + 1)]
         .map((start, part): Range => [start, within[part] ?? to])
         .filter(([start, end]) => start < end);
     });
-    return [spared, this.#addBlockEnds(change, ends, place)];
   }
 
   /** Returns all block ends from the last end before `place` to the first end after the removed ranges. */

@@ -81,6 +81,9 @@ export class UndoHistory {
         from = Math.min(from, start);
         [to, place] = [Math.max(to, end), newEnd];
       });
+    // A replacement across blocks also changes tokens behind the caret.
+    const { head } = transaction.selection;
+    if (from <= head) place = Math.min(place, head);
     const isNear = last !== undefined && from <= last.place && last.place <= to;
     const isSoon = last !== undefined && transaction.time - last.atMs < pauseMs;
     this.#last = { editor, place, atMs: transaction.time };

@@ -160,3 +160,29 @@ test("a mark that a plugin adds after typing is shared", async (t) => {
   meet();
   t.is(`${bob.state.doc}`, 'doc(paragraph(em("one"), " two"))');
 });
+
+test("a caret at the start of a paragraph stays out of another user's word", async (t) => {
+  const { ann, bob, meet } = await team(lines);
+  const start = after(ann, "g") - 1;
+  for (const editor of [ann, bob]) editor.select(start);
+  bob.type("above");
+  bob.run(commands.enter!);
+  bob.type("b");
+  meet();
+  t.is(caretIn(ann), "|bgamma");
+});
+
+test("splitting a list item that a rejected change has split keeps the list flat", async (t) => {
+  let isOpen = true;
+  const filter = new Plugin({ filterTransaction: (one) => isOpen || !one.getMeta("coterie:text") });
+  const { ann, bob, meet } = await team(["one two three"], [filter]);
+  bob.run(commands.bullets!);
+  meet();
+  isOpen = false;
+  run("one", "splitItem")(bob);
+  meet();
+  run("two", "splitItem")(ann);
+  meet();
+  const items = ["one", " two", " three"].map((text) => `list_item(paragraph("${text}"))`);
+  t.is(`${bob.state.doc}`, `doc(bullet_list(${items.join(", ")}))`);
+});

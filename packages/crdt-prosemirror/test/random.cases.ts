@@ -115,7 +115,9 @@ test("three users edit at random: no letter is lost or moved, carets stay, and u
       const [letter, offset] = empty ? anchorOf(receiver) : ["", 0];
       send(who, other);
       const place = lettersIn(receiver.state.doc).get(letter);
-      if (place !== undefined && receiver.state.selection.head !== place + offset)
+      const { head, $head } = receiver.state.selection;
+      const isThere = offset === 1 ? head === place! + 1 : head <= place! && place! < $head.end();
+      if (place !== undefined && !isThere)
         return t.fail(`seed ${seed}: the caret left ${letter}\n${was}\n${receiver.state.doc}`);
     }
     isOpen = true;

@@ -128,3 +128,12 @@ test("a document's button and its editor share one history", async (t) => {
   t.deepEqual(states, ["title/# word", "/# word", "/# "]);
   t.false(editor.run(undo));
 });
+
+test("a word typed over a selection across blocks is one step", async (t) => {
+  const { ann } = await team(["one", "two"]);
+  ann.run(commands.quote!);
+  ann.select(after(ann, "o"), after(ann, "t"));
+  for (const letter of "word") ann.type(letter);
+  ann.run(undo);
+  t.is(linesIn(ann), "one/two");
+});
