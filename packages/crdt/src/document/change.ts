@@ -3,8 +3,11 @@ import { Writer } from "../bytes/writer.ts";
 import { eventsOf } from "../kernel/causal.ts";
 import { compareDots, writeDot } from "../kernel/dots.ts";
 import { isBefore } from "./entry.ts";
-import { latticePlugin } from "./lattice-plugin.ts";
+import { Feature } from "./feature.ts";
 import type { AnyLattices, Deltas } from "./lattices.ts";
+
+/** Is `writeDeltas` in programs with lattices. */
+export const deltaWriter: Feature<(deltas: Deltas) => Uint8Array> = new Feature();
 
 /** Minimum size of an entry with its event. */
 const DELTA_BYTES_MIN = 12;
@@ -37,7 +40,7 @@ export class Change {
 
   get bytes(): Uint8Array {
     if (this.#bytes === undefined) {
-      this.#bytes = latticePlugin.required.writeDeltas(this.#deltas!);
+      this.#bytes = deltaWriter.required(this.#deltas!);
       this.#deltas = undefined;
       this.size = this.#bytes.length;
     }

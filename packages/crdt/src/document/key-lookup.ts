@@ -1,12 +1,15 @@
 import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
 import type { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import type { Entry } from "./entry.ts";
-import { latticePlugin } from "./lattice-plugin.ts";
+import { Feature } from "./feature.ts";
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const BACKSLASH = 0x5c;
 export const BRACKET = 0x5d;
+
+/** Only programs with records need this class. */
+export const recordLookup: Feature<typeof OrderedLookup> = new Feature();
 
 /** An update contains a part that this document's schema lacks, usually because the writer has a newer schema. */
 export class UnknownPartError extends InvalidUpdateError {
@@ -78,7 +81,7 @@ export class KeyLookup {
       this.#record = entry;
       this.#isFilled = entry.keys !== undefined;
     } else if (entry === this.#record && this.#isFilled)
-      this.inRecord ??= latticePlugin.required.lookupIn(entry.keys!);
+      this.inRecord ??= new recordLookup.required(entry.keys!);
     const known = entry === this.#record ? this.inRecord?.get(name) : undefined;
     return known ?? (this.#attaches ? entry.attach(name) : entry.under(name));
   }

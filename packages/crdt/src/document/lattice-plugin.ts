@@ -1,10 +1,9 @@
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
-import type { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import type { Change } from "./change.ts";
 import type { Entry } from "./entry.ts";
 import { Feature } from "./feature.ts";
-import type { AnyLattices, Deltas } from "./lattices.ts";
+import type { AnyLattices } from "./lattices.ts";
 import type { PathReader, PathWriter } from "./relative-paths.ts";
 import type { AnyChange } from "./schema.ts";
 import type { Shape } from "./shape.ts";
@@ -13,10 +12,6 @@ import type { Shape } from "./shape.ts";
 export interface LatticePlugin {
   /** Creates the lattices of an empty document. */
   lattices(shape: Shape): AnyLattices;
-  /** The canonical encoding of a change. */
-  writeDeltas(deltas: Deltas): Uint8Array;
-  /** Looks up the keys of a record in ascending order. */
-  lookupIn(keys: ReadonlyMap<string, Entry>): OrderedLookup<string, Entry>;
   /** Encode and decode a change in a short update. */
   writeChange(writer: Writer, places: PathWriter, change: Change, lattices: AnyLattices): void;
   readChange(reader: Reader, places: PathReader, count: number): Change;

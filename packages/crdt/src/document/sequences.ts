@@ -12,7 +12,7 @@ import type { Undo } from "../sequence/undo.ts";
 import type { Version } from "../sequence/version.ts";
 import type { Text, TextFactory } from "../text/text.ts";
 import type { FirstInsertion } from "../text/unopened-text.ts";
-import type { Target, Write } from "./assign/plan.ts";
+import type { Assignment, Write } from "./assign/assignment.ts";
 import type { Entry } from "./entry.ts";
 import { notIncluded } from "./feature.ts";
 import type { Path, SequenceSchema } from "./schema.ts";
@@ -187,7 +187,7 @@ export interface SequenceKind<S extends SequenceSchema = SequenceSchema> {
   decoded(schema: S, bytes: Uint8Array, options: SequenceOptions): AnySequence;
   readonly View: new (cell: SequenceCell) => unknown;
   /** Compares a text or list with a value that is assigned to it. */
-  plan(target: Target): Write;
+  plan(target: Assignment): Write;
   /** Fills an empty text or list when history is discarded. */
   readonly Rebase: new (
     old: Engine,

@@ -2,9 +2,10 @@ import { enableWinsFlag } from "../flags/flags.ts";
 import { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import { planLattice } from "./assign/plan-lattices.ts";
 import { LatticeCell } from "./cells.ts";
-import { writeDeltas } from "./change.ts";
+import { deltaWriter, writeDeltas } from "./change.ts";
 import { readChange, writeChange } from "./change-format.ts";
 import { markShape } from "./entry.ts";
+import { recordLookup } from "./key-lookup.ts";
 import { latticeChange, latticeChanges } from "./lattice-changes.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
 import { Lattices } from "./lattices.ts";
@@ -25,10 +26,10 @@ const presence: LeafSchema<"presence", FlagView, boolean> = {
 /** Provides the code that documents need for lattices and records. */
 export function includeLattices(): void {
   markShape.provided = shapeOf(presence);
+  deltaWriter.provided = writeDeltas;
+  recordLookup.provided = OrderedLookup;
   latticePlugin.provided = {
     lattices: (shape) => new Lattices(shape),
-    writeDeltas,
-    lookupIn: (keys) => new OrderedLookup(keys),
     writeChange,
     readChange,
     withLengths,

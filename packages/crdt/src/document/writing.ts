@@ -3,7 +3,7 @@ import type { Causal } from "../kernel/causal.ts";
 import type { DotSet } from "../kernel/dot-set.ts";
 import { runThenNotify } from "../sequence/listeners.ts";
 import { never, type UndoOptions, UndoSteps } from "../sequence/undo.ts";
-import type { Target, Write } from "./assign/plan.ts";
+import type { Assignment, Write } from "./assign/assignment.ts";
 import { Change } from "./change.ts";
 import type { Contents } from "./contents.ts";
 import type { Entry } from "./entry.ts";
@@ -15,6 +15,11 @@ import type { FlagView } from "./leaves/flag.ts";
 import type { Cell } from "./leaves/leaf.ts";
 import { marksOf } from "./reading.ts";
 import type { SequencePart } from "./sequences.ts";
+
+/** An assignment, and the document that it changes. */
+export interface Target extends Assignment {
+  readonly writing: Writing;
+}
 
 /** What local changes need for lattices and records. */
 export interface LatticeAccess {

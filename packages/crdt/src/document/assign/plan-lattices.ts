@@ -13,7 +13,9 @@ import type { RegisterView, SiblingsWriter } from "../leaves/registers.ts";
 import type { SetView } from "../leaves/sets.ts";
 import type { TreeView } from "../leaves/tree.ts";
 import { viewOf } from "../views.ts";
-import { arrayOf, objectOf, type Target, type Write } from "./plan.ts";
+import type { Target } from "../writing.ts";
+import type { Write } from "./assignment.ts";
+import { arrayOf, objectOf } from "./plan.ts";
 import { checkedValues } from "./plan-lists.ts";
 import { planListOf, planRecord } from "./plan-records.ts";
 

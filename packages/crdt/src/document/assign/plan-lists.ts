@@ -3,13 +3,14 @@ import { checkedValue, fingerprint } from "../../diff/fingerprint.ts";
 import { type Hunk, hunksBetween } from "../../diff/hunks.ts";
 import type { Codec } from "../../kernel/codec.ts";
 import type { ListSchema, ListView, MovableListView } from "../schema.ts";
-import { arrayOf, checkAt, type Target, type Write } from "./plan.ts";
+import type { Assignment, Write } from "./assignment.ts";
+import { arrayOf, checkAt } from "./plan.ts";
 
 /** JavaScript limits the number of arguments of a call. */
 const BATCH = 10_000;
 
 /** The new elements of a list or set, as a replica would store them. */
-export function checkedValues({ path, value }: Target, codec: Codec<unknown>): unknown[] {
+export function checkedValues({ path, value }: Assignment, codec: Codec<unknown>): unknown[] {
   return arrayOf(value).map((one, at) => checkAt([...path, at], () => checkedValue(codec, one)));
 }
 
@@ -21,7 +22,7 @@ interface Comparison {
   readonly hunks: readonly Hunk[];
 }
 
-function compare(target: Target): Comparison {
+function compare(target: Assignment): Comparison {
   const { codec } = target.entry.shape.sequence as ListSchema<unknown>;
   const values = checkedValues(target, codec);
   const before = ((target.entry.part?.value() ?? []) as unknown[]).map((one) => fingerprint(codec, one));
@@ -29,7 +30,7 @@ function compare(target: Target): Comparison {
   return { values, before, after, hunks: hunksBetween(before, after) };
 }
 
-export function planList(target: Target): Write<ListView<unknown>> {
+export function planList(target: Assignment): Write<ListView<unknown>> {
   const { values, hunks } = compare(target);
   if (hunks.length === 0) return undefined;
   return (list) => {
@@ -42,7 +43,7 @@ export function planList(target: Target): Write<ListView<unknown>> {
 }
 
 /** Items keep their identity: a value at another index is moved, and another value at the same place is set. */
-export function planMovableList(target: Target): Write<MovableListView<unknown>> {
+export function planMovableList(target: Assignment): Write<MovableListView<unknown>> {
   const comparison = compare(target);
   const { values, before, after, hunks } = comparison;
   if (hunks.length === 0) return undefined;

@@ -5,7 +5,9 @@ import { Entry } from "../entry.ts";
 import { idsOf, isThere, keysOf } from "../reading.ts";
 import { checkedKey } from "../record-views.ts";
 import type { ListOfView, RecordView } from "../schema.ts";
-import { all, arrayOf, planBelow, propertiesOf, type Target, type Write } from "./plan.ts";
+import type { Target } from "../writing.ts";
+import type { Write } from "./assignment.ts";
+import { all, arrayOf, planBelow, propertiesOf } from "./plan.ts";
 
 /** The most pairs of old and new values that are compared in one hunk. Larger hunks are paired in order. */
 const PAIRS_MAX = 40_000;

@@ -3,7 +3,8 @@ import { type Attributes, NOTHING, toMarks } from "../../rich/mark.ts";
 import type { FormattedText } from "../../rich/rich-text.ts";
 import { checkText } from "../../text/text.ts";
 import type { RichTextView } from "../schema.ts";
-import { arrayOf, checkAt, objectOf, type Target, type Write } from "./plan.ts";
+import type { Assignment, Write } from "./assignment.ts";
+import { arrayOf, checkAt, objectOf } from "./plan.ts";
 
 interface Piece {
   readonly insert: string;
@@ -18,7 +19,7 @@ interface Format {
   readonly value: string;
 }
 
-export function planRichText({ entry, path, value }: Target): Write<RichTextView> {
+export function planRichText({ entry, path, value }: Assignment): Write<RichTextView> {
   const wanted = arrayOf(value).map((run, at) => checkAt([...path, at], () => pieceOf(run)));
   const text = wanted.map(({ insert }) => insert).join("");
   const runs = (entry.part?.value() ?? []) as readonly FormattedText[];

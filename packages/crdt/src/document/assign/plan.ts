@@ -5,25 +5,8 @@ import type { Entry } from "../entry.ts";
 import type { TextView } from "../schema.ts";
 import { kindOf } from "../sequences.ts";
 import { viewOf } from "../views.ts";
-import { latticeAccess, type Writing } from "../writing.ts";
-
-/** Field names, record keys and list indexes that lead to a value. */
-export type ValuePath = readonly (string | number)[];
-
-/** Writes a difference that was validated before. Undefined if there is no difference. */
-export type Write<View = never> = ((view: View) => void) | undefined;
-
-/** A place in a document, and the value that it must get. */
-export interface Target {
-  readonly writing: Writing;
-  readonly entry: Entry;
-  readonly path: ValuePath;
-  /** The rest of the path to `value`. Everything beside this path stays as it is. */
-  readonly rest: ValuePath;
-  readonly value: unknown;
-  /** Whether flags, counters, registers, sets and trees that cannot take their value stay as they are. */
-  readonly skipsRefused?: boolean;
-}
+import { latticeAccess, type Target, type Writing } from "../writing.ts";
+import type { Assignment, ValuePath, Write } from "./assignment.ts";
 
 /** Validates a whole value first, and then writes the difference in one transaction. */
 export function assign(writing: Writing, rest: ValuePath, value: unknown, skipsRefused = false): void {
@@ -72,7 +55,7 @@ function planMap(target: Target): Write<Record<string, never>> {
   return all(writes);
 }
 
-export function planText({ entry, value }: Target): Write<TextView> {
+export function planText({ entry, value }: Assignment): Write<TextView> {
   checkText(value as string);
   return value === (entry.part?.value() ?? "") ? undefined : (view) => view.update(value as string);
 }

@@ -1,0 +1,18 @@
+import type { Entry } from "../entry.ts";
+
+/** Field names, record keys and list indexes that lead to a value. */
+export type ValuePath = readonly (string | number)[];
+
+/** Writes a difference that was validated before. Undefined if there is no difference. */
+export type Write<View = never> = ((view: View) => void) | undefined;
+
+/** A place in a document, and the value that it must get. */
+export interface Assignment {
+  readonly entry: Entry;
+  readonly path: ValuePath;
+  /** The rest of the path to `value`. Everything beside this path stays as it is. */
+  readonly rest: ValuePath;
+  readonly value: unknown;
+  /** Whether flags, counters, registers, sets and trees that cannot take their value stay as they are. */
+  readonly skipsRefused?: boolean;
+}
