@@ -183,8 +183,10 @@ export class Person {
     await page.goto(
       `${this.#world.server.address}?person=${this.name}&replica=${this.name}${++this.#visits}`,
     );
+    const isShown = (): Promise<boolean> => page.evaluate(() => document.body.innerText.includes("S1"));
+    if (!(await eventually(isShown)))
+      throw new Error(`${this.name}'s page does not show the document after loading.`);
     // The first visit's copy must be complete before the person can go offline and open the document again.
-    await page.waitForFunction(() => document.querySelector(".ProseMirror")?.textContent?.includes("S1"));
     if (this.#visits === 1) await eventually(async () => (await call(page, "shown")).status.isKept);
   }
 }
