@@ -175,7 +175,7 @@ export class EditorBinding {
     }
     const bookmark = recording === "new" ? bookmarkOf(this.#text, shown, selection, transaction) : undefined;
     this.#write(
-      this.#isStale ? changes.map((one) => ({ ...one, isPartial: true })) : changes,
+      this.#isStale ? changes.map((one) => ({ ...one, isPartial: true, isBehind: true })) : changes,
       recording,
       bookmark,
     );

@@ -38,6 +38,8 @@ export interface Change {
   readonly old: readonly Piece[];
   /** Whether the text has hidden content in or next to the changed blocks. */
   readonly isPartial: boolean;
+  /** Whether the text has remote changes that the editor does not show yet. */
+  readonly isBehind?: boolean;
 }
 
 /** Writes a user's changes to a text. Content that the editor does not show is preserved. */
@@ -122,7 +124,7 @@ export class TextWriter {
   #replace(change: Change, matches: Matches, formatAfter?: () => void): Matches {
     const { edits, start, isPartial } = change;
     const at = start + edits.at;
-    const place = this.#insertIndex(at, matches, edits.inserted);
+    const place = this.#insertIndex(at, matches, change);
     let removed: Range[] = textRanges(matches, at, at + edits.removed);
     let { inserted } = edits;
     if (isPartial) {
@@ -151,9 +153,16 @@ export class TextWriter {
    * Returns the text index for an insertion: after the preceding visible text and, at a block's start, after hidden blocks. A
    * new block that continues the previous block's container goes before hidden blocks of other containers.
    */
-  #insertIndex(at: number, matches: Matches, inserted: readonly Piece[]): number {
+  #insertIndex(at: number, matches: Matches, { edits: { inserted }, isBehind }: Change): number {
     const text = this.#text;
-    const [place, next] = [mapIndex("text", matches, at), nextTextIndex(matches, at, text.length)];
+    const next = nextTextIndex(matches, at, text.length);
+    let place = mapIndex("text", matches, at);
+    // If others have replaced the characters before the caret, the insertion goes before their text, which may be a part of a word.
+    const before = matches.findLast(({ shown }) => shown < at) ?? { shown: 0, text: 0, length: 0 };
+    if (isBehind && before.shown + before.length < at) {
+      const gap = before.text + before.length;
+      place = gap + text.slice(gap, place).lastIndexOf(blockEnd) + 1;
+    }
     if (place >= next || (place > 0 && text.slice(place - 1, place) !== blockEnd)) return place;
     const behind = place + text.slice(place, next).lastIndexOf(blockEnd) + 1;
     const end = inserted.find(({ insert }) => insert.includes(blockEnd));

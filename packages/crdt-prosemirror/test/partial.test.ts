@@ -427,3 +427,21 @@ test("restoring an old editor state removes nothing from the text", async (t) =>
   t.is(texts[0]!.toString(), texts[1]!.toString());
   t.is(texts[0]!.length, "first and more\n".length);
 });
+
+test("text typed behind a word that another user is replacing stays out of the new word", async (t) => {
+  let isOpen = true;
+  const refusing = new Plugin({ filterTransaction: (one) => isOpen || !one.getMeta(fromText) });
+  const texts = ["ann", "bob"].map((replica) => createRichText({ replica, marks: marksFor(older) }));
+  const ann = new Editor(texts[0]!, older, [refusing]);
+  await Promise.resolve();
+  ann.type("one two ");
+  meet(texts);
+  isOpen = false;
+  texts[1]!.remove(4, 4);
+  texts[1]!.insert(4, "Bo");
+  meet(texts);
+  ann.type("Ann ");
+  meet(texts);
+  texts[1]!.insert(texts[1]!.toString().indexOf("Bo") + 2, "b ");
+  t.is(texts[1]!.toString(), "one Ann Bob \n");
+});

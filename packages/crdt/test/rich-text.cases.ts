@@ -346,3 +346,18 @@ test("a text with hundreds of marks has the same formatting with and without a l
     { numRuns: 2, endOnFailure: true },
   );
 });
+
+test("a word that is typed inside a link stays whole if another replica removes the link and types there", (t) => {
+  const create = (replica: string) => createRichText({ replica, marks: { link: "none" } });
+  const [ann, bob] = [create("ann"), create("bob")];
+  ann.insert(0, "W one two \n");
+  ann.format(2, 8, { link: true });
+  bob.apply(ann.updateSince(bob.version()));
+  ann.remove(2, 8);
+  bob.insert(6, "B");
+  bob.apply(ann.updateSince(bob.version()));
+  bob.insert(3, "ob ");
+  ann.insert(2, "Ann ");
+  ann.apply(bob.updateSince(ann.version()));
+  t.regex(ann.toString(), /^W (Ann Bob|Bob Ann) \n$/);
+});

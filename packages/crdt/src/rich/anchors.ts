@@ -19,16 +19,21 @@ function elementAt(sequence: Sequence, index: number): Pick<Anchor, "element"> {
   return { element: { replica: replicas.id(tree.replica), seq: tree.seq + tree.offset } };
 }
 
-/** The last removed element between an index and the next visible character that has an anchor right after it, if any. */
+/**
+ * The last removed element between an index and the next visible character that has an anchor right after it, if any. There is
+ * none behind the last insertion of the replica `self`: others' concurrent text could otherwise land inside the word being typed.
+ */
 export function borderAt(
-  { tree, replicas }: Sequence,
+  { tree, replicas, log }: Sequence,
   units: RichUnits,
   index: number,
+  self: number,
 ): { replica: number; seq: number } | undefined {
   if (tree.isEmpty) return undefined;
   let found: { replica: number; seq: number } | undefined;
   tree.seekAfter(index);
   if (index > 0 && tree.offset < tree.size) return undefined;
+  if (index > 0 && tree.replica === self && tree.seq + tree.size === log.next(self)) return undefined;
   if (index > 0 && !tree.nextSpan()) return undefined;
   while (tree.removed) {
     const { replica, seq: from, size } = tree;

@@ -197,7 +197,7 @@ class EngineRichText extends EngineText implements RichText {
     if (this.continueTyping(index, text)) return;
     this.checkRange(index, index);
     const border = this.content.hasBordersAfter
-      ? borderAt(this.engine.sequence, this.content, this.snap(index))
+      ? borderAt(this.engine.sequence, this.content, this.snap(index), this.engine.self)
       : undefined;
     if (border === undefined) super.insert(index, text);
     else if (text.length > 0) this.insertBehind(border.replica, border.seq, text);
