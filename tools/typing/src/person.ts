@@ -183,7 +183,8 @@ export class Person {
     await page.goto(
       `${this.#world.server.address}?person=${this.name}&replica=${this.name}${++this.#visits}`,
     );
-    const isShown = (): Promise<boolean> => page.evaluate(() => document.body.innerText.includes("S1"));
+    const isShown = (): Promise<boolean> =>
+      page.evaluate(() => document.querySelector(".ProseMirror")?.textContent.includes("S1") === true);
     if (!(await eventually(isShown)))
       throw new Error(`${this.name}'s page does not show the document after loading.`);
     // The first visit's copy must be complete before the person can go offline and open the document again.
