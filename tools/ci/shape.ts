@@ -4,7 +4,7 @@
 //   src/node/      runs the core on a host
 //   src/options.ts src/errors.ts src/index.ts
 //
-// and that no two source files of a package have the same name.
+// and that no two source files of a package have the same name. In all packages, checks that each file of test cases is run.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative, resolve } from "node:path";
 
@@ -41,11 +41,24 @@ function faultsOf(folder: string): string[] {
   return faults;
 }
 
+/** ava runs a file `*.cases.ts` only if another test file imports it. */
+function unusedCasesOf(folder: string): string[] {
+  const tests = join(folder, "test");
+  if (!existsSync(tests)) return [];
+  const files = readdirSync(tests, { recursive: true, encoding: "utf8" }).filter((file) =>
+    file.endsWith(".ts"),
+  );
+  const all = files.map((file) => readFileSync(join(tests, file), "utf8")).join("\n");
+  return files
+    .filter((file) => file.endsWith(".cases.ts") && !all.includes(`/${basename(file)}"`))
+    .map((file) => `no test file imports test/${file}`);
+}
+
 let found = 0;
 for (const name of readdirSync(packages).sort()) {
   const folder = join(packages, name);
-  if (!existsSync(join(folder, "package.json")) || !isProtocol(folder)) continue;
-  for (const fault of faultsOf(folder)) {
+  if (!existsSync(join(folder, "package.json"))) continue;
+  for (const fault of [...(isProtocol(folder) ? faultsOf(folder) : []), ...unusedCasesOf(folder)]) {
     console.error(`shape: ${relative(resolve(packages, ".."), folder)}: ${fault}`);
     found++;
   }

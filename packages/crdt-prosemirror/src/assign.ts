@@ -15,6 +15,10 @@ import { changesTo } from "./user-changes.ts";
  */
 export function assign(text: EditableRichText, document: Node): void {
   checkDocument(document);
+  if (typeof text?.onChange !== "function")
+    throw new InvalidArgumentError(
+      "assign takes a rich text. For one in a document, pass textIn(document, document.root.name).",
+    );
   const { schema } = document.type;
   const reader = new DocumentReader(schema);
   const defaultType = reader.defaultType.name;

@@ -22,10 +22,10 @@ export interface Grant {
 }
 
 /** Passed to `onChange`. */
-export interface DocumentChange {
+export interface DocumentChange<C extends Content = Content> {
   readonly document: string;
   /** The current content. Pages go on changing it, so read what you need before the first `await`. */
-  readonly content: Content;
+  readonly content: C;
   /** The users whose pages on this server have made the changes. Empty for changes from before a restart. */
   readonly users: readonly string[];
   /** False if all changes came from other servers. */
@@ -33,6 +33,9 @@ export interface DocumentChange {
   /** Aborted after 60 seconds, and when the server stops. */
   readonly signal: AbortSignal;
 }
+
+/** Declared as a method, so that a listener may annotate the type of its content. */
+type ChangeListener = { listen(change: DocumentChange): unknown }["listen"];
 
 /** Options of `serveDocuments`. Durations in milliseconds, sizes in bytes. */
 export interface ServeOptions {
@@ -64,7 +67,7 @@ export interface ServeOptions {
    */
   readonly forgetAfter?: number;
   /** Called after a document has changed, for example to index it. A call that throws is repeated. Default: none. */
-  readonly onChange?: (change: DocumentChange) => unknown;
+  readonly onChange?: ChangeListener;
   /** `onChange` is called when a document has not changed for this long. Default: 2,000. */
   readonly debounceMs?: number;
   /** `onChange` is called after this time even if the changes go on. Default: 10,000. */
@@ -112,7 +115,7 @@ export const serveTable: OptionTable<ServeOptions> = {
   onChange: { default: () => {} },
   debounceMs: { default: 2_000, min: 0 },
   debounceMsMax: { default: 10_000, min: 0 },
-  attachmentBytesMax: { default: 33_554_432, max: 134_217_728, whole: true },
+  attachmentBytesMax: { default: 33_554_432, min: 1, max: 134_217_728, whole: true },
   attachmentsBytesMax: { default: 1_073_741_824, min: 0, whole: true },
   history: {
     default: false,

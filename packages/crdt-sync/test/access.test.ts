@@ -46,6 +46,14 @@ test("reauthorize on one server withdraws and changes the rights of pages on ano
   await until(() => String(ann.text).includes("late"));
 });
 
+test("a numeric user is accepted, and an invalid grant is rejected", async (t) => {
+  const authorize = ({ token }) => token === "true" || { rights: "write", user: 7 };
+  const { url, documents } = await serve(t, await temporary(t), { authorize });
+  t.true((await open(t, url, "")).room.status.isConnected);
+  t.is((await open(t, url, "true")).room.status.error.code, "forbidden");
+  await t.throwsAsync(documents.reauthorize({ userId: 7 }), { name: "OptionError" });
+});
+
 test("a grant that expires makes the page bring a new token", async (t) => {
   const authorize = ({ token }) => (token === "3" ? undefined : { rights: "write", expiresInMs: 100 });
   const { url } = await serve(t, await temporary(t), { authorize });

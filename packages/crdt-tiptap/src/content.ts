@@ -1,4 +1,4 @@
-import type { EditableRichText, RichTextSchema } from "@coterie/crdt";
+import { type EditableRichText, InvalidArgumentError, type RichTextSchema } from "@coterie/crdt";
 import { richText } from "@coterie/crdt/parts";
 import { assign, documentOf, marksFor } from "@coterie/crdt-prosemirror";
 import { type Extensions, getSchema, type JSONContent } from "@tiptap/core";
@@ -18,6 +18,10 @@ export function contentOf(
 
 /** Makes a shared text equal to Tiptap's JSON by writing only the difference. Throws if the extensions do not allow the JSON. */
 export function assignContent(extensions: Extensions, text: EditableRichText, content: JSONContent): void {
+  if (typeof content === "string")
+    throw new InvalidArgumentError(
+      "assignContent takes Tiptap's JSON. For HTML or Markdown, use the imports of @coterie/crdt-prosemirror.",
+    );
   const document = getSchema(extensions).nodeFromJSON(content);
   document.check();
   assign(text, document);

@@ -188,3 +188,20 @@ test("a whole state from a replica without history leaves a gap until the histor
   eraseHistory(content);
   t.is(content.at(content.version()), 3);
 });
+
+test("a difference credits repeated words to the user who added them", (t) => {
+  // A rich text editor adds a paragraph before the last line end.
+  for (const [at, added] of [
+    [8, "\nBob line"],
+    [0, "Ann Bob\n"],
+  ]) {
+    const [ann, bob] = pair(schema.text());
+    ann.root.insert(0, "Ann line\n");
+    learn(bob, ann);
+    const version = bob.version();
+    bob.root.insert(at, added);
+    const [{ pieces }] = difference({ content: bob, version }, { content: bob });
+    const changed = pieces.filter(({ change }) => change !== "same");
+    t.deepEqual(changed, [{ change: "added", text: added, user: "bob" }]);
+  }
+});

@@ -13,6 +13,7 @@ import "./document-updates.cases.ts";
 import "./editors.cases.ts";
 import "./forgetting.cases.ts";
 import "./forgetting-parts.cases.ts";
+import "./history.cases.ts";
 import "./late-updates.cases.ts";
 import "./laws.cases.ts";
 import "./list.cases.ts";

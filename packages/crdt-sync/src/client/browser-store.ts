@@ -74,6 +74,8 @@ export class BrowserStore {
         this.#stop(document);
         // Deletes what this page wrote after the other tab's deletion. Updates that other pages have stored since then are kept.
         void this.#transact("readwrite", async (store) => {
+          // The answer to a request comes after all earlier transactions have ended.
+          await resultOf(store.index(OF_DOCUMENT).getAllKeys(""));
           for (const [key, of] of this.#written) if (of === (document ?? of)) store.delete(key);
         }).catch(() => {});
       };
@@ -101,14 +103,21 @@ export class BrowserStore {
   ): Promise<number> {
     const [replaced, generation] = [[...instead], this.#generation];
     const entry: Entry = { document, update, server: this.#server, ...(user === undefined ? {} : { user }) };
+    let added: number | undefined;
     const key = await this.#transact("readwrite", async (store) => {
       if (this.#isDeleted || !isWanted())
         throw new Error("The browser's copy was deleted, and is no longer kept.");
       if (generation === this.#generation) for (const old of replaced) store.delete(old);
-      return resultOf(store.add(entry) as IDBRequest<number>);
+      added = await resultOf(store.add(entry) as IDBRequest<number>);
+      // Recorded before the transaction ends, because a deletion by another tab may be announced in the meantime.
+      this.#written.set(added, document);
+      return added;
+    }).catch((error: unknown) => {
+      // The database will give this key to another entry.
+      if (added !== undefined) this.#written.delete(added);
+      throw error;
     });
     for (const old of replaced) this.#written.delete(old);
-    this.#written.set(key, document);
     return key;
   }
 

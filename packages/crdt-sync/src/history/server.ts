@@ -240,6 +240,6 @@ function referenceIn({ id, timeMs, version }: Call["body"]): Reference {
 function notFound(): RequestError {
   return new RequestError(
     "not-found",
-    "This version does not exist. It was removed, by a user or to stay within the bounds of history. list() has the remaining versions.",
+    "No version has this id. Pass an id from list(), not a name. A user or the bounds of history may also have removed the version.",
   );
 }

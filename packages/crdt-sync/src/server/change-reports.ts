@@ -96,7 +96,7 @@ export class ChangeReports {
         const isLast = tries === TRIES_MAX;
         if (!isDeleted && (tries === 1 || isLast))
           this.#host.warn?.(
-            `onChange has failed for the document ${document}: ${errorText(error)} It is called again ${isLast ? "after the next change" : "soon"}.`,
+            `onChange has failed for the document ${document}, and is called again ${isLast ? "after the next change" : "soon"}: ${errorText(error)}`,
           );
         if (isDeleted || (isLast && this.#changes.get(document) === changes))
           this.#changes.set(document, undefined);

@@ -362,5 +362,5 @@ export class Connection {
 
 /** Explains why a page's data could not be read. Usually, the server's `content` differs from the page's schema. */
 function contentMismatch({ message }: CrdtError): string {
-  return `${message} Check that the server's option content matches what this page has opened.`;
+  return `The server cannot read this page's data. Check that the server's option content matches what this page has opened. (${message})`;
 }

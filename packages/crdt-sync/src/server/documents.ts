@@ -260,6 +260,7 @@ export class Documents {
       const shared = await open.shared.catch(() => undefined);
       if (shared === undefined) continue;
       shared.close(false, "stopping", "The server stops.");
+      await shared.whenStored()?.catch(() => {});
       if (this.#store.unsaved.has(name) && clock.now() < saveUntil)
         await open.saver.save(shared).catch(() => undefined);
       await open.saver.saving;

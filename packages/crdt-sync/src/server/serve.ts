@@ -22,9 +22,10 @@ export interface DocumentServer extends AsyncDisposable {
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
   /**
    * Opens a document for the server's own program, which may read and change the document while `act` runs. Resolves with the
-   * result of `act` once the changes are on their way to the disk and to the pages.
+   * result of `act` once the changes are on their way to the disk and to the pages. Annotate the parameter of `act` with the
+   * type of the content, such as `Text` or `Document<typeof schema>`.
    */
-  use<T>(document: string, act: (content: Content) => T | Promise<T>): Promise<T>;
+  use<T, C extends Content = Content>(document: string, act: (content: C) => T | Promise<T>): Promise<T>;
   /**
    * Calls `authorize` again for connected pages on all servers: those of a document, of a user, or all. Call it after rights have
    * changed. Once it resolves, these pages read and write only what they may. Throws `TimeoutError` if a peer does not confirm.
@@ -92,12 +93,9 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     upgrade: (request, socket, head) => pages.upgrade(request, socket, head),
     // The program may keep the content, for example to listen to its changes.
     use: async (document, act) =>
-      documents.use(checkedName(document, true), ({ source }) => act(source.pin())),
+      documents.use(checkedName(document, true), ({ source }) => act(source.pin() as never)),
     async reauthorize(which = {}, wait = {}) {
-      const selected =
-        typeof which === "string" ? { document: which } : { document: which.document, user: which.user };
-      if (Object.values(selected).some((value) => value !== undefined && typeof value !== "string"))
-        throw new OptionError("reauthorize takes a document's name, or { document, user } with strings.");
+      const selected = pageSelection(which);
       await Promise.all([
         within(host.clock, wait, "The check of rights", () => reauthorize(selected)),
         copier?.spreadReauthorization(selected, wait),
@@ -126,4 +124,11 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
   };
   const stop = host.measure?.("sync", server.metrics);
   return server;
+}
+
+function pageSelection(which: string | PageSelection): PageSelection {
+  const { document, user, ...unknown } = typeof which === "string" ? { document: which } : which;
+  if (Object.keys(unknown).length > 0 || typeof which === "number" || typeof (document ?? "") !== "string")
+    throw new OptionError("reauthorize takes a document's name, or { document, user }.");
+  return { document, user: user === undefined ? user : String(user) };
 }

@@ -40,6 +40,7 @@ export class PageSockets {
   /** Sockets whose pages have not proved their origin yet. */
   readonly #unchecked = new Set<WebSocket>();
   #hasWarnedOfOrigin = false;
+  #hasWarnedOfGrant = false;
   #isStopped = false;
 
   /** `isOpenToAll`: the server has no `authorize`. */
@@ -155,9 +156,23 @@ export class PageSockets {
     const grant = await this.#options.authorize({ document, token, request });
     if (!grant) return undefined;
     const { rights, user = "", expiresInMs } = typeof grant === "string" ? { rights: grant } : grant;
+    if (rights !== "write" && rights !== "read") {
+      if (!this.#hasWarnedOfGrant)
+        this.#host.warn?.(
+          'authorize must return "write", "read", { rights, user } or undefined. It has returned something else, so the page was rejected. This is reported once.',
+        );
+      this.#hasWarnedOfGrant = true;
+      return undefined;
+    }
     // Rights that have expired, or whose time is NaN, are no rights.
-    if ((rights !== "write" && rights !== "read") || !((expiresInMs ?? 1) > 0)) return undefined;
-    return { mayWrite: rights === "write", user, isOpenToAll: this.#isOpenToAll, expiresInMs };
+    if (!((expiresInMs ?? 1) > 0)) return undefined;
+    // Programs without types pass numeric ids.
+    return {
+      mayWrite: rights === "write",
+      user: String(user ?? ""),
+      isOpenToAll: this.#isOpenToAll,
+      expiresInMs,
+    };
   }
 }
 

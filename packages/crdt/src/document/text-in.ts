@@ -1,3 +1,4 @@
+import { InvalidArgumentError } from "../errors.ts";
 import type { RichText } from "../rich/rich-text.ts";
 import type { Undo, UndoOptions } from "../sequence/undo.ts";
 import type { Text, TextListener, TextStep } from "../text/text.ts";
@@ -48,6 +49,8 @@ export function textIn<S extends Schema>(
   document: Document<S>,
   view: TextView & Partial<RichTextView>,
 ): EditableText {
+  if (view?.path === undefined)
+    throw new InvalidArgumentError("Call textIn(document, document.root.name) with a text of the document.");
   const path = view.path.join("\0");
   const events = document as unknown as { onChange(listener: DocumentListener<DocumentChange>): () => void };
   const formatted: Partial<EditableRichText> = {

@@ -40,6 +40,13 @@ class Stretches<T> {
     this.#all = all;
   }
 
+  /** The values at ascending indexes. Afterwards, reading begins again at the start. */
+  atAll(indexes: readonly number[]): (T | undefined)[] {
+    const values = indexes.map((index) => this.at(index)[0]);
+    [this.#at, this.#start] = [0, 0];
+    return values;
+  }
+
   /** The value at an index, and for how many units it stays the same. */
   at(index: number): readonly [value: T | undefined, length: number] {
     for (; this.#at < this.#all.length; this.#at++) {
@@ -59,7 +66,7 @@ const TOKEN =
 export function textPieces(before: TextSide, after: TextSide): TextPiece[] {
   const pieces: TextPiece[] = [];
   let [left, right] = [0, 0];
-  for (const [from, to, start, end] of changedRanges(before.text, after.text)) {
+  for (const [from, to, start, end] of changedRanges(before, after)) {
     addKept(pieces, before, after, left, right, from - left);
     addChanged(pieces, "removed", before, from, to);
     addChanged(pieces, "added", after, start, end);
@@ -69,11 +76,16 @@ export function textPieces(before: TextSide, after: TextSide): TextPiece[] {
   return pieces;
 }
 
-function changedRanges(before: string, after: string): [number, number, number, number][] {
-  const [old, fresh] = [before.match(TOKEN) ?? [], after.match(TOKEN) ?? []];
+type Hunk = [from: number, to: number, start: number, end: number];
+
+function changedRanges(was: TextSide, is: TextSide): Hunk[] {
+  const before = was.text;
+  const [old, fresh] = [before.match(TOKEN) ?? [], is.text.match(TOKEN) ?? []];
   const [olds, freshes] = [offsetsOf(old), offsetsOf(fresh)];
-  const ranges: [number, number, number, number][] = [];
-  for (const [from, to, start, end] of hunksBetween(old, fresh)) {
+  const hunks = hunksBetween(old, fresh).map((hunk): Hunk => [...hunk]);
+  slideToAuthors(hunks, old, fresh, was.users.atAll(olds), is.users.atAll(freshes));
+  const ranges: Hunk[] = [];
+  for (const [from, to, start, end] of hunks) {
     const last = ranges.at(-1);
     // A replaced phrase is easier to read as a whole than as single words between kept spaces.
     const joins = last && last[0] < last[1] && from < to && before.slice(last[1], olds[from]) === " ";
@@ -81,6 +93,40 @@ function changedRanges(before: string, after: string): [number, number, number, 
     else ranges.push([olds[from]!, olds[to]!, freshes[start]!, freshes[end]!]);
   }
   return ranges;
+}
+
+/**
+ * If words repeat, an insertion or removal fits in several places. Moves each one so that the words that count as kept have the
+ * same user in both versions.
+ */
+function slideToAuthors(
+  hunks: Hunk[],
+  old: readonly string[],
+  fresh: readonly string[],
+  oldUsers: readonly (string | undefined)[],
+  freshUsers: readonly (string | undefined)[],
+): void {
+  for (let i = 0; i < hunks.length; i++) {
+    const [from, to, start, end] = hunks[i]!;
+    if (from < to && start < end) continue;
+    const [tokens, first, last] = from === to ? [fresh, start, end] : [old, from, to];
+    const [leftMax, rightMax] = [from - (hunks[i - 1]?.[1] ?? 0), (hunks[i + 1]?.[0] ?? old.length) - to];
+    let by = 0;
+    while (
+      by < rightMax &&
+      tokens[first + by] === tokens[last + by] &&
+      oldUsers[to + by] !== freshUsers[end + by]
+    )
+      by++;
+    if (by === 0)
+      while (
+        -by < leftMax &&
+        tokens[first + by - 1] === tokens[last + by - 1] &&
+        oldUsers[from + by - 1] !== freshUsers[start + by - 1]
+      )
+        by--;
+    hunks[i] = [from + by, to + by, start + by, end + by];
+  }
 }
 
 function offsetsOf(tokens: readonly string[]): number[] {
