@@ -7,9 +7,10 @@ import type { Value } from "../amqp/table.ts";
  * The latest version of the rules. In version 0, messages that are requeued because their channel was closed are never
  * dead-lettered; a full queue drops the messages that it rejects, even with `reject-publish-dlx`; counts in headers have the
  * shortest integer type; and there are no `x-last-death-*` headers. Version 2 adds delayed exchanges, and
- * dead-letters expired messages that are not at the head of their queue.
+ * dead-letters expired messages that are not at the head of their queue. Version 3 adds replicated users, virtual hosts,
+ * permissions and policies, streams, and consistent-hash exchanges.
  */
-export const latestRules = 2;
+export const latestRules = 3;
 
 /** A count in a header. RabbitMQ uses 64 bits. */
 export function countValue(rules: number, count: number): Value {
