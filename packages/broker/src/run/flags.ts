@@ -1,0 +1,173 @@
+import { parseArgs } from "node:util";
+
+export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1] [--data FOLDER] [--user NAME:PASSWORD]... [--vhost NAME]...
+               [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]
+               [--message-bytes-max BYTES] [--http PORT] [--cert FILE --key FILE [--client-ca FILE]]
+               [--id NAME --peers NAME=HOST:PORT,NAME=HOST:PORT,... [--insecure]]
+               [--listen-peers HOST:PORT] [--advertise HOST:PORT]
+
+Runs a message broker for RabbitMQ's clients. A single node needs only a data folder. In a cluster, start each node
+with its own --id and the same --peers, the addresses that the nodes use among themselves. --insecure turns off
+encryption between nodes; use it only on a trusted network.
+
+--user                a user; default: guest with the password guest, who can log in from this machine only
+--management          the port of RabbitMQ's HTTP API; if the default port is in use, the node starts without the API
+--management-address  the address on which the HTTP API listens
+--definitions         imports a definitions file in RabbitMQ's format at the start
+--mqtt                serves MQTT clients on this port, usually 1883
+--message-bytes-max   the largest message body, the same on all nodes; default: 16777216
+--http                serves a page, on this machine only, that shows queues and messages, and moves or purges them
+--cert --key          encrypt client connections (amqps); files in PEM
+--client-ca           requires client certificates signed by this CA
+--listen-peers        where this node listens for other nodes, such as 0.0.0.0:7100; default: its entry in --peers
+--advertise           where other nodes reach this node; default: its entry in --peers`;
+
+const options = {
+  port: { type: "string", default: "5672" },
+  address: { type: "string", default: "127.0.0.1" },
+  data: { type: "string", default: "broker-data" },
+  user: { type: "string", multiple: true },
+  vhost: { type: "string", multiple: true },
+  management: { type: "string" },
+  "management-address": { type: "string" },
+  definitions: { type: "string" },
+  mqtt: { type: "string" },
+  "message-bytes-max": { type: "string" },
+  http: { type: "string" },
+  cert: { type: "string" },
+  key: { type: "string" },
+  "client-ca": { type: "string" },
+  id: { type: "string", default: "default" },
+  peers: { type: "string", default: "" },
+  "listen-peers": { type: "string" },
+  advertise: { type: "string" },
+  insecure: { type: "boolean", default: false },
+  help: { type: "boolean", short: "h" },
+} as const;
+
+/** The node's place in the cluster. Addresses are in the transport's form, `tcp://HOST:PORT`. */
+interface Membership {
+  readonly voters: readonly string[];
+  readonly peers: Readonly<Record<string, string>>;
+  readonly listen: string;
+  /** Undefined if other nodes reach this node at `listen`. */
+  readonly advertise: string | undefined;
+}
+
+export interface Flags extends Membership {
+  readonly help: boolean;
+  readonly id: string;
+  readonly data: string;
+  readonly insecure: boolean;
+  readonly port: number;
+  readonly address: string;
+  readonly users: Readonly<Record<string, string>>;
+  readonly vhosts: readonly string[];
+  /** `isRequired` is false if no flag asks for the HTTP API. */
+  readonly management:
+    | { readonly port: number; readonly address: string; readonly isRequired: boolean }
+    | undefined;
+  readonly definitions: string | undefined;
+  readonly mqttPort: number | undefined;
+  readonly httpPort: number | undefined;
+  readonly messageBytesMax: number | undefined;
+  readonly cert: string | undefined;
+  readonly key: string | undefined;
+  readonly clientCa: string | undefined;
+}
+
+/** Parses the command line. Throws an error that names the invalid flag. */
+export function parseFlags(args: readonly string[]): Flags {
+  const { values } = parseArgs({ args: [...args], options });
+  const { id, data, address, insecure, definitions, cert, key, help = false, vhost: vhosts = ["/"] } = values;
+  const size = values["message-bytes-max"];
+  return {
+    ...{ help, id, data, address, insecure, vhosts, definitions, cert, key },
+    ...membershipOf(id, values.peers, values["listen-peers"], values.advertise),
+    clientCa: values["client-ca"],
+    port: portOf("--port", values.port),
+    users: usersOf(values.user ?? ["guest:guest"]),
+    management: managementOf(values.management, values["management-address"]),
+    mqttPort: values.mqtt === undefined ? undefined : portOf("--mqtt", values.mqtt),
+    httpPort: values.http === undefined ? undefined : portOf("--http", values.http),
+    messageBytesMax: size === undefined ? undefined : messageBytesOf(size),
+  };
+}
+
+const allInterfaces = /^tcp:\/\/(0\.0\.0\.0|\*|\[::\]):/;
+
+function membershipOf(id: string, list: string, listenAt?: string, advertiseAt?: string): Membership {
+  const peers = peersOf(list);
+  if (peers.size > 0 && !peers.has(id))
+    throw new Error(`--peers must include this node, whose --id is ${id}.`);
+  for (const [name, at] of peers)
+    if (name !== id && allInterfaces.test(at))
+      throw new Error(
+        `--peers must give the address at which this node reaches ${name}, not ${at.slice(6)}.`,
+      );
+  const own = peers.get(id);
+  const listen = listenAt === undefined ? (own ?? "tcp://127.0.0.1:*") : tcp("--listen-peers", listenAt);
+  const reached = advertiseAt === undefined ? (own ?? listen) : tcp("--advertise", advertiseAt);
+  if (allInterfaces.test(reached))
+    throw new Error(
+      `${reached.slice(6)} means all interfaces: set --advertise to the HOST:PORT at which other nodes reach ${id}.`,
+    );
+  return {
+    voters: peers.size === 0 ? [id] : [...peers.keys()],
+    peers: Object.fromEntries([...peers].filter(([name]) => name !== id)),
+    listen,
+    advertise: reached === listen ? undefined : reached,
+  };
+}
+
+function tcp(name: string, text: string): string {
+  if (!/^[^/]+:\d+$/.test(text)) throw new Error(`${name} must be HOST:PORT, not ${text}.`);
+  return `tcp://${text}`;
+}
+
+function peersOf(text: string): ReadonlyMap<string, string> {
+  const entries = text.split(",").filter((entry) => entry.trim() !== "");
+  return new Map(
+    entries.map((entry) => {
+      const [, name, at] = /^([\w.-]+)=(.+:\d+)$/.exec(entry.trim()) ?? [];
+      if (name === undefined || at === undefined)
+        throw new Error(
+          `--peers must be a comma-separated list of NAME=HOST:PORT, and ${JSON.stringify(entry)} is not.`,
+        );
+      return [name, `tcp://${at}`] as const;
+    }),
+  );
+}
+
+function managementOf(port: string | undefined, address: string | undefined): Flags["management"] {
+  if (port === "off") return undefined;
+  return {
+    port: portOf("--management", port ?? "15672"),
+    address: address ?? "127.0.0.1",
+    isRequired: port !== undefined || address !== undefined,
+  };
+}
+
+function portOf(name: string, text: string): number {
+  const port = Number(text);
+  if (!Number.isInteger(port) || port < 0 || port > 65_535 || text.trim() === "")
+    throw new Error(`${name} must be a port, not ${text}.`);
+  return port;
+}
+
+function messageBytesOf(text: string): number {
+  const bytes = Number(text);
+  if (!Number.isInteger(bytes) || bytes < 1_024 || bytes > 536_870_912)
+    throw new Error(`--message-bytes-max must be a number of bytes from 1024 to 536870912, not ${text}.`);
+  return bytes;
+}
+
+function usersOf(texts: readonly string[]): Record<string, string> {
+  return Object.fromEntries(
+    texts.map((text) => {
+      const at = text.indexOf(":");
+      if (at < 1 || at === text.length - 1) throw new Error("--user must be NAME:PASSWORD.");
+      return [text.slice(0, at), text.slice(at + 1)];
+    }),
+  );
+}
