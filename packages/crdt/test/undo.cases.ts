@@ -248,3 +248,27 @@ test("a value that was undone does not return when the value over it is undone",
   t.deepEqual(ann.runs(), [{ insert: "one two three", attributes: {} }]);
   t.deepEqual(bob.runs(), ann.runs());
 });
+
+test("a restored word stays whole when another replica types behind it at the same time", (t) => {
+  for (const ids of [
+    ["a", "b"],
+    ["b", "a"],
+  ])
+    for (const isBackspace of [false, true]) {
+      const [own, other] = ids.map((replica) => createText({ replica }));
+      // The corrected letter splits the word into two pieces.
+      own!.insert(0, "<wox");
+      own!.remove(3, 1);
+      own!.insert(3, "rd");
+      other!.apply(own!.updateSince(other!.version()));
+      const undo = own!.trackUndo();
+      own!.transact(() => {
+        if (!isBackspace) own!.remove(1, 4);
+        else for (const index of [4, 3, 2, 1]) own!.remove(index, 1);
+      });
+      undo.undo();
+      other!.insert(5, "!");
+      own!.apply(other!.updateSince(own!.version()));
+      t.is(own!.toString(), "<word!");
+    }
+});

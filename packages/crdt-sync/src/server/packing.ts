@@ -6,6 +6,9 @@ import { type Content, onOwnChange, sourceOf } from "../content.ts";
 const QUIET_MS = 5_000;
 /** This many documents stay unpacked however quiet they are. */
 const UNPACKED_MIN = 64;
+/** Beyond this number of unpacked documents, as when all pages reconnect at once, a shorter pause is enough. */
+const UNPACKED_MANY = 512;
+const SHORT_QUIET_MS = 500;
 /** Larger documents stay unpacked, because decoding one would noticeably delay the next edit. */
 const PACKED_BYTES_MAX = 1 << 17;
 const SWEEP_MS = 250;
@@ -144,7 +147,7 @@ export class Packer {
 
   #sweep(): void {
     this.#cancel = undefined;
-    const before = this.#clock.now() - QUIET_MS;
+    const before = this.#clock.now() - (this.#unpacked.size > UNPACKED_MANY ? SHORT_QUIET_MS : QUIET_MS);
     let count = 0;
     for (const content of this.#unpacked) {
       if (content.usedMs > before || this.#unpacked.size <= UNPACKED_MIN) break;

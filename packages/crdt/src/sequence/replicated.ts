@@ -179,8 +179,7 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
   }
 
   trackUndo(options: UndoOptions = {}): Undo {
-    const { sequence, self } = this.engine;
-    return new UndoHistory(this, sequence, self, options, (recorder) => this.changes.record(recorder));
+    return new UndoHistory(this, this.engine, options, (recorder) => this.changes.record(recorder));
   }
 
   abstract insertBehind(replica: number, seq: number, content: Inserted): void;

@@ -1,8 +1,9 @@
 import { checkCount, checkFunction } from "../arguments.ts";
-import { firstIndex } from "../collections.ts";
+import { firstIndex, getOrCreate } from "../collections.ts";
 import type { Joinable, Recorder, ReplacementOf } from "./changes.ts";
 import { type Log, REMOVE_FORWARD } from "./log.ts";
 import type { Sequence } from "./sequence.ts";
+import { firstRemoved, placeOf } from "./tombstones.ts";
 
 /** An undo history for local changes. It never reverts changes by other replicas. */
 export interface Undo {
@@ -126,6 +127,13 @@ export interface Undoable<Content> {
   indexOfElement(replica: number, seq: number): number | undefined;
 }
 
+/** Finding the place before a piece takes time for each earlier piece, so longer ranges are restored piece by piece. */
+const CONTINUATIONS_MAX = 256;
+
+interface Hiding {
+  hides(replica: number, at: number): boolean;
+}
+
 interface Piece<Content> {
   readonly replica: number;
   readonly seq: number;
@@ -160,6 +168,7 @@ export class UndoHistory<Content extends Joinable>
 {
   readonly #target: Undoable<Content>;
   readonly #sequence: Sequence;
+  readonly #content: Hiding;
   readonly #self: number;
   readonly #stop: () => void;
   #current: Step<Content> = [];
@@ -168,14 +177,14 @@ export class UndoHistory<Content extends Joinable>
 
   constructor(
     target: Undoable<Content>,
-    sequence: Sequence,
-    self: number,
+    { sequence, content, self }: { sequence: Sequence; content: Hiding; self: number },
     options: UndoOptions,
     follow: (recorder: Recorder<Content>) => () => void,
   ) {
     super();
     this.#target = target;
     this.#sequence = sequence;
+    this.#content = content;
     this.#self = self;
     Object.assign(this, undoOptions(options));
     this.#stop = follow(this);
@@ -215,25 +224,52 @@ export class UndoHistory<Content extends Joinable>
     const opposite = this.mode === "undo" ? this.redoable : this.undoable;
     const before = opposite.at(-1);
     this.#target.transact(() => {
+      const continuations = this.#continuations(step);
       for (const piece of step.toReversed())
         if (typeof piece === "function") piece((replica, seq) => this.#replacementOf(replica, seq));
         else if (piece.removed === undefined) this.#removeAgain(piece);
-        else this.#insertAgain(piece, piece.removed);
+        else this.#insertAgain(piece, piece.removed, continuations.has(piece));
     });
     // Adds an empty step if nothing was left to revert, so that undo and redo have the same number of steps.
     if (opposite.at(-1) === before) opposite.push([]);
   }
 
+  /**
+   * Returns the pieces of text that continue a removed range. Such a piece may begin inside a word, so its first word is restored
+   * before its tombstones, next to the previous piece. Otherwise, what others type there at the same time could tear the word.
+   */
+  #continuations(step: Step<Content>): Set<Piece<Content>> {
+    const { tree } = this.#sequence;
+    const ranges = new Map<number, Piece<Content>[]>();
+    for (const piece of step)
+      if (typeof piece === "object" && typeof piece.removed === "string")
+        getOrCreate(ranges, placeOf(tree, piece), () => []).push(piece);
+    const found = new Set<Piece<Content>>();
+    for (const pieces of ranges.values()) {
+      if (pieces.length === 1 || pieces.length > CONTINUATIONS_MAX) continue;
+      for (const piece of pieces) found.add(piece);
+      found.delete(firstRemoved(tree, pieces)[0]);
+    }
+    return found;
+  }
+
   /** Restores elements, except those that their writer has removed. Insertions by other replicas split them into parts. */
-  #insertAgain({ replica, seq, size }: Piece<Content>, removed: Content): void {
-    const { log } = this.#sequence;
+  #insertAgain({ replica, seq, size }: Piece<Content>, removed: Content, continues: boolean): void {
+    const { log, tree } = this.#sequence;
     const gone = replica === this.#self ? [] : removedByWriter(log, replica, seq, size);
     for (let from = 0, to = 1; from < size; from = to, to++) {
       if (gone[from] === true) continue;
       while (to < size && gone[to] !== true) to++;
       to = this.#endOfStretch(replica, seq, from, to, removed);
+      const isInFront = continues && from === 0;
+      if (isInFront) to = Math.min(to, /^\S*\s?/.exec(String(removed))![0].length);
       const own = log.next(this.#self);
-      this.#target.insertBehind(replica, seq + to - 1, removed.slice(from, to) as Content);
+      const before = isInFront ? firstRemoved(tree, [{ replica, seq: seq + from }])[1] : undefined;
+      // Nothing may be inserted behind a hidden element, such as a mark.
+      const isUsable =
+        before && !this.#content.hides(before.replica, log.contentOf(before.replica, before.seq));
+      const anchor = isUsable ? before : { replica, seq: seq + to - 1 };
+      this.#target.insertBehind(anchor.replica, anchor.seq, removed.slice(from, to) as Content);
       const replacement = { replica, seq: seq + from, size: to - from, own };
       this.#replacements.splice(this.#replacementsUpTo(replica, seq + from), 0, replacement);
     }
@@ -242,13 +278,10 @@ export class UndoHistory<Content extends Joinable>
   /** The end of the first removed elements of `[from, to)` that have no visible element between them. O(log² n). */
   #endOfStretch(replica: number, seq: number, from: number, to: number, removed: unknown): number {
     const { tree } = this.#sequence;
-    const placeOf = (offset: number): number => {
-      tree.seekElement(replica, seq + offset);
-      return tree.index();
-    };
-    const place = placeOf(from);
-    if (placeOf(to - 1) === place) return to;
-    const beyond = firstIndex(from + 1, to - 1, (offset) => placeOf(offset) !== place);
+    const placeAt = (offset: number): number => placeOf(tree, { replica, seq: seq + offset });
+    const place = placeAt(from);
+    if (placeAt(to - 1) === place) return to;
+    const beyond = firstIndex(from + 1, to - 1, (offset) => placeAt(offset) !== place);
     const splitsPair = typeof removed === "string" && isLowSurrogate(removed.charCodeAt(beyond));
     return splitsPair ? beyond + 1 : beyond;
   }
