@@ -361,3 +361,16 @@ test("a word that is typed inside a link stays whole if another replica removes 
   ann.apply(bob.updateSince(ann.version()));
   t.regex(ann.toString(), /^W (Ann Bob|Bob Ann) \n$/);
 });
+
+test("typed text stays next to the previous letter if only tombstones have a mark that does not grow", (t) => {
+  const create = (replica: string) => createRichText({ replica, marks: { link: "none" } });
+  const [ann, bob] = [create("ann"), create("bob")];
+  ann.insert(0, "B one two.");
+  ann.format(6, 3, { link: true });
+  bob.apply(ann.updateSince(bob.version()));
+  ann.insert(6, "Ann ");
+  bob.remove(1, 8);
+  bob.insert(1, "ob ");
+  ann.apply(bob.updateSince(ann.version()));
+  t.is(ann.toString(), "Bob Ann .");
+});

@@ -199,8 +199,19 @@ class EngineRichText extends EngineText implements RichText {
     const border = this.content.hasBordersAfter
       ? borderAt(this.engine.sequence, this.content, this.snap(index), this.engine.self)
       : undefined;
-    if (border === undefined) super.insert(index, text);
+    if (border === undefined || !this.#mayEndMark(this.snap(index))) super.insert(index, text);
     else if (text.length > 0) this.insertBehind(border.replica, border.seq, text);
+  }
+
+  /**
+   * Whether a mark of the character before an index may end among the tombstones there. If not, text stays next to that character,
+   * where others' concurrent text cannot land between the two.
+   */
+  #mayEndMark(index: number): boolean {
+    // The mark that removes such a mark does not grow, and is not among the attributes.
+    if (index === 0 || [...this.#rules.values()].includes("both")) return true;
+    const [{ attributes } = { attributes: {} }] = this.#formatting.ranges(this.snap(index - 1), index);
+    return Object.keys(attributes).some((name) => this.#expand(name, "true") !== "after");
   }
 
   #mark(from: number, to: number, name: string, value: string, time: number): void {
