@@ -17,7 +17,34 @@ export type OpenLog = (
   options: ZooKeeperLogOptions,
 ) => Promise<FollowedLog<Command, Result, null, null>>;
 
-/** Options of `createZooKeeper`. Durations are in milliseconds. Only `port` and `address` may differ between servers. */
+/** A port to listen on; 0 picks a free port. The default address is the option `address`. */
+export interface ZooKeeperPort {
+  readonly port: number;
+  readonly address?: string;
+}
+
+/** The port for clients with TLS. Certificates and keys are in PEM. */
+export interface ZooKeeperTlsOptions extends ZooKeeperPort {
+  readonly cert: string | Buffer;
+  readonly key: string | Buffer;
+  /** The CAs of client certificates. The subject of a client's certificate is its identity in the scheme `x509`. */
+  readonly clientCa?: string | Buffer;
+  /** With `clientCa`: `want` also admits clients without a certificate. Default: `need`. */
+  readonly clientAuth?: "need" | "want";
+  readonly minVersion?: "TLSv1.2" | "TLSv1.3";
+  readonly maxVersion?: "TLSv1.2" | "TLSv1.3";
+  /** Cipher suites in the format of OpenSSL. */
+  readonly ciphers?: string;
+}
+
+export interface ZooKeeperAdminOptions extends ZooKeeperPort {
+  /** The path of the commands. Default: `/commands`. */
+  readonly path?: string;
+  /** Whether a port that cannot be opened causes only a warning. Default: false. */
+  readonly optional?: boolean;
+}
+
+/** Options of `createZooKeeper`. Durations are in milliseconds. Only ports, addresses and certificates may differ between servers. */
 export interface ZooKeeperOptions {
   /** The protocol that replicates the tree: `createZab`, `createRaft`, `createPaxos`, or a function that adds options. */
   readonly log: OpenLog;
@@ -32,6 +59,14 @@ export interface ZooKeeperOptions {
   readonly port?: number;
   /** The address to listen on. Default: `127.0.0.1`. */
   readonly address?: string;
+  /** Whether `port` is opened, for clients without TLS. Default: true. */
+  readonly plain?: boolean;
+  /** A port for clients with TLS: `{ port, cert, key, clientCa }`. Default: none. */
+  readonly tls?: ZooKeeperTlsOptions | null;
+  /** A port for ZooKeeper's commands over HTTP, without a login: `{ port, address }`. Default: none. */
+  readonly admin?: ZooKeeperAdminOptions | null;
+  /** A port that serves `/metrics`, without a login: `{ port, address }`. Default: none. */
+  readonly prometheus?: ZooKeeperPort | null;
   /** The length of a tick, the unit of session timeouts. Default: 2,000. */
   readonly tickMs?: number;
   /** The shortest session timeout; 0 means 2 ticks. Default: 0. */
@@ -58,6 +93,10 @@ export interface ZooKeeperOptions {
   readonly quotas?: boolean;
   /** The super user, which every ACL allows: `super:HASH`, in the format of the scheme `digest`. Default: none. */
   readonly superDigest?: string;
+  /** Further super users, such as `sasl:admin` or `x509:CN=admin`. Default: none. */
+  readonly superUsers?: readonly string[];
+  /** Clients must authenticate with one of these schemes before any other request. Default: none. */
+  readonly requiredSchemes?: readonly string[];
   /** Users for SASL's DIGEST-MD5, with their passwords. Default: none. */
   readonly users?: Readonly<Record<string, string>>;
   /**
@@ -67,6 +106,19 @@ export interface ZooKeeperOptions {
   readonly epochs?: boolean;
 }
 
+const isPort = (value: unknown): boolean => value === null || Number.isInteger((value as ZooKeeperPort).port);
+
+function isTls(value: unknown): boolean {
+  if (value === null) return true;
+  const { cert, key, clientCa, clientAuth } = value as ZooKeeperTlsOptions;
+  // Without a CA, Node would accept the certificates of all public CAs.
+  const hasCa = clientCa === undefined ? clientAuth === undefined : clientCa?.length > 0;
+  return isPort(value) && Boolean(cert && key) && hasCa;
+}
+
+const isListOf = (pattern: RegExp) => (value: unknown) =>
+  Array.isArray(value) && value.every((one) => pattern.test(one));
+
 /** Defaults and limits of the options. */
 export const optionTable: OptionTable<ZooKeeperOptions> = {
   log: { is: [(value) => typeof value === "function", "be a function such as createRaft"] },
@@ -74,6 +126,10 @@ export const optionTable: OptionTable<ZooKeeperOptions> = {
   weights: { default: [], is: [Array.isArray, "be a list of groups of voters, with their weights"] },
   port: { default: 2_181, min: 0, max: 65_535, whole: true },
   address: { default: "127.0.0.1" },
+  plain: { default: true },
+  tls: { default: null, is: [isPort, "have a port"] },
+  admin: { default: null, is: [isPort, "have a port"] },
+  prometheus: { default: null, is: [isPort, "have a port"] },
   tickMs: { default: 2_000 },
   sessionMsMin: { default: 0, min: 0 },
   sessionMsMax: { default: 0, min: 0 },
@@ -87,11 +143,31 @@ export const optionTable: OptionTable<ZooKeeperOptions> = {
   readOnly: { default: false },
   quotas: { default: false },
   superDigest: { default: "" },
+  superUsers: { default: [], is: [isListOf(/^(sasl|x509):./), "be a list of sasl:NAME or x509:SUBJECT"] },
+  requiredSchemes: {
+    default: [],
+    is: [isListOf(/^(digest|ip|sasl|x509)$/), "be a list of the schemes digest, ip, sasl or x509"],
+  },
   users: { default: {} },
   epochs: { default: false },
 };
 
 /** Throws `ZooKeeperOptionError`. */
 export function settingsOf(options: ZooKeeperOptions): Chosen<ZooKeeperOptions> {
-  return chooseOptions("createZooKeeper", options, optionTable, ZooKeeperOptionError);
+  const { tls } = options ?? {};
+  // The general error would quote the value, with its private key.
+  if (tls && !isTls(tls))
+    throw new ZooKeeperOptionError("tls must have port, cert and key, and clientCa if it has clientAuth.");
+  const settings = chooseOptions("createZooKeeper", options, optionTable, ZooKeeperOptionError);
+  const { plain, requiredSchemes, users } = settings;
+  if (!plain && !tls) throw new ZooKeeperOptionError("Clients have no port: set tls, or leave plain on.");
+  if (requiredSchemes.includes("sasl") && Object.keys(users).length === 0)
+    throw new ZooKeeperOptionError(
+      "SASL is required, but there are no users: set --jaas, or the option users.",
+    );
+  if (requiredSchemes.includes("x509") && !tls?.clientCa)
+    throw new ZooKeeperOptionError(
+      "The scheme x509 is required, but clients cannot use certificates: set secureClientPort and ssl.trustStore.location, or the option tls with clientCa.",
+    );
+  return settings;
 }

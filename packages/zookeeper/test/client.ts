@@ -43,6 +43,13 @@ export function readStat(record: JuteReader): Stat {
   return stat;
 }
 
+async function open(address: string): Promise<Socket> {
+  const [host, port] = address.split(":");
+  const socket = connect(Number(port), host);
+  await once(socket, "connect");
+  return socket;
+}
+
 /** A client that returns all received frames in order. */
 export class Client implements AsyncDisposable {
   readonly #socket: Socket;
@@ -67,14 +74,12 @@ export class Client implements AsyncDisposable {
 
   /** Opens a session, or continues the one of `before`. */
   static async connect(
-    address: string,
+    address: string | Socket,
     timeoutMs = 4_000,
     before?: Client,
     readOnly = false,
   ): Promise<Client> {
-    const [host, port] = address.split(":");
-    const socket = connect(Number(port), host);
-    await once(socket, "connect");
+    const socket = typeof address === "string" ? await open(address) : address;
     const client = new Client(socket);
     // ZooKeeper accepts connections before it is ready, and never responds to some of them.
     socket.setTimeout(10_000, () => socket.destroy());
@@ -156,9 +161,7 @@ export const deleting = (path: string, version = -1): JuteWriter => new JuteWrit
 
 /** Sends a four-letter word and returns the answer. */
 export async function ask(address: string, word: string): Promise<string> {
-  const [host, port] = address.split(":");
-  const socket = connect(Number(port), host);
-  await once(socket, "connect");
+  const socket = await open(address);
   socket.write(word);
   return text(socket);
 }

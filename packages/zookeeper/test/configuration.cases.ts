@@ -1,30 +1,31 @@
 import test from "ava";
-import { readZooCfg } from "../src/run/configuration.ts";
+import { configurationOf } from "../src/run/configuration.ts";
 import { usersOf } from "../src/run/jaas.ts";
+import { Properties } from "../src/run/properties.ts";
+
+const readZooCfg = (text: string) => configurationOf(new Properties().parse(text, "zoo.cfg"));
 
 test("zoo.cfg is parsed with any line endings and with a byte order mark", (t) => {
   const lines = [
     "# three servers",
     "tickTime = 3000",
     "dataDir=/var/lib/zookeeper",
-    "clientPort:2182",
-    "maxSessionTimeout=90000",
+    "minSessionTimeout=-1",
+    "maxSessionTimeout:90000",
     "jute.maxbuffer=4194304",
     "initLimit=5",
     "readonlymode.enabled=true",
     "4lw.commands.whitelist=srvr, ruok",
-    "server.1=10.0.0.1:2888:3888",
+    "server.1=10.0.0.1\\:2888\\:3888",
     "server.2=zk2.example:2888:3888;2181",
     "server.3=10.0.0.3:2888:3888:observer;0.0.0.0:2191",
     "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
-    "metricsProvider.className=x",
   ];
   for (const text of [lines.join("\n"), `\uFEFF${lines.join("\r\n")}\r\n`]) {
     const { servers, ...rest } = readZooCfg(text);
     t.deepEqual(rest, {
       data: "/var/lib/zookeeper",
       options: {
-        port: 2_182,
         tickMs: 3_000,
         sessionMsMax: 90_000,
         requestBytesMax: 4_194_304,
@@ -41,10 +42,10 @@ test("zoo.cfg is parsed with any line endings and with a byte order mark", (t) =
       },
       observers: new Set(["3"]),
       clientPorts: new Map([
-        ["2", 2_181],
-        ["3", 2_191],
+        ["1", []],
+        ["2", [{ port: 2_181, address: undefined }]],
+        ["3", [{ port: 2_191, address: undefined }]],
       ]),
-      ignored: ["metricsProvider.className"],
     });
     t.deepEqual(
       [...servers],
@@ -81,6 +82,6 @@ test("the users are those of the section Server in a JAAS file", (t) => {
 });
 
 test("errors name the invalid line", (t) => {
-  t.throws(() => readZooCfg("clientPort=soon"), { message: /clientPort must be a whole number/ });
+  t.throws(() => readZooCfg("tickTime=soon"), { message: /tickTime must be a whole number/ });
   t.throws(() => readZooCfg("server.1=here"), { message: /server\.1 must be host:port/ });
 });

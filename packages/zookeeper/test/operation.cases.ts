@@ -68,7 +68,7 @@ test.serial("a server without a majority serves read-only clients, and reports i
   t.is(Buffer.from(servers.record.buffer()!).toString(), configuration);
   const states = await Promise.all(ensemble.addresses.map((one) => ask(one, "mntr")));
   const leader = states.find((state) => /server_state\tleader/.test(state))!;
-  t.regex(leader, /zk_learners\t2\n[\s\S]*zk_quorum_size\t2\n/);
+  t.regex(leader, /zk_learners\t2\n[\s\S]*zk_quorum_size\t3\n/);
   t.regex(states.join(), /zk_max_latency\t[1-9]/);
   await using hasty = await Client.connect(address!, 4_000);
   for (const index of [1, 2]) await ensemble.stop(index);

@@ -4,6 +4,7 @@ import "./connections.cases.ts";
 import "./digest-md5.cases.ts";
 import "./known-bugs.cases.ts";
 import "./model.cases.ts";
+import "./plan.cases.ts";
 import "./reads.cases.ts";
 import "./stored.cases.ts";
 import "./write-batcher.cases.ts";

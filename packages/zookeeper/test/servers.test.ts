@@ -5,6 +5,7 @@ import "./import-batches.cases.ts";
 import "./import.cases.ts";
 import "./observers.cases.ts";
 import "./operation.cases.ts";
+import "./ports.cases.ts";
 import "./reconfig.cases.ts";
 import "./server.cases.ts";
 import "./panels.cases.ts";

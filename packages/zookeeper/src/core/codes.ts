@@ -50,6 +50,7 @@ export const code = {
   noWatcher: -121,
   notReadOnly: -119,
   reconfigDisabled: -123,
+  authRequired: -124,
   quotaExceeded: -125,
 } as const;
 

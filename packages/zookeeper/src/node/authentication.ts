@@ -4,7 +4,7 @@ import { type Identity, superUser } from "../core/acl.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { challenge, verifyResponse } from "./digest-md5.ts";
 
-type Settings = Pick<Chosen<ZooKeeperOptions>, "superDigest" | "users">;
+type Settings = Pick<Chosen<ZooKeeperOptions>, "superDigest" | "superUsers" | "users" | "requiredSchemes">;
 
 /** The identities that a client has proved. The first one is the client's IP address. */
 export class Authentication {
@@ -14,15 +14,24 @@ export class Authentication {
   /** The nonce of the pending challenge. */
   #nonce: string | undefined;
 
-  constructor(address: string, settings: Settings) {
+  /** `subject`: the name in the client's verified certificate. */
+  constructor(address: string, settings: Settings, subject?: string) {
     this.#address = address;
     this.#settings = settings;
     this.who = [{ scheme: "ip", id: address }];
+    if (subject) this.#add({ scheme: "x509", id: subject });
+  }
+
+  /** Whether the client has an identity of a required scheme, or no scheme is required. */
+  get isAdmitted(): boolean {
+    const { requiredSchemes } = this.#settings;
+    return requiredSchemes.length === 0 || this.who.some(({ scheme }) => requiredSchemes.includes(scheme));
   }
 
   /** Adds an identity. Returns false for an unknown scheme. */
   authenticate(scheme: string, proof: Uint8Array): boolean {
     if (scheme === "ip") return this.#add({ scheme, id: this.#address });
+    if (scheme === "x509") return this.who.some((one) => one.scheme === scheme);
     if (scheme !== "digest") return false;
     const given = Buffer.from(proof);
     const [user] = given.toString("utf8").split(":", 1);
@@ -47,6 +56,8 @@ export class Authentication {
   }
 
   #add(one: Identity): true {
+    if (one !== superUser && this.#settings.superUsers.includes(`${one.scheme}:${one.id}`))
+      this.#add(superUser);
     if (!this.who.some(({ scheme, id }) => scheme === one.scheme && id === one.id)) this.who.push(one);
     return true;
   }

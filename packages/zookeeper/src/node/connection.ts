@@ -48,10 +48,10 @@ const eventXid = -1;
 const headerBytes = 16;
 const passwordBytes = 16;
 
-/** Serves a new client, unless its address has too many connections. */
-export function admit(server: Server, socket: Socket): void {
+/** Serves a new client, unless its address has too many connections. `subject`: the name in its verified certificate. */
+export function admit(server: Server, socket: Socket, subject?: string): void {
   const { connectionsPerAddressMax: most } = server.settings;
-  const connection = new Connection(server, socket);
+  const connection = new Connection(server, socket, subject);
   const same = [...server.connections].filter(({ address }) => address === connection.address).length;
   if (most > 0 && same >= most) connection.close();
   else server.connections.add(connection);
@@ -77,13 +77,13 @@ class Connection implements ClientConnection {
   #isServing = false;
   #isCorked = false;
 
-  constructor(server: Server, socket: Socket) {
+  constructor(server: Server, socket: Socket, subject: string | undefined) {
     this.#server = server;
     this.#socket = socket;
     this.name = server.newName();
     this.address = (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
     this.openedAt = server.now;
-    this.#auth = new Authentication(this.address, server.settings);
+    this.#auth = new Authentication(this.address, server.settings, subject);
     this.#frames = new Frames(server.settings.requestBytesMax);
     socket.setNoDelay(true);
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
@@ -95,6 +95,10 @@ class Connection implements ClientConnection {
     return this.#socket.remotePort ?? 0;
   }
 
+  get isSecure(): boolean {
+    return "encrypted" in this.#socket;
+  }
+
   get queued(): number {
     return this.#waiting.length;
   }
@@ -104,6 +108,7 @@ class Connection implements ClientConnection {
   }
 
   #onData(chunk: Buffer): void {
+    if (this.#socket.writableEnded) return;
     this.#frames.add(chunk);
     if (this.session === 0n && !this.#isServing) {
       const word = this.#frames.head;
@@ -129,7 +134,7 @@ class Connection implements ClientConnection {
     if (this.#isServing) return;
     this.#isServing = true;
     try {
-      while (this.#waiting.length > 0 && !this.#socket.destroyed) {
+      while (this.#waiting.length > 0 && !this.#socket.destroyed && !this.#socket.writableEnded) {
         if (this.session === 0n) await this.#connect(new JuteReader(this.#waiting.shift()!.frame));
         else {
           const answering = this.#processNext();
@@ -211,6 +216,8 @@ class Connection implements ClientConnection {
   #processNext(): Promise<void> | undefined {
     const { frame, at } = this.#waiting[0]!;
     const request = this.#request(frame);
+    if (!this.#auth.isAdmitted && request.type !== op.auth && request.type !== op.sasl)
+      return void this.#reject(request.xid, code.authRequired);
     if (writes.has(request.type) && !this.isReadOnly) return this.#write();
     this.#waiting.shift();
     const { xid, type, record } = request;
@@ -286,16 +293,24 @@ class Connection implements ClientConnection {
   #authenticate(xid: number, record: JuteReader): void {
     record.int();
     const isProved = this.#auth.authenticate(record.text(), record.buffer() ?? noRecord);
-    this.#reply(xid, [isProved ? code.ok : code.authFailed, 0, noRecord]);
-    if (!isProved) this.#socket.end();
+    if (isProved) this.#reply(xid, [code.ok, 0, noRecord]);
+    else this.#reject(xid, code.authFailed);
   }
 
   #authenticateBySasl(xid: number, record: JuteReader): void {
     const token = this.#auth.saslStep(record.buffer() ?? noRecord);
-    if (token === undefined) {
-      this.#reply(xid, [code.authFailed, 0, noRecord]);
-      this.#socket.end();
-    } else this.#reply(xid, [code.ok, 0, new JuteWriter().buffer(token).finish()]);
+    const isRequired = this.#server.settings.requiredSchemes.includes("sasl");
+    // Java's client reads a token even from a reply with an error.
+    const reply = new JuteWriter().buffer(token ?? null).finish();
+    if (token === undefined) this.#reject(xid, isRequired ? code.authRequired : code.authFailed, reply);
+    else this.#reply(xid, [code.ok, 0, reply]);
+  }
+
+  /** Ends the connection of a client that has failed to authenticate. Its further requests are dropped. */
+  #reject(xid: number, error: number, record: Uint8Array = noRecord): void {
+    this.#server.counters.authFailed++;
+    this.#send(frameOf(new JuteWriter().int(xid).long(0).int(error).raw(record).finish()));
+    this.#socket.end();
   }
 
   // --- To the client -----------------------------------------------------------------------------------------------------

@@ -1,6 +1,8 @@
 import type { Host } from "@coterie/host";
 import { settingsOf, type ZooKeeperOptions } from "../options.ts";
 import { admit } from "./connection.ts";
+import { adminListener, prometheusListener } from "./http.ts";
+import { type Admit, plainListener, tlsListener } from "./listeners.ts";
 import { Server, type ZooKeeper } from "./server.ts";
 
 /** Starts a server and listens for clients. Throws `ZooKeeperOptionError`, and errors of the log and the system. */
@@ -8,10 +10,32 @@ export async function createZooKeeper(host: Host, options: ZooKeeperOptions): Pr
   const server = new Server(host, settingsOf(options));
   await server.join();
   try {
-    await server.listen((socket) => admit(server, socket));
+    await listen(server, host);
   } catch (error) {
     await server[Symbol.asyncDispose]();
     throw error;
   }
   return server;
+}
+
+async function listen(server: Server, host: Host): Promise<void> {
+  const { listeners } = server;
+  const { plain, port, address, tls, admin, prometheus } = server.settings;
+  const onClient: Admit = (socket, subject) => admit(server, socket, subject);
+  if (tls) await listeners.open("tls", tlsListener(tls, onClient), tls.port, tls.address ?? address);
+  if (plain) await listeners.open("plain", plainListener(onClient), port, address);
+  if (prometheus)
+    await listeners.open(
+      "prometheus",
+      prometheusListener(server),
+      prometheus.port,
+      prometheus.address ?? address,
+    );
+  if (!admin) return;
+  try {
+    await listeners.open("admin", adminListener(server, admin.path), admin.port, admin.address ?? address);
+  } catch (error) {
+    if (!admin.optional) throw error;
+    host.warn?.(`The admin server is not running. Give it another port: ${(error as Error).message}`);
+  }
 }

@@ -26,6 +26,8 @@ export function read(type: number, record: JuteReader, context: Context): JuteWr
   switch (type) {
     case op.exists: {
       const path = record.text();
+      const acl = tree.nodes.get(path)?.acl;
+      if (acl !== undefined) checkAcl(acl, Perms.read, who);
       if (record.bool()) watches.add("data", path, watcher);
       return writeStat(reply, visibleNode(context, path));
     }
@@ -50,8 +52,11 @@ export function read(type: number, record: JuteReader, context: Context): JuteWr
       const own = [...(tree.ephemerals.get(context.session) ?? [])].filter((path) => path.startsWith(prefix));
       return reply.vector(own, (path) => reply.text(path));
     }
-    case op.getAllChildrenNumber:
-      return reply.int(countBelow(tree, record.text()));
+    case op.getAllChildrenNumber: {
+      const path = record.text();
+      checkAcl(tree.get(path).acl, Perms.read, who);
+      return reply.int(countBelow(tree, path));
+    }
     case op.whoAmI:
       return reply.vector(who, ({ scheme, id }) =>
         reply.text(scheme).text(scheme === "digest" ? id.replace(/:.*/, "") : id),

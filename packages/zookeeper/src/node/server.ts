@@ -1,5 +1,3 @@
-import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket, type Server as TcpServer } from "node:net";
 import type { Cancel, Chosen, Clock, Host, NodeId } from "@coterie/host";
 import type { Consensus, ConsensusStatus, FollowedLog, LogStatus } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-kit";
@@ -10,14 +8,21 @@ import type { Change, Tree } from "../core/tree.ts";
 import { type Imported, type ImportOptions, importTree } from "../import/import-tree.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { Latency } from "./latency.ts";
+import { handshakeMs, Listeners } from "./listeners.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { type Watcher, Watches } from "./watches.ts";
 import { batchBytesMax, batchWrites } from "./write-batcher.ts";
 
 /** A ZooKeeper server in this process. */
 export interface ZooKeeper extends AsyncDisposable {
-  /** The address that clients connect to, such as `127.0.0.1:2181`. */
+  /** The address that clients connect to, such as `127.0.0.1:2181`. Without a plain port, it is `secureAddress`. */
   readonly address: string;
+  /** The address for clients with TLS, if the option `tls` is set. */
+  readonly secureAddress?: string | undefined;
+  /** The address of the admin server, if it is running. */
+  readonly adminAddress?: string | undefined;
+  /** The address that serves `/metrics`, if the option `prometheus` is set. */
+  readonly prometheusAddress?: string | undefined;
   /**
    * Imports the tree of a running ZooKeeper: data, ACLs, versions and times, without ephemeral nodes. Stop writes to the source
    * during the import, and import only into new servers. Throws `ZooKeeperImportError`, and errors of the log.
@@ -31,6 +36,7 @@ export interface ZooKeeper extends AsyncDisposable {
 export interface ClientConnection extends Watcher {
   readonly address: string;
   readonly port: number;
+  readonly isSecure: boolean;
   readonly openedAt: number;
   readonly session: bigint;
   readonly timeoutMs: number;
@@ -60,7 +66,8 @@ export class Server implements ZooKeeper, Listener {
   readonly settings: Chosen<ZooKeeperOptions>;
   readonly watches: Watches = new Watches();
   readonly connections: Set<ClientConnection> = new Set();
-  readonly counters = { sent: 0, received: 0 };
+  readonly counters = { sent: 0, received: 0, authFailed: 0 };
+  readonly listeners: Listeners = new Listeners();
   readonly latency: Latency = new Latency();
   readonly #host: Host;
   readonly #machine: ZooKeeperMachine;
@@ -77,7 +84,6 @@ export class Server implements ZooKeeper, Listener {
   #memberChanges: MemberChanges | undefined;
   #logClock: LogClock<Command> | undefined;
   #log: Log | undefined;
-  #tcp: TcpServer | undefined;
   #cancelTick: Cancel = () => {};
   #lastName = 0;
   #lastSession = 0n;
@@ -115,17 +121,20 @@ export class Server implements ZooKeeper, Listener {
     this.#host.failed.addEventListener("abort", () => void this[Symbol.asyncDispose](), { once: true });
   }
 
-  /** `admit` is called for each client. */
-  async listen(admit: (socket: Socket) => void): Promise<void> {
-    const { port, address } = this.settings;
-    this.#tcp = createServer(admit);
-    this.#tcp.listen(port, address);
-    await once(this.#tcp, "listening");
+  get address(): string {
+    return this.listeners.addressOf("plain") ?? this.secureAddress!;
   }
 
-  get address(): string {
-    const { address, port, family } = this.#tcp!.address() as AddressInfo;
-    return family === "IPv6" ? `[${address}]:${port}` : `${address}:${port}`;
+  get secureAddress(): string | undefined {
+    return this.listeners.addressOf("tls");
+  }
+
+  get adminAddress(): string | undefined {
+    return this.listeners.addressOf("admin");
+  }
+
+  get prometheusAddress(): string | undefined {
+    return this.listeners.addressOf("prometheus");
   }
 
   get tree(): Tree {
@@ -189,7 +198,8 @@ export class Server implements ZooKeeper, Listener {
       learners: learners.length,
       synced_followers: synced,
       pending_syncs: members.voters.length - 1 - synced,
-      quorum_size: Math.floor(members.voters.length / 2) + 1,
+      // ZooKeeper reports the number of voters, not the size of a majority.
+      quorum_size: members.voters.length,
     };
   }
 
@@ -268,6 +278,9 @@ export class Server implements ZooKeeper, Listener {
     // Closes connections early, so that clients can find another server before their sessions expire.
     for (const one of this.connections)
       if (one.timeoutMs > 0 && !one.isReadOnly && this.isCutOff(one.timeoutMs / 2)) one.close();
+    // A connection that never requests a session must not count against its address forever.
+    for (const one of this.connections)
+      if (one.timeoutMs === 0 && this.now - one.openedAt > handshakeMs) one.close();
     if (leader === id) void this.#sweep();
     if (this.#activeSessions.size === 0) return;
     const sessions = [...this.#activeSessions];
@@ -313,7 +326,7 @@ export class Server implements ZooKeeper, Listener {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#cancelTick();
-    this.#tcp?.close();
+    this.listeners.close();
     for (const connection of this.connections) connection.close();
     this.#logClock?.close();
     this.#memberChanges?.close();

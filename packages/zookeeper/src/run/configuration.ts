@@ -1,5 +1,6 @@
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
+import type { Properties } from "./properties.ts";
 
 const defaultData = "zookeeper-data";
 
@@ -11,79 +12,83 @@ export interface Configuration {
   readonly servers: ReadonlyMap<string, string>;
   /** The servers without a vote. */
   readonly observers: ReadonlySet<string>;
-  /** Client ports from the server list, which override `clientPort`. */
-  readonly clientPorts: ReadonlyMap<string, number>;
-  /** Keys that are not supported. */
-  readonly ignored: readonly string[];
+  /** The client port and the secure client port in the server list, which override `clientPort` and `secureClientPort`. */
+  readonly clientPorts: ReadonlyMap<string, readonly (Endpoint | undefined)[]>;
 }
 
-/** Keys that can be ignored without a warning. */
-const ignoredKeys = new Set([
-  "initLimit",
-  "syncLimit",
-  // The server list already contains the role of each server.
-  "peerType",
-  "admin.enableServer",
-  "preAllocSize",
-  "snapCount",
-  "dynamicConfigFile",
-  "standaloneEnabled",
-  "dataLogDir",
-  "autopurge.snapRetainCount",
-  "autopurge.purgeInterval",
-]);
+export interface Endpoint {
+  readonly port: number;
+  readonly address: string | undefined;
+}
 
-/** Parses a `zoo.cfg`: lines `key=value`, and comments after `#` or `!`, as in Java. Throws `ZooKeeperOptionError`. */
-export function readZooCfg(text: string): Configuration {
+/** Keys that can be ignored without a warning. The server list already contains the role that `peerType` sets. */
+const ignoredKeys =
+  /^(initLimit|syncLimit|peerType|preAllocSize|snapCount|standaloneEnabled|dataLogDir|autopurge\..*|serverCnxnFactory|version)$/;
+
+/** Reads the servers, the folder and the limits. Throws `ZooKeeperOptionError`. */
+export function configurationOf(properties: Properties): Configuration {
   const servers = new Map<string, string>();
   const observers = new Set<string>();
-  const clientPorts = new Map<string, number>();
-  const groups: string[][] = [];
-  const weights = new Map<string, number>();
+  const clientPorts = new Map<string, (Endpoint | undefined)[]>();
   const lines: string[] = [];
-  const ignored: string[] = [];
-  const options: { -readonly [Name in keyof ZooKeeperOptions]?: ZooKeeperOptions[Name] } = {};
-  let data = defaultData;
-  for (const line of text.replace(/^\uFEFF/, "").split(/\r?\n|\r/)) {
-    const [, key = "", value = ""] = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]?\s*(.*?)\s*$/.exec(line) ?? [];
-    if (key === "") continue;
-    const whole = (): number => {
-      if (!/^\d+$/.test(value))
-        throw new ZooKeeperOptionError(`${key} must be a whole number, not ${JSON.stringify(value)}.`);
-      return Number(value);
-    };
-    const server = /^server\.(\d+)$/.exec(key)?.[1];
-    if (server !== undefined) {
-      servers.set(server, addressOf(key, value));
-      const hasRole = /:(participant|observer)\b/.test(value);
-      const shown = value.replace(/;(\d+)$/, ";0.0.0.0:$1");
-      lines.push(`${key}=${hasRole ? shown : shown.replace(/^[^;]*/, "$&:participant")}`);
-      if (/:observer\b/.test(value)) observers.add(server);
-      const port = /;(?:.*:)?(\d+)$/.exec(value)?.[1];
-      if (port !== undefined) clientPorts.set(server, Number(port));
-    } else if (/^group\.\d+$/.test(key)) groups.push(value.split(":").map((id) => id.trim()));
-    else if (/^weight\.\d+$/.test(key)) weights.set(key.replace("weight.", ""), whole());
-    else if (key === "dataDir") data = value;
-    else if (key === "clientPort") options.port = whole();
-    else if (key === "clientPortAddress") options.address = value;
-    else if (key === "tickTime") options.tickMs = whole();
-    else if (key === "minSessionTimeout") options.sessionMsMin = whole();
-    else if (key === "maxSessionTimeout") options.sessionMsMax = whole();
-    else if (key === "maxClientCnxns") options.connectionsPerAddressMax = whole();
-    else if (key === "jute.maxbuffer") options.requestBytesMax = whole();
-    else if (key === "4lw.commands.whitelist") options.words = value.split(",").map((word) => word.trim());
-    else if (key === "extendedTypesEnabled") options.ttls = value === "true";
-    else if (key === "znode.container.checkIntervalMs") options.sweepMs = whole();
-    else if (key === "enforceQuota") options.quotas = value === "true";
-    else if (key === "reconfigEnabled") options.reconfig = value === "true";
-    else if (key === "readonlymode.enabled") options.readOnly = value === "true";
-    else if (key === "DigestAuthenticationProvider.superDigest") options.superDigest = value;
-    else if (!ignoredKeys.has(key)) ignored.push(key);
+  for (const key of properties.keys(ignoredKeys)) properties.text(key);
+  for (const key of properties.keys(/^server\.\d+$/)) {
+    const [id, value] = [key.replace("server.", ""), properties.text(key)!];
+    servers.set(id, addressOf(key, value));
+    const hasRole = /:(participant|observer)\b/.test(value);
+    const shown = value.replace(/;(\d+)$/, ";0.0.0.0:$1");
+    lines.push(`${key}=${hasRole ? shown : shown.replace(/^[^;]*/, "$&:participant")}`);
+    if (/:observer\b/.test(value)) observers.add(id);
+    clientPorts.set(id, value.split(";").slice(1).map(endpointOf));
   }
-  if (lines.length > 0) options.configuration = [...lines, "version=0"].join("\n");
+  const groups = properties.keys(/^group\.\d+$/).map((key) =>
+    properties
+      .text(key)!
+      .split(":")
+      .map((id) => id.trim()),
+  );
+  const weights = new Map(
+    properties.keys(/^weight\.\d+$/).map((key) => [key.replace("weight.", ""), properties.whole(key)!]),
+  );
   const voters = [...servers.keys()].filter((id) => !observers.has(id));
-  options.weights = weigh(groups, weights, voters);
-  return { data, options, servers, observers, clientPorts, ignored };
+  // In ZooKeeper, -1 selects the default.
+  const timeout = (key: string) => (properties.text(key) === "-1" ? undefined : properties.whole(key));
+  const words = properties.list("4lw.commands.whitelist");
+  const options = {
+    tickMs: properties.whole("tickTime"),
+    sessionMsMin: timeout("minSessionTimeout"),
+    sessionMsMax: timeout("maxSessionTimeout"),
+    connectionsPerAddressMax: properties.whole("maxClientCnxns"),
+    requestBytesMax: /^0x[\da-f]+$/i.test(properties.text("jute.maxbuffer") ?? "")
+      ? Number(properties.text("jute.maxbuffer"))
+      : properties.whole("jute.maxbuffer"),
+    // ZooKeeper always enables `srvr`, which its own scripts use.
+    words: words && [...new Set(["srvr", ...words])],
+    ttls: properties.flag("extendedTypesEnabled"),
+    sweepMs: properties.whole("znode.container.checkIntervalMs"),
+    quotas: properties.flag("enforceQuota"),
+    reconfig: properties.flag("reconfigEnabled"),
+    readOnly: properties.flag("readonlymode.enabled"),
+    superDigest: properties.text("DigestAuthenticationProvider.superDigest"),
+    configuration: lines.length > 0 ? [...lines, "version=0"].join("\n") : undefined,
+    weights: weigh(groups, weights, voters),
+  };
+  return {
+    data: properties.text("dataDir") ?? defaultData,
+    options: Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
+    servers,
+    observers,
+    clientPorts,
+  };
+}
+
+/** Parses `port` or `address:port`. */
+function endpointOf(text: string): Endpoint | undefined {
+  const [, address, port] = /^\s*(?:\[?(.*?)\]?:)?(\d+)\s*$/.exec(text) ?? [];
+  // A wildcard does not widen `clientPortAddress`.
+  return port === undefined
+    ? undefined
+    : { port: Number(port), address: address === "0.0.0.0" ? undefined : address };
 }
 
 /** As in ZooKeeper, weights require groups, each voter is in exactly one group, and the default weight is 1. */

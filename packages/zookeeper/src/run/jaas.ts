@@ -1,13 +1,21 @@
 import { ZooKeeperOptionError } from "../errors.ts";
 
-/** Reads the users of a JAAS file: `user_NAME="PASSWORD"` in the section `Server`. */
-export function usersOf(text: string): Readonly<Record<string, string>> {
+/** Reads the users of a JAAS file: `user_NAME="PASSWORD"` in the section `name`. */
+export function usersOf(text: string, name = "Server"): Readonly<Record<string, string>> {
   const written = text.replace(/\/\*[\s\S]*?\*\/|^\s*(?:\/\/|#).*$/gm, "");
-  const section = /(?:^|[\s;}])Server\s*\{((?:"[^"]*"|[^}"])*)\}/.exec(written)?.[1];
+  const sections = [...written.matchAll(/([^\s;{}]+)\s*\{((?:"[^"]*"|[^}"])*)\}/g)];
+  const section = sections.find(([, title]) => title === name)?.[2];
+  const other = section
+    ?.match(/[\w.]+(?=\s+(?:required|requisite|sufficient|optional)\b)/g)
+    ?.find((one) => one.includes(".") && !/\.(Digest|Plain)LoginModule$/.test(one));
+  if (other !== undefined)
+    throw new ZooKeeperOptionError(
+      `The JAAS file uses ${other}, which is not supported. Kerberos and custom modules are not available: use DigestLoginModule, or client certificates.`,
+    );
   const users = [...(section ?? "").matchAll(/\buser_([^\s=]+)\s*=\s*"([^"]*)"/g)];
   if (users.length === 0)
     throw new ZooKeeperOptionError(
-      'The JAAS file has no users. Add user_NAME="PASSWORD" to its section `Server { ... };`.',
+      `The JAAS file has no users. Add user_NAME="PASSWORD" to its section ${name} { ... };`,
     );
-  return Object.fromEntries(users.map(([, name, password]) => [name, password]));
+  return Object.fromEntries(users.map(([, user, password]) => [user, password]));
 }

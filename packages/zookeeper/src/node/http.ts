@@ -1,0 +1,63 @@
+import { createServer, type Server as HttpServer } from "node:http";
+import { commandNames, runCommand } from "./admin-commands.ts";
+import type { Server } from "./server.ts";
+import { monitoredValues } from "./statistics.ts";
+
+type Answer = readonly [status: number, type: string, body: string];
+
+const plainText = "text/plain; charset=utf-8";
+const connectionsMax = 256;
+
+/** Serves the probes, and the paths for which `route` has an answer. */
+function serve(server: Server, route: (path: string) => Answer | undefined): HttpServer {
+  const answer = (method: string | undefined, path: string): Answer => {
+    if (!["GET", "HEAD", "POST"].includes(method ?? "")) return [405, plainText, "Use GET.\n"];
+    if (path === "/readyz" && server.status.leader === null) return [503, plainText, "There is no leader.\n"];
+    if (path === "/livez" || path === "/readyz") return [200, plainText, "ok\n"];
+    return route(path) ?? [404, plainText, "Not found.\n"];
+  };
+  const http = createServer(
+    { requestTimeout: 20_000, headersTimeout: 20_000 },
+    ({ method, url = "" }, response) => {
+      const [status, type, body] = answer(method, url.replace(/\/*(\?.*)?$/, ""));
+      response.writeHead(status, { "content-type": type, "x-content-type-options": "nosniff" }).end(body);
+    },
+  );
+  http.maxConnections = connectionsMax;
+  return http;
+}
+
+/** ZooKeeper's AdminServer: each command is a path below `prefix`. */
+export function adminListener(server: Server, prefix = "/commands"): HttpServer {
+  const base = prefix.replace(/\/+$/, "");
+  const linkTo = (name: string): string => `<a href="${encodeURI(base)}/${name}">${name}</a>\n<br/>\n`;
+  return serve(server, (path) => {
+    if (path === base) return [200, "text/html; charset=utf-8", commandNames.map(linkTo).join("")];
+    if (!path.startsWith(`${base}/`)) return undefined;
+    return [200, "application/json", jsonOf(runCommand(server, path.slice(base.length + 1)))];
+  });
+}
+
+/** Session ids are numbers of 64 bits, which `JSON.stringify` alone cannot write. */
+function jsonOf(value: unknown): string {
+  const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+  return `${JSON.stringify(value, (_, one) => (typeof one === "bigint" ? rawJSON(`${one}`) : one), 2)}\n`;
+}
+
+/** The values of `mntr`, under the names of ZooKeeper's provider for Prometheus. */
+export function prometheusListener(server: Server): HttpServer {
+  return serve(server, (path) => {
+    if (path !== "/metrics") return undefined;
+    const { user, system } = process.cpuUsage();
+    const values = {
+      ...monitoredValues(server),
+      process_cpu_seconds_total: (user + system) / 1e6,
+      process_resident_memory_bytes: process.memoryUsage.rss(),
+    };
+    const lines = Object.entries(values).map(
+      ([name, value]) =>
+        `# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n${name} ${value}\n`,
+    );
+    return [200, "text/plain; version=0.0.4; charset=utf-8", lines.join("")];
+  });
+}

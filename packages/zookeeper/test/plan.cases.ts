@@ -1,0 +1,139 @@
+// @ts-nocheck
+import test from "ava";
+import { settingsOf } from "../src/options.ts";
+import { plan, stores } from "./plans.ts";
+
+const optionsOf = async (...args) => settingsOf({ ...(await plan(...args)).options, log: () => {} });
+const jaas = (module) => `Server {\n ${module} required\n user_ann="pw";\n};`;
+const digest = jaas("org.apache.zookeeper.server.auth.DigestLoginModule");
+
+test("the ports of a zoo.cfg are on all interfaces unless an address is named, and flags alone stay on loopback", async (t) => {
+  const admin = { port: 8_080, address: "0.0.0.0", optional: true };
+  t.like(await optionsOf(["clientPort=2182"]), { port: 2_182, address: "0.0.0.0", admin, tickMs: 3_000 });
+  const local = { address: "127.0.0.1", admin: { address: "127.0.0.1" } };
+  t.like(await optionsOf(["clientPort=2182", "clientPortAddress=127.0.0.1"]), local);
+  t.like(await optionsOf(["clientPort=2182"], ["--address", "127.0.0.1"]), local);
+  t.like(await optionsOf(["tickTime=2000"]), { ...local, port: 2_181 });
+  t.like(await optionsOf(null, ["--port", "2182"]), { address: "127.0.0.1", admin: null, prometheus: null });
+  t.like(await optionsOf(null, ["--admin-port", "81"]), { admin: { ...local.admin, optional: false } });
+  t.like(await optionsOf(["clientPort=1", "admin.enableServer=false"]), { admin: null });
+  for (const [end, address] of [
+    ["2183", "0.0.0.0"],
+    ["10.0.0.1:2183", "10.0.0.1"],
+    ["[::1]:2183", "::1"],
+  ])
+    t.like(await optionsOf([`server.1=a:2888:3888;${end}`], ["--id=1"]), { port: 2_183, address });
+  const provider =
+    "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+  t.deepEqual((await optionsOf(["clientPort=1", provider])).prometheus, { port: 7_000, address: "0.0.0.0" });
+});
+
+test("a server listens on all interfaces for the others, and advertises a name", async (t) => {
+  const all = { id: "1", listen: "tcp://0.0.0.0:2888" };
+  const variables = {
+    ZOO_MY_ID: "1",
+    ZOO_SERVERS: "server.1=0.0.0.0:2888:3888;2181 server.2=b:2888:3888;2181",
+  };
+  t.like(await plan(null, [], variables), {
+    ...all,
+    advertise: "tcp://zoo1:2888",
+    options: { address: "0.0.0.0", voters: ["1", "2"] },
+  });
+  const named = { ...all, advertise: "tcp://a:2888" };
+  t.like(await plan(null, ["--advertise=a:2888"], variables), named);
+  t.like(await plan(["server.1=a:2888:3888", "quorumListenOnAllIPs=true"], ["--id=1"]), named);
+  t.like(await plan(null, ["--id=1", "--servers=1=a:2888", "--listen-peers=0.0.0.0:2888"]), named);
+});
+
+test("a security setting that is not supported stops the start, from any source", async (t) => {
+  for (const line of [
+    "sslQuorum=true",
+    "portUnification=true",
+    "quorum.auth.enableSasl=true",
+    "quorum.auth.serverRequireSasl=True",
+    "authProvider.1=com.example.Provider",
+    "kerberos.removeHostFromPrincipal=true",
+    "DigestAuthenticationProvider.enabled=false",
+    "DigestAuthenticationProvider.digestAlg=SHA3-256",
+    "SASLAuthenticationProvider.superPassword=hunter2",
+    "client.portUnification=true",
+    "admin.forceHttps=true",
+    "metricsProvider.ssl.keyStore.location=/a",
+    "ssl.crl=true",
+    "ssl.clientHostnameVerification=true",
+    "skipACL=yes",
+    "audit.enable=true",
+    "enforce.auth.enabled=yes",
+  ]) {
+    const base = ["secureClientPort=0", ...stores("server.pem", "ca.pem")];
+    const flag = `-Dzookeeper.${line}`;
+    const script = { "/conf/java.env": `export SERVER_JVMFLAGS="$SERVER_JVMFLAGS ${flag}"` };
+    for (const [source, ...args] of [
+      ["/conf/zoo.cfg", [...base, line]],
+      ["the command line", base, [flag]],
+      ["SERVER_JVMFLAGS", base, [], { SERVER_JVMFLAGS: `-Xmx1g ${flag}` }],
+      ["ZOO_CFG_EXTRA", base, [], { ZOO_CFG_EXTRA: `initLimit=5 ${line}` }],
+      ["/conf/java.env", base, [], {}, script],
+    ]) {
+      const { message } = await t.throwsAsync(plan(...args), { code: "ZOOKEEPER_OPTION" }, line);
+      t.true(
+        message.startsWith(`${source}: ${line.split("=")[0]} `) && !message.includes("hunter2"),
+        message,
+      );
+    }
+  }
+  for (const name of ["ZOO_ENABLE_AUTH", "ZOO_TLS_QUORUM_ENABLE", "ZOOKEEPER_SSL_QUORUM"])
+    await t.throwsAsync(plan(null, [], { [name]: "yes" }), { message: new RegExp(name) });
+  const kerberos = { "/jaas": jaas("com.sun.security.auth.module.Krb5LoginModule") };
+  await t.throwsAsync(plan(null, [], { JVMFLAGS: "-Djava.security.auth.login.config=/jaas" }, kerberos), {
+    message: /Krb5LoginModule/,
+  });
+});
+
+test("security settings that are off, or concern only clients, do not stop the start", async (t) => {
+  const lines = [
+    "sslQuorum=false",
+    "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+  ];
+  const script =
+    '# JVMFLAGS="-Dzookeeper.skipACL=yes"\nCLIENT_JVMFLAGS="-Dzookeeper.ssl.crl=true -Dzookeeper.skipACL=yes"';
+  const variables = { ZOO_ENABLE_AUTH: "no", ZOO_TLS_PORT_NUMBER: "3181" };
+  const { ignored } = await plan([...lines, "forceSync=no"], [], variables, { "/conf/java.env": script });
+  t.deepEqual(ignored, ["forceSync"]);
+});
+
+test("a required scheme must be one that clients can use", async (t) => {
+  const sasl = ["sessionRequireClientSASLAuth=true", "superUser=ann"];
+  t.like(await optionsOf(sasl, ["-Djava.security.auth.login.config=/jaas"], {}, { "/jaas": digest }), {
+    requiredSchemes: ["sasl"],
+    superUsers: ["sasl:ann"],
+    users: { ann: "pw" },
+  });
+  await t.throwsAsync(optionsOf(sasl), { message: /no users/ });
+  const enforced = (...lines) => optionsOf(["enforce.auth.enabled=true", ...lines]);
+  await t.throwsAsync(enforced(), { message: /needs enforce.auth.schemes/ });
+  await t.throwsAsync(enforced("enforce.auth.schemes=x509"), { message: /cannot use certificates/ });
+  await t.throwsAsync(enforced("enforce.auth.schemes=own"), { message: /requiredSchemes/ });
+});
+
+test("stores in PEM and PKCS12 give the same keys, and other stores get advice", async (t) => {
+  const secure = (...lines) => optionsOf(["secureClientPort=2281", ...lines]);
+  const pem = await secure(...stores("server.pem", "ca.pem"));
+  t.like(pem, { plain: false, tls: { port: 2_281, address: "0.0.0.0", clientAuth: "need" } });
+  t.deepEqual((await secure(...stores())).tls, pem.tls);
+  const suites = "ssl.ciphersuites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_256_CBC_SHA";
+  t.like((await secure(...stores(), suites)).tls, {
+    ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256:AES256-SHA",
+    maxVersion: "TLSv1.2",
+  });
+  for (const [lines, message] of [
+    [stores("server.pem", "trust.jks"), /JKS.*keytool -importkeystore/],
+    [stores("old.p12"), /old cipher.*keytool/],
+    [stores("ca.pem"), /must contain a private key/],
+    [[...stores(), "ssl.keyStore.password=wrong"], /Check ssl.keyStore.password/],
+    [[...stores(), "ssl.enabledProtocols=TLSv1.1"], /must allow TLSv1.2/],
+    [stores().slice(0, 2), /needs ssl.trustStore.location/],
+    [[], /needs ssl.keyStore.location/],
+  ])
+    await t.throwsAsync(secure(...lines), { message });
+});
