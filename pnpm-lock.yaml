@@ -1288,6 +1288,12 @@ importers:
       '@coterie/store':
         specifier: workspace:^
         version: link:../store
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*

@@ -1,7 +1,8 @@
 import { EtcdError } from "./errors.ts";
 import * as errors from "./etcd-errors.ts";
 import type { Call } from "./grpc/call.ts";
-import { type StatusName, statusNames, statusOf } from "./grpc/status.ts";
+import { statusOf } from "./grpc/status.ts";
+import type { CallCounts } from "./monitoring/call-counts.ts";
 import type { Caller } from "./service/backend.ts";
 
 export interface Codec<T> {
@@ -24,22 +25,6 @@ export interface Codecs {
   readonly requests: AnyCodec;
   readonly responses: AnyCodec;
   readonly isStream: boolean;
-}
-
-/** Counters of started and finished calls, for etcd's metrics. */
-export class CallCounts {
-  readonly started: Map<string, number> = new Map();
-  readonly handled: Map<string, Map<StatusName, number>> = new Map();
-
-  begin(path: string): void {
-    this.started.set(path, (this.started.get(path) ?? 0) + 1);
-  }
-
-  end(path: string, code: number): void {
-    const counts = this.handled.get(path) ?? new Map<StatusName, number>();
-    const name = statusNames[code] ?? "Unknown";
-    this.handled.set(path, counts.set(name, (counts.get(name) ?? 0) + 1));
-  }
 }
 
 /** A call with a stream of requests and a stream of responses. */
@@ -114,7 +99,7 @@ export class Calls {
       call.close(statusOf("Unimplemented"), `${path} is not implemented here`);
       return;
     }
-    this.#counts.begin(path);
+    const begun = this.#counts.begin(path);
     let code = 0;
     try {
       await handler(call, this.#callerOf(call));
@@ -123,7 +108,7 @@ export class Calls {
       code = error instanceof EtcdError ? error.code : statusOf("Internal");
       call.close(code, (error as Error).message);
     }
-    this.#counts.end(path, code);
+    this.#counts.end(path, code, begun);
   };
 
   #callerOf({ headers, certificate }: ServerCall): Caller {

@@ -49,6 +49,14 @@ export const tooFewStarted: ErrorFactory = define(
   "FailedPrecondition",
   "re-configuration failed due to not enough started members",
 );
+export const unhealthy: ErrorFactory = define("Unavailable", "unhealthy cluster");
+export const corrupt: ErrorFactory = define("DataLoss", "corrupt cluster");
+export const downgradeFormat: ErrorFactory = define(
+  "InvalidArgument",
+  "wrong downgrade target version format",
+);
+export const downgradeTarget: ErrorFactory = define("InvalidArgument", "invalid downgrade target version");
+export const noDowngrade: ErrorFactory = define("FailedPrecondition", "no inflight downgrade job");
 export const notLeader: ErrorFactory = define("FailedPrecondition", "not leader");
 export const badTransferee: ErrorFactory = define("FailedPrecondition", "bad leader transferee");
 export const fixedMembers: ErrorFactory = define(

@@ -1,3 +1,3 @@
 export { EtcdError, EtcdOptionError } from "./errors.ts";
-export type { EtcdOptions, TlsOptions } from "./options.ts";
+export type { CompactionOptions, EtcdOptions, ListenerOptions, TlsOptions } from "./options.ts";
 export { type EtcdServer, serveEtcd } from "./server.ts";

@@ -17,17 +17,31 @@ const http2Start = "PRI ";
 /** How long a client may take to send its first bytes. */
 const firstBytesMs = 10_000;
 
-/** Listens for gRPC and for HTTP/1 on the same port, as etcd does. */
+export interface Listener extends AsyncDisposable {
+  readonly port: number;
+  /** The bytes of all connections so far. */
+  traffic(): { readonly received: number; readonly sent: number };
+}
+
+/** Listens for gRPC and for HTTP/1 on the same port, as etcd does. Without `serve`, the port serves only HTTP/1. */
 export async function listen(
-  serve: (call: Call) => void,
+  serve: ((call: Call) => void) | null,
   plain: RequestListener,
   { address, port, tls, requestBytesMax }: ListenOptions,
-): Promise<{ readonly port: number } & AsyncDisposable> {
+): Promise<Listener> {
   const http = createHttpServer(plain);
   const open = new Set<Socket>();
+  const closed = { received: 0, sent: 0 };
+  const count = (sum: typeof closed, socket: Socket): void => {
+    sum.received += socket.bytesRead;
+    sum.sent += socket.bytesWritten ?? 0;
+  };
   const accept = (socket: Socket): void => {
     open.add(socket);
-    socket.once("close", () => open.delete(socket));
+    socket.once("close", () => {
+      open.delete(socket);
+      count(closed, socket);
+    });
     // A broken connection is not a server error.
     socket.on("error", () => {});
     socket.setTimeout(firstBytesMs, () => socket.destroy());
@@ -36,34 +50,48 @@ export async function listen(
       if (head === null) return void socket.once("readable", detectProtocol);
       socket.unshift(head);
       socket.setTimeout(0);
-      if (head.toString("latin1") !== http2Start) return void http.emit("connection", socket);
+      if (serve === null || head.toString("latin1") !== http2Start)
+        return void http.emit("connection", socket);
       const certificate = tls?.clientCa ? certificateName(socket as TLSSocket) : undefined;
       new Connection(socket, { messageBytesMax: requestBytesMax, certificate, serve });
     };
     detectProtocol();
   };
-  const listener = tls === null ? createServer({ noDelay: true }, accept) : createSecureListener(tls, accept);
+  const listener =
+    tls === null
+      ? createServer({ noDelay: true }, accept)
+      : createSecureListener(tls, serve !== null, accept);
   await new Promise<void>((resolve, reject) => {
     listener.once("error", reject);
     listener.listen(port, address, resolve);
   });
   return {
     port: (listener.address() as { port: number }).port,
+    traffic() {
+      const sum = { ...closed };
+      for (const socket of open) count(sum, socket);
+      return sum;
+    },
     async [Symbol.asyncDispose]() {
-      const closed = new Promise((resolve) => listener.close(resolve));
+      const ended = new Promise((resolve) => listener.close(resolve));
       for (const socket of open) socket.destroy();
-      await closed;
+      await ended;
     },
   };
 }
 
-function createSecureListener({ cert, key, clientCa }: TlsOptions, accept: (socket: Socket) => void) {
-  const ALPNProtocols = ["h2", "http/1.1"];
+function createSecureListener(tls: TlsOptions, hasGrpc: boolean, accept: (socket: Socket) => void) {
+  const { cert, key, clientCa, ciphers, minVersion, maxVersion } = tls;
+  // The first protocol that the client offers too is chosen. gRPC offers only h2. Other clients offer both, and need HTTP/1.
+  const ALPNProtocols = hasGrpc ? ["http/1.1", "h2"] : ["http/1.1"];
   const ofClients = clientCa === undefined ? {} : { ca: clientCa, requestCert: true };
-  return createTlsServer({ cert, key, ALPNProtocols, ...ofClients }, (socket) => {
-    socket.setNoDelay(true);
-    accept(socket);
-  });
+  return createTlsServer(
+    { cert, key, ciphers, minVersion, maxVersion, ALPNProtocols, ...ofClients },
+    (socket) => {
+      socket.setNoDelay(true);
+      accept(socket);
+    },
+  );
 }
 
 function certificateName(socket: TLSSocket): string | undefined {

@@ -6,7 +6,23 @@ export interface TlsOptions {
   readonly key: string | Buffer;
   /** The CA for client certificates. If set, every client needs a certificate, and its common name is the user. */
   readonly clientCa?: string | Buffer;
+  /** As in `node:tls`. */
+  readonly ciphers?: string;
+  readonly minVersion?: "TLSv1.2" | "TLSv1.3";
+  readonly maxVersion?: "TLSv1.2" | "TLSv1.3";
 }
+
+/** A further port of a server. */
+export interface ListenerOptions {
+  readonly address: string;
+  readonly port: number;
+  readonly tls?: TlsOptions | null;
+  /** If true, the port serves only metrics, health checks and the version. */
+  readonly isForMetrics?: boolean;
+}
+
+/** How much history the leader keeps: that of a period, or a number of revisions. */
+export type CompactionOptions = { readonly retentionMs: number } | { readonly revisions: number };
 
 export interface EtcdOptions {
   /** The ids of the hosts that are members of the store, as given to `createStore`. */
@@ -25,6 +41,16 @@ export interface EtcdOptions {
   readonly clientUrls?: Readonly<Record<string, string>>;
   /** The largest request. Default: 4,194,304. */
   readonly requestBytesMax?: number;
+  /** Further ports, each `{ address, port, tls, isForMetrics }`. */
+  readonly listeners?: readonly ListenerOptions[];
+  /** This member's name in the member list; null: the id of the host. Default: null. */
+  readonly name?: string | null;
+  /** Compacts the history regularly: `{ retentionMs }` or `{ revisions }`. Default: null. */
+  readonly compaction?: CompactionOptions | null;
+  /** Whether clients can make calls in JSON over HTTP/1. Default: true. */
+  readonly json?: boolean;
+  /** If set, `member add` fails with this explanation. Default: null. */
+  readonly joinRefusal?: string | null;
 }
 
 /** Defaults and limits of the options. */
@@ -37,7 +63,30 @@ export const optionTable: OptionTable<EtcdOptions> = {
   peerUrls: { default: [], is: [Array.isArray, "be a list of URLs"] },
   clientUrls: { default: {} },
   requestBytesMax: { default: 4 << 20, min: 1_024, whole: true },
+  listeners: { default: [], is: [areListeners, "be a list of { address, port }"] },
+  name: { default: null, is: [isTextOrNull, "be a string"] },
+  compaction: { default: null, is: [isCompaction, "be { retentionMs } or { revisions }, above 0"] },
+  json: { default: true },
+  joinRefusal: { default: null, is: [isTextOrNull, "be a string"] },
 };
+
+function isTextOrNull(value: unknown): boolean {
+  return value === null || typeof value === "string";
+}
+
+function areListeners(value: unknown): boolean {
+  const isListener = (one: ListenerOptions | null): boolean =>
+    typeof one?.address === "string" && Number.isInteger(one.port) && (!one.tls || isTls(one.tls));
+  return Array.isArray(value) && value.every(isListener);
+}
+
+function isCompaction(value: unknown): boolean {
+  if (value === null) return true;
+  const { retentionMs, revisions } = value as { retentionMs?: number; revisions?: number };
+  return retentionMs === undefined
+    ? Number.isSafeInteger(revisions) && revisions! > 0
+    : Number.isFinite(retentionMs) && retentionMs > 0;
+}
 
 function isTls(value: unknown): boolean {
   const { cert, key } = (value ?? {}) as Partial<TlsOptions>;

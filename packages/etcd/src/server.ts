@@ -1,11 +1,20 @@
+import type { RequestListener } from "node:http";
+import { networkInterfaces } from "node:os";
 import { chooseOptions, type Host } from "@coterie/host";
 import type { Store } from "@coterie/store";
-import { CallCounts, Calls } from "./calls.ts";
+import { Calls } from "./calls.ts";
 import { EtcdOptionError } from "./errors.ts";
-import { listen } from "./listener.ts";
-import { httpHandler, metricsText } from "./metrics.ts";
+import { handleJson } from "./gateway.ts";
+import { type Listener, listen } from "./listener.ts";
+import { CallCounts } from "./monitoring/call-counts.ts";
+import { addGrpcHealth, Health } from "./monitoring/health.ts";
+import { monitoringHandler } from "./monitoring/http.ts";
+import { LogSampler } from "./monitoring/log-sampler.ts";
+import { metricsText } from "./monitoring/metrics.ts";
+import { PeerProbes } from "./monitoring/peer-probes.ts";
 import { type EtcdOptions, optionTable } from "./options.ts";
 import { addAuth } from "./service/auth.ts";
+import { compactRegularly } from "./service/auto-compaction.ts";
 import { Backend } from "./service/backend.ts";
 import { addElections } from "./service/elections.ts";
 import { addKeys } from "./service/kv.ts";
@@ -32,21 +41,63 @@ export function addServices(calls: Calls, backend: Backend, members: Members): v
 /** Serves a store to etcd's clients. Throws `EtcdOptionError`, and `StoreOptionError` if the store has several groups. */
 export async function serveEtcd(host: Host, store: Store, options: EtcdOptions): Promise<EtcdServer> {
   const settings = chooseOptions("serveEtcd", options, optionTable, EtcdOptionError);
-  const { voters, address, tls, advertise, peerUrls, clientUrls } = settings;
+  const { voters, address, tls, advertise, peerUrls, clientUrls, compaction, requestBytesMax } = settings;
   const backend = new Backend(host, store, memberIdOf([...voters].sort().join()), memberIdOf(host.id));
   const members = new Members(backend, voters, clientUrls);
-  const counts = new CallCounts();
+  const counts = new CallCounts(() => host.clock.now());
   const calls = new Calls(counts, () => backend.api.status().leader !== null);
   addServices(calls, backend, members);
-  const listener = await listen(calls.serve, httpHandler(backend, counts, calls), settings);
-  const own = `${tls ? "https" : "http"}://${address}:${listener.port}`;
-  void members.announce(advertise.length > 0 ? advertise : [own], peerUrls);
-  return {
-    address: `${address}:${listener.port}`,
-    metrics: () => metricsText(backend, counts),
-    async [Symbol.asyncDispose]() {
-      members[Symbol.dispose]();
-      await listener[Symbol.asyncDispose]();
-    },
+  addGrpcHealth(calls);
+  const probes = new PeerProbes(host, () => members.ids);
+  members.isDown = probes.isDown;
+  members.joinRefusal = settings.joinRefusal;
+  const sampler = new LogSampler(backend);
+  const tasks: Disposable[] = [members, probes, sampler];
+  if (compaction !== null) tasks.push(compactRegularly(backend, compaction));
+
+  const listeners: Listener[] = [];
+  const forMetrics: Listener[] = [];
+  const sources = {
+    backend,
+    members,
+    counts,
+    health: new Health(backend, members),
+    sampler,
+    probes,
+    listeners,
   };
+  const monitor = monitoringHandler(sources, ["/metrics"]);
+  const plain: RequestListener = (request, response) => {
+    if (!(settings.json && handleJson(calls, request, response))) monitor(request, response);
+  };
+  const close = async (): Promise<void> => {
+    for (const task of tasks) task[Symbol.dispose]();
+    for (const listener of [...listeners, ...forMetrics]) await listener[Symbol.asyncDispose]();
+  };
+  try {
+    listeners.push(await listen(calls.serve, plain, settings));
+    for (const { isForMetrics, ...one } of settings.listeners) {
+      const at = { ...one, tls: one.tls ?? null, requestBytesMax };
+      if (isForMetrics)
+        forMetrics.push(await listen(null, monitoringHandler(sources, ["/metrics", "/"]), at));
+      else listeners.push(await listen(calls.serve, plain, at));
+    }
+  } catch (error) {
+    await close();
+    throw error;
+  }
+
+  const { port } = listeners[0]!;
+  const own = `${tls ? "https" : "http"}://${reachableHost(address, peerUrls)}:${port}`;
+  void members.announce(advertise.length > 0 ? advertise : [own], peerUrls, settings.name ?? undefined);
+  return { address: `${address}:${port}`, metrics: () => metricsText(sources), [Symbol.asyncDispose]: close };
+}
+
+/** The host of a URL for clients. Clients cannot connect to "all interfaces", so they get the host that members use. */
+function reachableHost(address: string, [peerUrl = ""]: readonly string[]): string {
+  if (address !== "0.0.0.0" && address !== "::") return address.includes(":") ? `[${address}]` : address;
+  const ofPeers = URL.canParse(peerUrl) ? new URL(peerUrl).hostname : "";
+  if (!/^(|0\.0\.0\.0|\[::1?\]|localhost|127\..*)$/.test(ofPeers)) return ofPeers;
+  const all = Object.values(networkInterfaces()).flat();
+  return all.find((one) => one?.family === "IPv4" && !one.internal)?.address ?? "127.0.0.1";
 }

@@ -82,7 +82,7 @@ test("the shared state is read as it was written, with any bytes and names", (t)
     end: "",
   });
   const members = new Map([["a", { clientUrls: ["http://127.0.0.1:1"], peerUrls: [] }]]);
-  const shared = { accounts, seal: "seal", members };
+  const shared = { accounts, seal: "seal", members, alarms: [] };
   t.deepEqual(readShared(encodeShared(shared)), shared);
 });
 

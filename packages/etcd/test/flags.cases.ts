@@ -2,7 +2,7 @@ import test from "ava";
 import { configurationOf } from "../src/run/flags.ts";
 
 test("a server is configured by its own flags, etcd's flags, or etcd's environment variables", (t) => {
-  const ours = configurationOf(["--port", "1", "--id", "b", "--members", "a=h:1,b=h:2"])!;
+  const ours = configurationOf(["--port", "1", "--id", "b", "--members", "a=h:1,b=h:2", "--insecure"])!;
   t.like(ours, { port: 1, id: "b", address: "127.0.0.1", joins: false });
   t.deepEqual(
     [...ours.members],
@@ -13,6 +13,7 @@ test("a server is configured by its own flags, etcd's flags, or etcd's environme
   );
   const theirs = configurationOf(["--listen-client-urls", "http://0.0.0.0:23,http://[::1]:24"], {
     ETCD_NAME: "b",
+    ETCD_INSECURE: "true",
     ETCD_INITIAL_CLUSTER: "a=http://h:1,b=http://h:2",
   })!;
   t.like(theirs, { port: 23, id: "b", address: "0.0.0.0", data: "b.etcd" });
@@ -20,6 +21,7 @@ test("a server is configured by its own flags, etcd's flags, or etcd's environme
   // As `etcdctl member add` prints it.
   const joining = configurationOf([], {
     ETCD_NAME: "new",
+    ETCD_SECRET_FILE: "secret",
     ETCD_INITIAL_CLUSTER: "new=http://10.0.0.3:9,a=http://h:1",
     ETCD_INITIAL_ADVERTISE_PEER_URLS: "http://10.0.0.3:9",
     ETCD_INITIAL_CLUSTER_STATE: "existing",
@@ -41,4 +43,106 @@ test("errors name the invalid flag", (t) => {
     [["--nonsense"], /nonsense/],
   ] as const)
     t.throws(() => configurationOf(args), { message: named });
+});
+
+const words = (text: string): string[] => text.trim().split(/\s+/);
+
+/** As kubeadm 1.34 writes them for the first node of a control plane. */
+const ofKubeadm = words(`
+  --advertise-client-urls=https://192.0.2.10:2379 --cert-file=server.crt --client-cert-auth=true --data-dir=/var/lib/etcd
+  --feature-gates=InitialCorruptCheck=true --initial-advertise-peer-urls=https://192.0.2.10:2380
+  --initial-cluster=cp1=https://192.0.2.10:2380 --key-file=server.key
+  --listen-client-urls=https://127.0.0.1:2379,https://192.0.2.10:2379 --listen-metrics-urls=http://127.0.0.1:2381
+  --listen-peer-urls=https://192.0.2.10:2380 --name=cp1 --peer-cert-file=peer.crt --peer-client-cert-auth=true
+  --peer-key-file=peer.key --peer-trusted-ca-file=ca.crt --snapshot-count=10000 --trusted-ca-file=ca.crt
+  --watch-progress-notify-interval=5s`);
+const two = "--initial-cluster=cp1=https://192.0.2.10:2380,cp2=https://192.0.2.11:2380";
+
+test("kubeadm's flags start a single server that admits no other members", (t) => {
+  const { ports, closedAdvice, peerUrls, notices, tls } = configurationOf(ofKubeadm)!;
+  t.deepEqual(
+    ports.map((one) => Object.values(one).join(" ")),
+    ["127.0.0.1 2379 true false", "192.0.2.10 2379 true false", "127.0.0.1 2381 false true"],
+  );
+  t.deepEqual([peerUrls, tls?.clientCa], [["https://192.0.2.10:2380"], "ca.crt"]);
+  t.regex(closedAdvice!, /--secret-file/);
+  t.regex(notices[0]!, /no effect.*--feature-gates, --snapshot-count/);
+  for (const more of [[two], [two, "--insecure"], [two, "--secret-file=s"], ["--insecure"]])
+    t.throws(() => configurationOf([...ofKubeadm, ...more]), {
+      message: /Remove --peer-cert-file.*--secret-file/,
+    });
+  const cleared = words(
+    "--peer-cert-file= --peer-key-file= --peer-trusted-ca-file= --peer-client-cert-auth=false",
+  );
+  t.throws(() => configurationOf([...ofKubeadm, two, ...cleared]), { message: /--secret-file/ });
+  t.like(configurationOf([...ofKubeadm, two, ...cleared, "--secret-file=s"]), {
+    closedAdvice: undefined,
+    secretFile: "s",
+  });
+});
+
+test("flags may have one dash, and variables may be empty or come from a Service named etcd", (t) => {
+  const variables = {
+    ETCD_LISTEN_CLIENT_URLS: "http://127.0.0.1:80,http://0.0.0.0:80,http://localhost:80",
+    ETCD_AUTO_TLS: "false",
+    ETCD_PEER_AUTO_TLS: "false",
+    ETCD_CERT_FILE: "",
+    ETCD_AUTH_TOKEN: "simple",
+    ETCD_PORT: "tcp://10.96.0.7:2379",
+    ETCD_ON_K8S: "yes",
+    ETCD_NAME: "loses",
+    ETCD_AUTO_COMPACTION_RETENTION: "2",
+  };
+  const given = configurationOf(words("-name x -election-timeout=2500 -insecure=false"), variables)!;
+  t.like(given, { id: "x", address: "0.0.0.0", port: 80, ports: { length: 1 }, insecure: false });
+  t.deepEqual(
+    [given.timing, given.server],
+    [{ electionTimeoutMs: 2_500 }, { compaction: { retentionMs: 7_200_000 } }],
+  );
+  const compactionOf = (text: string) => configurationOf(words(text))!.server.compaction;
+  t.deepEqual(compactionOf("--auto-compaction-retention 1m30s"), { retentionMs: 90_000 });
+  t.deepEqual(compactionOf("--auto-compaction-mode revision --auto-compaction-retention 7"), {
+    revisions: 7,
+  });
+  t.is(compactionOf("--auto-compaction-retention 0"), undefined);
+});
+
+test("a configuration file has the same effect as flags", (t) => {
+  const read = (text: string, ...args: string[]) =>
+    configurationOf(["--config-file=f", ...args], {}, () => text)!;
+  const file = `
+name: n
+wal-dir:
+proxy: 'off'
+log-outputs: [stderr]
+tls-min-version: TLS1.3
+cipher-suites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256]
+client-transport-security: { cert-file: c, key-file: k, trusted-ca-file: a, client-cert-auth: true, auto-tls: false }
+peer-transport-security:`;
+  const ciphers = "ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-CHACHA20-POLY1305";
+  t.deepEqual(read(file).tls, { cert: "c", key: "k", clientCa: "a", minVersion: "TLSv1.3", ciphers });
+  t.deepEqual([read(file).id, read(file, "--name=m").id], ["n", "m"]);
+  t.throws(() => read(`${file} { allowed-cn: [x] }`, "--insecure"), { message: /--peer-cert-allowed-cn/ });
+  t.throws(() => read("cert-fiel: c"), { message: /cert-fiel in f/ });
+  t.throws(() => read("a: ["), { message: /cannot be read/ });
+});
+
+test("a flag that would be unsafe to ignore stops the start", (t) => {
+  for (const [args, named] of [
+    ["--auto-tls", /--cert-file/],
+    ["--client-crl-file=x", /--trusted-ca-file/],
+    ["--auth-token=jwt,priv-key=k", /Remove it/],
+    ["--force-new-cluster", /--initial-snapshot/],
+    ["--listen-client-urls=https://127.0.0.1:1", /needs --cert-file/],
+    ["--listen-metrics-urls=https://127.0.0.1:1", /needs --cert-file/],
+    ["--client-cert-auth=yes", /true or false/],
+    ["--client-cert-auth true", /not a flag/],
+    ["--cert-file --key-file=k", /needs a value/],
+    ["--cert-file=c --key-file=k --cipher-suites=TLS_RSA_WITH_RC4_128_SHA", /RC4/],
+    ["--id a --members a=10.0.0.1:1,b=10.0.0.2:1", /--secret-file.*--insecure/],
+    ["--id a --members a=0.0.0.0:1,b=10.0.0.2:1 --insecure", /--initial-advertise-peer-urls/],
+    ["--auto-compaction-retention=1d", /duration/],
+  ] as const)
+    t.throws(() => configurationOf(words(args)), { message: named }, args);
+  t.throws(() => configurationOf([], { ETCD_AUTO_TLS: "true" }), { message: /--auto-tls/ });
 });

@@ -74,7 +74,7 @@ test.serial("HTTP/1 is served on the same port", async (t) => {
   using client = new Client(`http://${server.address}`);
   // The read returns once there is a leader.
   await range(client);
-  t.deepEqual(await (await fetch(`http://${server.address}/health`)).json(), { health: "true" });
+  t.deepEqual(await (await fetch(`http://${server.address}/health`)).json(), { health: "true", reason: "" });
   t.regex(await (await fetch(`http://${server.address}/metrics`)).text(), /^etcd_server_has_leader 1$/m);
   t.is((await fetch(`http://${server.address}/none`)).status, 404);
   const post = async (path: string, body: object, headers: Record<string, string> = {}) => {

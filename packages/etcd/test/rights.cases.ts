@@ -254,6 +254,7 @@ const table: readonly Row[] = [
     request: () => ({ action: 2 }),
   },
   { call: "Maintenance/Defragment", may: "L----+", request: () => ({}) },
+  { call: "Maintenance/Downgrade", may: "L----+", before: "++++++", request: () => ({}) },
   { call: "Maintenance/Hash", may: "L----+", request: () => ({}) },
   { call: "Maintenance/HashKV", may: "L----+", request: () => ({}) },
   { call: "Maintenance/Snapshot", may: "L----+", request: () => ({}) },

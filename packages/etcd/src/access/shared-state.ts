@@ -7,6 +7,13 @@ export interface Shared {
   /** The secret that signs tokens. */
   readonly seal: string;
   readonly members: ReadonlyMap<string, MemberRecord>;
+  readonly alarms: readonly Alarm[];
+}
+
+/** An active alarm. `member` is a member's id in etcd's API. */
+export interface Alarm {
+  readonly member: string;
+  readonly type: "NOSPACE" | "CORRUPT";
 }
 
 /** The addresses that a member has announced, and the membership change that was requested for it. */
@@ -15,9 +22,15 @@ export interface MemberRecord {
   readonly peerUrls: readonly string[];
   /** The requested membership change. The leader carries it out. */
   readonly wanted?: "voter" | "learner" | "gone" | undefined;
+  /** The member's name, if it differs from its node id. */
+  readonly name?: string | undefined;
+  /** Whether the member was added as a learner. It is listed as a learner until it votes. */
+  readonly isLearner?: boolean | undefined;
+  /** Whether `member update` has set `peerUrls`. They then take precedence over the addresses in flags. */
+  readonly hasMoved?: boolean | undefined;
 }
 
-const nothingShared: Shared = { accounts: noAccounts, seal: "", members: new Map() };
+const nothingShared: Shared = { accounts: noAccounts, seal: "", members: new Map(), alarms: [] };
 
 /** The stored format of the shared state. New fields may be added, but existing fields must keep their meaning. */
 interface Stored {
@@ -26,22 +39,36 @@ interface Stored {
   readonly users: readonly (readonly [string, User])[];
   readonly roles: readonly (readonly [string, readonly Permission[]])[];
   readonly members: readonly (readonly [string, MemberRecord])[];
+  readonly alarms?: readonly Alarm[];
 }
 
-export function encodeShared({ accounts, seal, members }: Shared): string {
+export function encodeShared({ accounts, seal, members, alarms }: Shared): string {
   const { isEnabled, users, roles } = accounts;
-  const stored: Stored = { isEnabled, seal, users: [...users], roles: [...roles], members: [...members] };
+  const stored: Stored = {
+    isEnabled,
+    seal,
+    users: [...users],
+    roles: [...roles],
+    members: [...members],
+    alarms,
+  };
   return toLatin1(Buffer.from(JSON.stringify(stored)));
 }
 
 export function readShared(text: string): Shared {
   if (text === "") return nothingShared;
-  const { isEnabled, seal, users, roles, members } = JSON.parse(
-    Buffer.from(fromLatin1(text)).toString(),
-  ) as Stored;
+  const {
+    isEnabled,
+    seal,
+    users,
+    roles,
+    members,
+    alarms = [],
+  } = JSON.parse(Buffer.from(fromLatin1(text)).toString()) as Stored;
   return {
     accounts: { isEnabled, users: new Map(users), roles: new Map(roles) },
     seal,
     members: new Map(members),
+    alarms,
   };
 }

@@ -16,6 +16,7 @@ import { encodeShared, readShared, type Shared } from "../access/shared-state.ts
 import { Tokens } from "../access/tokens.ts";
 import * as errors from "../etcd-errors.ts";
 import type { ResponseHeader } from "../gen/etcd.ts";
+import { checkAlarms, raiseNoSpace } from "./alarms.ts";
 
 /** The credentials that came with a request. */
 export interface Caller {
@@ -114,7 +115,9 @@ export class Backend {
     if (this.shared.accounts.isEnabled && usesLease(command)) await this.catchUp();
     for (;;) {
       const guard = await this.authorize(caller, check);
+      if (this.shared.alarms.length > 0) await checkAlarms(this, command);
       const result = await this.#translate(this.api.propose({ ...command, guard }));
+      if (result.refused === "full") await raiseNoSpace(this);
       if (result.refused !== "guard") return result;
       await this.catchUp();
     }

@@ -2,17 +2,20 @@ import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { Page } from "@coterie/store/face";
 import type { Calls } from "../calls.ts";
+import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { etcdFile } from "../snapshot/etcd-file.ts";
+import { pause } from "../timers.ts";
+import { clusterVersion, version } from "../version.ts";
+import { addAlarms } from "./alarms.ts";
 import type { Backend, Caller } from "./backend.ts";
 import { done } from "./kv.ts";
 import { type Members, memberIdOf } from "./members.ts";
 
-/** Clients use the version to decide which features they can use. */
-export const version = "3.4.23";
-
 /** The number of snapshot pages in one response. */
 const pagesAtOnce = 64;
+/** The number of keys that are hashed before other tasks run. */
+const keysAtOnce = 1_000;
 
 /** Adds the calls of etcd's service Maintenance, except for MoveLeader. */
 export function addMaintenance(calls: Calls, backend: Backend, members: Members): void {
@@ -28,9 +31,15 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
       raftIndex: commitIndex,
       raftTerm: members.term,
       raftAppliedIndex: appliedIndex,
-      errors: leader === null ? ["etcdserver: no leader"] : [],
+      errors: [
+        ...(leader === null ? ["etcdserver: no leader"] : []),
+        ...backend.shared.alarms.map(({ member, type }) => `memberID:${member} alarm:${type} `),
+      ],
       dbSizeInUse: size,
       isLearner: members.isLearner,
+      storageVersion: clusterVersion,
+      dbSizeQuota: 2 ** 30,
+      downgradeInfo: { enabled: false, targetVersion: "" },
     };
   });
 
@@ -38,42 +47,42 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
   for (const call of ["HashKV", "Hash"])
     calls.unary(`Maintenance/${call}`, wire.HashKVRequest, wire.HashKVResponse, async (request, caller) => {
       await backend.authorize(caller, (rights) => rights.requireRoot());
-      const { entries } = await readAll(backend, Math.max(0, request.revision), true, caller);
-      let hash = 0;
-      for (const { key, value, created, revision, version: count, lease } of entries)
-        hash = crc32(Buffer.from([key, value, created, revision, count, lease].join("\0"), "latin1"), hash);
-      return { header: backend.header(), hash, compactRevision: backend.api.compacted };
+      const { hash, revision } = await hashKeys(backend, Math.max(0, request.revision), caller);
+      const { compacted } = backend.api;
+      // etcd reports -1 until the first compaction.
+      const compactRevision = compacted > 1 ? compacted : -1;
+      return { header: backend.header(), hash, compactRevision, hashRevision: revision };
     });
 
   // Sends everything except users as an etcd database file, followed by its checksum.
   calls.stream("Maintenance/Snapshot", wire.Empty, wire.SnapshotResponse, async ({ write }, caller) => {
     await backend.authorize(caller, (rights) => rights.requireRoot());
-    const { clock } = backend.host;
-    const pause = (): Promise<void> => new Promise((resolve) => void clock.wake(clock.now(), resolve));
+    const rest = (): Promise<void> => pause(backend.host.clock);
     const { entries, revision } = await readAll(backend, 0, false, caller);
     const leases = [...backend.api.leases()].map(({ id }) => ({ id, ttlMs: backend.api.lease(id)!.ttlMs }));
-    const { bytes, pages } = await etcdFile({ entries, revision, leases }, pause);
+    const { bytes, pages } = await etcdFile({ entries, revision, leases }, rest);
     const digest = createHash("sha256");
     const header = backend.header(revision);
     let remainingBytes = bytes;
     const send = async (blob: Buffer): Promise<void> => {
       digest.update(blob);
       remainingBytes -= blob.length;
-      await write({ header, remainingBytes, blob });
-      await pause();
+      await write({ header, remainingBytes, blob, version: clusterVersion });
+      await rest();
     };
     const part: Buffer[] = [];
     for (const page of pages) if (part.push(page) === pagesAtOnce) await send(Buffer.concat(part.splice(0)));
     if (part.length > 0) await send(Buffer.concat(part.splice(0)));
-    await write({ header, remainingBytes: 0, blob: digest.digest() });
+    await write({ header, remainingBytes: 0, blob: digest.digest(), version: clusterVersion });
   });
 
-  // This server never raises alarms. As in etcd, any user may list alarms, but only root may clear them.
-  calls.unary("Maintenance/Alarm", wire.AlarmRequest, wire.Acknowledged, async ({ action }, caller) => {
-    await backend.authorize(caller, (rights) =>
-      action === wire.AlarmRequest_Action.GET ? rights.requireLogin() : rights.requireRoot(),
-    );
-    return { header: backend.header() };
+  addAlarms(calls, backend);
+
+  // This server implements one version of etcd, so no version is a valid target.
+  calls.unary("Maintenance/Downgrade", wire.DowngradeRequest, wire.Acknowledged, async (request, caller) => {
+    await backend.authorize(caller, (rights) => rights.requireRoot());
+    if (request.action === wire.DowngradeRequest_Action.CANCEL) throw errors.noDowngrade();
+    throw /^\d+\.\d+(\.\d+)?$/.test(request.version) ? errors.downgradeTarget() : errors.downgradeFormat();
   });
 
   // The store needs no defragmentation.
@@ -81,6 +90,22 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
     await backend.authorize(caller, (rights) => rights.requireRoot());
     return { header: backend.header() };
   });
+}
+
+/** Hashes this member's keys at a revision, page by page. Revision 0 is the latest one. */
+async function hashKeys(backend: Backend, wanted: number, caller: Caller) {
+  const revision = wanted || backend.api.revision;
+  let hash = 0;
+  for (let from = ""; ; await pause(backend.host.clock)) {
+    const get = { type: "get", keys: { from, to: null }, limit: keysAtOnce } as const;
+    const query = { revision, if: [], do: [get], else: [] };
+    const { answers } = done(await backend.read(query, true, caller, (rights) => rights.requireRoot()));
+    const { entries, more } = answers[0] as Page;
+    for (const { key, value, created, revision, version: count, lease } of entries)
+      hash = crc32(Buffer.from([key, value, created, revision, count, lease].join("\0"), "latin1"), hash);
+    if (!more) return { hash, revision };
+    from = `${entries.at(-1)!.key}\0`;
+  }
 }
 
 async function readAll(backend: Backend, revision: number, isSerializable: boolean, caller: Caller) {

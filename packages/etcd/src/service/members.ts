@@ -3,8 +3,11 @@ import type { Raft } from "@coterie/raft";
 import type { Command, Query, Result } from "@coterie/store/face";
 import type { MemberRecord } from "../access/shared-state.ts";
 import type { Calls } from "../calls.ts";
+import { EtcdError } from "../errors.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
+import { statusOf } from "../grpc/status.ts";
+import { pause } from "../timers.ts";
 import type { Backend, Caller } from "./backend.ts";
 
 /** The interface for membership changes. All consensus protocols have the same interface as Raft. */
@@ -13,7 +16,9 @@ type Consensus = Raft<Command, Result, Query, Result>;
 /** How often the leader checks for requested changes, and how often a caller checks whether its change is complete. */
 const reconcileMs = 200;
 /** How long a call waits for a change. The change continues even if the call has timed out. */
-const changeMs = 5_000;
+const changeMs = 4_000;
+/** How long a learner may take to catch up. kubeadm gives a call two seconds, and then tries again. */
+const promoteMs = 1_400;
 
 /** A member's 64-bit id, which every member derives from the name. */
 export function memberIdOf(name: string): string {
@@ -22,8 +27,12 @@ export function memberIdOf(name: string): string {
 
 /** The node id of a member that was added with `member add`, which provides only the member's address. */
 export function nodeIdOf(peerUrl: string): string {
-  const { protocol, hostname, port } = urlOf(peerUrl);
-  if (!/^https?:$/.test(protocol) || port === "") throw errors.memberUrls();
+  const url = urlOf(peerUrl);
+  if (!/^https?:$/.test(url.protocol) || url.port === "") throw errors.memberUrls();
+  return idOfUrl(url);
+}
+
+function idOfUrl({ hostname, port }: URL): string {
   return `${hostname}-${port}`.replace(/[^A-Za-z0-9._-]/g, "_").slice(-64);
 }
 
@@ -43,6 +52,12 @@ export class Members implements Disposable {
   readonly #backend: Backend;
   readonly #voters: readonly string[];
   readonly #clientUrls: Readonly<Record<string, string>>;
+  /** The peer URL of each member that the transport has been told. */
+  readonly #told: Map<string, string> = new Map();
+  /** Whether a member is known to be down. */
+  isDown: (id: string) => boolean = () => false;
+  /** If set, `member add` fails with this explanation. */
+  joinRefusal: string | null = null;
   #cancel: (() => void) | undefined;
   #isClosed = false;
 
@@ -61,6 +76,12 @@ export class Members implements Disposable {
 
   get #current(): { readonly voters: readonly string[]; readonly learners: readonly string[] } {
     return this.#consensus?.status() ?? { voters: this.#voters, learners: [] };
+  }
+
+  /** The node ids of all voters and learners. */
+  get ids(): readonly string[] {
+    const { voters, learners } = this.#current;
+    return [...voters, ...learners];
   }
 
   get term(): number {
@@ -92,26 +113,30 @@ export class Members implements Disposable {
   #describe(id: string, announced: MemberRecord | undefined, isLearner: boolean): wire.Member {
     const given = this.#clientUrls[id];
     const { clientUrls = given ? [given] : [], peerUrls = [] } = announced ?? {};
-    const name = clientUrls.length > 0 ? id : "";
+    const name = clientUrls.length > 0 ? (announced?.name ?? id) : "";
     return {
       ID: memberIdOf(id),
       name,
       peerURLs: [...peerUrls],
       clientURLs: [...clientUrls],
-      // A learner that is about to become a voter is already listed as a voter.
-      isLearner: isLearner && announced?.wanted !== "voter",
+      // A member that was added as a voter is listed as a voter while it catches up.
+      isLearner: isLearner && (announced?.wanted !== "voter" || announced.isLearner === true),
     };
   }
 
   /** Announces this member's addresses, as soon as there is a majority. */
-  async announce(clientUrls: readonly string[], peerUrls: readonly string[]): Promise<void> {
+  async announce(clientUrls: readonly string[], peerUrls: readonly string[], name?: string): Promise<void> {
     const { id } = this.#backend.host;
     while (!this.#isClosed) {
       try {
+        // After a restart, this member's copy may lack a `member update`.
+        await this.#backend.catchUp();
         const known = this.#backend.shared.members.get(id);
-        if (String(known?.clientUrls) === String(clientUrls) && String(known?.peerUrls) === String(peerUrls))
-          return;
-        await this.#write(id, { clientUrls, peerUrls });
+        const wanted = { clientUrls, peerUrls: known?.hasMoved ? known.peerUrls : peerUrls, name };
+        const isSame = (field: keyof typeof wanted): boolean =>
+          String(known?.[field]) === String(wanted[field]);
+        if (isSame("clientUrls") && isSame("peerUrls") && isSame("name")) return;
+        await this.#write(id, wanted);
       } catch {
         await this.#pause();
       }
@@ -128,8 +153,27 @@ export class Members implements Disposable {
   }
 
   #pause(): Promise<void> {
-    const { clock } = this.#backend.host;
-    return new Promise((resolve) => void clock.wake(clock.now() + reconcileMs, resolve));
+    return pause(this.#backend.host.clock, reconcileMs);
+  }
+
+  /** Throws if a URL is invalid, or belongs to a member other than `owner`. */
+  #checkPeerUrls(urls: readonly string[], owner?: string): void {
+    if (urls.length === 0) throw errors.memberUrls();
+    const wanted = urls.map(nodeIdOf);
+    const isTaken = (url: string): boolean =>
+      wanted.some((id) => URL.canParse(url) && id === idOfUrl(new URL(url)));
+    for (const [id, { peerUrls }] of this.#backend.shared.members)
+      if (id !== owner && peerUrls.some(isTaken)) throw errors.peerUrlExists();
+  }
+
+  /** Throws if the voters that remain could not form a majority. */
+  #checkRemoval(id: string): void {
+    const { voters } = this.#current;
+    if (!voters.includes(id)) return;
+    const remaining = voters.filter((other) => other !== id);
+    if (remaining.length === 0) throw errors.tooFewStarted();
+    if (remaining.filter((other) => !this.isDown(other)).length * 2 <= remaining.length)
+      throw errors.unhealthy();
   }
 
   #find(id: string): string {
@@ -140,43 +184,46 @@ export class Members implements Disposable {
     return found;
   }
 
-  async #change(id: string, change: Partial<MemberRecord>, isDone: () => boolean): Promise<void> {
+  async #change(
+    id: string,
+    change: Partial<MemberRecord>,
+    isDone: () => boolean,
+    waitMs: number = changeMs,
+  ): Promise<void> {
     if (!this.#consensus) throw errors.fixedMembers();
     await this.#write(id, change);
     const { clock } = this.#backend.host;
-    for (const until = clock.now() + changeMs; !isDone() && clock.now() < until; ) await this.#pause();
+    for (const until = clock.now() + waitMs; !isDone() && clock.now() < until; ) await this.#pause();
   }
 
   /** Adds the calls of etcd's service Cluster, and the call that transfers the leadership. */
   addCalls(calls: Calls): void {
     const { MemberAddRequest, MemberAddResponse, MemberListResponse, MemberRequest, MemberUpdateRequest } =
       wire;
-    calls.unary("Cluster/MemberList", wire.Empty, MemberListResponse, async (_, caller) => {
+    calls.unary("Cluster/MemberList", wire.MemberListRequest, MemberListResponse, async (request, caller) => {
       // Reads the latest state first, because a removed member may still be running without knowing about its removal.
-      await this.#backend.catchUp();
+      // Without a leader, the list helps to repair the cluster.
+      if (request.linearizable || this.#backend.api.status().leader !== null) await this.#backend.catchUp();
       this.#backend.permissionsOf(caller).requireLogin();
       return this.#list();
     });
     calls.unary("Cluster/MemberAdd", MemberAddRequest, MemberAddResponse, async (request, caller) => {
       const { peerURLs, isLearner } = request;
       await this.#requireRoot(caller);
-      if (peerURLs.length === 0) throw errors.memberUrls();
+      this.#checkPeerUrls(peerURLs);
+      if (this.joinRefusal !== null) throw new EtcdError(statusOf("FailedPrecondition"), this.joinRefusal);
       const id = nodeIdOf(peerURLs[0]!);
-      const { voters, learners } = this.#current;
-      const isKnown = [...this.#backend.shared.members.values()].some(({ peerUrls }) =>
-        peerUrls.some((url) => peerURLs.includes(url)),
-      );
-      if (isKnown || voters.includes(id) || learners.includes(id)) throw errors.peerUrlExists();
+      if (this.ids.includes(id)) throw errors.peerUrlExists();
       const wanted = isLearner ? "learner" : "voter";
-      await this.#change(id, { peerUrls: peerURLs, wanted }, () => this.#current.learners.includes(id));
+      await this.#change(id, { peerUrls: peerURLs, wanted, isLearner }, () => this.ids.includes(id));
       const { header, members } = this.#list();
       return { header, member: members.find((one) => one.ID === memberIdOf(id)), members };
     });
     calls.unary("Cluster/MemberRemove", MemberRequest, MemberListResponse, async ({ ID }, caller) => {
       await this.#requireRoot(caller);
       const id = this.#find(ID);
-      if (this.#current.voters.length === 1 && this.#current.voters[0] === id) throw errors.tooFewStarted();
-      const isGone = (): boolean => ![...this.#current.voters, ...this.#current.learners].includes(id);
+      this.#checkRemoval(id);
+      const isGone = (): boolean => !this.ids.includes(id) && !this.#backend.shared.members.has(id);
       await this.#change(id, { wanted: "gone" }, isGone);
       return this.#list();
     });
@@ -184,13 +231,20 @@ export class Members implements Disposable {
       await this.#requireRoot(caller);
       const id = this.#find(ID);
       if (!this.#current.learners.includes(id)) throw errors.memberNotLearner();
-      await this.#change(id, { wanted: "voter" }, () => this.#current.voters.includes(id));
-      if (!this.#current.voters.includes(id)) throw errors.learnerNotReady();
-      return this.#list();
+      const before = this.#backend.shared.members.get(id)?.wanted;
+      const isVoter = (): boolean => this.#current.voters.includes(id);
+      await this.#change(id, { wanted: "voter" }, isVoter, promoteMs);
+      if (isVoter()) return this.#list();
+      // A promotion that has failed must not happen later.
+      if (before !== "voter" && this.#backend.shared.members.get(id)?.wanted === "voter")
+        await this.#write(id, { wanted: undefined });
+      throw errors.learnerNotReady();
     });
     calls.unary("Cluster/MemberUpdate", MemberUpdateRequest, MemberListResponse, async (request, caller) => {
       await this.#requireRoot(caller);
-      await this.#write(this.#find(request.ID), { peerUrls: request.peerURLs });
+      const id = this.#find(request.ID);
+      this.#checkPeerUrls(request.peerURLs, id);
+      await this.#write(id, { peerUrls: request.peerURLs, hasMoved: true });
       return this.#list();
     });
     // Only the leader can transfer the leadership. Clients try all members until they reach the leader.
@@ -213,19 +267,41 @@ export class Members implements Disposable {
   #scheduleReconcile(): void {
     const { clock } = this.#backend.host;
     this.#cancel = clock.wake(clock.now() + reconcileMs, () => {
+      this.#tellTransport();
       void this.#reconcile().finally(() => {
         if (!this.#isClosed) this.#scheduleReconcile();
       });
     });
   }
 
-  /** If this member is the leader, carries out the next step of a requested change. Failed steps are tried again. */
-  async #reconcile(): Promise<void> {
+  /** Gives the transport the members' addresses. A member that has joined knows them from nowhere else. */
+  #tellTransport(): void {
+    const { id: own, transport } = this.#backend.host;
     const { members } = this.#backend.shared;
-    const pending = [...members].find(([, { wanted }]) => wanted !== undefined);
+    for (const id of this.#told.keys()) if (!members.has(id)) this.#told.delete(id);
+    for (const [id, { peerUrls, hasMoved }] of members) {
+      const [url] = peerUrls;
+      if (id === own || url === undefined || this.#told.get(id) === url) continue;
+      this.#told.set(id, url);
+      try {
+        transport[hasMoved ? "connect" : "suggest"]?.(id, `tcp://${urlOf(url).host}`);
+      } catch {
+        // The transport cannot use this address, and keeps the previous one.
+      }
+    }
+  }
+
+  /** If this member is the leader, carries out the next step of each requested change. Failed steps are tried again. */
+  async #reconcile(): Promise<void> {
     const consensus = this.#consensus!;
-    if (pending === undefined || consensus.status().leader !== this.#backend.host.id) return;
-    const [id, { wanted, peerUrls }] = pending;
+    for (const id of [...this.#backend.shared.members.keys()]) {
+      const record = this.#backend.shared.members.get(id);
+      if (record?.wanted !== undefined && consensus.status().leader === this.#backend.host.id)
+        await this.#step(consensus, id, record);
+    }
+  }
+
+  async #step(consensus: Consensus, id: string, { wanted, peerUrls }: MemberRecord): Promise<void> {
     const { voters, learners } = consensus.status();
     try {
       if (wanted === "gone") {
@@ -233,7 +309,7 @@ export class Members implements Disposable {
         await this.#write(id, undefined);
       } else if (voters.includes(id) || (wanted === "learner" && learners.includes(id)))
         await this.#write(id, { wanted: undefined });
-      else if (learners.includes(id)) await consensus.promote(id);
+      else if (learners.includes(id)) await consensus.promote(id, { timeoutMs: reconcileMs });
       else await consensus.addLearner(id, `tcp://${urlOf(peerUrls[0]!).host}`);
     } catch {
       // The new member is not running yet, or this member is no longer the leader.

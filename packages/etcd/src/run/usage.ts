@@ -1,0 +1,20 @@
+export const usage = `coterie-etcd [--port 2379] [--address 127.0.0.1] [--data FOLDER]
+             [--id NAME --members NAME=HOST:PORT,NAME=HOST:PORT,... [--secret-file FILE | --insecure]]
+
+Runs a server for etcd's clients. A single server needs only a data folder. In a cluster, start each server with its
+own --id and the same --members, the addresses that the servers use among themselves. --secret-file encrypts the links
+between servers with a secret that all of them have. --insecure turns off encryption; use it only on a trusted network.
+
+--cert-file and --key-file encrypt client connections; --trusted-ca-file requires client certificates.
+--initial-snapshot FILE fills a new cluster from a snapshot of etcd or of this server.
+
+These flags of etcd work too, also as environment variables such as ETCD_NAME, and in a --config-file:
+  --name --data-dir --listen-client-urls --listen-client-http-urls --advertise-client-urls --listen-metrics-urls
+  --listen-peer-urls --initial-advertise-peer-urls --initial-cluster --initial-cluster-state --initial-cluster-token
+  --cert-file --key-file --trusted-ca-file --client-cert-auth --cipher-suites --tls-min-version --tls-max-version
+  --quota-backend-bytes --max-request-bytes --max-txn-ops --auto-compaction-mode --auto-compaction-retention
+  --heartbeat-interval --election-timeout --watch-progress-notify-interval --enable-grpc-gateway
+Flags that tune etcd's internals have no effect. A security flag that the server cannot follow stops the start.
+
+coterie-etcd copy --from http://127.0.0.1:2379 --to http://127.0.0.1:2479
+  copies keys, leases, users and roles of a running etcd; see copy --help.`;
