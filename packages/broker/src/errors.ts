@@ -1,10 +1,27 @@
 import { OptionError } from "@coterie/host";
 
+/** `conflict`: the request does not fit the present state, or a limit. `upgrading`: not all nodes know this kind of request. */
+export type RefusalReason = "invalid" | "not-found" | "access-refused" | "conflict" | "upgrading";
+
+interface RefusalOptions extends ErrorOptions {
+  readonly reason?: RefusalReason;
+  readonly replyCode?: number;
+}
+
 /** The broker rejected the request, and nothing was changed. The message gives the reason in RabbitMQ's words. */
 export class BrokerRefusedError extends Error {
   readonly code = "BROKER_REFUSED";
   override readonly name = "BrokerRefusedError";
   readonly mayCommit = false;
+  readonly reason: RefusalReason;
+  /** The AMQP reply code, if the state machine has rejected the request. */
+  readonly replyCode: number | undefined;
+
+  constructor(message?: string, options: RefusalOptions = {}) {
+    super(message, options);
+    this.reason = options.reason ?? "invalid";
+    this.replyCode = options.replyCode;
+  }
 }
 
 /** An option of `createBroker` is missing or invalid. */

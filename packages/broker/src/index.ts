@@ -1,5 +1,21 @@
-export { BrokerOptionError, BrokerRefusedError } from "./errors.ts";
-export type { Broker, MessageReport, QueuePlace, QueueReport } from "./node/broker.ts";
+export type {
+  HashingAlgorithm,
+  Parameter,
+  Permission,
+  Policy,
+  TopicPermission,
+} from "./core/access/records.ts";
+export { BrokerOptionError, BrokerRefusedError, type RefusalReason } from "./errors.ts";
+export type {
+  BrokerAdmin,
+  ConnectionReport,
+  PolicyChange,
+  UserChange,
+  UserReport,
+  VhostChange,
+  VhostReport,
+} from "./node/admin-types.ts";
+export type { Broker, BrokerNode, MessageReport, QueuePlace, QueueReport } from "./node/broker.ts";
 export { createBroker } from "./node/create-broker.ts";
 export type { Format } from "./node/formats.ts";
 export type { BrokerLog, BrokerLogOptions, BrokerOptions, OpenLog, TlsOptions } from "./options.ts";

@@ -101,6 +101,11 @@ export const methods = {
   /** Not in AMQP: moves queued messages to another queue, up to a limit per call. */
   "queue.move": "0 5 queue:S target:S",
   "queue.move-ok": "0 6 messages:l",
+  /** Replaces `client.enter` since version 3 of the rules. `about` is `ClientDetails` as JSON. */
+  "client.login": "0 7 vhost:S user:S salt:S name:S proof:S hearsCancel:b isConfiguredVhost:b about:X",
+  /** A `ChangeRequest` as JSON. It belongs to no connection. Since version 3 of the rules. */
+  "admin.change": "0 8 request:X",
+  "admin.change-ok": "0 9",
 } as const;
 
 export type MethodName = keyof typeof methods;

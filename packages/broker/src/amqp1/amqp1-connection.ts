@@ -13,7 +13,8 @@ import { type Arguments, type MethodName, methodBytes } from "../amqp/methods.ts
 import type { Operation } from "../core/entries.ts";
 import { type Content, costOf } from "../core/model.ts";
 import type { ClientConnection } from "../node/client-connection.ts";
-import { authenticate, isLoopback } from "../node/login.ts";
+import { isLoopback } from "../node/login.ts";
+import { type Login, ownLogin } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import type { LinkAddress } from "./addresses.ts";
 import { ConsumerLink } from "./consumer-link.ts";
@@ -57,7 +58,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   readonly #channels: Map<Sender | Receiver, number> = new Map();
   /** Channels of detached links. The log may still send messages to them until it has closed them. */
   readonly #closing: Set<number> = new Set();
-  #user: string | undefined;
+  #user: Login | undefined;
   #vhost = "/";
   #phase: "opening" | "running" | "closed" = "opening";
   #cancel: Cancel;
@@ -109,9 +110,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
 
   #login(user: string, password: string): boolean {
     const isLocal = isLoopback(this.#socket.remoteAddress ?? "");
-    const response = Buffer.from(`\0${user}\0${password}`);
-    const start = { clientProperties: new Map(), mechanism: "PLAIN", response, locale: "" };
-    this.#user = authenticate(this.settings.users, start, { isLocal, certified: undefined });
+    this.#user = this.#server.logins.check({ user, password, isLocal });
     return this.#user !== undefined;
   }
 
@@ -194,15 +193,18 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   #open(): void {
     const hostname = (this.#amqp as unknown as { readonly hostname?: string }).hostname ?? "";
     const vhost = hostname.startsWith("vhost:") ? hostname.slice("vhost:".length) : "/";
-    const user = this.#user ?? (this.#login("guest", "guest") ? "guest" : undefined);
-    if (user === undefined) return this.destroy();
-    if (!this.settings.vhosts.includes(vhost))
+    if (this.#user === undefined && !this.#login("guest", "guest")) return this.destroy();
+    const { logins } = this.#server;
+    if (logins.refusal(ownLogin, vhost) !== undefined)
       return this.#amqp.close({ condition: "amqp:not-found", description: `There is no vhost ${vhost}.` });
+    const description = logins.refusal(this.#user!, vhost)?.message;
+    if (description !== undefined) return this.#amqp.close({ condition: "amqp:not-allowed", description });
     this.#cancel();
     this.#vhost = vhost;
     this.#phase = "running";
     const name = `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;
-    this.callAll(0, [["client.enter", { vhost, user, salt: this.#salt, name, hearsCancel: true }]]);
+    const client = { vhost, salt: this.#salt, name, hearsCancel: true, protocol: "AMQP 1.0" };
+    this.#submit([{ connection: this.number, channel: 0, method: logins.enter(this.#user!, client) }]);
   }
 
   #attach(link: Sender | Receiver, create: (channel: number) => Link): void {

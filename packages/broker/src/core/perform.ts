@@ -1,6 +1,8 @@
-import { AmqpError } from "../amqp/codes.ts";
+import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
 import { type Arguments, idOf, type Method, type MethodName, methodId, readMethod } from "../amqp/methods.ts";
+import { checkRequest } from "./access/checking.ts";
+import { performForNode } from "./access/node-requests.ts";
 import { acknowledge, nack, recover } from "./acknowledging.ts";
 import { consume, get, setPrefetch, startDelivery } from "./consuming.ts";
 import {
@@ -28,9 +30,10 @@ const readPublish = (bytes: Uint8Array): Method => publishes.get(bytes);
 /** Carries out a client's request and sends the response. An invalid request closes the channel or the connection. */
 export function perform(state: State, node: Node, operation: Operation): void {
   const connection = node.connections.get(operation.connection);
-  if (connection === undefined) return enter(state, node, operation);
+  if (connection === undefined) return performForNode(state, node, operation);
   const channel = connection.channels.get(operation.channel);
   try {
+    checkKnown(state, operation.method);
     const method = (operation.properties === undefined ? readMethod : readPublish)(operation.method);
     if (method.name.startsWith("client.")) performForClient(state, connection, method);
     else if (method.name === "channel.open") open(state, connection, operation.channel);
@@ -42,25 +45,12 @@ export function perform(state: State, node: Node, operation: Operation): void {
   }
 }
 
-/** Registers a new connection. Other requests from unknown connections are ignored. */
-function enter(state: State, node: Node, { connection: number, method }: Operation): void {
-  if (idOf(method) !== methodId("client.enter")) return;
-  const { vhost, user, salt, name, hearsCancel } = readMethod(method).args as Arguments<"client.enter">;
-  const connection: Connection = {
-    node,
-    number,
-    vhost: state.vhost(vhost),
-    user,
-    salt,
-    name,
-    hearsCancel,
-    channels: new Map(),
-    queues: new Set(),
-    unsent: 0,
-    names: 0,
-  };
-  node.connections.set(number, connection);
-  state.output.send(connection, 0, "connection.open-ok", {});
+/** Releases before version 3 of the rules do not know the later internal methods, and refuse them. */
+function checkKnown({ rules }: State, payload: Uint8Array): void {
+  if (rules >= 3) return;
+  const id = idOf(payload);
+  if (id > methodId("queue.move-ok") && id < 65_536)
+    throw new MalformedError(`class 0 has no method ${id}`, 503);
 }
 
 function performForClient(state: State, connection: Connection, method: Method): void {
@@ -127,6 +117,7 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
     if (!("nowait" in method.args && method.args.nowait))
       state.output.send(channel.connection, channel.number, name, args);
   };
+  checkRequest(state, channel, method, operation.properties);
   switch (method.name) {
     case "basic.publish":
       return publish(state, channel, method.args, {

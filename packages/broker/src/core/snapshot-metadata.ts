@@ -15,7 +15,8 @@ import type { State } from "./state.ts";
 /** Records of the whole state except the queued messages. */
 export function metadataRecords(state: State): readonly StoredRecord[] {
   const { time, wall, rules, wallOffset } = state;
-  const metadata: StoredRecord[] = [{ format: 1, time, wall, rules, ...(rules >= 2 && { wallOffset }) }];
+  const later = { ...(rules >= 2 && { wallOffset }), ...(rules >= 3 && { access: state.access.stored() }) };
+  const metadata: StoredRecord[] = [{ format: 1, time, wall, rules, ...later }];
   const vhosts = [...state.vhosts.values()];
   const queues = vhosts.flatMap((vhost) => [...vhost.queues.values()]);
   for (const node of state.nodes.values()) metadata.push(nodeRecord(node));

@@ -1,6 +1,7 @@
 // `sorted-btree` is a CommonJS package, so in Node.js its default export is a property of the import.
 import btree from "sorted-btree";
 import { AmqpError } from "../amqp/codes.ts";
+import { Access } from "./access/access.ts";
 import { Exchange, type ExchangeType } from "./exchange.ts";
 import type { DelayedMessage, Message } from "./message.ts";
 import type { ClientOutput, Consumer, Node, Queue, Vhost } from "./model.ts";
@@ -34,6 +35,7 @@ export class State {
   rules = 0;
   readonly nodes: Map<string, Node> = new Map();
   readonly vhosts: Map<string, Vhost> = new Map();
+  readonly access: Access = new Access();
   /** Consumers of `amq.rabbitmq.reply-to`, by their reply address. */
   readonly replyConsumers: Map<string, Consumer> = new Map();
   /** Queues that have changed since the last operation. */

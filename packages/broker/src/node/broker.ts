@@ -2,6 +2,7 @@ import type { Wait } from "@coterie/host";
 import { readProperties } from "../amqp/properties.ts";
 import { FloatValue, shortened, type Value } from "../amqp/table.ts";
 import type { Message } from "../core/message.ts";
+import type { BrokerAdmin } from "./admin-types.ts";
 
 /** The current state of a queue, and its totals since it was declared. */
 export interface QueueReport {
@@ -55,13 +56,23 @@ export interface Broker extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
+/** What `createBroker` returns. */
+export interface BrokerNode extends Broker {
+  readonly admin: BrokerAdmin;
+}
+
+/** A server for another protocol than AMQP. */
+export interface Listener extends AsyncDisposable {
+  readonly address: string;
+}
+
 export function reportOf({ position, exchange, key, properties, body, returns }: Message): MessageReport {
   const known = Object.entries(readProperties(properties)).map(([name, value]) => [name, plain(value)]);
   return { position, exchange, key, properties: Object.fromEntries(known), body, returns };
 }
 
 /** Converts tables to objects, and all numbers to plain numbers. */
-function plain(value: Value): unknown {
+export function plain(value: Value): unknown {
   if (value instanceof FloatValue) return value.value;
   if (typeof value === "bigint") return shortened(value);
   if (value instanceof Map) return Object.fromEntries([...value].map(([name, item]) => [name, plain(item)]));

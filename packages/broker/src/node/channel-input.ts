@@ -1,4 +1,4 @@
-import { AmqpError } from "../amqp/codes.ts";
+import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
 import { idOf, methodBytes, methodId } from "../amqp/methods.ts";
 import { readProperties, writeProperties } from "../amqp/properties.ts";
@@ -37,6 +37,12 @@ const checkedByFirstRules = new DecodeCache((properties) => {
   return writeProperties(headers === undefined ? others : { ...others, headers: shortenedTable(headers) });
 });
 
+/** Since version 3 of the rules, the broker only validates the properties. Consumers get the publisher's bytes. */
+const validated = new DecodeCache((properties) => {
+  readProperties(properties);
+  return properties;
+});
+
 const noBytes = new Uint8Array();
 
 /** Assembles the frames of one channel into operations, and buffers the operations of a transaction. */
@@ -66,8 +72,10 @@ export class ChannelInput {
   #method(method: Uint8Array): void {
     if (this.#partial !== undefined)
       throw new AmqpError(505, "expected a message's content, got another method instead");
-    if (idOf(method) === id.publish)
-      this.#partial = { method, properties: undefined, size: 0, left: 0, parts: [] };
+    const kind = idOf(method);
+    // With the internal methods of class 0, a client could log in as any user.
+    if (kind < 65_536) throw new MalformedError(`class 0 has no method ${kind}`, 503);
+    if (kind === id.publish) this.#partial = { method, properties: undefined, size: 0, left: 0, parts: [] };
     else this.#add({ method });
   }
 
@@ -83,7 +91,8 @@ export class ChannelInput {
     const most = settings.messageBytesMax;
     if (partial.size > most)
       throw new AmqpError(406, `message size ${partial.size} is larger than configured max size ${most}`);
-    const cache = machine.state.rules === 0 ? checkedByFirstRules : checked;
+    const { rules } = machine.state;
+    const cache = rules >= 3 ? validated : rules === 0 ? checkedByFirstRules : checked;
     partial.properties = cache.get(payload.subarray(reader.at));
     this.#endIfWhole(partial);
   }

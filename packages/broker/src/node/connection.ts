@@ -13,13 +13,15 @@ import {
 import type { Table } from "../amqp/table.ts";
 import { Amqp1Connection } from "../amqp1/amqp1-connection.ts";
 import type { Content } from "../core/model.ts";
+import { plain } from "./broker.ts";
 import { ChannelInput } from "./channel-input.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import { FrameWriter } from "./frame-writer.ts";
 import { type Frame, Frames, frameType } from "./frames.ts";
-import { authenticate, isLoopback, mechanisms, serverProperties } from "./login.ts";
+import { credentialsOf, isLoopback, mechanisms, serverProperties } from "./login.ts";
+import type { Login } from "./logins.ts";
 import type { Server } from "./server.ts";
-import { certificateName } from "./tls.ts";
+import { certificateNames } from "./tls.ts";
 
 const channelMax = 2_047;
 const frameMax = 131_072;
@@ -60,7 +62,10 @@ class Connection implements ClientConnection {
   readonly #output: FrameWriter;
   readonly #channels: Map<number, ChannelInput> = new Map();
   #phase: Phase = "greeting";
-  #user = "";
+  #login: Login | undefined;
+  #properties: Readonly<Record<string, unknown>> = {};
+  /** Whether frames wait until a login is decided. */
+  #isDeciding = false;
   #capabilities: Table = new Map();
   #heardAt: number;
   #heartbeatMs = 0;
@@ -113,14 +118,21 @@ class Connection implements ClientConnection {
     this.#heardAt = this.#server.clock.now();
     this.#frames.add(chunk);
     if (this.#phase === "greeting" && !this.#onProtocolHeader()) return;
+    this.#readFrames();
+    if (this.#server.isBusy) this.#server.pause(this);
+  }
+
+  #readFrames(): void {
     try {
-      for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next())
+      while (!this.#isDeciding) {
+        const frame = this.#frames.next();
+        if (frame === undefined) return;
         this.#onFrame(frame);
+      }
     } catch (error) {
       if (!(error instanceof AmqpError)) throw error;
       this.refuse(error);
     }
-    if (this.#server.isBusy) this.#server.pause(this);
   }
 
   #onProtocolHeader(): boolean {
@@ -136,7 +148,7 @@ class Connection implements ClientConnection {
     }
     this.#phase = "start-ok";
     const locales = Buffer.from("en_US");
-    const offered = Buffer.from(mechanisms(certificateName(this.#socket)));
+    const offered = Buffer.from(mechanisms(certificateNames(this.#socket).length > 0));
     const about = { major: 0, minor: 9, serverProperties, mechanisms: offered, locales };
     this.#output.method(0, "connection.start", about);
     return true;
@@ -209,18 +221,46 @@ class Connection implements ClientConnection {
   #start(args: Arguments<"connection.start-ok">): void {
     const capabilities = args.clientProperties.get("capabilities");
     if (capabilities instanceof Map) this.#capabilities = capabilities;
-    const { users, heartbeatSeconds: heartbeat } = this.#server.settings;
+    this.#properties = plain(args.clientProperties) as Record<string, unknown>;
+    const { logins, settings } = this.#server;
+    const given = credentialsOf(args);
     const isLocal = isLoopback(this.#socket.remoteAddress ?? "");
-    const user = authenticate(users, args, { isLocal, certified: certificateName(this.#socket) });
-    if (user === undefined) {
-      const text = `Login was refused using authentication mechanism ${args.mechanism}. For details see the broker logfile.`;
-      return this.#supports("authentication_failure_close")
-        ? this.refuse(new AmqpError(403, text))
-        : this.destroy();
-    }
-    this.#user = user;
-    this.#phase = "tune-ok";
-    this.#output.method(0, "connection.tune", { channelMax, frameMax, heartbeat });
+    const logIn = (): Login | undefined =>
+      args.mechanism === "EXTERNAL"
+        ? logins.certified(this.#socket)
+        : given && logins.check({ ...given, isLocal });
+    this.#decide(
+      () => logIn() !== undefined,
+      () => {
+        this.#login = logIn();
+        if (this.#login === undefined) return this.#refuseLogin(args.mechanism);
+        this.#phase = "tune-ok";
+        this.#output.method(0, "connection.tune", {
+          channelMax,
+          frameMax,
+          heartbeat: settings.heartbeatSeconds,
+        });
+      },
+    );
+  }
+
+  #refuseLogin(mechanism: string): void {
+    const text = `Login was refused using authentication mechanism ${mechanism}. For details see the broker logfile.`;
+    if (this.#supports("authentication_failure_close")) this.refuse(new AmqpError(403, text));
+    else this.destroy();
+  }
+
+  /** Before a refusal, the node catches up with the log: the user or the vhost may just have been added on another node. */
+  #decide(isAllowed: () => boolean, decide: () => void): void {
+    if (isAllowed()) return decide();
+    this.#isDeciding = true;
+    this.#socket.pause();
+    void this.#server.logins.catchUp().then(() => {
+      this.#isDeciding = false;
+      this.#socket.resume();
+      if (this.#phase !== "closing") decide();
+      this.#readFrames();
+    });
   }
 
   #supports(capability: string): boolean {
@@ -241,15 +281,25 @@ class Connection implements ClientConnection {
   }
 
   #open({ vhost }: Arguments<"connection.open">): void {
-    if (!this.#server.settings.vhosts.includes(vhost)) throw new AmqpError(530, `vhost ${vhost} not found`);
-    this.#phase = "entering";
-    this.#report("client.enter", {
-      vhost,
-      user: this.#user,
-      salt: this.#server.newSalt(),
-      name: this.address,
-      hearsCancel: this.#supports("consumer_cancel_notify"),
-    });
+    const { logins } = this.#server;
+    const login = this.#login!;
+    this.#decide(
+      () => logins.refusal(login, vhost) === undefined,
+      () => {
+        const refusal = logins.refusal(login, vhost);
+        if (refusal !== undefined) return this.refuse(refusal);
+        this.#phase = "entering";
+        const method = logins.enter(login, {
+          vhost,
+          salt: this.#server.newSalt(),
+          name: this.address,
+          hearsCancel: this.#supports("consumer_cancel_notify"),
+          protocol: "AMQP 0-9-1",
+          properties: this.#properties,
+        });
+        this.#server.submit([{ connection: this.number, channel: 0, method }]);
+      },
+    );
   }
 
   #close(): void {

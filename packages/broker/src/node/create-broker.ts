@@ -1,13 +1,13 @@
 import type { Host } from "@coterie/host";
 import { type BrokerOptions, settingsOf } from "../options.ts";
-import type { Broker } from "./broker.ts";
+import type { BrokerNode } from "./broker.ts";
 import { admit } from "./connection.ts";
 import { DiskOverflow } from "./disk-overflow.ts";
 import { Server } from "./server.ts";
 import { TemporaryOverflow } from "./temporary-overflow.ts";
 
 /** Starts a broker node and listens for clients. Throws `BrokerOptionError`, and errors of the log and the system. */
-export async function createBroker(host: Host, options: BrokerOptions): Promise<Broker> {
+export async function createBroker(host: Host, options: BrokerOptions): Promise<BrokerNode> {
   const settings = settingsOf(options);
   // Queued messages are stored on the host's disk if it has synchronous reads.
   const overflow = (await DiskOverflow.open(host.disk)) ?? new TemporaryOverflow(settings.folder);

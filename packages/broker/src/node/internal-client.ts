@@ -1,75 +1,174 @@
 import { type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
-import { type Arguments, type MethodName, methodBytes } from "../amqp/methods.ts";
-import type { Operation } from "../core/entries.ts";
-import { BrokerRefusedError } from "../errors.ts";
+import { type Arguments, type Method, type MethodName, methodBytes } from "../amqp/methods.ts";
+import type { Change } from "../core/access/records.ts";
+import { type Operation, operationBytes } from "../core/entries.ts";
+import type { Content } from "../core/model.ts";
+import type { State } from "../core/state.ts";
+import { BrokerRefusedError, type RefusalReason } from "../errors.ts";
 import type { QueuePlace } from "./broker.ts";
+import { type Login, type Logins, ownLogin } from "./logins.ts";
 
 const timeoutMs = 10_000;
 const channel = 1;
 /** Longer names would be truncated on the wire, and the truncated name could be the name of another queue. */
 const nameBytesMax = 255;
+/** Space for everything in a request except a message's body. */
+const overheadBytes = 1_048_576;
+
+const reasons: Readonly<Record<number, RefusalReason>> = {
+  403: "access-refused",
+  404: "not-found",
+  405: "conflict",
+  406: "conflict",
+  530: "access-refused",
+};
+
+export type Call = {
+  readonly [Name in MethodName]: readonly [name: Name, args: Arguments<Name>, content?: Content];
+}[MethodName];
+
+export type Reply = Method & { readonly content?: Content | undefined };
+
+/** Without `login`, the request has all rights. */
+export type RequestOptions = QueuePlace & Wait & { readonly login?: Login | undefined };
 
 /** The part of the node that the client uses. */
-interface BrokerNode {
+interface ClientNode {
   readonly clock: Clock;
-  readonly settings: { readonly vhosts: readonly string[] };
+  readonly machine: { readonly state: State };
+  readonly logins: Logins;
+  readonly settings: { readonly messageBytesMax: number };
   newNumber(): number;
   newSalt(): string;
   submit(operations: readonly Operation[]): void;
 }
 
-/** Sends requests from this process. Each is one log entry, in which a client connects, sends the request and leaves. */
+/** Sends requests from this process. Each is one log entry, in which a client connects, sends its calls and leaves. */
 export class InternalClient {
-  readonly #node: BrokerNode;
-  readonly #waiting: Waiting<number>;
+  readonly #node: ClientNode;
+  readonly #waiting: Waiting<void>;
+  readonly #replies: Map<number, Reply[]> = new Map();
+  /** Changes that wait for version 3 of the rules. */
+  readonly #early: Map<number, Operation> = new Map();
   #isClosed = false;
 
-  constructor(node: BrokerNode) {
+  constructor(node: ClientNode) {
     this.#node = node;
     this.#waiting = new Waiting(node.clock);
   }
 
-  /** Returns the number of messages affected. */
-  async request<Name extends MethodName>(
-    name: Name,
-    args: Arguments<Name>,
-    { vhost = "/", ...wait }: QueuePlace & Wait,
-  ): Promise<number> {
+  /** Returns everything that the broker has sent on the channel. */
+  async request(calls: readonly Call[], options: RequestOptions): Promise<readonly Reply[]> {
+    const { vhost = "/", login = ownLogin, ...wait } = options;
     const node = this.#node;
-    wait.signal?.throwIfAborted();
-    if (this.#isClosed) throw stopped();
-    if (!node.settings.vhosts.includes(vhost)) throw new BrokerRefusedError(`There is no vhost '${vhost}'.`);
-    for (const value of Object.values(args))
-      if (Buffer.byteLength(String(value)) > nameBytesMax)
-        throw new BrokerRefusedError(`There is no queue with a name of more than ${nameBytesMax} bytes.`);
+    this.#checkOpen(wait);
+    this.#checkLogin(login, vhost);
     const connection = node.newNumber();
-    const enter = { vhost, user: "", salt: node.newSalt(), name: "this process", hearsCancel: false };
-    const answer = this.#waiting.wait(connection, wait, wait.timeoutMs ?? timeoutMs, { timedOut });
+    const client = {
+      vhost,
+      salt: node.newSalt(),
+      name: "this process",
+      hearsCancel: false,
+      protocol: "direct",
+    };
     const steps: readonly Operation[] = [
-      { connection, channel: 0, method: methodBytes("client.enter", enter) },
+      { connection, channel: 0, method: node.logins.enter(login, client) },
       { connection, channel, method: methodBytes("channel.open", {}) },
-      { connection, channel, method: methodBytes(name, args) },
+      ...calls.map((call) => ({ connection, channel, ...this.#encoded(call) })),
       { connection, channel: 0, method: methodBytes("client.leave", {}) },
     ];
-    node.submit(steps);
-    return answer;
+    const most = node.settings.messageBytesMax + overheadBytes;
+    if (steps.reduce((sum, step) => sum + operationBytes(step), 0) > most)
+      throw new BrokerRefusedError(`The request is larger than ${most} bytes.`);
+    const replies: Reply[] = [];
+    this.#replies.set(connection, replies);
+    try {
+      const left = this.#waiting.wait(connection, wait, wait.timeoutMs ?? timeoutMs, { timedOut });
+      node.submit(steps);
+      await left;
+      return replies;
+    } finally {
+      this.#replies.delete(connection);
+    }
   }
 
-  onMethod(connection: number, name: MethodName, args: object): void {
-    if ("messages" in args) this.#waiting.answer(connection, args.messages as number);
-    if (name.endsWith(".close") && "text" in args)
-      this.#waiting.refuse(connection, new BrokerRefusedError(String(args.text)));
+  #checkOpen({ signal }: Wait): void {
+    signal?.throwIfAborted();
+    if (this.#isClosed) throw stopped();
   }
 
-  /** Rejects pending requests, because their outcome is unknown. */
+  #checkLogin(login: Login, vhost: string): void {
+    const { logins } = this.#node;
+    if (logins.refusal(ownLogin, vhost) !== undefined)
+      throw new BrokerRefusedError(`There is no vhost '${vhost}'.`, { reason: "not-found" });
+    const refusal = logins.refusal(login, vhost);
+    if (refusal !== undefined) throw refused(refusal.code, refusal.message);
+  }
+
+  #encoded([name, args, content]: Call): Pick<Operation, "method" | "properties" | "body"> {
+    for (const value of Object.values(args))
+      if (typeof value === "string" && Buffer.byteLength(value) > nameBytesMax)
+        throw new BrokerRefusedError(`There is no queue with a name of more than ${nameBytesMax} bytes.`);
+    const most = this.#node.settings.messageBytesMax;
+    const size = content?.body.length ?? 0;
+    if (size > most)
+      throw new BrokerRefusedError(`message size ${size} is larger than configured max size ${most}`);
+    return { method: methodBytes(name, args as never), properties: content?.properties, body: content?.body };
+  }
+
+  /** Resolves once this node has applied the change. */
+  async change(change: Change, wait: Wait): Promise<void> {
+    const node = this.#node;
+    this.#checkOpen(wait);
+    const connection = node.newNumber();
+    const request = Buffer.from(JSON.stringify({ change, configured: node.logins.configured }));
+    const applied = this.#waiting.wait(connection, wait, wait.timeoutMs ?? timeoutMs, {
+      timedOut: () => (this.#early.delete(connection) ? upgrading() : timedOut()),
+      aborted: () => this.#early.delete(connection),
+    });
+    this.#early.set(connection, { connection, channel: 0, method: methodBytes("admin.change", { request }) });
+    this.submitChanges();
+    await applied;
+  }
+
+  /** Submits the waiting changes, if all members know how to apply them. */
+  submitChanges(): void {
+    if (this.#node.machine.state.rules < 3) return;
+    for (const operation of this.#early.values()) this.#node.submit([operation]);
+    this.#early.clear();
+  }
+
+  onMethod(connection: number, reply: Reply): void {
+    if (reply.name === "connection.close-ok" || reply.name === "admin.change-ok")
+      this.#waiting.answer(connection, undefined);
+    else if (reply.name === "channel.close" || reply.name === "connection.close")
+      this.#waiting.refuse(connection, refused(reply.args.code, reply.args.text));
+    else if (!reply.name.endsWith(".open-ok")) this.#replies.get(connection)?.push(reply);
+  }
+
+  /** Rejects submitted requests, because their outcome is unknown. */
   lost(): void {
-    this.#waiting.refuseAll(() => timedOut());
+    // No change is submitted while changes wait for the rules, but other requests may be.
+    if (this.#early.size === 0) this.#waiting.refuseAll(() => timedOut());
+    else for (const connection of this.#replies.keys()) this.#waiting.refuse(connection, timedOut());
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#early.clear();
     this.#waiting.refuseAll(stopped);
   }
+}
+
+function refused(replyCode: number, text: string): Error {
+  return new BrokerRefusedError(text, { reason: reasons[replyCode] ?? "invalid", replyCode });
+}
+
+function upgrading(): Error {
+  return new BrokerRefusedError(
+    "The cluster cannot store this change yet. All nodes must be running, with a release that has users and policies.",
+    { reason: "upgrading" },
+  );
 }
 
 function stopped(): Error {
@@ -77,7 +176,7 @@ function stopped(): Error {
 }
 
 function timedOut(): Error {
-  return new TimeoutError("The broker did not answer in time. Check the queue before you try again.", {
+  return new TimeoutError("The broker did not answer in time. Check the outcome before you try again.", {
     mayCommit: true,
   });
 }

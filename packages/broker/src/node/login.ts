@@ -1,13 +1,15 @@
-import { createHash, timingSafeEqual } from "node:crypto";
 import type { Arguments } from "../amqp/methods.ts";
 import { Reader } from "../amqp/reader.ts";
 import { readTable, type Table } from "../amqp/table.ts";
+
+/** The release of RabbitMQ whose behavior the broker follows. */
+export const rabbitVersion = "4.2.0";
 
 /** Clients use the product and the version to decide which features they can use. */
 export const serverProperties: Table = new Map(
   Object.entries({
     product: "RabbitMQ",
-    version: "3.13.0",
+    version: rabbitVersion,
     platform: "Node.js",
     copyright: "Coterie, MIT",
     information: "This is @coterie/broker, which serves RabbitMQ's clients",
@@ -28,9 +30,9 @@ export const serverProperties: Table = new Map(
   }),
 );
 
-/** The SASL mechanisms that are offered to a client. `certified`: the common name in the client's certificate. */
-export function mechanisms(certified: string | undefined): string {
-  return certified === undefined ? "PLAIN AMQPLAIN" : "PLAIN AMQPLAIN EXTERNAL";
+/** The SASL mechanisms that are offered to a client. */
+export function mechanisms(hasCertificate: boolean): string {
+  return hasCertificate ? "PLAIN AMQPLAIN ANONYMOUS EXTERNAL" : "PLAIN AMQPLAIN ANONYMOUS";
 }
 
 interface Credentials {
@@ -38,7 +40,12 @@ interface Credentials {
   readonly password: string;
 }
 
-function credentialsOf({ mechanism, response }: Arguments<"connection.start-ok">): Credentials | undefined {
+export function credentialsOf({
+  mechanism,
+  response,
+}: Arguments<"connection.start-ok">): Credentials | undefined {
+  // As in RabbitMQ, anonymous clients are logged in as guest.
+  if (mechanism === "ANONYMOUS") return { user: "guest", password: "guest" };
   if (mechanism === "PLAIN") {
     const [, user, password] = Buffer.from(response).toString().split("\0");
     return user === undefined || password === undefined ? undefined : { user, password };
@@ -49,22 +56,6 @@ function credentialsOf({ mechanism, response }: Arguments<"connection.start-ok">
   const table = readTable(new Reader(Buffer.concat([length, response])));
   const [user, password] = [table.get("LOGIN"), table.get("PASSWORD")];
   return typeof user === "string" && typeof password === "string" ? { user, password } : undefined;
-}
-
-const hash = (text: string): Buffer => createHash("sha256").update(text).digest();
-
-/** Returns the user, or undefined if the login fails. `guest` can log in from this machine only. */
-export function authenticate(
-  users: Readonly<Record<string, string>>,
-  start: Arguments<"connection.start-ok">,
-  { isLocal, certified }: { readonly isLocal: boolean; readonly certified: string | undefined },
-): string | undefined {
-  if (start.mechanism === "EXTERNAL")
-    return certified !== undefined && Object.hasOwn(users, certified) ? certified : undefined;
-  const given = credentialsOf(start);
-  if (given === undefined || !Object.hasOwn(users, given.user)) return undefined;
-  const isRight = timingSafeEqual(hash(users[given.user]!), hash(given.password));
-  return isRight && (given.user !== "guest" || isLocal) ? given.user : undefined;
 }
 
 export function isLoopback(address: string): boolean {

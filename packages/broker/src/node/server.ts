@@ -10,12 +10,20 @@ import type { Channel, ClientOutput, Connection as ConnectionState, Content, Nod
 import { stepMax } from "../core/moving.ts";
 import { latestRules } from "../core/rules.ts";
 import type { BrokerLog, BrokerOptions } from "../options.ts";
-import { type Broker, type MessageReport, type QueuePlace, type QueueReport, reportOf } from "./broker.ts";
+import { Admin } from "./admin.ts";
+import {
+  type BrokerNode,
+  type MessageReport,
+  type QueuePlace,
+  type QueueReport,
+  reportOf,
+} from "./broker.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import { Converter } from "./converter.ts";
 import { DiskMachine } from "./disk-machine.ts";
 import { DiskOverflow } from "./disk-overflow.ts";
-import { InternalClient } from "./internal-client.ts";
+import { type Call, InternalClient, type Reply, type RequestOptions } from "./internal-client.ts";
+import { Logins } from "./logins.ts";
 import { entriesMax, Proposer } from "./proposer.ts";
 import type { TemporaryOverflow } from "./temporary-overflow.ts";
 import { createSecureServer } from "./tls.ts";
@@ -32,12 +40,14 @@ const retryDiskMs = 1_000;
 /** A checkpoint is saved after this many bytes of log. A restart can replay them within a second. */
 const logBytes = 33_554_432;
 
-export class Server implements Broker, ClientOutput {
+export class Server implements BrokerNode, ClientOutput {
   readonly settings: Chosen<BrokerOptions>;
   readonly clock: Clock;
   readonly #host: Host;
   readonly #overflow: DiskOverflow | TemporaryOverflow;
   readonly machine: MemoryMachine | DiskMachine;
+  readonly logins: Logins;
+  readonly admin: Admin;
   readonly #connections: Map<number, ClientConnection> = new Map();
   readonly #converter: Converter;
   /** Sends requests from this process. */
@@ -68,7 +78,9 @@ export class Server implements Broker, ClientOutput {
       overflow instanceof DiskOverflow
         ? new DiskMachine(host.disk, overflow, this)
         : new MemoryMachine(overflow, this);
+    this.logins = new Logins(this);
     this.#internalClient = new InternalClient(this);
+    this.admin = new Admin(this, this.#internalClient, host.random);
     this.#converter = new Converter(host.id, this.machine, settings);
   }
 
@@ -247,6 +259,7 @@ export class Server implements Broker, ClientOutput {
     this.#cancelTick = clock.wake(clock.now() + tickMs, () => this.#tick());
     this.#measure();
     if (this.machine.state.rules < latestRules && !this.#isRaising) void this.#raiseRules();
+    this.#internalClient.submitChanges();
     const isAlone = this.settings.voters.length === 1;
     if (isAlone || clock.now() - this.#keptAliveAt < leaseMs / 4) return;
     this.#keptAliveAt = clock.now();
@@ -278,11 +291,15 @@ export class Server implements Broker, ClientOutput {
     if (!this.#isOurs(to.node)) return;
     const connection = this.#connections.get(to.number);
     if (connection !== undefined) connection.send(channel, name, args, content);
-    else this.#internalClient.onMethod(to.number, name, args);
+    else this.#internalClient.onMethod(to.number, { name, args, content } as Reply);
   }
 
   confirm({ connection: to, number }: Channel, published: number, isAccepted: boolean): void {
-    if (this.#isOurs(to.node)) this.#connections.get(to.number)?.onConfirm(number, published, isAccepted);
+    if (!this.#isOurs(to.node)) return;
+    const connection = this.#connections.get(to.number);
+    if (connection !== undefined) return connection.onConfirm(number, published, isAccepted);
+    const args = { tag: published, multiple: false, requeue: false };
+    this.#internalClient.onMethod(to.number, { name: isAccepted ? "basic.ack" : "basic.nack", args });
   }
 
   nodeEnded(node: Node): void {
@@ -328,8 +345,24 @@ export class Server implements Broker, ClientOutput {
     return found?.peek(limit).map(reportOf) ?? [];
   }
 
+  /** Sends AMQP requests from this process, on one channel. Throws `BrokerRefusedError` and `TimeoutError`. */
+  request(calls: readonly Call[], options: RequestOptions = {}): Promise<readonly Reply[]> {
+    return this.#internalClient.request(calls, options);
+  }
+
+  /** Resolves once this node has applied all entries that were committed before the call. */
+  catchUp(wait: Wait = {}): Promise<void> {
+    return this.#log!.barrier(wait);
+  }
+
+  /** Returns the number of messages affected. */
+  async #count(call: Call, place: QueuePlace & Wait): Promise<number> {
+    const [reply] = await this.request([call], place);
+    return (reply!.args as Arguments<"queue.purge-ok">).messages;
+  }
+
   purge(queue: string, place: QueuePlace & Wait = {}): Promise<number> {
-    return this.#internalClient.request("queue.purge", { queue, nowait: false }, place);
+    return this.#count(["queue.purge", { queue, nowait: false }], place);
   }
 
   async move(queue: string, target: string, place: QueuePlace & Wait = {}): Promise<number> {
@@ -338,11 +371,7 @@ export class Server implements Broker, ClientOutput {
     for (let sum = 0; ; ) {
       // The caller's timeout is for all steps together.
       const left = place.timeoutMs === undefined ? {} : { timeoutMs: Math.max(0, deadline - clock.now()) };
-      const moved = await this.#internalClient.request(
-        "queue.move",
-        { queue, target },
-        { ...place, ...left },
-      );
+      const moved = await this.#count(["queue.move", { queue, target }], { ...place, ...left });
       sum += moved;
       if (moved < stepMax) return sum;
     }

@@ -13,9 +13,11 @@ export function createSecureServer(
   return createServer({ cert, key, handshakeTimeout, ...ofClients }, admit);
 }
 
-/** The common name in the client's certificate, if it has a valid one. */
-export function certificateName(socket: Socket): string | undefined {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-  const { CN } = socket.getPeerCertificate().subject ?? {};
-  return Array.isArray(CN) ? CN[0] : CN;
+/** The subject of the client's valid certificate as RabbitMQ writes it (`CN=app,O=Example`), and its common name. */
+export function certificateNames(socket: Socket): readonly string[] {
+  if (!(socket instanceof TLSSocket) || !socket.authorized) return [];
+  const common = socket.getPeerCertificate().subject?.CN ?? [];
+  // Node writes each part of the subject on its own line, escaped as in RFC 4514 but in the opposite order.
+  const parts = socket.getPeerX509Certificate()?.subject?.replaceAll(" + ", "+").split("\n") ?? [];
+  return [parts.toReversed().join(","), ...[common].flat().slice(0, 1)].filter((name) => name !== "");
 }

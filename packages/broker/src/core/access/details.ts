@@ -1,0 +1,17 @@
+import type { Connection } from "../model.ts";
+
+/** What is known about a client. Since version 3 of the rules. */
+export interface ClientDetails {
+  readonly protocol: string;
+  /** In milliseconds since 1970. */
+  readonly connectedAt: number;
+  /** What the client has said about itself. */
+  readonly properties: Readonly<Record<string, unknown>>;
+  /** The value of `{client_id}` in topic permissions. */
+  readonly clientId?: string;
+}
+
+/** Identifies a connection among those of all nodes. */
+export function connectionId({ node, number }: Connection): string {
+  return `${node.id}:${node.life}:${number}`;
+}
