@@ -58,8 +58,8 @@ export const planted: readonly PlantedBug[] = [
     "lease-keys-not-restored",
     "loses the leases of keys with a snapshot",
     "core/snapshot.ts",
-    "state.leases.move(key, 0, lease);",
-    "if (lease < 0) state.leases.move(key, 0, lease);",
+    "if (entry) state.leases.move(key, 0, leaseOf(entry));",
+    "if (entry && entry.lease < 0) state.leases.move(key, 0, leaseOf(entry));",
     40,
   ),
   bug(

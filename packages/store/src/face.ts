@@ -1,9 +1,14 @@
 // The low-level API for packages that serve a store through another protocol, such as @coterie/etcd.
+import type { ChangeWaiter } from "@coterie/service-kit";
+import type { KeyRange } from "./core/key-range.ts";
+import type { KeyspaceSnapshot } from "./core/keyspace.ts";
+import type { LeaseId } from "./core/lease-id.ts";
 import type { Lease } from "./core/leases.ts";
 import type { Kept } from "./core/state.ts";
 import { StoreOptionError } from "./errors.ts";
-import type { Base } from "./node/base.ts";
+import type { Base, Position } from "./node/base.ts";
 import { Group, type StoreLog } from "./node/group.ts";
+import { Shards } from "./node/shards.ts";
 import { StoreNode } from "./node/store-node.ts";
 import type { Store } from "./store.ts";
 
@@ -23,11 +28,12 @@ export type {
   Transaction,
 } from "./core/commands.ts";
 export { contains, type KeyRange, keysWithPrefix, oneKey } from "./core/key-range.ts";
-export type { KeyValue, Page } from "./core/keyspace.ts";
+export type { KeyspaceSnapshot, KeyValue, Page, Version } from "./core/keyspace.ts";
+export { type Leased, type LeaseId, leaseFields, leaseIdOf, leaseOf } from "./core/lease-id.ts";
 /** The state machine of each group, for tools that inspect the groups, or fill a store with existing data. */
 export { Machine } from "./core/machine.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
-export type { Base } from "./node/base.ts";
+export type { Base, Position } from "./node/base.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";
 
 /** The low-level API of a store with one group, for servers of other protocols. */
@@ -45,14 +51,41 @@ export interface StoreApi extends Pick<Base, "propose" | "read" | "revision" | "
   leases(): Iterable<Pick<Lease, "id">>;
 }
 
+/** What `apiOf` returns. */
+export interface ServerApi extends StoreApi {
+  /** The maximum size of all keys and values. The command `limit` sets it. */
+  readonly bytesMax: number;
+  /** The oldest revision at which `follow` can start. */
+  readonly oldestFollowed: number;
+  /** Wakes callers when this member has applied a command. */
+  readonly changes: Pick<ChangeWaiter, "count" | "check" | "next">;
+  /** Follows the changes after a revision. The changes of the compacted revision have no previous versions. */
+  follow(keys: KeyRange, after: number): Position;
+  /** This member's keys and their history. Read `base` and then `history` to the end, because they may hold a file open. */
+  snapshot(): KeyspaceSnapshot;
+  lease(id: LeaseId): ReturnType<StoreApi["lease"]>;
+  leases(): Iterable<Pick<Lease, "id" | "exactId">>;
+}
+
 /** @deprecated Use `StoreApi`. */
 export type Face = StoreApi;
 
 /** Throws `StoreOptionError` for a store with several groups. */
-export function apiOf(store: Store): StoreApi {
-  const base = store instanceof StoreNode ? store.base : undefined;
-  if (!(base instanceof Group)) throw new StoreOptionError("This needs a store of one group.");
+export function apiOf(store: Store): ServerApi {
+  const node = store instanceof StoreNode ? store : undefined;
+  const base = node?.base instanceof Shards ? node.base.only : node?.base;
+  if (!node || !(base instanceof Group)) throw new StoreOptionError("This needs a store of one group.");
   return {
+    changes: node.feed,
+    follow: (keys, after) => base.followFromCompacted(keys, after),
+    snapshot: () => base.state.keyspace.snapshot(),
+    get bytesMax() {
+      return base.state.bytesMax;
+    },
+    get oldestFollowed() {
+      const { compacted, atCompacted } = base.state.keyspace;
+      return atCompacted ? compacted : compacted + 1;
+    },
     propose: (command, wait) => base.propose(command, wait),
     read: (query, options) => base.read(query, options),
     get revision() {

@@ -116,8 +116,8 @@ test("a snapshot of a later format, or without a head, is refused and leaves the
     const bytes = compact().encode(record);
     return [Uint8Array.of(bytes.length, 0, 0, 0), bytes];
   };
-  const later = framed({ format: 4, time: 0, compacted: 1, digest: 0 });
-  await t.throwsAsync(machine.restore(streamOf(later)), { message: /format 4/ });
+  const later = framed({ format: 5, time: 0, compacted: 1, digest: 0 });
+  await t.throwsAsync(machine.restore(streamOf(later)), { message: /format 5/ });
   await t.throwsAsync(machine.restore(streamOf(framed({ leases: [] }))), { message: /no head/ });
   await t.throwsAsync(machine.restore(streamOf([])), { message: /empty/ });
   t.is(run(machine, put(["a"])).answers[0].previous.version, 1);
@@ -134,7 +134,7 @@ test("commands of shards need version 1, and others do not", (t) => {
   const plain = [put([]), ...types("grant", "renew", "revoke", "tick", "compact", "keep")];
   t.true(sharded.every((command) => machine.versionOf(command) === 1));
   t.true(plain.every((command) => machine.versionOf(command) === 0));
-  t.deepEqual([machine.version, new Machine().version, new Machine().versionOf], [1, 0, undefined]);
+  t.deepEqual([machine.version, new Machine().version], [3, 2]);
 });
 
 test("the size of a range is counted until it exceeds a limit of migrations", (t) => {

@@ -1,5 +1,6 @@
 import type { Bytes, KeyRange } from "./key-range.ts";
 import type { KeyValue, Page } from "./keyspace.ts";
+import type { Leased } from "./lease-id.ts";
 
 // The log contains the field names of these commands. Later releases must read old logs, so fields may only be added.
 
@@ -12,12 +13,28 @@ export interface Comparison {
   readonly target: Target;
   readonly relation: Relation;
   readonly operand: Bytes | number;
+  /** Replaces `operand` if the id of a lease is not a safe integer. */
+  readonly exactLease?: bigint;
 }
 
 export type Operation =
-  | { readonly type: "put"; readonly key: Bytes; readonly value: Bytes; readonly lease: number }
+  | {
+      readonly type: "put";
+      readonly key: Bytes;
+      readonly value: Bytes;
+      readonly lease: number;
+      readonly exactLease?: bigint;
+    }
   | { readonly type: "delete"; readonly keys: KeyRange }
-  | { readonly type: "get"; readonly keys: KeyRange; readonly limit: number };
+  | {
+      readonly type: "get";
+      readonly keys: KeyRange;
+      readonly limit: number;
+      /** Reads at this revision instead of the transaction's. A command with this field must have `version: 2`. */
+      readonly revision?: number;
+      /** In a query: also counts all keys of the range. */
+      readonly counts?: boolean;
+    };
 
 /** Executes `do` if all comparisons hold, otherwise `else`, as one revision. */
 export interface Transaction {
@@ -36,20 +53,42 @@ export type Step = Operation | Nested;
 /** If `guard` is set, the command is refused unless `Kept.changes` has the same value. */
 export interface Guarded {
   readonly guard?: number;
+  /**
+   * The version that all members need before the log accepts the command; see `versions` in machine.ts. With version 2, a
+   * transaction may change any number of keys, a lease may have any number of keys, and there may be ten times as many leases.
+   */
+  readonly version?: number;
 }
 
 export type Command = Guarded & OwnCommand;
 
 type OwnCommand =
   | ({ readonly type: "transaction"; readonly after?: number } & Transaction)
-  | { readonly type: "grant"; readonly ttlMs: number; readonly lease?: number }
-  | { readonly type: "renew" | "revoke"; readonly lease: number }
+  | { readonly type: "grant"; readonly ttlMs: number; readonly lease?: number; readonly exactLease?: bigint }
+  | ({ readonly type: "renew" | "revoke" } & Leased)
   /** Advances log time. Like every command, a tick also ends expired leases. */
   | { readonly type: "tick" }
   | { readonly type: "compact"; readonly revision: number }
   /** Replaces the data that a server of another protocol stores next to the keys, such as its users. Adds no revision. */
   | { readonly type: "keep"; readonly kept: Bytes }
+  /** Sets the maximum size of all keys and values. */
+  | { readonly type: "limit"; readonly bytesMax: number }
+  /**
+   * Adds entries from another store, which keep their revisions, and compacts up to `revision`. The store skips to `revision` if
+   * it is behind. Watches do not report the entries. Their leases must exist.
+   */
+  | { readonly type: "load"; readonly revision: number; readonly entries: readonly KeyValue[] }
   | GroupsCommand;
+
+export function isOfVersion2(command: Command): boolean {
+  const { type, version } = command;
+  return (
+    version === 2 ||
+    type === "limit" ||
+    type === "load" ||
+    (type === "grant" && command.exactLease !== undefined)
+  );
+}
 
 /** Commands between the shards of a store. */
 export type GroupsCommand =

@@ -1,4 +1,6 @@
 import { type Bytes, contains, isOneKey, type KeyRange } from "./key-range.ts";
+import { withExactLease } from "./lease-id.ts";
+import { RangeCounts } from "./range-counts.ts";
 
 /** A key and its value at some revision. These field names are part of the formats of snapshots, the log and messages. */
 export interface KeyValue {
@@ -11,6 +13,8 @@ export interface KeyValue {
   readonly version: number;
   /** The lease that the key is attached to; 0: none. */
   readonly lease: number;
+  /** The id of the lease, if it is not a safe integer. `lease` is then rounded. */
+  readonly exactLease?: bigint;
 }
 
 export interface Version extends KeyValue {
@@ -35,6 +39,8 @@ export interface Page {
   readonly entries: readonly KeyValue[];
   /** Whether the range contains more keys than were returned. */
   readonly more: boolean;
+  /** The number of keys in the whole range, if the query has asked for it. */
+  readonly count?: number;
 }
 
 /** The keyspace at the time when the snapshot was taken. Later changes do not affect the snapshot. */
@@ -65,6 +71,8 @@ export interface VersionStore {
   get(key: Bytes): Version | undefined;
   /** The latest versions of a key and all keys after it, in order. */
   from(key: Bytes): Iterable<Version>;
+  /** The number of keys in a range at a revision, if the store can count them without reading their values. */
+  count?(range: KeyRange, revision: number): number;
   /** Adds a new version. `previous` is the key's latest version so far. */
   push(change: KeyValue, previous: Version | null): Version;
   /** Discards all versions of the key, and adds this version. */
@@ -121,6 +129,12 @@ export class Keyspace {
   #changes: Version[] = [];
   /** The number of keys put or deleted since this node created or restored the state. */
   written = 0;
+  /**
+   * The changes that revision `compacted` has made, without their previous versions. etcd's watches may start at this revision.
+   * Undefined after a snapshot of an earlier release. No command depends on this field, so members need not agree on it.
+   */
+  atCompacted: readonly KeyValue[] | undefined = [];
+  readonly #rangeCounts: RangeCounts = new RangeCounts();
 
   /** @deprecated Use `interleaveRevisions`. */
   readonly takeTurns: Keyspace["interleaveRevisions"] = this.interleaveRevisions;
@@ -216,13 +230,31 @@ export class Keyspace {
     return { entries, more: false };
   }
 
+  /** Like `page`, but also counts the keys of the whole range. The revision must be committed. */
+  countedPage(range: KeyRange, limit: number, revision: number): Page {
+    const { entries, more } = this.page(range, limit, revision);
+    if (!more) return { entries, more, count: entries.length };
+    const count = this.#rangeCounts.take(range, revision) ?? this.#count(range, revision);
+    const last = entries.at(-1);
+    if (last) this.#rangeCounts.remember({ from: `${last.key}\0`, to: range.to }, revision, count - limit);
+    return { entries, more, count };
+  }
+
+  #count(range: KeyRange, revision: number): number {
+    if (this.#versions.count) return this.#versions.count(range, revision);
+    let count = 0;
+    for (const _ of this.in(range, revision)) count++;
+    return count;
+  }
+
   /** Sets a key, and returns its previous entry. */
-  put(key: Bytes, value: Bytes, lease: number): KeyValue | undefined {
+  put(key: Bytes, value: Bytes, lease: number, exactLease?: bigint): KeyValue | undefined {
     const previous = this.#versions.get(key) ?? null;
     const before = previous && previous.version > 0 ? previous : undefined;
     const revision = this.#nextRevision;
     const { created = revision, version = 0 } = before ?? {};
-    this.#change({ key, value, created, revision, version: version + 1, lease }, previous);
+    const change = { key, value, created, revision, version: version + 1, lease };
+    this.#change(withExactLease(change, exactLease), previous);
     return before;
   }
 
@@ -293,13 +325,26 @@ export class Keyspace {
   /** Discards versions that are only needed for reads at earlier revisions. */
   compact(revision: number): void {
     while ((this.#versions.oldest ?? Number.POSITIVE_INFINITY) <= revision) this.#forgetOne();
-    this.#counts.compacted = Math.max(this.#counts.compacted, revision);
+    if (revision <= this.#counts.compacted) return;
+    this.#counts.compacted = revision;
+    this.atCompacted = [];
+  }
+
+  /** Adds an entry from another store. There must be no history. */
+  load(entry: KeyValue): void {
+    const isNew = this.get(entry.key)?.revision !== entry.revision;
+    this.add(entry);
+    this.#rangeCounts.clear();
+    this.#counts.digest = mix(mix(mix(this.#counts.digest, entry.revision), entry.key), entry.value);
+    if (isNew && entry.revision === this.#counts.compacted)
+      this.atCompacted = this.atCompacted?.concat(entry);
   }
 
   #forgetOne(): void {
     const { revision, changes } = this.#versions.forget();
     for (const version of changes) this.#counts.historyBytes -= sizeOf(version);
     this.#counts.compacted = revision;
+    this.atCompacted = changes;
   }
 
   snapshot(): KeyspaceSnapshot {
@@ -310,6 +355,7 @@ export class Keyspace {
   /** Starts restoring an empty keyspace. Then `add` restores the keys at revision `compacted`, and `redo` later revisions. */
   begin(compacted: number, digest: number): void {
     Object.assign(this.#counts, { revision: compacted, compacted, digest });
+    this.atCompacted = compacted <= firstRevision ? [] : undefined;
   }
 
   add(base: KeyValue): void {
@@ -335,8 +381,8 @@ function at(newest: Version | undefined, revision: number): KeyValue | undefined
 }
 
 /** Copies an entry without its previous versions, which must not be referenced outside the keyspace. */
-export function plain({ key, value, created, revision, version, lease }: KeyValue): KeyValue {
-  return { key, value, created, revision, version, lease };
+export function plain({ key, value, created, revision, version, lease, exactLease }: KeyValue): KeyValue {
+  return withExactLease({ key, value, created, revision, version, lease }, exactLease);
 }
 
 /** The approximate overhead of a version, in addition to the size of its key and value. */

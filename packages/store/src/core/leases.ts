@@ -1,10 +1,13 @@
 import sorted from "sorted-btree";
 import type { Bytes } from "./key-range.ts";
+import type { LeaseId } from "./lease-id.ts";
 
 const { default: Tree } = sorted;
 
 export interface Lease {
+  /** Rounded if the id is not a safe integer. */
   readonly id: number;
+  readonly exactId: LeaseId;
   readonly ttlMs: number;
   /** The log time at which the lease ends. */
   deadline: number;
@@ -13,10 +16,10 @@ export interface Lease {
 
 /** Leases use log time, which is the same on all members and stops while there is no leader. So leases never end early. */
 export class Leases {
-  readonly #byId: Map<number, Lease> = new Map();
+  readonly #byId: Map<LeaseId, Lease> = new Map();
   readonly #byDeadline: InstanceType<typeof Tree<Lease, undefined>> = new Tree<Lease, undefined>(
     undefined,
-    (a, b) => a.deadline - b.deadline || a.id - b.id,
+    (a, b) => a.deadline - b.deadline || (a.exactId < b.exactId ? -1 : a.exactId > b.exactId ? 1 : 0),
   );
 
   get size(): number {
@@ -27,12 +30,12 @@ export class Leases {
     return this.#byDeadline.minKey();
   }
 
-  get(id: number): Lease | undefined {
+  get(id: LeaseId): Lease | undefined {
     return this.#byId.get(id);
   }
 
-  add(id: number, ttlMs: number, deadline: number): Lease {
-    const lease = { id, ttlMs, deadline, keys: new Set<Bytes>() };
+  add(id: LeaseId, ttlMs: number, deadline: number): Lease {
+    const lease = { id: Number(id), exactId: id, ttlMs, deadline, keys: new Set<Bytes>() };
     this.#byId.set(id, lease);
     this.#byDeadline.set(lease, undefined);
     return lease;
@@ -46,11 +49,11 @@ export class Leases {
 
   remove(lease: Lease): void {
     this.#byDeadline.delete(lease);
-    this.#byId.delete(lease.id);
+    this.#byId.delete(lease.exactId);
   }
 
   /** Detaches a key from one lease, and attaches it to another. 0 means no lease. */
-  move(key: Bytes, from: number, to: number): void {
+  move(key: Bytes, from: LeaseId, to: LeaseId): void {
     if (from === to) return;
     this.#byId.get(from)?.keys.delete(key);
     this.#byId.get(to)?.keys.add(key);

@@ -1,24 +1,32 @@
 import type { ByteCodec, LogPosition, StateMachine } from "@coterie/state-machine";
-import type { Command, Query, Result } from "./commands.ts";
+import { type Command, isOfVersion2, type Query, type Result } from "./commands.ts";
 import type { KeyValue } from "./keyspace.ts";
 import { commands, results } from "./put-codec.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 import { State, type StateLimits, stateLimits } from "./state.ts";
 
+/**
+ * The versions of members. An odd version means that the member was opened with shards, and an even version that it was not.
+ * Members of earlier releases have version 0 or 1.
+ */
+export const versions = { plain: 2, sharded: 3 } as const;
+
 /** The store's state machine, with its state in memory or on disk. */
 export abstract class StoreMachine {
   readonly commands: ByteCodec<Command> = commands;
   readonly results: ByteCodec<Result> = results;
-  /** 1 if the store was opened with several shards. Keys can migrate only after all members have version 1. */
   readonly version: number;
+  readonly unreportedVersion?: number;
   readonly versionOf?: (command: Command) => number;
   /** Called with the position of each applied command, and without a position after a snapshot was restored. */
   onChange: (at?: LogPosition) => void = () => {};
 
   /** `group` is the index of the shard; undefined without sharding. */
   constructor(group?: number) {
-    this.version = group === undefined ? 0 : 1;
-    if (group !== undefined) this.versionOf = needsVersion;
+    this.version = group === undefined ? versions.plain : versions.sharded;
+    this.unreportedVersion = group === undefined ? 0 : 1;
+    this.versionOf =
+      group === undefined ? statedVersion : (command) => statedVersion(command) || shardsVersion(command);
   }
 
   abstract readonly state: State;
@@ -85,8 +93,12 @@ export class Machine extends StoreMachine implements StateMachine<Command, Resul
   }
 }
 
-/** The version that members need to apply the command. Members with version 0 do not support shards. */
-function needsVersion(command: Command): number {
+function statedVersion(command: Command): number {
+  return command.version ?? (isOfVersion2(command) ? 2 : 0);
+}
+
+/** Members with version 0 do not support shards. */
+function shardsVersion(command: Command): number {
   switch (command.type) {
     case "transaction":
       return command.after === undefined ? 0 : 1;

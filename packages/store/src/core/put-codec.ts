@@ -36,7 +36,7 @@ export const commands: ByteCodec<Command> = {
 
 /** Encodes a put of an ASCII key and value without a lease; undefined for other commands. */
 function written(command: Command): Uint8Array | undefined {
-  if (command.type !== "transaction") return undefined;
+  if (command.type !== "transaction" || command.version !== undefined) return undefined;
   const { if: conditions, do: steps, else: others, after, guard } = command;
   const [step] = steps;
   if (conditions.length > 0 || others.length > 0 || steps.length !== 1) return undefined;
@@ -79,6 +79,7 @@ function answered(result: Result): Uint8Array | undefined {
   if (result.answers.length !== 1 || !("previous" in answer!)) return undefined;
   const { previous } = answer;
   if (previous === null) return first.write(result.revision);
+  if (previous.exactLease !== undefined) return undefined;
   const { key, value, created, revision, version, lease } = previous;
   return again.write(result.revision, key, value, created, revision, version, lease);
 }

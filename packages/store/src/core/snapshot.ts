@@ -1,5 +1,6 @@
 import { compact } from "./codec.ts";
 import type { KeyValue, RevisionChanges } from "./keyspace.ts";
+import { type LeaseId, leaseFields, leaseOf } from "./lease-id.ts";
 import type { Lease } from "./leases.ts";
 import { type OwnedRange, OwnedRanges } from "./owned-ranges.ts";
 import type { Kept, RangeMigration, ReceivedPiece, State } from "./state.ts";
@@ -9,13 +10,19 @@ import { readKeys, type StoredKey, writeKeys } from "./stored-keys.ts";
 // revision, and the changes of each later revision, which the reader applies again. Field names are part of the format.
 
 export interface Head {
-  /** 2: includes the state of a shard. 3: includes data stored next to the keys, and optionally the state of a shard. */
-  readonly format: 1 | 2 | 3;
+  /**
+   * 2: includes the state of a shard. 3: includes data stored next to the keys, and optionally the state of a shard. 4: may also
+   * include a quota, and lease ids that are bigints.
+   */
+  readonly format: 1 | 2 | 3 | 4;
   readonly time: number;
   readonly compacted: number;
   readonly digest: number;
   readonly ofMany?: ShardHead;
   readonly kept?: Kept;
+  readonly quota?: number;
+  /** The changes that revision `compacted` has made. Earlier releases ignore this field. */
+  readonly atCompacted?: readonly StoredKey[];
 }
 
 interface ShardHead {
@@ -28,7 +35,7 @@ interface ShardHead {
 }
 
 /** The id, TTL and deadline of a lease. Each key stores the id of its lease. */
-type StoredLease = readonly [number, number, number];
+type StoredLease = readonly [LeaseId, number, number];
 type StoredRecord =
   | Head
   | { readonly leases: StoredLease[] }
@@ -69,10 +76,15 @@ function decode(bytes: Buffer): StoredRecord {
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const { keyspace, leases } = state;
   const { base, history } = keyspace.snapshot();
-  const stored = [...leases].map(({ id, ttlMs, deadline }: Lease): StoredLease => [id, ttlMs, deadline]);
+  const stored = [...leases].map(
+    ({ exactId, ttlMs, deadline }: Lease): StoredLease => [exactId, ttlMs, deadline],
+  );
   const head = headOf(state);
+  const { atCompacted } = keyspace;
   const frames = function* (): Iterable<Uint8Array> {
-    yield framed(head);
+    yield framed(
+      atCompacted && head.compacted > 1 ? { ...head, atCompacted: atCompacted.map(storedKey) } : head,
+    );
     for (let i = 0; i < stored.length; i += leasesInRecord)
       yield framed({ leases: stored.slice(i, i + leasesInRecord) });
     for (const batch of batches(base, ({ key, value }) => key.length + value.length + keyBytes))
@@ -91,7 +103,9 @@ export function headOf(state: State): Head {
   const { compacted, digest } = state.keyspace;
   const ofMany = state.isSharded ? { format: 2 as const, ofMany: shardHead(state) } : {};
   const kept = state.kept.changes > 0 ? { format: 3 as const, kept: state.kept } : {};
-  return { format: 1, time, compacted, digest, ...ofMany, ...kept };
+  const quota = state.quota === undefined ? {} : { quota: state.quota };
+  const latest = state.needsVersion2 ? { format: 4 as const, ...quota } : {};
+  return { format: 1, time, compacted, digest, ...ofMany, ...kept, ...latest };
 }
 
 function shardHead({ keyspace, owned, migration, received, reach }: State): ShardHead {
@@ -124,12 +138,22 @@ function* batches<Item>(items: Iterable<Item>, bytesOf: (item: Item) => number):
   if (batch.length > 0) yield batch;
 }
 
-function storedKey({ key, value, created, revision, version, lease }: KeyValue): StoredKey {
-  return [key, value, created, revision, version, lease];
+export function storedKey({
+  key,
+  value,
+  created,
+  revision,
+  version,
+  lease,
+  exactLease,
+}: KeyValue): StoredKey {
+  return [key, value, created, revision, version, exactLease ?? lease];
 }
 
-function keyValue([key, value, created, revision, version, lease]: StoredKey): KeyValue {
-  return { key, value, created, revision, version, lease };
+export function keyValue([key, value, created, revision, version, lease]: StoredKey): KeyValue {
+  return typeof lease === "number"
+    ? { key, value, created, revision, version, lease }
+    : { key, value, created, revision, version, ...leaseFields(lease) };
 }
 
 function framed(record: StoredRecord): Uint8Array {
@@ -160,8 +184,8 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>, state: Sta
   if (!isBegun) throw new Error("The snapshot of a store is empty.");
   state.keyspace.advance(revision);
   for (const key of leased) {
-    const { lease = 0 } = state.keyspace.get(key) ?? {};
-    state.leases.move(key, 0, lease);
+    const entry = state.keyspace.get(key);
+    if (entry) state.leases.move(key, 0, leaseOf(entry));
   }
 }
 
@@ -174,12 +198,16 @@ function redo({ done, quiet }: Extract<StoredRecord, { readonly done: StoredKey[
   state.keyspace.redo({ revision: quiet ?? changes[0]!.revision, changes, isQuiet: quiet !== undefined });
 }
 
-export function begin({ format, time, compacted, digest, ofMany, kept }: Head, state: State): void {
-  if (![1, 2, 3].includes(format))
+export function begin(head: Head, state: State): void {
+  const { format, time, compacted, digest, ofMany, kept, quota, atCompacted } = head;
+  if (![1, 2, 3, 4].includes(format))
     throw new Error(`This snapshot of a store has format ${format}: a later release wrote it. Run that one.`);
   state.time = time;
   state.keyspace.begin(compacted, digest);
+  if (atCompacted) state.keyspace.atCompacted = atCompacted.map(keyValue);
   if (kept) state.kept = kept;
+  state.quota = quota;
+  state.needsVersion2 = format >= 4;
   if (!ofMany) return;
   state.enableSharding();
   state.owned = new OwnedRanges(ofMany.held, ofMany.past);

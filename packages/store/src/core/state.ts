@@ -1,7 +1,18 @@
 import type { LogPosition } from "@coterie/state-machine";
-import type { Command, Done, Operation, Query, Refusal, Result, Step, Transaction } from "./commands.ts";
+import {
+  type Command,
+  type Done,
+  isOfVersion2,
+  type Operation,
+  type Query,
+  type Refusal,
+  type Result,
+  type Step,
+  type Transaction,
+} from "./commands.ts";
 import { allKeys, type Bytes, type KeyRange, oneKey, overlaps } from "./key-range.ts";
 import { type HistoryLimits, Keyspace, type KeyValue, sizeOf, type VersionStore } from "./keyspace.ts";
+import { type Leased, type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Lease, Leases } from "./leases.ts";
 import { OwnedRanges } from "./owned-ranges.ts";
 import type { ShardSummary } from "./shard-summary.ts";
@@ -78,6 +89,10 @@ export class State implements ShardSummary {
   /** The highest index of any shard that has sent or received keys, as far as this shard knows. */
   reach = 0;
   kept: Kept = { changes: 0, text: "" };
+  /** The maximum size that the command `limit` has set. It replaces `limits.bytesMax`. */
+  quota: number | undefined;
+  /** Whether a command of version 2 was applied. Earlier releases must then not open the state. */
+  needsVersion2 = false;
   #isSharded = false;
   /** @deprecated Use `enableSharding`. */
   readonly beOneOfMany: State["enableSharding"] = this.enableSharding;
@@ -101,6 +116,10 @@ export class State implements ShardSummary {
 
   get bytes(): number {
     return this.keyspace.bytes;
+  }
+
+  get bytesMax(): number {
+    return this.quota ?? this.limits.bytesMax;
   }
 
   get written(): number {
@@ -146,20 +165,31 @@ export class State implements ShardSummary {
     this.time = time;
     this.#endLeases();
     if ((command.guard ?? this.kept.changes) !== this.kept.changes) return { refused: "guard" };
+    const isVersion2 = isOfVersion2(command);
+    this.needsVersion2 ||= isVersion2;
     switch (command.type) {
       case "transaction":
-        return this.#transact(command);
+        return this.#transact(command, isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax);
       case "grant":
-        return this.#grant(command.lease ?? this.#freeLease(index), command.ttlMs);
+        return this.#grant(
+          command.exactLease ?? command.lease ?? this.#freeLease(index),
+          command.ttlMs,
+          isVersion2,
+        );
       case "renew":
-        return this.#withLease(command.lease, (lease) => this.leases.renew(lease, time));
+        return this.#withLease(command, (lease) => this.leases.renew(lease, time));
       case "revoke":
-        return this.#withLease(command.lease, (lease) => this.#end(lease));
+        return this.#withLease(command, (lease) => this.#end(lease));
       case "compact":
         return this.#compact(command.revision);
       case "keep":
         this.kept = { changes: this.kept.changes + 1, text: command.kept };
         return this.#done();
+      case "limit":
+        this.quota = command.bytesMax;
+        return this.#done();
+      case "load":
+        return this.#load(command);
       case "tick":
         return this.#done();
       case "advance":
@@ -178,16 +208,19 @@ export class State implements ShardSummary {
     return { revision: this.keyspace.revision, succeeded: true, answers: [], lease: 0, ...more };
   }
 
-  #transact({ after = 0, ...transaction }: Transaction & { readonly after?: number }): Result {
+  #transact(
+    { after = 0, ...transaction }: Transaction & { readonly after?: number },
+    changesMax: number,
+  ): Result {
     if (!this.#has(transaction)) return { refused: "elsewhere" };
     if (after > 0) this.#advance(after);
     const plan = planOf(this.keyspace, transaction);
     // All checks run before the first change, so a refused transaction changes nothing.
-    const refusal = this.#refusal(operationsOf(plan));
+    const refusal = this.#refusal(operationsOf(plan), changesMax);
     if (refusal) return refusal;
     const answers = execute(plan, (operation) =>
       perform(this.keyspace, operation, (key, before, lease) =>
-        this.leases.move(key, before?.lease ?? 0, lease),
+        this.leases.move(key, before ? leaseOf(before) : 0, lease),
       ),
     );
     this.keyspace.commit();
@@ -199,28 +232,36 @@ export class State implements ShardSummary {
     return !this.#isSharded || rangesOf(transaction).every((keys) => this.owned.has(keys, revision));
   }
 
-  #refusal(operations: readonly Operation[]): Refusal | undefined {
-    const { changesMax } = this.limits;
+  #refusal(operations: readonly Operation[], changesMax: number): Refusal | undefined {
     if (countChanges(this.keyspace, operations, changesMax) > changesMax)
       return { refused: "changes", limit: changesMax };
-    let keys: Map<number, number> | undefined;
+    let keys: Map<LeaseId, number> | undefined;
     for (const operation of operations) {
       if (operation.type !== "put") continue;
-      const { lease } = operation;
+      const lease = leaseOf(operation);
       if (lease === 0) continue;
       const found = this.#lease(lease);
-      if (!found) return { refused: "lost", lease };
+      if (!found) return { refused: "lost", lease: operation.lease };
       keys ??= new Map();
       const count = (keys.get(lease) ?? found.keys.size) + 1;
       if (count > changesMax && !found.keys.has(operation.key))
         return { refused: "changes", limit: changesMax };
       keys.set(lease, count);
     }
-    return this.#lacksRoom(operations);
+    return this.#unreadableIn(operations) ?? this.#lacksRoom(operations);
+  }
+
+  /** Returns a refusal if an operation has its own revision, which cannot be read. */
+  #unreadableIn(operations: readonly Operation[]): Refusal | undefined {
+    for (const operation of operations) {
+      const refusal = operation.type === "get" && operation.revision && this.#unreadable(operation.revision);
+      if (refusal) return refusal;
+    }
+    return undefined;
   }
 
   #lacksRoom(operations: readonly Operation[]): Refusal | undefined {
-    const { bytesMax } = this.limits;
+    const { bytesMax } = this;
     let bytes = 0;
     for (const operation of operations) if (operation.type === "put") bytes += sizeOf(operation);
     if (this.keyspace.bytes + bytes <= bytesMax) return undefined;
@@ -241,23 +282,23 @@ export class State implements ShardSummary {
     return id;
   }
 
-  #grant(id: number, ttlMs: number): Result {
-    const { leasesMax } = this.limits;
-    if (this.leases.get(id)) return { refused: "exists", lease: id };
+  #grant(id: LeaseId, ttlMs: number, isVersion2: boolean): Result {
+    const leasesMax = this.limits.leasesMax * (isVersion2 ? 10 : 1);
+    if (this.leases.get(id)) return { refused: "exists", lease: Number(id) };
     if (this.leases.size >= leasesMax) return { refused: "leases", limit: leasesMax };
     this.leases.add(id, ttlMs, this.time + ttlMs);
-    return this.#done({ lease: id });
+    return this.#done({ lease: Number(id) });
   }
 
   /** The lease; undefined if it has expired, even if its keys have not been deleted yet. */
-  #lease(id: number): Lease | undefined {
+  #lease(id: LeaseId): Lease | undefined {
     const lease = this.leases.get(id);
     return lease && lease.deadline > this.time ? lease : undefined;
   }
 
-  #withLease(id: number, act: (lease: Lease) => void): Result {
-    const lease = this.#lease(id);
-    if (!lease) return { refused: "lost", lease: id };
+  #withLease(named: Leased, act: (lease: Lease) => void): Result {
+    const lease = this.#lease(leaseOf(named));
+    if (!lease) return { refused: "lost", lease: named.lease };
     act(lease);
     return this.#done();
   }
@@ -284,6 +325,23 @@ export class State implements ShardSummary {
     return this.#done();
   }
 
+  #load({ revision, entries }: Extract<Command, { readonly type: "load" }>): Result {
+    const { keyspace, leases } = this;
+    if (this.#isSharded) return { refused: "elsewhere" };
+    // The lease of an entry may have ended during a long import. Its keys would have been deleted with it.
+    const alive = entries.filter((entry) => entry.lease === 0 || leases.get(leaseOf(entry)));
+    const refusal = this.#lacksRoom(alive.map((entry) => ({ ...entry, type: "put" })));
+    if (refusal) return refusal;
+    keyspace.advance(alive.reduce((latest, entry) => Math.max(latest, entry.revision), revision));
+    keyspace.compact(alive.length > 0 ? keyspace.revision : revision);
+    for (const entry of alive) {
+      const before = keyspace.get(entry.key);
+      keyspace.load(entry);
+      leases.move(entry.key, before ? leaseOf(before) : 0, leaseOf(entry));
+    }
+    return this.#done();
+  }
+
   /** Returns a refusal if the revision cannot be read. */
   #unreadable(revision: number): Refusal | undefined {
     const { compacted, revision: current } = this.keyspace;
@@ -298,7 +356,10 @@ export class State implements ShardSummary {
     if (refusal) return refusal;
     if (!this.#has(transaction, revision === 0 ? undefined : revision)) return { refused: "elsewhere" };
     const plan = planOf(this.keyspace, transaction, as);
-    return this.#done(execute(plan, (operation) => perform(this.keyspace, operation, () => {}, as)));
+    return (
+      this.#unreadableIn(operationsOf(plan)) ??
+      this.#done(execute(plan, (operation) => perform(this.keyspace, operation, () => {}, as)))
+    );
   }
 
   // --- Sharding -----------------------------------------------------------------------------------------------------
@@ -340,7 +401,8 @@ export class State implements ShardSummary {
     this.keyspace.commit(true);
     this.owned = this.owned.compact(this.keyspace.compacted).add(keys, until);
     // Each lease exists in all shards. If a key's lease has ended during the migration, the key is deleted.
-    for (const { key, lease } of entries) {
+    for (const entry of entries) {
+      const [key, lease] = [entry.key, leaseOf(entry)];
       if (lease === 0) continue;
       if (this.leases.get(lease)) this.leases.move(key, 0, lease);
       else this.keyspace.delete(key);
@@ -351,9 +413,9 @@ export class State implements ShardSummary {
 
   #forget(until: number): Result {
     if (this.migration?.until !== until) return this.#done();
-    for (const { key, lease } of [...this.keyspace.in(this.migration.keys)]) {
-      this.leases.move(key, lease, 0);
-      this.keyspace.delete(key);
+    for (const entry of [...this.keyspace.in(this.migration.keys)]) {
+      this.leases.move(entry.key, leaseOf(entry), 0);
+      this.keyspace.delete(entry.key);
     }
     this.keyspace.commit(true);
     this.migration = undefined;

@@ -1,11 +1,12 @@
 import { isAscii } from "./codec.ts";
 import type { Bytes } from "./key-range.ts";
+import type { LeaseId } from "./lease-id.ts";
 import { numberBytesMax, putNumber } from "./template.ts";
 
 // Snapshots consist mostly of keys. This encoder for lists of keys produces the same bytes as `compact`, ten times faster.
 
 /** Key, value, created, revision, version, lease. */
-export type StoredKey = readonly [Bytes, Bytes, number, number, number, number];
+export type StoredKey = readonly [Bytes, Bytes, number, number, number, LeaseId];
 
 /** The type bytes of `ValueWriter` in `@coterie/state-machine`. */
 const kinds = { integer: 0x04, text: 0x07, bytes: 0x0e, array: 0x10 } as const;
@@ -13,11 +14,11 @@ const fields = 6;
 /** The maximum size of an encoded key record without its texts. */
 const keyBytes = 2 + fields * (1 + numberBytesMax);
 
-/** Encodes a list of keys after the bytes of `head`. Returns undefined if a client has chosen a negative lease id. */
+/** Encodes a list of keys after the bytes of `head`. Returns undefined if a client has chosen a negative or very large lease id. */
 export function writeKeys(head: Uint8Array, keys: readonly StoredKey[]): Buffer | undefined {
   let room = head.length + 1 + numberBytesMax + keys.length * keyBytes;
   for (const [key, value, , , , lease] of keys) {
-    if (lease < 0) return undefined;
+    if (typeof lease === "bigint" || lease < 0) return undefined;
     room += key.length + value.length;
   }
   const bytes = Buffer.allocUnsafe(room);

@@ -1,21 +1,23 @@
 import type { Answer, Answers, Comparison, Operation, Relation, Transaction } from "./commands.ts";
 import type { Bytes } from "./key-range.ts";
 import { type Keyspace, type KeyValue, plain } from "./keyspace.ts";
+import { type LeaseId, leaseOf } from "./lease-id.ts";
 
 /** As in etcd, all fields of a missing key are 0, and comparisons with its value never hold. */
 const absent = { value: null, version: 0, created: 0, revision: 0, lease: 0 };
 
 export function holds(keyspace: Keyspace, comparison: Comparison, revision?: number): boolean {
-  const { keys, target, relation, operand } = comparison;
+  const { keys, target, relation } = comparison;
+  const operand = comparison.exactLease ?? comparison.operand;
   let isEmpty = true;
   for (const found of keyspace.in(keys, revision)) {
-    if (!compares(found[target], relation, operand)) return false;
+    if (!compares(target === "lease" ? leaseOf(found) : found[target], relation, operand)) return false;
     isEmpty = false;
   }
   return !isEmpty || compares(absent[target], relation, operand);
 }
 
-function compares(found: Bytes | number | null, relation: Relation, operand: Bytes | number): boolean {
+function compares(found: Bytes | LeaseId | null, relation: Relation, operand: Bytes | LeaseId): boolean {
   if (found === null) return false;
   if (relation === "=") return found === operand;
   if (relation === "!=") return found !== operand;
@@ -58,7 +60,7 @@ export function countChanges(keyspace: Keyspace, operations: readonly Operation[
 }
 
 /** Called for each change, with the previous entry. */
-export type OnChange = (key: Bytes, before: KeyValue | undefined, lease: number) => void;
+export type OnChange = (key: Bytes, before: KeyValue | undefined, lease: LeaseId) => void;
 
 /** Executes one operation, which sees the changes of the operations before it. */
 export function perform(
@@ -67,11 +69,16 @@ export function perform(
   onChange: OnChange,
   revision?: number,
 ): Answer {
-  if (operation.type === "get") return keyspace.page(operation.keys, operation.limit, revision);
+  if (operation.type === "get") {
+    const { keys, limit, counts, revision: at = revision } = operation;
+    return counts && at !== undefined
+      ? keyspace.countedPage(keys, limit, at)
+      : keyspace.page(keys, limit, at);
+  }
   if (operation.type === "put") {
-    const { key, value, lease } = operation;
-    const before = keyspace.put(key, value, lease);
-    onChange(key, before, lease);
+    const { key, value, lease, exactLease } = operation;
+    const before = keyspace.put(key, value, lease, exactLease);
+    onChange(key, before, leaseOf(operation));
     return { previous: before ? plain(before) : null };
   }
   const keys = [...keyspace.in(operation.keys)];

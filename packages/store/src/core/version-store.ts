@@ -1,6 +1,7 @@
 import sorted from "sorted-btree";
 import type { Bytes } from "./key-range.ts";
 import type { KeyspaceSnapshot, KeyValue, RevisionChanges, Version, VersionStore } from "./keyspace.ts";
+import { withExactLease } from "./lease-id.ts";
 
 // `sorted-btree` is a CommonJS package. In Node.js, its default export is therefore a property of the imported object.
 const { default: Tree } = sorted;
@@ -55,8 +56,10 @@ export class MemoryVersionStore implements VersionStore {
     for (const next of this.#order.keys(key)) yield this.#newest.get(next)!;
   }
 
-  push({ key, value, created, revision, version, lease }: KeyValue, previous: Version | null): Version {
-    const made: Version = { key: previous?.key ?? key, value, created, revision, version, lease, previous };
+  push(change: KeyValue, previous: Version | null): Version {
+    const { key, value, created, revision, version, lease, exactLease } = change;
+    const copy = { key: previous?.key ?? key, value, created, revision, version, lease, previous };
+    const made: Version = withExactLease(copy, exactLease);
     if (previous === null) this.#order.set(key, undefined);
     else if (this.#replaced.size > 0) this.#keepForSnapshots(previous);
     this.#newest.set(made.key, made);

@@ -5,16 +5,20 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { OnDiskStateMachine, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { compact } from "../core/codec.ts";
 import type { Command, Query, Result } from "../core/commands.ts";
-import type { Counts } from "../core/keyspace.ts";
+import type { Counts, KeyValue } from "../core/keyspace.ts";
+import { type LeaseId, leaseIdOf } from "../core/lease-id.ts";
 import { type Lease, Leases } from "../core/leases.ts";
 import { StoreMachine } from "../core/machine.ts";
-import { begin, type Head, headOf, readSnapshot } from "../core/snapshot.ts";
+import { begin, type Head, headOf, keyValue, readSnapshot, storedKey } from "../core/snapshot.ts";
 import { State, type StateLimits } from "../core/state.ts";
+import type { StoredKey } from "../core/stored-keys.ts";
 import { StoreOptionError } from "../errors.ts";
 import { DiskVersionStore, schema } from "./disk-version-store.ts";
 
 const heads = compact<Head>();
 const allCounts = compact<Counts & { readonly time: number }>();
+/** A compacted revision and its changes. */
+const lastChanges = compact<readonly [number, readonly StoredKey[]]>();
 
 /** Stores leases on disk, and also keeps them in memory, because there are few leases compared with keys. */
 class DiskLeases extends Leases {
@@ -27,24 +31,25 @@ class DiskLeases extends Leases {
 
   /** Loads the stored leases and their keys. */
   load(versions: DiskVersionStore): void {
-    for (const { id, ttl, deadline } of this.#database.prepare("SELECT * FROM leases").all())
-      super.add(id as number, ttl as number, deadline as number);
+    const select = this.#database.prepare("SELECT CAST(id AS TEXT) AS id, ttl, deadline FROM leases");
+    for (const { id, ttl, deadline } of select.all())
+      super.add(leaseIdOf(id as string), ttl as number, deadline as number);
     for (const { key, lease } of versions.leased()) this.move(key, 0, lease);
   }
 
-  override add(id: number, ttlMs: number, deadline: number): Lease {
+  override add(id: LeaseId, ttlMs: number, deadline: number): Lease {
     this.#database.prepare("INSERT OR REPLACE INTO leases VALUES (?, ?, ?)").run(id, ttlMs, deadline);
     return super.add(id, ttlMs, deadline);
   }
 
   override renew(lease: Lease, now: number): void {
     super.renew(lease, now);
-    this.#database.prepare("UPDATE leases SET deadline = ? WHERE id = ?").run(lease.deadline, lease.id);
+    this.#database.prepare("UPDATE leases SET deadline = ? WHERE id = ?").run(lease.deadline, lease.exactId);
   }
 
   override remove(lease: Lease): void {
     super.remove(lease);
-    this.#database.prepare("DELETE FROM leases WHERE id = ?").run(lease.id);
+    this.#database.prepare("DELETE FROM leases WHERE id = ?").run(lease.exactId);
   }
 }
 
@@ -54,6 +59,7 @@ interface Opened {
   readonly statements: Readonly<Record<"keep" | "putRecord" | "removeRecord", StatementSync>>;
   /** The parts of the head as they were last stored. Most commands do not change them, so the head is rarely written. */
   head: readonly unknown[];
+  atCompacted?: readonly KeyValue[] | undefined;
 }
 
 /**
@@ -115,11 +121,14 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
     const state = new State(this.#limits, this.#group, { versions, leases });
     const rest = database.prepare("SELECT value FROM rest ORDER BY name").all();
     if (rest.length > 0) {
-      const [counts, head] = rest.map(({ value }) => value as Uint8Array) as [Uint8Array, Uint8Array];
+      const [counts, head, last] = rest.map(({ value }) => value) as [Uint8Array, Uint8Array, Uint8Array?];
       const { time, ...sums } = allCounts.decode(counts);
       begin(heads.decode(head), state);
       state.time = time;
       state.keyspace.resume(sums);
+      // An earlier release may have compacted further without updating this row.
+      const [revision, changes] = last ? lastChanges.decode(last) : [1, []];
+      state.keyspace.atCompacted = revision === sums.compacted ? changes.map(keyValue) : undefined;
       leases.load(versions);
     }
     const statements = {
@@ -198,10 +207,22 @@ function store(opened: Opened, changes: ReplicaChanges): void {
     if (value === null) removeRecord.run(name);
     else putRecord.run(name, value);
   keep.run("counts", allCounts.encode({ ...state.keyspace.counts, time: state.time }));
-  const head = [state.owned, state.migration, state.kept, state.isSharded, state.reach];
+  const head = [
+    state.owned,
+    state.migration,
+    state.kept,
+    state.isSharded,
+    state.reach,
+    state.quota,
+    state.needsVersion2,
+  ];
   if (head.some((part, i) => part !== opened.head[i]) || opened.head.length === 0)
     keep.run("head", heads.encode(headOf(state)));
   opened.head = head;
+  const { compacted, atCompacted } = state.keyspace;
+  if (atCompacted && atCompacted !== opened.atCompacted)
+    keep.run("last", lastChanges.encode([compacted, atCompacted.map(storedKey)]));
+  opened.atCompacted = atCompacted;
   database.exec("COMMIT; BEGIN");
 }
 

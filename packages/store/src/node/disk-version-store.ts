@@ -1,7 +1,8 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { fromLatin1, toLatin1 } from "../core/codec.ts";
-import type { Bytes } from "../core/key-range.ts";
+import type { Bytes, KeyRange } from "../core/key-range.ts";
 import type { KeyspaceSnapshot, KeyValue, RevisionChanges, Version, VersionStore } from "../core/keyspace.ts";
+import { type LeaseId, leaseIdOf } from "../core/lease-id.ts";
 
 // `versions` contains all versions that can be read, numbered in the order of the changes. `newest` contains the number of each
 // key's latest version. Each revision is a row of `history`, with the numbers of its first and last version.
@@ -14,7 +15,14 @@ export const schema: string = `
   CREATE INDEX IF NOT EXISTS leasedBelow ON newest (lease) WHERE lease < 0;
   CREATE TABLE IF NOT EXISTS history (revision INTEGER PRIMARY KEY, first INTEGER, last INTEGER, quiet INTEGER);`;
 
-interface Row extends Omit<KeyValue, "key" | "value"> {
+/** A lease id in a column. A bigint is stored as its decimal digits in a blob, because SQLite's integers are read as numbers. */
+type StoredLeaseId = number | Uint8Array;
+
+const storedLeaseId = (id: LeaseId): StoredLeaseId => (typeof id === "number" ? id : fromLatin1(String(id)));
+const readLeaseId = (id: StoredLeaseId): LeaseId => (typeof id === "number" ? id : leaseIdOf(toLatin1(id)));
+
+interface Row extends Omit<KeyValue, "key" | "value" | "lease"> {
+  readonly lease: StoredLeaseId;
   readonly number: number;
   readonly previous: number | null;
   readonly key: Uint8Array;
@@ -98,12 +106,31 @@ export class DiskVersionStore implements VersionStore {
     }
   }
 
+  count({ from, to }: KeyRange, revision: number): number {
+    const ends = to === null ? [fromLatin1(from)] : [fromLatin1(from), fromLatin1(to)];
+    // Follows each key's versions back to the revision.
+    const [{ count }] = this.#all(
+      `WITH RECURSIVE found (previous, revision, version) AS (
+        SELECT previous, revision, version FROM newest JOIN versions USING (number)
+          WHERE newest.key >= ? ${to === null ? "" : "AND newest.key < ?"}
+        UNION ALL SELECT versions.previous, versions.revision, versions.version
+          FROM found JOIN versions ON versions.number = found.previous WHERE found.revision > ?)
+      SELECT count(*) AS count FROM found WHERE revision <= ? AND version > 0`,
+      ...ends,
+      revision,
+      revision,
+    ) as [{ count: number }];
+    return count;
+  }
+
   push(change: KeyValue, previous: Version | null): Version {
     const before = previous === null ? null : (previous as StoredVersion).number;
     return this.#versionOf(this.#insert(change, before));
   }
 
-  #insert({ key, value, created, revision, version, lease }: KeyValue, previous: number | null): Row {
+  #insert(change: KeyValue, previous: number | null): Row {
+    const { key, value, created, revision, version } = change;
+    const lease = storedLeaseId(change.exactLease ?? change.lease);
     const number = this.#number++;
     const bytes = fromLatin1(key);
     const row = { number, previous, key: bytes, value: fromLatin1(value), created, revision, version, lease };
@@ -185,14 +212,14 @@ export class DiskVersionStore implements VersionStore {
     }
   }
 
-  leased(): readonly { readonly key: Bytes; readonly lease: number }[] {
+  leased(): readonly { readonly key: Bytes; readonly lease: LeaseId }[] {
     const rows = this.#all(
       "SELECT key, lease FROM newest WHERE lease > 0 UNION ALL SELECT key, lease FROM newest WHERE lease < 0",
     ) as {
       key: Uint8Array;
-      lease: number;
+      lease: StoredLeaseId;
     }[];
-    return rows.map(({ key, lease }) => ({ key: toLatin1(key), lease }));
+    return rows.map(({ key, lease }) => ({ key: toLatin1(key), lease: readLeaseId(lease) }));
   }
 
   snapshot(): Omit<KeyspaceSnapshot, "compacted"> {
@@ -233,6 +260,7 @@ class StoredVersion implements Version {
   readonly revision: number;
   readonly version: number;
   readonly lease: number;
+  declare readonly exactLease?: bigint;
   readonly #previous: number | null;
   readonly #read: (number: number) => Version | null;
 
@@ -246,7 +274,9 @@ class StoredVersion implements Version {
     this.created = created;
     this.revision = revision;
     this.version = version;
-    this.lease = lease;
+    const id = readLeaseId(lease);
+    this.lease = Number(id);
+    if (typeof id === "bigint") this.exactLease = id;
     this.#previous = previous;
     this.#read = read;
   }

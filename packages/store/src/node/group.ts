@@ -4,6 +4,7 @@ import { LogClock } from "@coterie/service-kit";
 import type { LogPosition } from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
+import { plain } from "../core/keyspace.ts";
 import type { StoreMachine } from "../core/machine.ts";
 import type { State } from "../core/state.ts";
 import { CompactedError } from "../errors.ts";
@@ -61,7 +62,9 @@ export class Group implements Base {
   /** Compacts in several steps if there is much to discard. */
   async #compact(command: Extract<Command, { type: "compact" }>, wait: Wait): Promise<Result> {
     for (;;) {
-      const rest = this.state.keyspace.firstStepTo(command.revision);
+      // A revision that may not exist yet is refused as a whole, so no step must come before it.
+      const isKnown = command.revision <= this.revision;
+      const rest = isKnown ? this.state.keyspace.firstStepTo(command.revision) : undefined;
       const result = await this.log.propose({ ...command, revision: rest ?? command.revision }, wait);
       // If another node has already compacted further, an intermediate step is refused. This does not matter.
       if (rest === undefined) return result;
@@ -84,6 +87,26 @@ export class Group implements Base {
     };
     const position = { revision: after, next };
     return position;
+  }
+
+  /** Like `follow`, but also returns the changes of the compacted revision, without their previous versions. */
+  followFromCompacted(keys: KeyRange, after: number): Position {
+    let inner = this.follow(keys, after);
+    return {
+      get revision() {
+        return inner.revision;
+      },
+      next: () => {
+        const { compacted, atCompacted } = this.state.keyspace;
+        if (inner.revision !== compacted - 1 || atCompacted === undefined) return inner.next();
+        inner = this.follow(keys, compacted);
+        const changes = atCompacted.filter(({ key }) => contains(keys, key));
+        return {
+          revision: compacted,
+          changes: changes.map((change) => ({ ...plain(change), previous: null })),
+        };
+      },
+    };
   }
 
   status(): LogStatus {

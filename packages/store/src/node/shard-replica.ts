@@ -3,6 +3,7 @@ import type { FollowChannels, LogStatus, ReadOptions } from "@coterie/log-engine
 import { type Extent, extentOf } from "../core/balance.ts";
 import type { Command, Query, Result } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
+import { versions } from "../core/machine.ts";
 import type { OwnedRanges } from "../core/owned-ranges.ts";
 import type { History, ShardSummary } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
@@ -169,6 +170,11 @@ export class ShardReplica implements AsyncDisposable {
     return this.#isMember ? this.#local!.state : undefined;
   }
 
+  /** The local replica, even if this node is not a voter yet. */
+  get local(): Group | undefined {
+    return this.#local;
+  }
+
   /** The local replica's log, if it supports membership changes. */
   get log(): Changeable | undefined {
     return this.#local?.changeable;
@@ -202,7 +208,10 @@ export class ShardReplica implements AsyncDisposable {
   }
 
   propose(command: Command, wait?: Wait): Promise<Result> {
-    return this.#call((group) => group.propose(command, wait));
+    // Keys may leave the first shard only once all members have shards. A member without shards has a version above 1 too.
+    const isFirstMigration = command.type === "give" && this.summary.reach === 0;
+    const stated = isFirstMigration ? { ...command, version: versions.sharded } : command;
+    return this.#call((group) => group.propose(stated, wait));
   }
 
   read(query: Query, options?: ReadOptions): Promise<Result> {

@@ -16,7 +16,7 @@ import { StoreOptionError } from "../errors.ts";
 import { Balancer } from "./balancer.ts";
 import type { Base, Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
-import type { GroupParts } from "./group.ts";
+import type { Group, GroupParts } from "./group.ts";
 import { Migrator } from "./migrator.ts";
 import { type PlacementPlan, ReplicaPlacement } from "./replica-placement.ts";
 import { ShardMap } from "./shard-map.ts";
@@ -53,6 +53,8 @@ export class Shards implements Base {
   readonly #placement: ReplicaPlacement;
   readonly all: readonly ShardReplica[];
   readonly #map: ShardMap;
+  /** The local replica, if the store has one shard whose replicas do not move. */
+  readonly only: Group | undefined;
 
   constructor(host: Host, shards: readonly OpenedShard[], feed: ChangeFeed, options: ShardsOptions) {
     this.#host = host;
@@ -61,6 +63,7 @@ export class Shards implements Base {
     this.all = shards.map(
       ({ replica, opened }, i) => new ShardReplica(replica, opened, () => this.#onChange(i)),
     );
+    this.only = shards.length === 1 && !options.plan ? this.all[0]!.local : undefined;
     this.#map = new ShardMap(this.all, feed, host.clock);
     this.#migrators = this.all.map((_, i) => new Migrator(host, this.all, i));
     for (const migrator of this.#migrators) migrator.onChange();

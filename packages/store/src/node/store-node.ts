@@ -40,7 +40,7 @@ const ttlMsMax = 30 * 24 * 3_600_000;
 export class StoreNode implements Store {
   readonly #host: Host;
   readonly base: Base;
-  readonly #feed: ChangeFeed;
+  readonly feed: ChangeFeed;
   readonly #leases: Set<LeaseKeeper> = new Set();
   readonly #onFailed: () => void;
 
@@ -48,8 +48,8 @@ export class StoreNode implements Store {
   constructor(host: Host, base: Base, feed: ChangeFeed) {
     this.#host = host;
     this.base = base;
-    this.#feed = feed;
-    this.#onFailed = () => this.#feed.stop(host.failed.reason);
+    this.feed = feed;
+    this.#onFailed = () => this.feed.stop(host.failed.reason);
     host.failed.addEventListener("abort", this.#onFailed, { once: true });
   }
 
@@ -123,7 +123,7 @@ export class StoreNode implements Store {
     const { from, signal } = given("watch", options);
     const first = revisionOf(from, "from");
     const position = this.base.follow(rangeOf(keys), first && first - 1);
-    return new Watcher(this.#feed, position, signal);
+    return new Watcher(this.feed, position, signal);
   }
 
   async lease(options: LeaseOptions): Promise<Lease> {
@@ -162,13 +162,13 @@ export class StoreNode implements Store {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return { ...this.base.metrics(), store_watches_waiting: this.#feed.size };
+    return { ...this.base.metrics(), store_watches_waiting: this.feed.size };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#host.failed.removeEventListener("abort", this.#onFailed);
     for (const lease of [...this.#leases]) lease.stop();
-    this.#feed.stop(new StoppedError("The store has been closed."));
+    this.feed.stop(new StoppedError("The store has been closed."));
     await this.base[Symbol.asyncDispose]();
   }
 }
