@@ -1,7 +1,9 @@
+import type { Clock } from "@coterie/host";
 import { EtcdError } from "./errors.ts";
 import * as errors from "./etcd-errors.ts";
 import type { Call } from "./grpc/call.ts";
 import { statusOf } from "./grpc/status.ts";
+import { LeaderlessTimer } from "./leaderless.ts";
 import type { CallCounts } from "./monitoring/call-counts.ts";
 import type { Caller } from "./service/backend.ts";
 
@@ -45,8 +47,10 @@ export class Calls {
   readonly #codecs: Map<string, Codecs> = new Map();
   readonly #counts: CallCounts;
   readonly #hasLeader: () => boolean;
+  readonly #leaderless: LeaderlessTimer;
 
-  constructor(counts: CallCounts, hasLeader: () => boolean) {
+  constructor(counts: CallCounts, hasLeader: () => boolean, clock: Clock) {
+    this.#leaderless = new LeaderlessTimer(clock, hasLeader);
     this.#counts = counts;
     this.#hasLeader = hasLeader;
   }
@@ -80,15 +84,15 @@ export class Calls {
     handle: (stream: RequestStream<In, Out>, caller: Caller) => Promise<void>,
   ): void {
     this.#codecs.set(path, { requests, responses, isStream: true });
-    this.#handlers.set(path, (call, caller) => {
-      const stream = {
-        requests: requestsOf(call, requests),
-        write: (response: Out) => call.write(responses.encode(response).finish()),
-        get signal() {
-          return signalOf(call);
-        },
-      };
-      return handle(stream, caller);
+    this.#handlers.set(path, async (call, caller) => {
+      const signal = signalOf(call);
+      const write = (response: Out) => call.write(responses.encode(response).finish());
+      const handled = handle({ requests: requestsOf(call, requests, signal), write, signal }, caller);
+      if (!requiresLeader(call)) return handled;
+      // `serve` then closes the call, which aborts the signal and so ends the handler.
+      const lost = Promise.withResolvers<never>();
+      using _ = this.#leaderless.add(() => lost.reject(errors.noLeader()));
+      await Promise.race([handled, lost.promise]);
     });
   }
 
@@ -111,11 +115,16 @@ export class Calls {
     this.#counts.end(path, code, begun);
   };
 
-  #callerOf({ headers, certificate }: ServerCall): Caller {
-    // With this header, a client asks for an error if the member does not know a leader.
-    if (headers.get("hasleader") !== undefined && !this.#hasLeader()) throw errors.noLeader();
+  #callerOf(call: ServerCall): Caller {
+    const { headers, certificate } = call;
+    if (requiresLeader(call) && !this.#hasLeader()) throw errors.noLeader();
     return { token: headers.get("token") ?? headers.get("authorization"), certificate };
   }
+}
+
+/** With this header, a client asks for an error if the member does not know a leader. */
+function requiresLeader({ headers }: ServerCall): boolean {
+  return headers.get("hasleader") === "true";
 }
 
 /** Returns a signal that is aborted when the client has ended the call. */
@@ -126,10 +135,11 @@ export function signalOf(call: ServerCall): AbortSignal {
   return controller.signal;
 }
 
-async function* requestsOf<In>(call: ServerCall, codec: Codec<In>): AsyncIterable<In> {
+async function* requestsOf<In>(call: ServerCall, codec: Codec<In>, closed: AbortSignal): AsyncIterable<In> {
   let waiting: Buffer[] = [];
   let isEnded = false;
   let wake: () => void = () => {};
+  closed.addEventListener("abort", () => wake(), { once: true });
   call.listen(
     (message) => {
       if (waiting.push(message) > waitingMax)

@@ -45,7 +45,7 @@ export async function serveEtcd(host: Host, store: Store, options: EtcdOptions):
   const backend = new Backend(host, store, memberIdOf([...voters].sort().join()), memberIdOf(host.id));
   const members = new Members(backend, voters, clientUrls);
   const counts = new CallCounts(() => host.clock.now());
-  const calls = new Calls(counts, () => backend.api.status().leader !== null);
+  const calls = new Calls(counts, () => backend.api.status().leader !== null, host.clock);
   addServices(calls, backend, members);
   addGrpcHealth(calls);
   const probes = new PeerProbes(host, () => members.ids);

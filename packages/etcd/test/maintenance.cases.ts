@@ -84,7 +84,7 @@ test("a snapshot of several responses counts down its bytes, and ends with their
 test("only a watch that asks for progress gets it, and only after ten minutes without an event", async (t) => {
   const { cluster, server, put } = await start();
   const responses = [];
-  const end = Promise.withResolvers();
+  const call = new AbortController();
   const requests = async function* () {
     for (const [key, progressNotify] of [
       ["a", true],
@@ -97,17 +97,18 @@ test("only a watch that asks for progress gets it, and only after ten minutes wi
           value: whole(wire.WatchCreateRequest, { key: Buffer.from(key), progressNotify }),
         },
       };
-    await end.promise;
   };
   const timers = cluster.timers.size;
   const served = server.open("Watch/Watch", {
     requests: requests(),
     write: (response) => void responses.push(response),
+    signal: call.signal,
   });
   const after = async (ms) => {
     await turn();
     responses.length = 0;
     cluster.pass(ms);
+    await turn();
     return responses.map(({ watchId, header, events }) => [watchId, header.revision, events.length]);
   };
   t.deepEqual(await after(599_999), []);
@@ -117,7 +118,7 @@ test("only a watch that asks for progress gets it, and only after ten minutes wi
     [0, 2, 0],
     [1, 2, 0],
   ]);
-  end.resolve();
+  call.abort();
   await served;
   t.deepEqual([await after(600_000), cluster.timers.size], [[], timers]);
 });

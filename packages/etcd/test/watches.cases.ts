@@ -1,6 +1,9 @@
 // @ts-nocheck
 import test from "ava";
+import { Calls } from "../src/calls.ts";
 import * as wire from "../src/gen/etcd.ts";
+import { CallCounts } from "../src/monitoring/call-counts.ts";
+import { addWatches } from "../src/service/watches.ts";
 import { Cluster } from "./cluster.ts";
 
 const bytes = (text) => Buffer.from(text, "latin1");
@@ -14,8 +17,10 @@ const putting = ([key, value]) => whole(wire.PutRequest, { key: bytes(key), valu
 const keysOf = (key, end = "") => ({ key: bytes(key), rangeEnd: bytes(end) });
 
 async function start() {
-  const server = await new Cluster().server("a");
+  const cluster = new Cluster();
+  const server = await cluster.server("a");
   return {
+    cluster,
     server,
     put: (key, value) => server.call("KV/Put", putting([key, value]), {}),
     remove: (key) => server.call("KV/DeleteRange", whole(wire.DeleteRangeRequest, keysOf(key)), {}),
@@ -47,7 +52,18 @@ class Stream {
       this.responses.push(response);
       return this.room;
     };
-    void server.open("Watch/Watch", { requests: requests(), write });
+    void server.open("Watch/Watch", { requests: requests(), write, signal: new AbortController().signal });
+  }
+
+  /** Stops reading. Returns a function that continues. */
+  pause() {
+    const { promise, resolve } = Promise.withResolvers();
+    this.room = promise;
+    return () => {
+      this.room = undefined;
+      resolve();
+      return turns();
+    };
   }
 
   async #send(requestUnion) {
@@ -65,6 +81,10 @@ class Stream {
     return this.#send({ $case: "cancelRequest", value: { watchId } });
   }
 
+  requestProgress() {
+    return this.#send({ $case: "progressRequest", value: {} });
+  }
+
   /** What has arrived since the last call, as texts. */
   take() {
     return this.responses.splice(0).map((response) => {
@@ -74,6 +94,7 @@ class Stream {
         return prevKv ? `${change} was ${text(prevKv.value)}` : change;
       });
       const state = [created && "created", canceled && "canceled", fragment && "more"].filter(Boolean);
+      if (state.length === 0 && events.length === 0) state.push(`progress ${response.header.revision}`);
       return [watchId, ...state, cancelReason, compactRevision || "", ...shown]
         .filter((part) => part !== "")
         .join(" ");
@@ -141,4 +162,124 @@ test("a client that stops reading in the middle of a transaction misses nothing,
   read();
   await turns();
   t.deepEqual(slow.take(), ["0 c=xxxxx d=end", "0 e=1"]);
+});
+
+test("a watch can start at revision 1 of a new store, and at the compacted revision", async (t) => {
+  const { server, put, remove } = await start();
+  const stream = new Stream(server);
+  await stream.create(keysOf("a"), { startRevision: 1 });
+  await put("a", "1");
+  await put("a", "2");
+  await remove("a");
+  await put("a", "3");
+  await turns();
+  t.deepEqual(stream.take(), ["0 created", "0 a=1", "0 a=2", "0 no a", "0 a=3"]);
+  await server.call("KV/Compact", { revision: 3 }, {});
+  await stream.create(keysOf("a"), { startRevision: 3, prevKv: true });
+  t.deepEqual(stream.take(), ["1 created", "1 a=2", "1 no a was 2", "1 a=3"]);
+  await server.call("KV/Compact", { revision: 4 }, {});
+  await stream.create(keysOf("a"), { startRevision: 4, prevKv: true });
+  t.deepEqual(stream.take(), ["2 created", "2 no a", "2 a=3"]);
+});
+
+test("a negative start revision is rejected, and a future one holds back events and progress", async (t) => {
+  const { server, put } = await start();
+  const stream = new Stream(server);
+  await stream.requestProgress();
+  await stream.create(keysOf("a"), { startRevision: -1 });
+  await stream.create(keysOf("a"), { startRevision: 3 });
+  await put("a", "1");
+  await stream.requestProgress();
+  t.deepEqual(stream.take(), [
+    "-1 created canceled etcdserver: mvcc: required revision has been compacted",
+    "0 created",
+  ]);
+  await put("a", "2");
+  await stream.requestProgress();
+  t.deepEqual(stream.take(), ["0 a=2", "-1 progress 3"]);
+});
+
+test("requested progress comes after the events of all watches, and before later events", async (t) => {
+  const { server, put } = await start();
+  for (const key of ["a", "b", "a", "b", "c"]) await put(key, "1");
+  const stream = new Stream(server);
+  const read = stream.pause();
+  await stream.create(keysOf("a"), { startRevision: 1 });
+  await stream.requestProgress();
+  await stream.create(keysOf("b"), { startRevision: 1 });
+  await put("b", "2");
+  await read();
+  t.deepEqual(stream.take(), [
+    ...["0 created", "0 a=1", "1 created", "0 a=1"],
+    ...["1 b=1", "1 b=1", "1 b=2", "-1 progress 7"],
+  ]);
+});
+
+test("periodic progress goes to watches that have asked for it, had no events, and have caught up", async (t) => {
+  const { cluster, server, put } = await start();
+  server.backend.progressMs = 5_000;
+  const stream = new Stream(server);
+  for (const key of ["a", "b"]) await stream.create(keysOf(key), { progressNotify: true });
+  await stream.create(keysOf("c"));
+  await stream.create(keysOf("d"), { progressNotify: true, startRevision: 100 });
+  stream.take();
+  const interval = async () => {
+    await turns();
+    cluster.pass(5_000);
+    await turns();
+    return stream.take();
+  };
+  await put("a", "1");
+  t.deepEqual(await interval(), ["0 a=1", "1 progress 2"]);
+  t.deepEqual(await interval(), ["0 progress 2", "1 progress 2"]);
+  const read = stream.pause();
+  await put("a", "2");
+  await put("b", "2");
+  t.deepEqual([...(await interval()), ...(await interval())], ["0 a=2"]);
+  await read();
+  t.deepEqual(stream.take(), ["0 progress 3", "1 progress 3", "1 b=2"]);
+});
+
+test("the last fragment ends a revision even if the rest of it is filtered out", async (t) => {
+  const { server, put } = await start();
+  await put("z", "1");
+  const stream = new Stream(server);
+  await stream.create(keysOf("\0", "\0"), { fragment: true, filters: [1] });
+  const long = ["a", "b"].map((key) => ({ $case: "requestPut", value: putting([key, "x".repeat(800_000)]) }));
+  const removal = { $case: "requestDeleteRange", value: whole(wire.DeleteRangeRequest, keysOf("z")) };
+  const success = [...long, removal].map((request) => ({ request }));
+  await server.call("KV/Txn", { compare: [], success, failure: [] }, {});
+  await turns();
+  t.deepEqual(stream.take(), ["0 created", "0 a=xxxxx b=xxxxx"]);
+});
+
+test("a stream that requires a leader ends after three seconds without one, and other streams stay open", async (t) => {
+  const { cluster, server } = await start();
+  let hasLeader = true;
+  const calls = new Calls(new CallCounts(() => 0), () => hasLeader, server.backend.host.clock);
+  addWatches(calls, server.backend);
+  const ended = [];
+  const open = (...headers) => {
+    const call = {
+      headers: new Map([[":path", "/etcdserverpb.Watch/Watch"], ...headers]),
+      // The client sends no more requests, which does not end a watch.
+      listen: (_, onEnd) => onEnd(),
+      close(code, text) {
+        ended.push(`${code} ${text}`);
+        call.onClosed();
+      },
+    };
+    void calls.serve(call);
+  };
+  open(["hasleader", "true"]);
+  open();
+  for (const next of [true, false, false, true, false, false, false]) {
+    await turns();
+    t.deepEqual(ended, []);
+    hasLeader = next;
+    cluster.pass(1_000);
+  }
+  await turns();
+  t.deepEqual(ended, ["14 etcdserver: no leader"]);
+  t.deepEqual([cluster.timers.size, server.backend.store.metrics().store_watches_waiting], [0, 1]);
 });

@@ -8,6 +8,8 @@ export interface Shared {
   readonly seal: string;
   readonly members: ReadonlyMap<string, MemberRecord>;
   readonly alarms: readonly Alarm[];
+  /** The id of the cluster. An initial member records it, because members that join later cannot derive it. */
+  readonly clusterId?: string | undefined;
 }
 
 /** An active alarm. `member` is a member's id in etcd's API. */
@@ -40,9 +42,10 @@ interface Stored {
   readonly roles: readonly (readonly [string, readonly Permission[]])[];
   readonly members: readonly (readonly [string, MemberRecord])[];
   readonly alarms?: readonly Alarm[];
+  readonly clusterId?: string | undefined;
 }
 
-export function encodeShared({ accounts, seal, members, alarms }: Shared): string {
+export function encodeShared({ accounts, seal, members, alarms, clusterId }: Shared): string {
   const { isEnabled, users, roles } = accounts;
   const stored: Stored = {
     isEnabled,
@@ -50,6 +53,7 @@ export function encodeShared({ accounts, seal, members, alarms }: Shared): strin
     users: [...users],
     roles: [...roles],
     members: [...members],
+    clusterId,
     alarms,
   };
   return toLatin1(Buffer.from(JSON.stringify(stored)));
@@ -64,11 +68,13 @@ export function readShared(text: string): Shared {
     roles,
     members,
     alarms = [],
+    clusterId,
   } = JSON.parse(Buffer.from(fromLatin1(text)).toString()) as Stored;
   return {
     accounts: { isEnabled, users: new Map(users), roles: new Map(roles) },
     seal,
     members: new Map(members),
     alarms,
+    ...(clusterId === undefined ? {} : { clusterId }),
   };
 }

@@ -2,12 +2,12 @@ import { randomBytes } from "node:crypto";
 import type { Host } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import {
+  apiOf,
   type Command,
   type Done,
-  type Face,
-  faceOf,
   type Query,
   type Result,
+  type ServerApi,
   type Step,
 } from "@coterie/store/face";
 import type { Accounts } from "../access/accounts.ts";
@@ -34,26 +34,46 @@ const unauthenticated = "";
 /** The store with permission checks and response headers, as the services use it. */
 export class Backend {
   readonly store: Store;
-  readonly api: Face;
+  readonly api: ServerApi;
   readonly host: Host;
-  readonly clusterId: string;
+  /** The interval of progress notifications for watches without events. */
+  progressMs = 600_000;
+  /** The largest number of operations in a transaction. */
+  txnOpsMax = 128;
+  #clusterId: string;
+  #term = { value: 1, readAt: -1 };
   readonly #tokens: Tokens;
   readonly #memberId: string;
   #sharedAt = -1;
   #shared: Shared = readShared("");
   readonly #rights: Map<string, Rights> = new Map();
 
+  /** `clusterId` is used until the shared state has one. */
   constructor(host: Host, store: Store, clusterId: string, memberId: string) {
     this.host = host;
     this.store = store;
-    this.api = faceOf(store);
-    this.clusterId = clusterId;
+    this.api = apiOf(store);
+    this.#clusterId = clusterId;
     this.#memberId = memberId;
     this.#tokens = new Tokens(host.clock);
   }
 
+  get clusterId(): string {
+    // Members of earlier releases drop the id when they change the shared state, so it is remembered here.
+    this.#clusterId = this.shared.clusterId ?? this.#clusterId;
+    return this.#clusterId;
+  }
+
+  /** The log's term, which is read at most once in a millisecond, because every response needs it. */
+  get #raftTerm(): number {
+    const now = Math.floor(this.host.clock.now());
+    if (now !== this.#term.readAt)
+      this.#term = { value: (this.api.status() as { term?: number }).term ?? 1, readAt: now };
+    return this.#term.value;
+  }
+
   header(revision: number = this.api.revision): ResponseHeader {
-    return { clusterId: this.clusterId, memberId: this.#memberId, revision, raftTerm: 1 };
+    return { clusterId: this.clusterId, memberId: this.#memberId, revision, raftTerm: this.#raftTerm };
   }
 
   /** The shared state, from this member's copy. */

@@ -46,7 +46,7 @@ export function addKeys(calls: Calls, backend: Backend): void {
     return done(await backend.propose(command, caller, checkFor(backend, [request], operations)));
   };
   const txn = async (request: wire.TxnRequest, caller: Caller): Promise<wire.TxnResponse> => {
-    checkOperationCount(request);
+    checkOperationCount(request, backend.txnOpsMax);
     const branches = branchesOf(request);
     for (const requests of [request.success, request.failure]) checkDuplicateKeys(requests);
     const whole = [{ type: "nested", ...branches.transaction }] as const;

@@ -135,7 +135,8 @@ export class Members implements Disposable {
         const wanted = { clientUrls, peerUrls: known?.hasMoved ? known.peerUrls : peerUrls, name };
         const isSame = (field: keyof typeof wanted): boolean =>
           String(known?.[field]) === String(wanted[field]);
-        if (isSame("clientUrls") && isSame("peerUrls") && isSame("name")) return;
+        const hasClusterId = this.#voters.length === 0 || this.#backend.shared.clusterId !== undefined;
+        if (isSame("clientUrls") && isSame("peerUrls") && isSame("name") && hasClusterId) return;
         await this.#write(id, wanted);
       } catch {
         await this.#pause();
@@ -148,7 +149,9 @@ export class Members implements Disposable {
       const members = new Map(shared.members);
       if (change === undefined) members.delete(id);
       else members.set(id, { clientUrls: [], peerUrls: [], ...members.get(id), ...change });
-      return { ...shared, members };
+      // A member that has joined later has no list of the initial voters, from which the id is derived.
+      const clusterId = this.#voters.length > 0 ? this.#backend.clusterId : shared.clusterId;
+      return { ...shared, members, clusterId };
     });
   }
 

@@ -4,11 +4,8 @@ import * as errors from "../etcd-errors.ts";
 import type { RequestOp, ResponseHeader, ResponseOp, TxnRequest } from "../gen/etcd.ts";
 import { rangeOf } from "./operations.ts";
 
-/** etcd's default limit for the operations of a transaction. */
-const operationsMax = 128;
-
 /** Throws if a transaction has too many operations, as etcd does before any other check. */
-export function checkOperationCount(request: TxnRequest, left: number = operationsMax): void {
+export function checkOperationCount(request: TxnRequest, left: number): void {
   const { compare, success, failure } = request;
   const count = Math.max(compare.length, success.length, failure.length);
   if (count > left) throw errors.tooManyOperations();

@@ -1,65 +1,61 @@
-import type { Clock } from "@coterie/host";
-import { type Change, CompactedError, type Watch } from "@coterie/store";
-import type { Calls } from "../calls.ts";
+import { CompactedError } from "@coterie/store";
+import type { Calls, RequestStream } from "../calls.ts";
 import { EtcdError } from "../errors.ts";
+import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { statusNames } from "../grpc/status.ts";
 import type { Backend, Caller } from "./backend.ts";
-import { kvOf, rangeOf } from "./operations.ts";
+import { rangeOf } from "./operations.ts";
+import { Watch } from "./watch.ts";
 
 /** The watch id of responses about the stream itself, and of watches that were rejected. */
 const streamWatchId = -1;
-/** The interval of progress notifications for watches without events. */
-const progressMs = 600_000;
-/** Approximate size of a response to clients that accept fragments, as in etcd. */
-const fragmentBytes = 1_500_000;
+/** The number of revisions that a watch reads before the other watches, and then other clients, get their turn. */
+const revisionsAtOnce = 1_000;
 
-interface Open {
-  readonly watch: Watch;
-  readonly request: wire.WatchCreateRequest;
-  /** Time of the last response. */
-  sentAt: number;
-}
+type Stream = RequestStream<wire.WatchRequest, wire.WatchResponse>;
 
 /** Adds the calls of etcd's service Watch. */
 export function addWatches(calls: Calls, backend: Backend): void {
-  calls.stream("Watch/Watch", wire.WatchRequest, wire.WatchResponse, async ({ requests, write }, caller) => {
-    const watches = new Watches(backend, caller, write);
+  calls.stream("Watch/Watch", wire.WatchRequest, wire.WatchResponse, async (stream, caller) => {
+    const watches = new Watches(backend, caller, stream);
     try {
-      for await (const request of requests) await watches.receive(request);
+      // The watches continue after the client's last request, until the client ends the call.
+      await Promise.all([watches.receiveAll(), watches.sendAll()]);
     } finally {
       watches.close();
     }
   });
 }
 
-/** The watches of one client stream. */
+/**
+ * The watches of one client stream. One loop sends all their events and progress notifications. So a notification can never
+ * overtake an event, even if the client reads slowly.
+ */
 class Watches {
   readonly #backend: Backend;
   readonly #caller: Caller;
-  readonly #send: (response: wire.WatchResponse) => Promise<void> | undefined;
-  readonly #open: Map<number, Open> = new Map();
+  readonly #stream: Stream;
+  readonly #open: Map<number, Watch> = new Map();
   #nextId = 0;
+  #isClosed = false;
+  /** Aborted to wake the loop when there is work without a new revision. */
+  #idle: AbortController = new AbortController();
+  /** The number of progress requests that wait for a response. */
+  #progressRequests = 0;
   #cancelTimer: (() => void) | undefined;
 
-  /** If the client reads too slowly, `send` returns a promise that resolves once there is room for more responses. */
-  constructor(
-    backend: Backend,
-    caller: Caller,
-    send: (response: wire.WatchResponse) => Promise<void> | undefined,
-  ) {
+  constructor(backend: Backend, caller: Caller, stream: Stream) {
     this.#backend = backend;
     this.#caller = caller;
-    this.#send = send;
+    this.#stream = stream;
+    if (stream.signal.aborted) this.close();
+    else stream.signal.addEventListener("abort", () => this.close(), { once: true });
   }
 
-  get #clock(): Clock {
-    return this.#backend.host.clock;
-  }
-
-  #respond(watchId: number, more: Partial<wire.WatchResponse>): Promise<void> | undefined {
-    return this.#send({
-      header: this.#backend.header(),
+  #respond(watchId: number, more: Partial<wire.WatchResponse>, revision?: number): Promise<void> | undefined {
+    return this.#stream.write({
+      header: this.#backend.header(revision),
       watchId,
       created: false,
       canceled: false,
@@ -71,122 +67,137 @@ class Watches {
     });
   }
 
-  async receive({ requestUnion: request }: wire.WatchRequest): Promise<void> {
-    if (request?.$case === "createRequest") await this.#create(request.value);
-    else if (request?.$case === "cancelRequest") this.#cancel(request.value.watchId);
-    else if (request?.$case === "progressRequest") await this.#respond(streamWatchId, {});
+  async receiveAll(): Promise<void> {
+    for await (const { requestUnion: request } of this.#stream.requests) {
+      if (request?.$case === "createRequest") await this.#create(request.value);
+      else if (request?.$case === "cancelRequest") await this.#cancel(request.value.watchId, {});
+      else if (request?.$case === "progressRequest") this.#progressRequests++;
+      this.#idle.abort(null);
+    }
   }
 
   async #create(request: wire.WatchCreateRequest): Promise<void> {
+    if (request.startRevision < 0) return this.#reject(errors.compacted().message);
     // An empty key means all keys.
     const key = request.key.length === 0 ? new Uint8Array(1) : request.key;
     const keys = rangeOf(key, request.rangeEnd);
     try {
       await this.#backend.authorize(this.#caller, (rights) => rights.requireRead(keys));
     } catch (error) {
-      this.#reject(
-        error instanceof EtcdError
-          ? `rpc error: code = ${statusNames[error.code]} desc = ${error.message}`
-          : "",
-      );
-      return;
+      if (!(error instanceof EtcdError)) throw error;
+      return this.#reject(`rpc error: code = ${statusNames[error.code]} desc = ${error.message}`);
     }
+    if (this.#isClosed) return;
     if (keys.to !== null && keys.from >= keys.to) return this.#reject("mvcc: watcher range is empty");
     if (this.#open.has(request.watchId) && request.watchId !== 0)
       return this.#reject("mvcc: duplicate watch ID provided on the WatchStream");
     let id = request.watchId;
     if (id === 0) while (this.#open.has(this.#nextId)) this.#nextId++;
     if (id === 0) id = this.#nextId++;
-    const range = { from: bytes(keys.from), ...(keys.to === null ? {} : { to: bytes(keys.to) }) };
-    const start = request.startRevision > 0 ? { from: request.startRevision } : {};
-    const open = { watch: this.#backend.store.watch(range, start), request, sentAt: this.#clock.now() };
-    this.#open.set(id, open);
+    const { api } = this.#backend;
+    const after = request.startRevision > 0 ? request.startRevision - 1 : api.revision;
+    this.#open.set(id, new Watch(request, api.follow(keys, after)));
+    if (request.progressNotify && this.#cancelTimer === undefined) this.#startTimer();
     void this.#respond(id, { created: true });
-    void this.#sendEvents(id, open);
-    if (request.progressNotify)
-      this.#cancelTimer ??= this.#clock.wake(this.#clock.now() + progressMs, this.#sendProgress);
   }
 
-  #reject(cancelReason: string): void {
-    void this.#respond(streamWatchId, { created: true, canceled: true, cancelReason });
+  #reject(cancelReason: string): Promise<void> | undefined {
+    return this.#respond(streamWatchId, { created: true, canceled: true, cancelReason });
   }
 
-  readonly #sendProgress = (): void => {
-    const now = this.#clock.now();
-    const notified = [...this.#open].filter(([, { request }]) => request.progressNotify);
-    for (const [id, open] of notified) {
-      if (now - open.sentAt < progressMs) continue;
-      open.sentAt = now;
-      void this.#respond(id, { header: this.#backend.header(open.watch.revision) });
+  #cancel(id: number, reason: Partial<wire.WatchResponse>): Promise<void> | undefined {
+    return this.#open.delete(id) ? this.#respond(id, { canceled: true, ...reason }) : undefined;
+  }
+
+  #startTimer(): void {
+    const { host, progressMs } = this.#backend;
+    this.#cancelTimer = host.clock.wake(host.clock.now() + progressMs, () => {
+      const notified = [...this.#open.values()].filter(({ request }) => request.progressNotify);
+      for (const watch of notified) watch.endInterval();
+      if (notified.length > 0) this.#startTimer();
+      else this.#cancelTimer = undefined;
+      this.#idle.abort(null);
+    });
+  }
+
+  async sendAll(): Promise<void> {
+    const { api, host } = this.#backend;
+    /** While a progress request waits, all watches stop at this revision. Otherwise, they might never be at the same one. */
+    let meeting: { readonly revision: number; readonly requests: number } | undefined;
+    while (!this.#isClosed) {
+      if (this.#idle.signal.aborted) this.#idle = new AbortController();
+      const seen = api.changes.count;
+      checkRunning(api.changes);
+      if (this.#progressRequests > 0)
+        meeting ??= { revision: api.revision, requests: this.#progressRequests };
+      const revision = meeting?.revision ?? api.revision;
+      let isBehind = false;
+      for (const [id, watch] of this.#open) {
+        for (let sent = this.#send(id, watch, revision); sent; sent = this.#send(id, watch, revision))
+          await sent;
+        isBehind ||= watch.revision < revision && this.#open.get(id) === watch;
+      }
+      if (isBehind) await new Promise<void>((resolve) => void host.clock.wake(host.clock.now(), resolve));
+      else if (meeting) {
+        await this.#answerProgress(meeting.revision, meeting.requests);
+        meeting = undefined;
+      } else await api.changes.next([this.#idle.signal], undefined, seen);
     }
-    this.#cancelTimer =
-      notified.length > 0 ? this.#clock.wake(now + progressMs, this.#sendProgress) : undefined;
-  };
+  }
 
-  async #sendEvents(id: number, open: Open): Promise<void> {
-    const { filters, prevKv, fragment } = open.request;
-    let events: wire.Event[] = [];
-    let size = 0;
+  /** Sends a watch's events up to a revision. If the client reads too slowly, stops and returns a promise. */
+  #send(id: number, watch: Watch, revision: number): Promise<void> | undefined {
+    if (this.#open.get(id) !== watch) return undefined;
     try {
-      for await (const change of open.watch) {
-        if (!filters.includes(change.type === "put" ? 0 : 1)) {
-          events.push(eventOf(change, prevKv));
-          size += change.keyBytes.length + (change.entry?.valueBytes.length ?? 0);
-        }
-        // Sends the events of one revision together, unless the client accepts fragments.
-        const isPiece = change.more && fragment && size > fragmentBytes;
-        if ((change.more && !isPiece) || events.length === 0) continue;
-        open.sentAt = this.#clock.now();
-        await this.#respond(id, {
-          header: this.#backend.header(change.revision),
-          events,
-          fragment: isPiece,
-        });
-        events = [];
-        size = 0;
+      for (
+        let read = 0;
+        watch.hasEventsLeft || (watch.revision < revision && read < revisionsAtOnce);
+        read++
+      ) {
+        const response = watch.next();
+        const room = response && this.#respond(id, response, watch.revision);
+        if (room) return room;
       }
     } catch (error) {
-      if (!this.#open.delete(id)) return;
-      const isCompacted = error instanceof CompactedError;
-      void this.#respond(id, {
-        canceled: true,
-        compactRevision: isCompacted ? error.compacted : 0,
-        cancelReason: isCompacted
-          ? "etcdserver: mvcc: required revision has been compacted"
-          : (error as Error).message,
-      });
+      if (!(error instanceof CompactedError)) throw error;
+      const compactRevision = this.#backend.api.oldestFollowed;
+      return this.#cancel(id, { compactRevision, cancelReason: errors.compacted().message });
     }
+    return watch.takeProgress(revision) ? this.#respond(id, {}, revision) : undefined;
   }
 
-  #cancel(id: number): void {
-    const open = this.#open.get(id);
-    if (open === undefined) return;
-    this.#open.delete(id);
-    void open.watch[Symbol.asyncDispose]();
-    void this.#respond(id, { canceled: true });
+  /** As in etcd, there is no response if the stream has no watch, or if a watch starts at a revision that does not exist yet. */
+  async #answerProgress(revision: number, requests: number): Promise<void> {
+    const watches = [...this.#open.values()];
+    const isAnswered = watches.length > 0 && watches.every((watch) => watch.isAt(revision));
+    // A watch that was created during the wait may be at another revision. The next round includes it.
+    if (
+      !isAnswered &&
+      watches.length > 0 &&
+      watches.every(({ request }) => request.startRevision <= this.#backend.api.revision)
+    )
+      return;
+    this.#progressRequests -= requests;
+    // No watch may be added between the check and the responses, so only the last write is awaited.
+    let room: Promise<void> | undefined;
+    for (let i = 0; isAnswered && i < Math.min(requests, revisionsAtOnce); i++)
+      room = this.#respond(streamWatchId, {}, revision);
+    await room;
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#cancelTimer?.();
-    for (const { watch } of this.#open.values()) void watch[Symbol.asyncDispose]();
     this.#open.clear();
+    this.#idle.abort(null);
   }
 }
 
-const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
-
-function eventOf({ type, keyBytes, revision, entry, previous }: Change, withPrevious: boolean): wire.Event {
-  const deleted = {
-    key: keyBytes,
-    value: new Uint8Array(0),
-    createRevision: 0,
-    modRevision: revision,
-    version: 0,
-    lease: 0,
-  };
-  return {
-    type: type === "put" ? 0 : 1,
-    kv: entry ? kvOf(entry) : deleted,
-    prevKv: withPrevious && previous ? kvOf(previous) : undefined,
-  };
+/** Ends the stream when the store has stopped, so that the client continues its watches at another member. */
+function checkRunning(changes: { check(): void }): void {
+  try {
+    changes.check();
+  } catch {
+    throw errors.stopped();
+  }
 }
