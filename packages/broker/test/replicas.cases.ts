@@ -4,12 +4,13 @@ import test from "ava";
 import type { Value } from "../src/amqp/table.ts";
 import { type Operation, rulesEntry } from "../src/core/entries.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
+import { applyPolicies } from "../src/core/queue-policies.ts";
 import { latestRules } from "../src/core/rules.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";
 import { declare, empty, memoryOverflow, operation, RecordedOutput, subscribe } from "./harness.ts";
 
-const queues = ["p", "q", "r"] as const;
+const queues = ["p", "q", "r", "s"] as const;
 const pick = <Item>(random: Random, items: readonly Item[]): Item =>
   items[random.between(0, items.length - 1)]!;
 
@@ -34,11 +35,42 @@ function draw(random: Random, machine: MemoryMachine, node: string, published: (
       priority: random.between(0, 2),
       deliveryMode: 2,
       expiration: `${random.between(0, 2_000)}`,
-      headers: new Map([["x-delay", random.between(-500, 1_500)]]),
+      messageId: `${random.between(0, 9)}`,
+      headers: new Map<string, Value>([
+        ["x-delay", random.between(-500, 1_500)],
+        ["x-stream-filter-value", pick(random, ["red", "blue"])],
+        ["BCC", flag ? [pick(random, queues), "a"] : []],
+      ]),
     },
   };
   const binding = { queue, exchange: "x", key: pick(random, ["a.*", "#", "a"]), nowait: true };
+  const { exchanges, queues: declared } = connection.vhost;
+  const reading = new Map<string, Value>([
+    [
+      "x-stream-offset",
+      pick<Value>(random, ["first", "last", "next", "1s", random.between(0, 60), new Date(5_000)]),
+    ],
+    ...(flag ? [["x-stream-filter", "red"] as const] : []),
+  ]);
   const choices: (() => Operation)[] = [
+    () => {
+      const hash = { type: "x-consistent-hash", arguments: new Map([["hash-property", "message_id"]]) };
+      if (!exchanges.has("hash"))
+        return operation(at, "exchange.declare", { ...declare, ...hash, exchange: "hash", internal: false });
+      const weighted = { ...binding, exchange: "hash", key: `${random.between(1, 2)}`, arguments: empty };
+      return operation(at, flag ? "queue.unbind" : "queue.bind", weighted);
+    },
+    () => {
+      if (!declared.has("s"))
+        return operation(at, "queue.declare", {
+          ...declare,
+          queue: "s",
+          arguments: queueArguments.get("s")!,
+        });
+      if (channel.prefetch === 0 || channel.prefetchOfAll > 0)
+        return operation(at, "basic.qos", { size: 0, count: 2, global: false });
+      return operation(at, "basic.consume", { ...subscribe, queue: "s", tag: "", arguments: reading });
+    },
     () => operation(at, "exchange.declare", { ...declare, exchange: "x", type: "topic", internal: false }),
     () => {
       const delayed = { type: "x-delayed-message", arguments: new Map([["x-delayed-type", "direct"]]) };
@@ -55,12 +87,12 @@ function draw(random: Random, machine: MemoryMachine, node: string, published: (
     () => operation(at, "basic.qos", { size: 0, count: random.between(0, 3), global: flag }),
     () => operation(at, "basic.consume", { ...subscribe, queue, tag: "", noAck: random.float() < 0.1 }),
     () => operation(at, "basic.cancel", { tag: [...channel.consumers.keys()][0] ?? "", nowait: false }),
-    () => operation(at, "basic.get", { queue, noAck: flag }),
+    () => operation(at, "basic.get", { queue: queue === "s" ? "r" : queue, noAck: flag }),
   ];
   const usual: (() => Operation)[] = [
     () => {
       const publish = {
-        exchange: pick(random, ["", "x", ...(connection.vhost.exchanges.has("later") ? ["later"] : [])]),
+        exchange: pick(random, ["", "x", ...["later", "hash"].filter((name) => exchanges.has(name))]),
         key,
         mandatory: flag,
         immediate: false,
@@ -96,7 +128,31 @@ const queueArguments = new Map<string, ReadonlyMap<string, Value>>([
     ]),
   ],
   ["r", new Map([["x-single-active-consumer", true]])],
+  [
+    "s",
+    new Map<string, Value>([
+      ["x-queue-type", "stream"],
+      ["x-max-age", "2s"],
+      ["x-max-length-bytes", 90],
+    ]),
+  ],
 ]);
+
+/** Policies, and the entries before which they are set. The second one replaces the first one. */
+const policies = new Map([
+  [140, { name: "a", pattern: "^[qr]$", definition: { "max-length": 4, "dead-letter-exchange": "hash" } }],
+  [230, { name: "a", pattern: "^r$", definition: { "message-ttl": 100, expires: 900 } }],
+  [180, { name: "b", pattern: "^s$", definition: { "max-age": "1s" } }],
+  [190, { name: "c", pattern: "^x$", definition: { "alternate-exchange": "hash" } }],
+]);
+
+/** Also records the properties of deliveries. */
+class RecordedProperties extends RecordedOutput {
+  override send(...[connection, channel, name, args, content]: Parameters<RecordedOutput["send"]>): void {
+    super.send(connection, channel, name, args, content);
+    if (content !== undefined) this.lines.push(Buffer.from(content.properties).toString("latin1"));
+  }
+}
 
 /** A machine that starts from its last checkpoint on a disk. */
 async function started(disk: Disk, heard: RecordedOutput): Promise<DiskMachine> {
@@ -107,16 +163,21 @@ async function started(disk: Disk, heard: RecordedOutput): Promise<DiskMachine> 
 
 test("members that were restored from a snapshot or restarted send clients the same as the others", async (t) => {
   let delivered = 0;
+  let streamed = 0;
   for (let seed = 1; seed <= 5; seed++) {
     const random = seededRandom(seed);
-    const [first, second, third] = [new RecordedOutput(), new RecordedOutput(), new RecordedOutput()];
+    const [first, second, third] = [
+      new RecordedProperties(),
+      new RecordedProperties(),
+      new RecordedProperties(),
+    ];
     const disk = memoryDisk();
     let again = await started(disk, third);
     const member = new MemoryMachine(memoryOverflow, first);
     let restored = new MemoryMachine(memoryOverflow, second);
     let bodies = 0;
     const numbers = new Map<string, number>();
-    for (let index = 1, time = 0; index <= 300; index++) {
+    for (let index = 1, time = 0; index <= 400; index++) {
       time += random.between(0, 40);
       const node = pick(random, ["a", "b"]);
       const life = index > 200 ? 2 : 1;
@@ -128,6 +189,18 @@ test("members that were restored from a snapshot or restarted send clients the s
       const entry = { node, life, number, wall: time, operations };
       for (const machine of [member, restored, again]) {
         if (index === 120) machine.apply(rulesEntry(latestRules), { index, time });
+        const policy = policies.get(index);
+        if (policy !== undefined) {
+          const { state } = machine;
+          state.access.policies.put({
+            ...policy,
+            vhost: "/",
+            applyTo: "all",
+            priority: 0,
+            isOperator: false,
+          });
+          applyPolicies(state, state.vhost("/"));
+        }
         machine.apply(entry, { index, time });
       }
       if (index % 50 !== 0) continue;
@@ -147,7 +220,8 @@ test("members that were restored from a snapshot or restarted send clients the s
     t.deepEqual(second.lines, first.lines, `seed ${seed}`);
     t.deepEqual(third.lines, first.lines, `seed ${seed}`);
     t.deepEqual([restored.digest(), again.digest()], [member.digest(), member.digest()]);
+    streamed += first.lines.filter((line) => line.includes("x-stream-offset")).length;
     delivered += first.lines.filter((line) => line.includes("basic.deliver")).length;
   }
-  t.true(delivered > 500, `${delivered}`);
+  t.true(delivered > 500 && streamed > 100, `${delivered}, ${streamed}`);
 });

@@ -24,9 +24,11 @@ const types = {
 
 export type Properties = { [Name in keyof typeof types]?: Types[(typeof types)[Name]] };
 
-const order = Object.entries(types) as [keyof Properties, "S" | "T" | "o" | "L"][];
+type Field = readonly [name: keyof Properties, type: "S" | "T" | "o" | "L"];
 
-const firstFlag = 0x8000;
+export const propertyOrder: readonly Field[] = Object.entries(types) as unknown as Field[];
+
+export const firstFlag = 0x8000;
 const read = { S: "shortString", o: "u8", L: "u64" } as const;
 
 /** Reads the properties from a content header frame, after the body size. Throws `MalformedError`. */
@@ -37,7 +39,7 @@ export function readProperties(bytes: Uint8Array): Properties {
   const properties: Record<string, unknown> = {};
   for (let i = 0, left = flags; left !== 0; i++, left = (left << 1) & 0xffff) {
     if ((left & firstFlag) === 0) continue;
-    const [name, letter] = order[i]!;
+    const [name, letter] = propertyOrder[i]!;
     properties[name] = letter === "T" ? readTable(reader) : reader[read[letter]]();
   }
   return properties as Properties;
@@ -46,9 +48,10 @@ export function readProperties(bytes: Uint8Array): Properties {
 export function writeProperties(properties: Properties): Uint8Array {
   const writer = new Writer(64);
   let flags = 0;
-  for (const [i, [name]] of order.entries()) if (properties[name] !== undefined) flags |= firstFlag >> i;
+  for (const [i, [name]] of propertyOrder.entries())
+    if (properties[name] !== undefined) flags |= firstFlag >> i;
   writer.u16(flags);
-  for (const [name, letter] of order) {
+  for (const [name, letter] of propertyOrder) {
     const value = properties[name];
     if (value === undefined) continue;
     if (letter === "T") writeTable(writer, value as Table);

@@ -62,7 +62,7 @@ function readItems(reader: Reader, read: () => void): void {
   if (reader.at !== end) throw new MalformedError("a value exceeds the length of its table");
 }
 
-function readValue(reader: Reader, depth: number): Value {
+export function readValue(reader: Reader, depth: number): Value {
   if (depth > depthMax) throw new MalformedError(`tables are nested more than ${depthMax} deep`);
   const from = reader.at;
   const letter = String.fromCharCode(reader.u8());
@@ -131,7 +131,7 @@ export function writeTable(writer: Writer, table: Table): void {
 }
 
 /** Writes 8-bit and 16-bit integers as 32-bit integers, because clients disagree on how to read the shorter types. */
-function writeValue(writer: Writer, value: Value): void {
+export function writeValue(writer: Writer, value: Value): void {
   const letter = (text: string): void => writer.u8(text.charCodeAt(0));
   if (value === null) letter("V");
   else if (typeof value === "boolean") {

@@ -7,6 +7,7 @@ import type { Channel, Consumer, Queue } from "./model.ts";
 import { replyAddressOf, replyTo } from "./publishing.ts";
 import { chooseActive } from "./removing.ts";
 import { named, type State } from "./state.ts";
+import { openCursor } from "./streams.ts";
 
 /** `basic.qos`: sets the prefetch count of new consumers, or of the whole channel. */
 export function setPrefetch(
@@ -15,11 +16,10 @@ export function setPrefetch(
   { size, count, global }: Arguments<"basic.qos">,
 ): void {
   if (size !== 0) throw new AmqpError(540, `prefetch_size!=0 (${size})`);
-  if (!global) {
-    channel.prefetch = count;
-    return;
-  }
-  channel.prefetchOfAll = count;
+  if (!global) channel.prefetch = count;
+  // As in RabbitMQ, a prefetch count for each consumer lifts the one of the channel.
+  if (!global && (state.rules < 3 || channel.prefetchOfAll === 0)) return;
+  channel.prefetchOfAll = global ? count : 0;
   for (const consumer of channel.consumers.values()) markReady(state, consumer);
 }
 
@@ -31,12 +31,13 @@ export function consume(state: State, channel: Channel, args: Arguments<"basic.c
   const isReply = args.queue === replyTo;
   const queue = isReply ? undefined : queueOf(channel, args.queue);
   if (queue === undefined && !noAck) throw new AmqpError(406, "reply consumer cannot acknowledge");
-  if (queue !== undefined) checkExclusive(queue, exclusive);
+  const reading = queue?.isStream && { cursor: openCursor(state, channel, queue, args) };
+  if (queue !== undefined && !queue.isStream) checkExclusive(queue, exclusive);
   const given = table.get("x-priority") ?? 0;
   const priority = typeof given === "bigint" ? shortened(given) : given;
   if (typeof priority !== "number") throw new AmqpError(406, "x-priority must be a whole number");
   const settings = { noAck, exclusive, priority, prefetch: channel.prefetch };
-  const consumer: Consumer = { ...settings, tag, channel, queue, delivered: 0, isReady: false };
+  const consumer: Consumer = { ...settings, ...reading, tag, channel, queue, delivered: 0, isReady: false };
   channel.consumers.set(tag, consumer);
   if (queue === undefined) state.replyConsumers.set(replyAddressOf(channel), consumer);
   else queue.consumers.add(consumer);
@@ -64,6 +65,11 @@ function checkExclusive(queue: Queue, exclusive: boolean): void {
 export function get(state: State, channel: Channel, { queue: name, noAck }: Arguments<"basic.get">): void {
   const { connection, number } = channel;
   const queue = queueOf(channel, name);
+  if (queue.isStream)
+    throw new AmqpError(
+      540,
+      `basic.get not supported by stream queues ${named("queue", queue.name, queue.vhost)}`,
+    );
   queue.usedAt = state.time;
   state.changedQueues.add(queue);
   expire(state, queue, state.time);

@@ -1,6 +1,6 @@
-import { readProperties, writeProperties } from "../amqp/properties.ts";
-import type { Table, Value } from "../amqp/table.ts";
+import { readProperties } from "../amqp/properties.ts";
 import { deadLetter } from "./dead-letters.ts";
+import { edited } from "./editing.ts";
 import type { Operation } from "./entries.ts";
 import type { Queue } from "./model.ts";
 import type { Publish } from "./routing.ts";
@@ -25,18 +25,17 @@ export function convertedFor(
   const { contentType, deadLetterExchange } = queue.settings;
   const version = versions.find((version) => version.contentType === contentType);
   if (version === undefined) return message;
-  const { contentEncoding: _, ...known } = readProperties(message.properties);
-  const noted = (name: string, value: Value): Table => new Map([...(known.headers ?? []), [name, value]]);
+  const known = readProperties(message.properties);
   if (version.body !== undefined) {
-    const headers = noted("x-original-content-type", known.contentType ?? "");
-    const properties = writeProperties({ ...known, contentType: version.contentType, headers });
+    const properties = edited(state.rules, message.properties, {
+      contentType: version.contentType,
+      contentEncoding: undefined,
+      headers: [["x-original-content-type", known.contentType ?? ""]],
+    });
     return { ...message, properties, body: version.body };
   }
   if (deadLetterExchange === undefined) return "refused";
-  const properties = writeProperties({
-    ...readProperties(message.properties),
-    headers: noted("x-problem", version.problem),
-  });
+  const properties = edited(state.rules, message.properties, { headers: [["x-problem", version.problem]] });
   deadLetter(state, queue, { ...message, properties, priority: known.priority ?? 0 }, "format");
   return "dead";
 }

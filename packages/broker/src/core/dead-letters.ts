@@ -1,6 +1,7 @@
-import { type Properties, readProperties, writeProperties } from "../amqp/properties.ts";
+import { type Properties, readProperties } from "../amqp/properties.ts";
 import { shortened, type Table, type Value } from "../amqp/table.ts";
 import { delay, delayedBytesMax } from "./delaying.ts";
+import { edited } from "./editing.ts";
 import type { Exchange } from "./exchange.ts";
 import type { Message } from "./message.ts";
 import type { Queue } from "./model.ts";
@@ -22,7 +23,7 @@ export function deadLetter(state: State, queue: Queue, message: DeadLetter, reas
   const exchange = queue.vhost.exchanges.get(deadLetterExchange);
   if (exchange === undefined) return;
   const known = readProperties(message.properties);
-  const { expiration: _, headers = nothing, ...others } = known;
+  const { headers = nothing } = known;
   const deaths = deathsOf(headers);
   const deathsNow = withDeath(state, deaths, queue, message, reason, known);
   const death = { exchange: message.exchange, queue: queue.name, reason };
@@ -30,16 +31,19 @@ export function deadLetter(state: State, queue: Queue, message: DeadLetter, reas
     Object.entries(death).map(([name, value]) => [`x-${which}-death-${name}`, value]);
   const first = deaths.length === 0 ? headersOf("first") : [];
   const last = state.rules === 0 ? [] : headersOf("last");
-  const properties = writeProperties({
-    ...others,
-    headers: new Map([...headers, ...first, ...last, ["x-death", deathsNow]]),
+  // The queue's own routing key replaces all keys of the message.
+  const keepsKeys = deadLetterKey === undefined;
+  const properties = edited(state.rules, message.properties, {
+    expiration: undefined,
+    headers: [...first, ...last, ["x-death", deathsNow]],
   });
   const key = deadLetterKey ?? message.key;
-  const keys = deadLetterKey === undefined ? [key, ...carbonCopies(headers)] : [key];
-  const letter = { exchange: deadLetterExchange, key, properties, body: message.body };
+  const blindKeys = keepsKeys ? message.blindKeys : undefined;
+  const keys = keepsKeys ? [key, ...carbonCopies(headers), ...(blindKeys ?? [])] : [key];
+  const letter = { exchange: deadLetterExchange, key, properties, body: message.body, blindKeys };
   // A dead letter cannot be refused. If there is no room to delay it, it is routed at once.
   const delaying: Exchange[] | undefined = state.delayed.bytes < delayedBytesMax ? [] : undefined;
-  const targets = route(queue.vhost, exchange, keys, () => headers, delaying);
+  const targets = route(queue.vhost, exchange, keys, () => headers, delaying, properties);
   for (const delayed of delaying ?? []) delay(state, queue.vhost, delayed, letter, keys);
   for (const target of targets) {
     // Drops the message if it would otherwise circulate between queues forever.

@@ -1,8 +1,18 @@
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments } from "../amqp/methods.ts";
-import { delayedType, Exchange, type ExchangeType, exchangeTypes } from "./exchange.ts";
+import {
+  delayedType,
+  Exchange,
+  type ExchangeType,
+  exchangeTypes,
+  hashType,
+  laterExchangeTypes,
+} from "./exchange.ts";
+import { checkHashArguments, checkWeight } from "./hash-ring.ts";
 import { isSameTable } from "./headers.ts";
 import { type Channel, type Connection, Queue } from "./model.ts";
+import { replyConsumerAt, replyTo } from "./publishing.ts";
+import { applyExchangePolicy, applyQueuePolicy } from "./queue-policies.ts";
 import { queueSettings } from "./queue-settings.ts";
 import { deleteExchange, deleteQueue, unbind } from "./removing.ts";
 import { exchangeOf, named, type State } from "./state.ts";
@@ -25,30 +35,34 @@ function checkEquivalent(what: string, properties: readonly (readonly [string, u
 // --- Exchanges -----------------------------------------------------------------------------------------------------------
 
 export function declareExchange(
-  { rules }: State,
+  state: State,
   { connection: { vhost, node } }: Channel,
   args: Arguments<"exchange.declare">,
 ): void {
+  const { rules } = state;
   const { exchange: name, passive, type, durable, autoDelete, internal } = args;
   if (passive) return void exchangeOf(vhost, name);
   refuseDefault(name);
   const what = named("exchange", name, vhost);
   const isDelayed = type === delayedType && rules >= 2;
   const routing = isDelayed ? args.arguments.get("x-delayed-type") : type;
-  if (!exchangeTypes.some((known) => known === routing))
+  const types = rules >= 3 ? [...exchangeTypes, ...laterExchangeTypes] : exchangeTypes;
+  if (!types.some((known) => known === routing))
     throw new AmqpError(
       406,
       isDelayed
-        ? `invalid arg 'x-delayed-type' for ${what}: it must be one of ${exchangeTypes.join(", ")}`
+        ? `invalid arg 'x-delayed-type' for ${what}: it must be one of ${types.join(", ")}`
         : `invalid exchange type '${type}'`,
     );
+  if (routing === hashType) checkHashArguments(args.arguments);
   const known = vhost.exchanges.get(name);
   const settings = { type: type as ExchangeType, durable, autoDelete, internal, arguments: args.arguments };
   if (known === undefined) {
     if (name.startsWith(reserved))
       throw new AmqpError(403, `exchange name '${name}' contains reserved prefix 'amq.*'`);
-    vhost.exchanges.set(name, new Exchange(name, settings, node.id));
-    return;
+    const exchange = new Exchange(name, settings, node.id);
+    vhost.exchanges.set(name, exchange);
+    return applyExchangePolicy(state, vhost, exchange);
   }
   const current = known.settings;
   checkEquivalent(what, [
@@ -56,7 +70,7 @@ export function declareExchange(
     ["durable", durable, current.durable],
     ["auto_delete", autoDelete, current.autoDelete],
     ["internal", internal, current.internal],
-    ["alternate-exchange", args.arguments.get("alternate-exchange"), known.alternate],
+    ["alternate-exchange", args.arguments.get("alternate-exchange"), known.declaredAlternate],
   ]);
   if (isDelayed)
     checkEquivalent(what, [["x-delayed-type", routing, current.arguments.get("x-delayed-type")]]);
@@ -84,6 +98,7 @@ function bind(
   key: string,
   args: Arguments<"queue.bind">["arguments"],
 ): void {
+  if (source.routing === hashType) checkWeight(key);
   if (source.find(target, key, args) !== undefined) return;
   const binding = { source, target, key, arguments: args };
   source.add(binding);
@@ -156,17 +171,51 @@ export function queueOf({ connection, lastQueue }: Channel, name: string): Queue
   return queue;
 }
 
-export function declareQueue(state: State, channel: Channel, args: Arguments<"queue.declare">): Queue {
+/** What `queue.declare-ok` reports. */
+type Declared = Pick<Queue, "name" | "size"> & { readonly consumers: { readonly size: number } };
+
+export function declareQueue(state: State, channel: Channel, args: Arguments<"queue.declare">): Declared {
   const { connection } = channel;
+  if (state.rules >= 3 && args.queue.startsWith(replyTo))
+    return declareReplyAddress(state, connection, args.queue);
   const name = args.queue === "" && !args.passive ? generatedName(connection) : args.queue;
   const known = connection.vhost.queues.get(name);
   const queue =
-    args.passive || known !== undefined ? queueOf(channel, name) : newQueue(state, connection, name, args);
-  if (!args.passive && known !== undefined) checkEquivalentQueue(queue, args);
+    args.passive || known !== undefined
+      ? queueOf(channel, name)
+      : newQueue(state, connection, name, withDefaultType(state, connection, args));
+  if (!args.passive && known !== undefined)
+    checkEquivalentQueue(state, queue, withDefaultType(state, connection, args, queue));
   channel.lastQueue = queue.name;
   queue.usedAt = state.time;
   state.changedQueues.add(queue);
   return queue;
+}
+
+/** Clients declare these names to ask whether direct reply-to is supported, and whether a caller still waits. */
+function declareReplyAddress(state: State, { vhost }: Connection, name: string): Declared {
+  if (name !== replyTo && replyConsumerAt(state, vhost, name) === undefined)
+    throw new AmqpError(404, `no ${named("queue", name, vhost)}`);
+  return { name, size: 0, consumers: { size: 1 } };
+}
+
+/** Adds the vhost's default queue type to a declaration without a type. An existing classic queue stays valid. */
+function withDefaultType(
+  { access }: State,
+  { vhost }: Connection,
+  args: Arguments<"queue.declare">,
+  known?: Queue,
+): Arguments<"queue.declare"> {
+  const type = access.vhosts.get(vhost.name)?.defaultQueueType;
+  const isReplicable = args.durable && !args.exclusive && !args.autoDelete && args.queue !== "";
+  if (
+    type === undefined ||
+    !isReplicable ||
+    args.arguments.has("x-queue-type") ||
+    known?.declared.type === "classic"
+  )
+    return args;
+  return { ...args, arguments: new Map([...args.arguments, ["x-queue-type", type]]) };
 }
 
 function generatedName(connection: Connection): string {
@@ -184,8 +233,9 @@ function newQueue(
   if (name.startsWith(reserved) && args.queue !== "")
     throw new AmqpError(403, `queue name '${name}' contains reserved prefix 'amq.*'`);
   const what = named("queue", name, vhost);
-  const settings = queueSettings(what, table);
-  if (settings.type === "quorum")
+  const settings = queueSettings(what, table, state.rules);
+  if (settings.type === "stream" && args.queue === "") throw new AmqpError(406, "a stream must have a name");
+  if (settings.type !== "classic")
     for (const [isSo, property] of [
       [!durable, "non-durable"],
       [exclusive, "exclusive-owner"],
@@ -196,23 +246,25 @@ function newQueue(
   const owner = exclusive ? connection : undefined;
   const queue = new Queue(vhost, name, { flags, settings, owner, node: node.id }, state.overflow);
   vhost.queues.set(name, queue);
+  applyQueuePolicy(state, queue);
   if (settings.contentType !== undefined) state.queuesWithFormat.add(queue);
   owner?.queues.add(queue);
   return queue;
 }
 
-function checkEquivalentQueue(queue: Queue, args: Arguments<"queue.declare">): void {
+function checkEquivalentQueue({ rules }: State, queue: Queue, args: Arguments<"queue.declare">): void {
   const { flags, vhost, name, owner } = queue;
   const what = named("queue", name, vhost);
   checkEquivalent(what, [
-    ["durable", args.durable, flags.durable],
+    // An exclusive queue ends with its connection, whether or not it is durable.
+    ["durable", rules >= 3 && args.exclusive ? flags.durable : args.durable, flags.durable],
     ["exclusive", args.exclusive, owner !== undefined],
     ["auto_delete", args.autoDelete, flags.autoDelete],
   ]);
   if (isSameTable(args.arguments, flags.arguments)) return;
-  const settings = queueSettings(what, args.arguments);
+  const settings = queueSettings(what, args.arguments, rules);
   for (const [argument, field] of argumentNames)
-    checkEquivalent(what, [[argument, settings[field], queue.settings[field]]]);
+    checkEquivalent(what, [[argument, settings[field], queue.declared[field]]]);
 }
 
 const argumentNames = [
@@ -221,12 +273,25 @@ const argumentNames = [
   ["x-expires", "expiresMs"],
   ["x-max-length", "lengthMax"],
   ["x-max-length-bytes", "bytesMax"],
+  ["x-max-age", "ageMsMax"],
   ["x-overflow", "overflow"],
   ["x-dead-letter-exchange", "deadLetterExchange"],
   ["x-dead-letter-routing-key", "deadLetterKey"],
   ["x-max-priority", "priorityMax"],
   ["x-single-active-consumer", "singleActive"],
 ] as const;
+
+/** Returns the number of deleted messages. */
+export function purgeQueue(state: State, channel: Channel, name: string): number {
+  const queue = queueOf(channel, name);
+  if (queue.isStream)
+    throw new AmqpError(
+      540,
+      `queue.purge not supported by stream queues ${named("queue", queue.name, queue.vhost)}`,
+    );
+  state.changedQueues.add(queue);
+  return queue.clear();
+}
 
 export function dropQueue(
   state: State,
@@ -237,6 +302,8 @@ export function dropQueue(
   if (name !== "" && !vhost.queues.has(name)) return 0;
   const queue = queueOf(channel, name);
   const what = named("queue", queue.name, vhost);
+  // As in RabbitMQ, a stream ignores both conditions.
+  if (queue.isStream) return deleteQueue(state, queue);
   if (ifUnused && queue.consumers.size > 0) throw new AmqpError(406, `${what} in use`);
   if (ifEmpty && queue.size > 0) throw new AmqpError(406, `${what} is not empty`);
   return deleteQueue(state, queue);

@@ -1,5 +1,6 @@
 import { AmqpError } from "../amqp/codes.ts";
-import { readProperties, writeProperties } from "../amqp/properties.ts";
+import { readProperties } from "../amqp/properties.ts";
+import { edited } from "./editing.ts";
 import type { Exchange } from "./exchange.ts";
 import { delayOf } from "./headers.ts";
 import type { Vhost } from "./model.ts";
@@ -29,10 +30,10 @@ export function delay(
   const known = readProperties(message.properties);
   const delayMs = delayOf(known.headers!);
   // As in RabbitMQ, the header becomes negative. So the message is not delayed again, for instance as a dead letter.
-  const headers = new Map([...known.headers!, ["x-delay", -delayMs]]);
+  const properties = edited(state.rules, message.properties, { headers: [["x-delay", -delayMs]] });
   state.delayed.add({
     ...message,
-    properties: writeProperties({ ...known, headers }),
+    properties,
     position: (state.delayed.last?.position ?? 0) + 1,
     priority: known.priority ?? 0,
     expiresAt: state.time + state.wallOffset + delayMs,

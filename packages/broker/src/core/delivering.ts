@@ -1,9 +1,10 @@
-import { readProperties, writeProperties } from "../amqp/properties.ts";
 import { deadLetter } from "./dead-letters.ts";
+import { edited } from "./editing.ts";
 import type { Message } from "./message.ts";
 import { type Consumer, type Content, costOf, type Queue } from "./model.ts";
 import { countValue } from "./rules.ts";
 import type { State } from "./state.ts";
+import { maintainStream, readNext } from "./streams.ts";
 
 /** Deliveries to a connection pause while at least this many bytes are unsent. */
 const unsentMax = 8_388_608;
@@ -19,6 +20,8 @@ function canReceive({ channel, noAck, prefetch, delivered }: Consumer): boolean 
 export function markReady(state: State, consumer: Consumer): void {
   const { queue, isReady } = consumer;
   if (isReady || queue === undefined || !queue.consumers.has(consumer) || !canReceive(consumer)) return;
+  // Consumers of a stream do not take turns.
+  if (queue.isStream) return void state.changedQueues.add(queue);
   if (queue.settings.singleActive && queue.active !== consumer) return;
   consumer.isReady = true;
   queue.readyConsumers.insert(consumer, (other, { priority }) => other.priority < priority);
@@ -32,7 +35,8 @@ export function processChanges(state: State): void {
     state.changedQueues.delete(queue);
     if (queue.isDeleted) continue;
     expire(state, queue, state.time - 1);
-    deliverAll(state, queue);
+    if (queue.isStream) deliverStream(state, queue);
+    else deliverAll(state, queue);
     // Expires messages again after the deliveries, because a message with a TTL of 0 is delivered at once or not at all.
     expire(state, queue, state.time);
     dropExcess(state, queue);
@@ -42,6 +46,7 @@ export function processChanges(state: State): void {
 
 /** Dead-letters expired messages. Without a dead-letter exchange, messages stay until they reach the head, as in RabbitMQ. */
 export function expire(state: State, queue: Queue, by: number): void {
+  if (queue.isStream) return maintainStream(state, queue);
   for (let next = state.nextToExpire(queue); next && next.expiresAt <= by; next = state.nextToExpire(queue))
     deadLetter(state, queue, queue.remove(next), "expired");
 }
@@ -49,7 +54,7 @@ export function expire(state: State, queue: Queue, by: number): void {
 function dropExcess(state: State, queue: Queue): void {
   const { lengthMax, bytesMax, overflow } = queue.settings;
   // With `reject-publish`, requeued messages may exceed the limit.
-  if (overflow !== "drop-head") return;
+  if (overflow !== "drop-head" || queue.isStream) return;
   while (queue.size > 0 && (queue.size > lengthMax || queue.bytes > bytesMax))
     deadLetter(state, queue, queue.dropOne(), "maxlen");
 }
@@ -63,6 +68,15 @@ function deliverAll(state: State, queue: Queue): void {
     deliver(state, queue, consumer, queue.shift());
     markReady(state, consumer);
   }
+}
+
+function deliverStream(state: State, queue: Queue): void {
+  for (const consumer of queue.consumers)
+    while (canReceive(consumer)) {
+      const message = readNext(state, queue, consumer);
+      if (message === undefined) break;
+      deliver(state, queue, consumer, message);
+    }
 }
 
 function deliver(state: State, queue: Queue, consumer: Consumer, message: Message): void {
@@ -82,10 +96,12 @@ function deliver(state: State, queue: Queue, consumer: Consumer, message: Messag
   state.output.send(channel.connection, channel.number, "basic.deliver", about, content);
 }
 
-/** The message as consumers receive it. Quorum queues add the header `x-delivery-count`. */
+/** The message as consumers receive it. Quorum queues add the header `x-delivery-count`, and streams `x-stream-offset`. */
 export function contentOf({ rules }: State, queue: Queue, message: Message): Content {
-  if (message.returns === 0 || queue.settings.type !== "quorum") return message;
-  const { headers, ...others } = readProperties(message.properties);
-  const counted = new Map([...(headers ?? []), ["x-delivery-count", countValue(rules, message.returns)]]);
-  return { properties: writeProperties({ ...others, headers: counted }), body: message.body };
+  const { isStream, settings } = queue;
+  if (!isStream && (message.returns === 0 || settings.type !== "quorum")) return message;
+  const header = isStream
+    ? (["x-stream-offset", BigInt(message.position - 1)] as const)
+    : (["x-delivery-count", countValue(rules, message.returns)] as const);
+  return { properties: edited(rules, message.properties, { headers: [header] }), body: message.body };
 }

@@ -11,6 +11,10 @@ export class Fifo<Item> {
     return this.#items[this.#at];
   }
 
+  at(index: number): Item | undefined {
+    return this.#items[this.#at + index];
+  }
+
   push(item: Item): void {
     this.#items.push(item);
   }

@@ -22,10 +22,12 @@ export class Lane {
   /** Requeued messages, which are delivered first. */
   readonly #requeued: Fifo<Message> = new Fifo();
   readonly #front: Fifo<Message> = new Fifo();
-  readonly #packed: Fifo<PackedSegment> = new Fifo();
+  readonly #packed: Fifo<PackedSegment & { readonly start: number }> = new Fifo();
   #back: Message[] = [];
   #backBytes = 0;
   #packedCount = 0;
+  /** The number of messages that were ever packed. A segment's `start` is this number before it was added. */
+  #packedEver = 0;
   /** Messages that expire before a message ahead of them. They stay in memory, because segments cannot be changed. */
   readonly early: TimedMessages = new TimedMessages();
   /** The latest expiry in front, segments and tail since they were last empty. */
@@ -114,6 +116,22 @@ export class Lane {
     return this.#front;
   }
 
+  /** The message at an index, with the rest of its segment if it is packed. Only for lanes without requeued and early messages. */
+  from(index: number): readonly Message[] {
+    const behindFront = index - this.#front.size;
+    if (behindFront < 0) return [this.#front.at(index)!];
+    if (behindFront >= this.#packedCount) return [this.#back[behindFront - this.#packedCount]!];
+    const wanted = this.#packed.first!.start + behindFront;
+    let [low, high] = [0, this.#packed.size - 1];
+    while (low < high) {
+      const middle = (low + high + 1) >>> 1;
+      if (this.#packed.at(middle)!.start > wanted) high = middle - 1;
+      else low = middle;
+    }
+    const { segment, start } = this.#packed.at(low)!;
+    return unpackMessages(this.#overflow.read(segment)).slice(wanted - start);
+  }
+
   /** All messages in order. The messages stay in the queue. */
   *messages(): Iterable<Message> {
     const early = this.early.toArray();
@@ -157,7 +175,8 @@ export class Lane {
   }
 
   #add(packed: PackedSegment): void {
-    this.#packed.push(packed);
+    this.#packed.push({ ...packed, start: this.#packedEver });
+    this.#packedEver += packed.count;
     this.#packedCount += packed.count;
   }
 }

@@ -17,6 +17,10 @@ export interface Message {
   readonly returns: number;
   /** How many deliveries without an acknowledgement count towards the delivery limit. */
   readonly failures: number;
+  /** The routing keys of the header BCC. Consumers do not see them, but a dead letter follows them. */
+  readonly blindKeys?: readonly string[] | undefined;
+  /** When the message was appended to its stream: in log time, and in milliseconds since 1970. */
+  readonly appended?: { readonly time: number; readonly wall: number } | undefined;
 }
 
 /** A message that waits in a delayed exchange. `expiresAt` is the time when it is due: log time plus `State.wallOffset`. */
@@ -34,6 +38,10 @@ export function sizeOf({ body, properties }: Message): number {
 
 const never = 0;
 
+/** Bits above the number of failures, which announce further fields. Since version 3 of the rules. */
+const hasBlindKeys = 0x8000_0000;
+const hasAppended = 0x4000_0000;
+
 /** Encodes messages for snapshots and segments. */
 export function packMessages(messages: Iterable<Message>): Uint8Array {
   const writer = new Writer(65_536);
@@ -46,7 +54,18 @@ export function packMessages(messages: Iterable<Message>): Uint8Array {
     writer.u8(message.priority);
     writer.u64(message.expiresAt === Number.POSITIVE_INFINITY ? never : message.expiresAt + 1);
     writer.u32(message.returns);
-    writer.u32(message.failures);
+    const { failures, blindKeys, appended } = message;
+    writer.u32(
+      Math.min(failures, hasAppended - 1) + (blindKeys ? hasBlindKeys : 0) + (appended ? hasAppended : 0),
+    );
+    if (blindKeys !== undefined) {
+      writer.u32(blindKeys.length);
+      for (const key of blindKeys) writer.longString(key);
+    }
+    if (appended !== undefined) {
+      writer.u64(appended.time);
+      writer.u64(appended.wall);
+    }
   }
   return writer.finish();
 }
@@ -54,19 +73,30 @@ export function packMessages(messages: Iterable<Message>): Uint8Array {
 export function unpackMessages(bytes: Uint8Array): Message[] {
   const reader = new Reader(bytes);
   const messages: Message[] = [];
-  while (!reader.isAtEnd)
-    messages.push({
-      exchange: reader.shortString(),
-      key: reader.shortString(),
-      properties: reader.longString(),
-      body: reader.longString(),
-      position: reader.u64(),
-      priority: reader.u8(),
-      expiresAt: expiryOf(reader.u64()),
-      returns: reader.u32(),
-      failures: reader.u32(),
-    });
+  while (!reader.isAtEnd) messages.push(readMessage(reader));
   return messages;
+}
+
+function readMessage(reader: Reader): Message {
+  const message: { -readonly [Name in keyof Message]: Message[Name] } = {
+    exchange: reader.shortString(),
+    key: reader.shortString(),
+    properties: reader.longString(),
+    body: reader.longString(),
+    position: reader.u64(),
+    priority: reader.u8(),
+    expiresAt: expiryOf(reader.u64()),
+    returns: reader.u32(),
+    failures: 0,
+  };
+  const bits = reader.u32();
+  message.failures = bits & (hasAppended - 1);
+  if ((bits & hasBlindKeys) !== 0)
+    message.blindKeys = Array.from({ length: reader.u32() }, () =>
+      Buffer.from(reader.longString()).toString(),
+    );
+  if ((bits & hasAppended) !== 0) message.appended = { time: reader.u64(), wall: reader.u64() };
+  return message;
 }
 
 function expiryOf(written: number): number {

@@ -1,5 +1,6 @@
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import type { Table } from "../amqp/table.ts";
+import type { ClientDetails } from "./access/details.ts";
 import type { Binding, BindingTarget, Exchange } from "./exchange.ts";
 import { Fifo } from "./fifo.ts";
 import { Lane, type PackedSegment } from "./lane.ts";
@@ -40,6 +41,8 @@ export interface Connection {
   readonly name: string;
   /** Whether the client accepts `basic.cancel` when a queue that it consumes from is deleted. */
   readonly hearsCancel: boolean;
+  /** Since version 3 of the rules. */
+  readonly about?: ClientDetails;
   readonly channels: Map<number, Channel>;
   /** The client's exclusive queues, which are deleted with the connection. */
   readonly queues: Set<Queue>;
@@ -81,6 +84,20 @@ export interface Consumer {
   delivered: number;
   /** Whether the consumer is in its queue's list of ready consumers. */
   isReady: boolean;
+  /** Only for a consumer of a stream. */
+  readonly cursor?: StreamCursor;
+}
+
+/** Where a consumer reads a stream, and which messages it wants. */
+export interface StreamCursor {
+  /** The position of the next message. */
+  position: number;
+  /** The wanted values of the header `x-stream-filter-value`; null: all messages. */
+  readonly filter: readonly string[] | null;
+  /** Whether the filter lets messages without that header pass. */
+  readonly matchesUnfiltered: boolean;
+  /** The log time at which a paused search for the filter goes on; 0: not paused. */
+  resumesAt: number;
 }
 
 export interface UnackedMessage {
@@ -124,7 +141,10 @@ export class Queue implements BindingTarget {
   readonly vhost: Vhost;
   readonly name: string;
   readonly flags: QueueFlags;
-  readonly settings: QueueSettings;
+  /** The settings by the queue's arguments alone. */
+  readonly declared: QueueSettings;
+  /** The settings by the queue's arguments and policies. */
+  settings: QueueSettings;
   /** The connection that declared the queue as exclusive. */
   readonly owner: Connection | undefined;
   /** The node where the queue was declared. A transient queue is deleted when that node stops. */
@@ -143,7 +163,7 @@ export class Queue implements BindingTarget {
   lastPosition = 0;
   /** Whether the queue was deleted. Clients may still hold unacknowledged messages from the queue. */
   isDeleted = false;
-  /** The log time when the queue was last used, for `x-expires`. */
+  /** The log time when the queue was last used, for `x-expires`. In a stream: when retention was last applied. */
   usedAt = 0;
   /** The log time for which the queue's timer is set. */
   dueAt: number = Number.POSITIVE_INFINITY;
@@ -169,10 +189,15 @@ export class Queue implements BindingTarget {
     this.vhost = vhost;
     this.name = name;
     this.flags = about.flags;
+    this.declared = about.settings;
     this.settings = about.settings;
     this.owner = about.owner;
     this.node = about.node;
     this.lanes = Array.from({ length: about.settings.priorityMax + 1 }, () => new Lane(overflow));
+  }
+
+  get isStream(): boolean {
+    return this.declared.type === "stream";
   }
 
   laneOf(priority: number): Lane {

@@ -22,6 +22,7 @@ export function move(
   const [queue, target] = [queueOf(channel, name), queueOf(channel, to)];
   if (queue === target)
     throw new AmqpError(406, `the messages of '${name}' cannot be moved to the same queue`);
+  if (queue.isStream) throw new AmqpError(406, `the messages of the stream '${name}' cannot be moved`);
   let moved = 0;
   for (let next = queue.first; next !== undefined && moved < stepMax; next = queue.first) {
     const expiryMs = expiryOf(readProperties(next.properties));

@@ -12,7 +12,7 @@ import {
   declareQueue,
   dropExchange,
   dropQueue,
-  queueOf,
+  purgeQueue,
   unbindExchange,
   unbindQueue,
 } from "./declaring.ts";
@@ -173,11 +173,8 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
     case "queue.unbind":
       unbindQueue(channel, method.args);
       return answer("queue.unbind-ok", {});
-    case "queue.purge": {
-      const queue = queueOf(channel, method.args.queue);
-      state.changedQueues.add(queue);
-      return answer("queue.purge-ok", { messages: queue.clear() });
-    }
+    case "queue.purge":
+      return answer("queue.purge-ok", { messages: purgeQueue(state, channel, method.args.queue) });
     case "queue.move":
       return answer("queue.move-ok", { messages: move(state, channel, method.args) });
     case "queue.delete":

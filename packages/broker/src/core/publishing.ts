@@ -1,14 +1,15 @@
 import { AmqpError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
 import type { Arguments } from "../amqp/methods.ts";
-import { type Properties, readProperties, writeProperties } from "../amqp/properties.ts";
+import { type Properties, readProperties } from "../amqp/properties.ts";
 import type { Table } from "../amqp/table.ts";
 import { convertedFor } from "./conversion.ts";
 import { deadLetter } from "./dead-letters.ts";
 import { checkRoomToDelay, delay } from "./delaying.ts";
+import { edited } from "./editing.ts";
 import type { Operation } from "./entries.ts";
 import type { Exchange } from "./exchange.ts";
-import { type Channel, type Content, costOf, type Queue } from "./model.ts";
+import { type Channel, type Consumer, type Content, costOf, type Queue, type Vhost } from "./model.ts";
 import { enqueue, type Publish, route } from "./routing.ts";
 import { exchangeOf, named, type State } from "./state.ts";
 
@@ -45,22 +46,25 @@ export function publish(
   if (exchange.settings.internal)
     throw new AmqpError(403, `cannot publish to internal ${named("exchange", name, vhost)}`);
   const { properties: sent, known } = decodedProperties.get(content.properties);
-  if (known.userId !== undefined && known.userId !== user)
+  if (known.userId !== undefined && known.userId !== user && !state.access.mayImpersonate(user))
     throw new AmqpError(
       406,
       `user_id property set to '${known.userId}' but authenticated user was '${user}'`,
     );
   const expiryMs = expiryOf(known);
-  const properties = receivedProperties(channel, known) ?? sent;
+  const properties = receivedProperties(state, channel, sent, known);
   const body = copied(content.body);
   const number = channel.mode === "confirm" ? ++channel.published : 0;
-  const message: Publish = { exchange: name, key, properties, body };
+  const blindKeys = state.rules >= 3 ? copiesOf(known, "BCC") : undefined;
+  const message: Publish = { exchange: name, key, properties, body, blindKeys };
 
-  const listener = name === "" ? state.replyConsumers.get(key) : undefined;
+  const listener = name === "" ? replyConsumerAt(state, vhost, key) : undefined;
   const keys = listener === undefined ? keysOf(key, known) : [];
   const delaying: Exchange[] = [];
   const queues =
-    listener === undefined ? route(vhost, exchange, keys, () => known.headers ?? empty, delaying) : [];
+    listener === undefined
+      ? route(vhost, exchange, keys, () => known.headers ?? empty, delaying, properties)
+      : [];
   if (delaying.length > 0) checkRoomToDelay(state);
   for (const delayed of delaying) delay(state, vhost, delayed, message, keys);
   let isAccepted = true;
@@ -112,7 +116,8 @@ export function publishDelayed(state: State): void {
   if (exchange === undefined) return;
   const known = readProperties(message.properties);
   const about = { expiryMs: expiryOf(known), priority: message.priority };
-  for (const queue of route(vhost, exchange, keys, () => known.headers!)) offer(state, queue, message, about);
+  for (const queue of route(vhost, exchange, keys, () => known.headers!, undefined, message.properties))
+    offer(state, queue, message, about);
 }
 
 /** Throws `AmqpError`. */
@@ -123,32 +128,40 @@ export function expiryOf({ expiration }: Properties): number {
 }
 
 /** The routing key and the keys in the headers CC and BCC. */
-export function keysOf(key: string, { headers }: Properties): readonly string[] {
-  if (headers === undefined) return [key];
-  const keys = [key];
-  for (const name of ["CC", "BCC"]) {
-    const more = headers.get(name);
-    if (more === undefined) continue;
-    if (!(Array.isArray(more) && more.every((item) => typeof item === "string")))
-      throw new AmqpError(406, `the header ${name} must be an array of strings`);
-    keys.push(...(more as readonly string[]));
-  }
-  return keys;
+export function keysOf(key: string, known: Properties): readonly string[] {
+  if (known.headers === undefined) return [key];
+  return [key, ...(copiesOf(known, "CC") ?? []), ...(copiesOf(known, "BCC") ?? [])];
 }
 
-/** The properties as consumers receive them: without BCC, and with the real reply-to address. Undefined if nothing changes. */
-function receivedProperties(channel: Channel, known: Properties): Uint8Array | undefined {
+function copiesOf({ headers }: Properties, name: "CC" | "BCC"): readonly string[] | undefined {
+  const keys = headers?.get(name);
+  if (keys === undefined || (Array.isArray(keys) && keys.every((key) => typeof key === "string")))
+    return keys;
+  throw new AmqpError(406, `the header ${name} must be an array of strings`);
+}
+
+/** The properties as consumers receive them: without BCC, and with the real reply-to address. */
+function receivedProperties(
+  { rules }: State,
+  channel: Channel,
+  sent: Uint8Array,
+  known: Properties,
+): Uint8Array {
   const isDirect = known.replyTo === replyTo;
   const isBlind = known.headers?.has("BCC") === true;
-  if (!isDirect && !isBlind) return undefined;
-  const properties = { ...known };
-  if (isDirect) {
-    const consumer = [...channel.consumers.values()].find(({ queue }) => queue === undefined);
-    if (consumer === undefined) throw new AmqpError(406, "fast reply consumer does not exist");
-    properties.replyTo = replyAddressOf(channel);
-  }
-  if (isBlind) properties.headers = new Map([...known.headers!].filter(([name]) => name !== "BCC"));
-  return writeProperties(properties);
+  if (!isDirect && !isBlind) return sent;
+  if (isDirect && ![...channel.consumers.values()].some(({ queue }) => queue === undefined))
+    throw new AmqpError(406, "fast reply consumer does not exist");
+  return edited(rules, sent, {
+    ...(isDirect && { replyTo: replyAddressOf(channel) }),
+    ...(isBlind && { headers: [["BCC", undefined]] }),
+  });
+}
+
+/** The client that waits for replies at this address. Since version 3 of the rules, replies do not leave their vhost. */
+export function replyConsumerAt(state: State, vhost: Vhost, address: string): Consumer | undefined {
+  const consumer = state.replyConsumers.get(address);
+  return state.rules < 3 || consumer?.channel.connection.vhost === vhost ? consumer : undefined;
 }
 
 /** The channel's own address for direct reply-to. */

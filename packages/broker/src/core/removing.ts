@@ -11,7 +11,8 @@ type RequeueReason = "nacked" | "recovered" | "closed";
 /** Returns a message to its original position, or dead-letters a message that exceeds the delivery limit. */
 export function requeueMessage(state: State, { queue, message }: UnackedMessage, how: RequeueReason): void {
   queue.unacked--;
-  if (queue.isDeleted) return;
+  // A stream still has the message, and does not deliver it again.
+  if (queue.isDeleted || queue.isStream) return;
   const isOld = state.rules === 0;
   const failures = message.failures + (isOld && how === "recovered" ? 0 : 1);
   if (failures > queue.settings.deliveryLimit && (!isOld || how === "nacked"))

@@ -1,11 +1,11 @@
 import type { Table } from "../amqp/table.ts";
-import { delayedType, Exchange } from "./exchange.ts";
+import { delayedType, Exchange, hashType } from "./exchange.ts";
 import { delayOf } from "./headers.ts";
 import type { Message } from "./message.ts";
 import type { Queue, Vhost } from "./model.ts";
 import type { State } from "./state.ts";
 
-export type Publish = Pick<Message, "exchange" | "key" | "properties" | "body">;
+export type Publish = Pick<Message, "exchange" | "key" | "properties" | "body" | "blindKeys">;
 
 /** The queues that a message is routed to, without duplicates. Exchanges that delay the message are added to `delaying`. */
 export function route(
@@ -14,6 +14,7 @@ export function route(
   keys: readonly string[],
   headers: () => Table,
   delaying?: Exchange[],
+  properties?: Uint8Array,
 ): Iterable<Queue> {
   // The most common case: the default exchange and one queue.
   if (from.name === "" && keys.length === 1) {
@@ -29,12 +30,13 @@ export function route(
       continue;
     }
     let isRouted = false;
-    for (const key of keys) {
+    // A hash chooses one binding, so the keys of CC and BCC do not count.
+    for (const key of exchange.routing === hashType ? keys.slice(0, 1) : keys) {
       // Every queue is bound to the default exchange by its name.
       const named = exchange.name === "" ? vhost.queues.get(key) : undefined;
       if (named !== undefined) queues.add(named);
       isRouted ||= named !== undefined;
-      for (const { target } of exchange.route(key, headers)) {
+      for (const { target } of exchange.route(key, headers, properties)) {
         isRouted = true;
         if (target instanceof Exchange) exchanges.add(target);
         else queues.add(target as Queue);
@@ -51,10 +53,11 @@ export function route(
 export function enqueue(
   state: State,
   queue: Queue,
-  { exchange, key, properties, body }: Publish,
+  { exchange, key, properties, body, blindKeys }: Publish,
   { expiryMs, priority }: { readonly expiryMs: number; readonly priority: number },
 ): boolean {
   const { overflow, lengthMax, bytesMax, ttlMs, priorityMax } = queue.settings;
+  const { isStream } = queue;
   const isFull = queue.size >= lengthMax || queue.bytes + body.length > bytesMax;
   if (isFull && overflow !== "drop-head") return false;
   queue.push(
@@ -64,9 +67,11 @@ export function enqueue(
       properties,
       body,
       priority: Math.min(priority, priorityMax),
-      expiresAt: state.time + Math.min(ttlMs, expiryMs),
+      expiresAt: isStream ? Number.POSITIVE_INFINITY : state.time + Math.min(ttlMs, expiryMs),
       returns: 0,
       failures: 0,
+      blindKeys: isStream ? undefined : blindKeys,
+      appended: isStream ? { time: Math.floor(state.time), wall: state.wall } : undefined,
     },
     state.expiresInAnyOrder(queue),
   );

@@ -85,9 +85,17 @@ function queueRecord(queue: Queue): StoredRecord {
 }
 
 function consumerRecord(consumer: Consumer, seat: number, isActive: boolean): StoredConsumer {
-  const { tag, noAck, exclusive, priority, prefetch, delivered, channel, queue } = consumer;
+  const { tag, noAck, exclusive, priority, prefetch, delivered, channel, queue, cursor } = consumer;
   return {
-    consumer: { tag, noAck, exclusive, priority, prefetch, delivered },
+    consumer: {
+      tag,
+      noAck,
+      exclusive,
+      priority,
+      prefetch,
+      delivered,
+      ...(cursor && { cursor: { ...cursor } }),
+    },
     place: addressOf(channel),
     queue: queue?.name ?? null,
     vhost: queue?.vhost.name ?? "",

@@ -6,6 +6,7 @@ import { unpackMessages } from "./message.ts";
 import { type Channel, type Connection, type Consumer, Queue } from "./model.ts";
 import type { DurableOverflow } from "./overflow.ts";
 import { replyAddressOf } from "./publishing.ts";
+import { applyExchangePolicy, applyQueuePolicy } from "./queue-policies.ts";
 import { queueSettings } from "./queue-settings.ts";
 import type {
   ChannelAddress,
@@ -36,12 +37,15 @@ export async function readSnapshot(
         throw new Error(`This snapshot has format ${String(record.format)}: run the release that wrote it.`);
       const { time, wall, rules = 0, wallOffset = 0 } = record;
       Object.assign(state, { time, wall, rules, wallOffset });
+      if (record.access !== undefined) state.access.restore(record.access);
       isBegun = true;
     } else if ("node" in record && "connections" in record) restoreNode(state, record);
     else if ("exchange" in record) {
       const vhost = state.vhost(record.vhost);
       const settings = { ...record.settings, arguments: tableOf(record.settings.arguments) };
-      vhost.exchanges.set(record.exchange, new Exchange(record.exchange, settings, record.node));
+      const exchange = new Exchange(record.exchange, settings, record.node);
+      vhost.exchanges.set(record.exchange, exchange);
+      applyExchangePolicy(state, vhost, exchange);
     } else if ("flags" in record) restoreQueue(state, record);
     else if ("source" in record) restoreBinding(state, record);
     else if ("held" in record) restoreUnacked(state, record);
@@ -105,6 +109,7 @@ function restoreQueue(state: State, record: StoredQueue): void {
   Object.assign(queue.totals, totals);
   for (const [i, at] of record.latestExpiries?.entries() ?? []) queue.lanes[i]!.latestExpiry = at;
   vhost.queues.set(name, queue);
+  applyQueuePolicy(state, queue);
   if (settings.contentType !== undefined) state.queuesWithFormat.add(queue);
   owner?.queues.add(queue);
 }

@@ -1,3 +1,4 @@
+import type { StoredAccess } from "./access/access.ts";
 import type { ExchangeSettings } from "./exchange.ts";
 import type { DelayedMessage } from "./message.ts";
 import type { Channel, Connection, Consumer, Node, Queue, QueueFlags } from "./model.ts";
@@ -15,6 +16,8 @@ interface SnapshotHeader {
   readonly rules?: number;
   /** Since version 2 of the rules. */
   readonly wallOffset?: number;
+  /** Since version 3 of the rules. */
+  readonly access?: StoredAccess;
 }
 
 /** Identifies a channel. Channel 0 is the connection itself. */

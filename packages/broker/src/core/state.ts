@@ -6,6 +6,8 @@ import { Exchange, type ExchangeType } from "./exchange.ts";
 import type { DelayedMessage, Message } from "./message.ts";
 import type { ClientOutput, Consumer, Node, Queue, Vhost } from "./model.ts";
 import type { Overflow } from "./overflow.ts";
+import { applyPolicies } from "./queue-policies.ts";
+import { streamDueAt } from "./streams.ts";
 import { TimedMessages } from "./timed-messages.ts";
 
 const given: readonly (readonly [string, ExchangeType])[] = [
@@ -66,6 +68,7 @@ export class State {
     for (const [exchange, type] of given)
       vhost.exchanges.set(exchange, new Exchange(exchange, { ...settings, type }, ""));
     this.vhosts.set(name, vhost);
+    applyPolicies(this, vhost);
     return vhost;
   }
 
@@ -96,10 +99,12 @@ export class State {
   /** Sets the queue's timer. Call this after each change to the queue. */
   schedule(queue: Queue): void {
     const isUsed = queue.consumers.size > 0;
-    const at = Math.min(
-      this.nextToExpire(queue)?.expiresAt ?? Number.POSITIVE_INFINITY,
-      isUsed ? Number.POSITIVE_INFINITY : queue.usedAt + queue.settings.expiresMs,
-    );
+    const at = queue.isStream
+      ? streamDueAt(queue)
+      : Math.min(
+          this.nextToExpire(queue)?.expiresAt ?? Number.POSITIVE_INFINITY,
+          isUsed ? Number.POSITIVE_INFINITY : queue.usedAt + queue.settings.expiresMs,
+        );
     if (at === queue.dueAt) return;
     this.unschedule(queue);
     queue.dueAt = at;

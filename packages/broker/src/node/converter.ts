@@ -42,13 +42,20 @@ export class Converter {
   }
 
   /** The content types of the queues that the message will be routed to, according to this node's copy of the state. */
-  #wanted({ connection, method }: Operation, known: Properties): ReadonlySet<string> {
+  #wanted({ connection, method, properties }: Operation, known: Properties): ReadonlySet<string> {
     const { name, args } = readMethod(method);
     const vhost = this.#machine.state.nodes.get(this.#node)?.connections.get(connection)?.vhost;
     const exchange = name === "basic.publish" ? vhost?.exchanges.get(args.exchange) : undefined;
     if (name !== "basic.publish" || vhost === undefined || exchange === undefined) return new Set();
     try {
-      const reached = route(vhost, exchange, keysOf(args.key, known), () => known.headers ?? new Map());
+      const reached = route(
+        vhost,
+        exchange,
+        keysOf(args.key, known),
+        () => known.headers ?? new Map(),
+        undefined,
+        properties,
+      );
       const types = [...reached].map(({ settings }) => settings.contentType);
       return new Set(types.filter((contentType) => contentType !== undefined));
     } catch (error) {

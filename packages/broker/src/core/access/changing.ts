@@ -1,5 +1,6 @@
 import { AmqpError } from "../../amqp/codes.ts";
 import type { Connection } from "../model.ts";
+import { applyPolicies } from "../queue-policies.ts";
 import { closeConnection, deleteQueue } from "../removing.ts";
 import type { State } from "../state.ts";
 import { type Access, configuredTags, everything, keyOf, type User } from "./access.ts";
@@ -184,7 +185,8 @@ function deletePolicy(state: State, policy: Of<"deletePolicy">): void {
 }
 
 function onPoliciesChanged(state: State, name: string): void {
-  for (const queue of state.vhosts.get(name)?.queues.values() ?? []) state.changedQueues.add(queue);
+  const vhost = state.vhosts.get(name);
+  if (vhost !== undefined) applyPolicies(state, vhost);
 }
 
 function putParameter(access: Access, configured: Configured, parameter: Of<"putParameter">): void {
