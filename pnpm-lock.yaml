@@ -1955,6 +1955,24 @@ importers:
         specifier: 'catalog:'
         version: 24.0.0(nx@24.0.6)
 
+  tools/products:
+    dependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../bench
+      '@coterie/broker':
+        specifier: workspace:*
+        version: link:../../packages/broker
+      '@coterie/etcd':
+        specifier: workspace:*
+        version: link:../../packages/etcd
+      '@coterie/zookeeper':
+        specifier: workspace:*
+        version: link:../../packages/zookeeper
+      amqplib:
+        specifier: ^2.0.1
+        version: 2.4.4
+
   tools/release:
     devDependencies:
       '@arethetypeswrong/cli':
