@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { celery } from "./celery/scenario.ts";
 import { kubernetes } from "./kubernetes/scenario.ts";
+import { migration } from "./migration/scenario.ts";
 import { patroni } from "./patroni.ts";
 import { MissingProductError } from "./programs.ts";
 import { type Scenario, type Settings, Testbed } from "./testbed.ts";
@@ -11,6 +12,7 @@ const scenarios: Record<string, Scenario> = {
   "patroni-zookeeper": patroni("zookeeper"),
   "celery-classic": celery("classic"),
   "celery-quorum": celery("quorum"),
+  migration,
 };
 
 const usage = `npm run nx -- products @coterie/products [SCENARIO]... [--seconds 70] [--timeout 180] [--keep] [--steps]

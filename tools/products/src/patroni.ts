@@ -16,7 +16,7 @@ interface Installation {
 
 async function findInstallation(testbed: Testbed): Promise<Installation> {
   const patroni = requireProgram("patroni", install);
-  const bin = dirname(requireProgram("initdb", install, globSync("/usr/lib/postgresql/*/bin")));
+  const bin = dirname(requireProgram("pg_controldata", install, globSync("/usr/lib/postgresql/*/bin")));
   if (process.getuid?.() !== 0) return { patroni, bin, user: {} };
   // PostgreSQL refuses to run as root.
   const id = async (flag: string) => Number(await testbed.run("id", [flag, "postgres"]));
