@@ -6,6 +6,7 @@ export type {
   TopicPermission,
 } from "./core/access/records.ts";
 export { BrokerOptionError, BrokerRefusedError, type RefusalReason } from "./errors.ts";
+export { type Management, type ManagementOptions, serveManagement } from "./management/listener.ts";
 export type {
   BrokerAdmin,
   ConnectionReport,

@@ -63,10 +63,7 @@ export class State {
   vhost(name: string): Vhost {
     const known = this.vhosts.get(name);
     if (known !== undefined) return known;
-    const vhost: Vhost = { name, exchanges: new Map(), queues: new Map() };
-    const settings = { durable: true, autoDelete: false, internal: false, arguments: new Map() };
-    for (const [exchange, type] of given)
-      vhost.exchanges.set(exchange, new Exchange(exchange, { ...settings, type }, ""));
+    const vhost = newVhost(name);
     this.vhosts.set(name, vhost);
     applyPolicies(this, vhost);
     return vhost;
@@ -121,6 +118,15 @@ export class State {
     const timer = this.#timers.minKey();
     return timer !== undefined && timer.at <= this.time ? timer.queue : undefined;
   }
+}
+
+/** A vhost that has only the predeclared exchanges. */
+export function newVhost(name: string): Vhost {
+  const vhost: Vhost = { name, exchanges: new Map(), queues: new Map() };
+  const settings = { durable: true, autoDelete: false, internal: false, arguments: new Map() };
+  for (const [exchange, type] of given)
+    vhost.exchanges.set(exchange, new Exchange(exchange, { ...settings, type }, ""));
+  return vhost;
 }
 
 function compare(a: string, b: string): number {

@@ -143,6 +143,10 @@ export class Server implements BrokerNode, ClientOutput {
     this.#tcp = tcp;
   }
 
+  get id(): string {
+    return this.#host.id;
+  }
+
   get address(): string {
     const { address, port, family } = this.#tcp!.address() as AddressInfo;
     return family === "IPv6" ? `[${address}]:${port}` : `${address}:${port}`;

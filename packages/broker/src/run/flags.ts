@@ -3,21 +3,22 @@ import { parseArgs } from "node:util";
 export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1] [--data FOLDER] [--user NAME:PASSWORD]... [--vhost NAME]...
                [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]
                [--message-bytes-max BYTES] [--http PORT] [--cert FILE --key FILE [--client-ca FILE]]
-               [--id NAME --peers NAME=HOST:PORT,NAME=HOST:PORT,... [--insecure]]
-               [--listen-peers HOST:PORT] [--advertise HOST:PORT]
+               [--id NAME --peers NAME=HOST:PORT,NAME=HOST:PORT,... [--secret-file FILE | --insecure]]
+               [--listen-peers HOST:PORT] [--advertise HOST:PORT] [--user-file FILE]
 
 Runs a message broker for RabbitMQ's clients. A single node needs only a data folder. In a cluster, start each node
-with its own --id and the same --peers, the addresses that the nodes use among themselves. --insecure turns off
-encryption between nodes; use it only on a trusted network.
+with its own --id and the same --peers, the addresses that the nodes use among themselves. --secret-file encrypts the
+links between nodes with a secret that they share. --insecure turns that off; use it only on a trusted network.
 
 --user                a user; default: guest with the password guest, who can log in from this machine only
---management          the port of RabbitMQ's HTTP API; if the default port is in use, the node starts without the API
+--user-file           a file with a line NAME:PASSWORD for each user, which keeps passwords out of the command line
+--management          the port of RabbitMQ's HTTP API; default: 15672, or 15671 with --cert, unless that port is in use
 --management-address  the address on which the HTTP API listens
 --definitions         imports a definitions file in RabbitMQ's format at the start
 --mqtt                serves MQTT clients on this port, usually 1883
 --message-bytes-max   the largest message body, the same on all nodes; default: 16777216
 --http                serves a page, on this machine only, that shows queues and messages, and moves or purges them
---cert --key          encrypt client connections (amqps); files in PEM
+--cert --key          encrypt client connections (amqps) and the HTTP API; files in PEM
 --client-ca           requires client certificates signed by this CA
 --listen-peers        where this node listens for other nodes, such as 0.0.0.0:7100; default: its entry in --peers
 --advertise           where other nodes reach this node; default: its entry in --peers`;
@@ -27,6 +28,8 @@ const options = {
   address: { type: "string", default: "127.0.0.1" },
   data: { type: "string", default: "broker-data" },
   user: { type: "string", multiple: true },
+  "user-file": { type: "string" },
+  "secret-file": { type: "string" },
   vhost: { type: "string", multiple: true },
   management: { type: "string" },
   "management-address": { type: "string" },
@@ -62,6 +65,8 @@ export interface Flags extends Membership {
   readonly port: number;
   readonly address: string;
   readonly users: Readonly<Record<string, string>>;
+  readonly userFile: string | undefined;
+  readonly secretFile: string | undefined;
   readonly vhosts: readonly string[];
   /** `isRequired` is false if no flag asks for the HTTP API. */
   readonly management:
@@ -80,14 +85,18 @@ export interface Flags extends Membership {
 export function parseFlags(args: readonly string[]): Flags {
   const { values } = parseArgs({ args: [...args], options });
   const { id, data, address, insecure, definitions, cert, key, help = false, vhost: vhosts = ["/"] } = values;
+  const { "user-file": userFile, "secret-file": secretFile } = values;
+  if (insecure && secretFile !== undefined) throw new Error("Give --secret-file or --insecure, not both.");
   const size = values["message-bytes-max"];
   return {
     ...{ help, id, data, address, insecure, vhosts, definitions, cert, key },
     ...membershipOf(id, values.peers, values["listen-peers"], values.advertise),
     clientCa: values["client-ca"],
     port: portOf("--port", values.port),
-    users: usersOf(values.user ?? ["guest:guest"]),
-    management: managementOf(values.management, values["management-address"]),
+    users: usersOf("--user", values.user ?? (userFile === undefined ? ["guest:guest"] : [])),
+    userFile,
+    secretFile,
+    management: managementOf(values.management, values["management-address"], cert !== undefined),
     mqttPort: values.mqtt === undefined ? undefined : portOf("--mqtt", values.mqtt),
     httpPort: values.http === undefined ? undefined : portOf("--http", values.http),
     messageBytesMax: size === undefined ? undefined : messageBytesOf(size),
@@ -139,10 +148,14 @@ function peersOf(text: string): ReadonlyMap<string, string> {
   );
 }
 
-function managementOf(port: string | undefined, address: string | undefined): Flags["management"] {
+function managementOf(
+  port: string | undefined,
+  address: string | undefined,
+  isSecure: boolean,
+): Flags["management"] {
   if (port === "off") return undefined;
   return {
-    port: portOf("--management", port ?? "15672"),
+    port: portOf("--management", port ?? (isSecure ? "15671" : "15672")),
     address: address ?? "127.0.0.1",
     isRequired: port !== undefined || address !== undefined,
   };
@@ -162,11 +175,11 @@ function messageBytesOf(text: string): number {
   return bytes;
 }
 
-function usersOf(texts: readonly string[]): Record<string, string> {
+export function usersOf(what: string, texts: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     texts.map((text) => {
       const at = text.indexOf(":");
-      if (at < 1 || at === text.length - 1) throw new Error("--user must be NAME:PASSWORD.");
+      if (at < 1 || at === text.length - 1) throw new Error(`${what} must be NAME:PASSWORD.`);
       return [text.slice(0, at), text.slice(at + 1)];
     }),
   );

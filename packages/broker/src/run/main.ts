@@ -1,11 +1,15 @@
 #!/usr/bin/env node
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { createHost } from "@coterie/host";
+import { createHost, keysFromSecretFile, StoppedError } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { type Management, serveManagement } from "../management/listener.ts";
+import type { Broker } from "../node/broker.ts";
 import { createBroker } from "../node/create-broker.ts";
+import type { Server } from "../node/server.ts";
 import type { TlsOptions } from "../options.ts";
-import { parseFlags, usage } from "./flags.ts";
+import { loadDefinitions, readDefinitions } from "./definitions.ts";
+import { type Flags, parseFlags, usage, usersOf } from "./flags.ts";
 import { showQueues } from "./page.ts";
 
 async function tlsOf(
@@ -46,13 +50,43 @@ async function listening<Result>(option: string, begun: Promise<Result>): Promis
   }
 }
 
+async function allUsers({ users, userFile }: Flags): Promise<Flags["users"]> {
+  if (userFile === undefined) return users;
+  const lines = (await readFile(userFile, "utf8")).split(/\r?\n/).filter((line) => line.trim() !== "");
+  return { ...usersOf(`Each line of --user-file ${userFile}`, lines), ...users };
+}
+
+const warn = (text: string): void => console.error(`coterie-broker: ${text}`);
+
+async function startManagement(broker: Broker, { management }: Flags): Promise<Management | undefined> {
+  if (management === undefined) return undefined;
+  const { port, address, isRequired } = management;
+  try {
+    return await listening(
+      `--management ${port}`,
+      serveManagement(broker, { port, address, onWarning: warn }),
+    );
+  } catch (error) {
+    // Several nodes may run on one machine without a flag for the API, and --http may have taken the port.
+    if (isRequired) throw error;
+    warn(`the HTTP API is off. ${(error as Error).message}`);
+    return undefined;
+  }
+}
+
 async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   if (flags.help) return console.log(usage);
-  const { id, listen, advertise, peers, insecure, voters, port, address, users, vhosts } = flags;
-  const { httpPort, messageBytesMax } = flags;
+  const { id, listen, advertise, peers, insecure, voters, port, address, vhosts } = flags;
+  const { httpPort, messageBytesMax, secretFile } = flags;
+  const users = await allUsers(flags);
+  const definitions = flags.definitions === undefined ? undefined : await readDefinitions(flags.definitions);
   const tls = await tlsOf(flags.cert, flags.key, flags.clientCa);
-  const transport = { insecure, ...(advertise !== undefined && { advertise }) };
+  const transport = {
+    insecure,
+    ...(advertise !== undefined && { advertise }),
+    ...(secretFile !== undefined && { security: await keysFromSecretFile(secretFile) }),
+  };
   const host = await createHost({ id, listen, directory: flags.data, peers, transport });
   const settings = {
     ...{ log: createRaft, voters, port, address, tls, users, vhosts },
@@ -63,17 +97,26 @@ async function main(args: readonly string[]): Promise<void> {
     httpPort === undefined
       ? undefined
       : await listening(`--http ${httpPort}`, showQueues(broker, httpPort, "127.0.0.1"));
-  console.log(`RabbitMQ clients can connect to ${broker.address}.`);
-  if (page !== undefined) console.log(`The queues are shown at ${page.url}`);
+  const management = await startManagement(broker, flags);
   const stop = async (): Promise<void> => {
     page?.close();
-    for (const part of [broker, host]) await part[Symbol.asyncDispose]();
+    for (const part of [management, broker, host]) await part?.[Symbol.asyncDispose]();
   };
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void stop());
   host.failed.addEventListener("abort", () => {
     console.error(`coterie-broker: ${(host.failed.reason as Error).message}`);
     process.exit(1);
   });
+  try {
+    if (definitions !== undefined)
+      for (const text of await loadDefinitions(broker as Server, definitions)) warn(text);
+  } catch (error) {
+    if (error instanceof StoppedError) return;
+    throw error;
+  }
+  console.log(`RabbitMQ clients can connect to ${broker.address}.`);
+  if (page !== undefined) console.log(`The queues are shown at ${page.url}`);
+  if (management !== undefined) console.log(`The HTTP API is at ${management.url}`);
 }
 
 try {

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
-import { isIP } from "node:net";
+import { isPlainHost } from "../management/guards.ts";
 import type { Broker, MessageReport } from "../node/broker.ts";
 import { pageHtml } from "./page-html.ts";
 
@@ -88,9 +88,7 @@ async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply>
 
 /** Rejects requests from other web sites, including those with a DNS name for this machine (DNS rebinding). */
 function checkOrigin({ headers: { host = "", origin } }: IncomingMessage): void {
-  const { hostname } = URL.parse(`http://${host}`) ?? { hostname: "" };
-  const isPlain = hostname === "localhost" || isIP(hostname.replace(/^\[|\]$/g, "")) > 0;
-  if (!isPlain || (origin !== undefined && origin !== `http://${host}`))
+  if (!isPlainHost(host) || (origin !== undefined && origin !== `http://${host}`))
     throw new RequestError(403, "Open this page by its IP address, such as http://127.0.0.1 and the port.\n");
 }
 

@@ -1,0 +1,165 @@
+import { availableParallelism, totalmem } from "node:os";
+import { delayedType, exchangeTypes } from "../core/exchange.ts";
+import { rabbitVersion } from "../node/login.ts";
+import type { Server } from "../node/server.ts";
+import { channelsOf, connectionsOf } from "./clients.ts";
+import { listed, shown } from "./listing.ts";
+import { clusterName } from "./parameters.ts";
+import { queuesOf } from "./queues.ts";
+import {
+  hasRole,
+  noContent,
+  nodeName,
+  notFound,
+  ok,
+  type Reply,
+  type Request,
+  type Route,
+  splitAddress,
+  vhostOf,
+} from "./route.ts";
+import { visibleVhosts } from "./vhosts.ts";
+
+export const knownExchangeTypes: readonly string[] = [...exchangeTypes, delayedType, "x-consistent-hash"];
+
+/** Clients choose features by `rabbitmq_version`. */
+export const product: Readonly<Record<string, string>> = {
+  product_name: "Coterie",
+  product_version: rabbitVersion,
+  rabbitmq_version: rabbitVersion,
+};
+
+/** Typed clients require these fields. */
+const runtime = { erlang_version: "0", erlang_full_version: `Node.js ${process.version}` };
+const churnRates = Object.fromEntries(
+  [
+    ...["connection_created", "connection_closed", "channel_created", "channel_closed"],
+    ...["queue_declared", "queue_created", "queue_deleted"],
+  ].map((name) => [name, 0]),
+);
+
+/** RabbitMQ's flags for the features that this broker has. */
+const featureFlags: Readonly<Record<string, string>> = {
+  detailed_queues_endpoint: "The path /api/queues/detailed",
+  implicit_default_bindings: "The default exchange is bound to every queue",
+  quorum_queue: "Queues of the type quorum",
+  stream_filtering: "Consumers of a stream can filter messages",
+  stream_queue: "Queues of the type stream",
+  virtual_host_metadata: "Descriptions and tags of vhosts",
+};
+
+function overview(request: Request): Reply {
+  const { server, login, rates } = request;
+  const vhosts = visibleVhosts(request).map(({ name }) => vhostOf(server, name));
+  const queues = queuesOf(vhosts);
+  const connections = connectionsOf(request);
+  const { totals, message_stats } = rates.of(queues);
+  const node = nodeName(server.id);
+  const listeners = request.listeners.map(({ protocol, address, isSecure }) => {
+    const { host, port } = splitAddress(address);
+    return { node, protocol, ip_address: host, port, tls: isSecure };
+  });
+  return shown(request, {
+    ...product,
+    ...runtime,
+    management_version: rabbitVersion,
+    cluster_name: clusterName(server),
+    cluster_tags: {},
+    node_tags: {},
+    rates_mode: "basic",
+    disable_stats: false,
+    enable_queue_totals: false,
+    default_queue_type: "classic",
+    is_op_policy_updating_enabled: true,
+    exchange_types: knownExchangeTypes.map((name) => ({ name, description: name, enabled: true })),
+    message_stats,
+    queue_totals: totals,
+    churn_rates: churnRates,
+    statistics_db_event_queue: 0,
+    object_totals: {
+      connections: connections.length,
+      channels: channelsOf(connections).length,
+      consumers: queues.reduce((sum, { consumers }) => sum + consumers.size, 0),
+      exchanges: vhosts.reduce((sum, { exchanges }) => sum + exchanges.size, 0),
+      queues: queues.length,
+    },
+    ...(hasRole(login, "monitoring") && { node, listeners, contexts: [] }),
+  });
+}
+
+export function isRunning(server: Server, id: string): boolean {
+  return id === server.id || server.machine.state.nodes.get(id)?.isOver === false;
+}
+
+/** A node knows only its own process. For the other nodes, these numbers are 0. */
+function processJson(isOwn: boolean): object {
+  return {
+    os_pid: isOwn ? String(process.pid) : "0",
+    uptime: isOwn ? Math.round(process.uptime() * 1_000) : 0,
+    processors: isOwn ? availableParallelism() : 0,
+    mem_used: isOwn ? process.memoryUsage.rss() : 0,
+  };
+}
+
+function nodesOf(server: Server): readonly { readonly name: string }[] {
+  const { voters, connectionsMax, bytesMax } = server.settings;
+  const { bytes = 0 } = server.metrics();
+  return [...new Set([...voters, server.id])].map((id) => {
+    const connections = server.machine.state.nodes.get(id)?.connections.size ?? 0;
+    // Monitors warn by these ratios, so they show the limit that matters here.
+    const usage = ["sockets", "fd", "proc"].flatMap((name) => [
+      [`${name}_used`, connections],
+      [`${name}_total`, connectionsMax],
+    ]);
+    return {
+      name: nodeName(id),
+      type: "disc",
+      running: isRunning(server, id),
+      being_drained: false,
+      partitions: [],
+      rabbitmq_version: rabbitVersion,
+      ...runtime,
+      ...processJson(id === server.id),
+      ...Object.fromEntries(usage),
+      mem_limit:
+        process.constrainedMemory() > 0 ? Math.min(process.constrainedMemory(), totalmem()) : totalmem(),
+      mem_alarm: false,
+      disk_free: Math.max(0, Math.floor(Math.min(bytesMax, Number.MAX_SAFE_INTEGER) - bytes)),
+      disk_free_limit: 0,
+      disk_free_alarm: server.isFull,
+      run_queue: 0,
+      rates_mode: "basic",
+      enabled_plugins: ["rabbitmq_management"],
+      applications: [],
+    };
+  });
+}
+
+function listFeatureFlags(request: Request): Reply {
+  const about = { doc_url: "", state: "enabled", stability: "required", provided_by: "rabbit" };
+  return listed(
+    request,
+    Object.entries(featureFlags).map(([name, desc]) => ({ name, desc, ...about })),
+  );
+}
+
+export const clusterRoutes: readonly Route[] = [
+  ["GET overview", "management", overview],
+  ["GET version", "management", () => ok(rabbitVersion)],
+  ["GET nodes", "monitoring", (request) => listed(request, nodesOf(request.server))],
+  [
+    "GET nodes/:name",
+    "monitoring",
+    (request) =>
+      shown(request, nodesOf(request.server).find(({ name }) => name === request.params.name) ?? notFound()),
+  ],
+  ["GET feature-flags", "management", listFeatureFlags],
+  [
+    "PUT feature-flags/:name/enable",
+    "administrator",
+    ({ params }) => (Object.hasOwn(featureFlags, params.name) ? noContent : notFound()),
+  ],
+  ["GET deprecated-features", "management", () => ok([])],
+  ["GET deprecated-features/used", "management", () => ok([])],
+  ["GET extensions", "management", () => ok([])],
+];

@@ -1,0 +1,172 @@
+import { BrokerRefusedError } from "../errors.ts";
+import { changeBinding } from "./bindings.ts";
+import { knownExchangeTypes } from "./cluster.ts";
+import { declareExchange } from "./exchanges.ts";
+import { Fields } from "./fields.ts";
+import { putGlobalParameter } from "./parameters.ts";
+import { putPolicy } from "./policies.ts";
+import { declareQueue } from "./queues.ts";
+import { badRequest, type Caller, HttpError, vhostOf } from "./route.ts";
+import { putPermission, putTopicPermission, putUser } from "./users.ts";
+import { putVhost } from "./vhosts.ts";
+
+/** This many changes are sent together, so that they share log entries. */
+const batchSize = 200;
+const errorsShown = 20;
+
+/** Policy keys for features that this broker lacks. Keys that only tune RabbitMQ's storage or replicas need no warning. */
+const inertPolicyKeys = ["federation-upstream", "federation-upstream-set", "consumer-timeout"];
+
+/** Imports RabbitMQ's definitions. Like RabbitMQ, it deletes nothing, and leaves existing queues and exchanges alone. */
+class Import {
+  readonly warnings: string[] = [];
+  readonly errors: string[] = [];
+  readonly #caller: Caller;
+  readonly #onlyVhost: string | undefined;
+  /** Queues and exchanges that were skipped, so that their bindings are skipped too. */
+  readonly #skipped: Set<string> = new Set();
+
+  constructor(caller: Caller, onlyVhost: string | undefined) {
+    this.#caller = caller;
+    this.#onlyVhost = onlyVhost;
+  }
+
+  async run(definitions: Fields): Promise<void> {
+    const caller = this.#caller;
+    const ofCluster: Record<string, (item: Fields) => unknown> = {
+      users: (item) => this.#warnOfLimits("user", item) ?? putUser(caller, item.text("name"), item),
+      vhosts: (item) => this.#warnOfLimits("vhost", item) ?? putVhost(caller, item.text("name"), item),
+      permissions: (item) => putPermission(caller, item.text("vhost"), item.text("user"), item),
+      topic_permissions: (item) => putTopicPermission(caller, item.text("vhost"), item.text("user"), item),
+      global_parameters: (item) => this.#globalParameter(item),
+    };
+    const ofVhost: typeof ofCluster = {
+      parameters: (item) => this.#parameter(item),
+      policies: (item) => this.#policy(item, item, false),
+      queues: (item) => this.#queue(item),
+      exchanges: (item) => this.#exchange(item),
+      bindings: (item) => this.#binding(item),
+    };
+    const steps = this.#onlyVhost === undefined ? { ...ofCluster, ...ofVhost } : ofVhost;
+    // A malformed list is found before the first change.
+    const lists = Object.keys(steps).map((kind) => [kind, definitions.objects(kind)] as const);
+    for (const [kind, value] of Object.entries(definitions.json))
+      if (!Object.hasOwn(steps, kind) && kind !== "tags" && Array.isArray(value) && value.length > 0)
+        this.warnings.push(`The list '${kind}' was skipped: it cannot be imported here.`);
+    for (const [kind, items] of lists)
+      for (let at = 0; at < items.length; at += batchSize)
+        await Promise.all(items.slice(at, at + batchSize).map((item) => this.#try(kind, item, steps[kind]!)));
+  }
+
+  async #try(kind: string, item: Fields, step: (item: Fields) => unknown): Promise<void> {
+    try {
+      await step(item);
+    } catch (error) {
+      const isRefusal = error instanceof BrokerRefusedError && error.reason !== "upgrading";
+      if (!isRefusal && !(error instanceof HttpError)) throw error;
+      const names = ["vhost", "user", "name", "source", "destination"].map((field) => item.json[field]);
+      this.errors.push(
+        `${kind} ${JSON.stringify(names.filter((name) => typeof name === "string"))}: ${error.message}`,
+      );
+    }
+  }
+
+  #vhostOf(item: Fields): string {
+    return this.#onlyVhost ?? item.text("vhost");
+  }
+
+  #describe(kind: string, name: string, item: Fields): string {
+    return `${kind} '${name}' in vhost '${this.#vhostOf(item)}'`;
+  }
+
+  #skip(what: string, why: string): void {
+    this.#skipped.add(what);
+    this.warnings.push(`The ${what} was skipped: ${why}.`);
+  }
+
+  #warnOfLimits(kind: string, item: Fields): undefined {
+    const name = item.text("name");
+    if (Object.keys(item.value("limits", {}) as object).length > 0)
+      this.warnings.push(`The limits of ${kind} '${name}' were skipped: this broker has no such limits.`);
+    if (item.object("metadata", {}).flag("protected_from_deletion"))
+      this.warnings.push(
+        `The ${kind} '${name}' is not protected from deletion: this broker has no such protection.`,
+      );
+  }
+
+  async #globalParameter(item: Fields): Promise<void> {
+    const name = item.text("name");
+    // The id belongs to the cluster that made the export.
+    if (name !== "internal_cluster_id") await putGlobalParameter(this.#caller, name, item.value("value"));
+  }
+
+  async #parameter(item: Fields): Promise<void> {
+    const component = item.text("component");
+    if (component === "operator_policy") return this.#policy(item, item.object("value"), true);
+    this.#skip(
+      this.#describe("parameter", item.text("name"), item),
+      `this broker has no component ${component}`,
+    );
+  }
+
+  async #policy(item: Fields, policy: Fields, isOperator: boolean): Promise<void> {
+    const name = item.text("name");
+    await putPolicy(this.#caller, { vhost: this.#vhostOf(item), name, isOperator }, policy);
+    for (const key of inertPolicyKeys)
+      if (policy.object("definition").has(key))
+        this.warnings.push(`The key '${key}' of ${this.#describe("policy", name, item)} has no effect.`);
+  }
+
+  async #queue(item: Fields): Promise<void> {
+    const [vhost, name] = [this.#vhostOf(item), item.text("name")];
+    if (vhostOf(this.#caller.server, vhost).queues.has(name)) return;
+    if (name.startsWith("amq.")) this.#skip(this.#describe("queue", name, item), "its name is reserved");
+    else await declareQueue(this.#caller, vhost, name, item);
+  }
+
+  async #exchange(item: Fields): Promise<void> {
+    const [vhost, name, type] = [this.#vhostOf(item), item.text("name"), item.text("type", "direct")];
+    if (vhostOf(this.#caller.server, vhost).exchanges.has(name)) return;
+    const what = this.#describe("exchange", name, item);
+    if (name.startsWith("amq.")) this.#skip(what, "its name is reserved");
+    else if (!knownExchangeTypes.includes(type))
+      this.#skip(what, `this broker has no exchanges of the type ${type}`);
+    else await declareExchange(this.#caller, vhost, name, item);
+  }
+
+  async #binding(item: Fields): Promise<void> {
+    const [source, destination] = [item.text("source"), item.text("destination")];
+    const type = item.oneOf("destination_type", ["queue", "exchange"]);
+    const [from, to] = [this.#describe("exchange", source, item), this.#describe(type, destination, item)];
+    // RabbitMQ has exchanges of its own for logs, traces and events.
+    if (source.startsWith("amq.rabbitmq.") || this.#skipped.has(from) || this.#skipped.has(to))
+      return this.#skip(`binding from '${source}' to ${to}`, "one of its ends is missing");
+    const about = { key: item.short("routing_key", ""), arguments: item.table("arguments") };
+    await changeBinding(this.#caller, "bind", {
+      vhost: this.#vhostOf(item),
+      source,
+      destination,
+      type,
+      ...about,
+    });
+  }
+}
+
+/**
+ * Returns a sentence for each thing that this broker does not support. If items are invalid, imports the others and then throws
+ * `HttpError`. With `vhost`, imports the definitions of one vhost into that vhost.
+ */
+export async function importDefinitions(
+  { server, wait }: Caller,
+  definitions: unknown,
+  vhost?: string,
+): Promise<readonly string[]> {
+  const work = new Import({ server, wait }, vhost);
+  await work.run(new Fields(definitions, "The definitions"));
+  const { errors, warnings } = work;
+  if (errors.length === 0) return warnings;
+  const lines = [...errors.slice(0, errorsShown), ...warnings];
+  return badRequest(
+    `The definitions were imported except for ${errors.length} of them:\n${lines.join("\n")}`,
+  );
+}

@@ -1,0 +1,158 @@
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer as createSecureServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { BusyError, chooseOptions, type OptionTable, StoppedError, TimeoutError } from "@coterie/host";
+import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
+import type { Broker } from "../node/broker.ts";
+import { Server } from "../node/server.ts";
+import { authenticate, checkSite, readBody } from "./guards.ts";
+import { readiness } from "./health.ts";
+import { Rates } from "./rates.ts";
+import { HttpError, type Listener, notFound, ok, type Reply, type Request } from "./route.ts";
+import { authorize, matchRoute } from "./router.ts";
+
+/** Options of `serveManagement`. */
+export interface ManagementOptions {
+  /** The port of the API; 0 picks a free port. Default: 15672, or 15671 if the broker has `tls`. */
+  readonly port?: number;
+  /** The address to listen on. Default: `127.0.0.1`. */
+  readonly address?: string;
+  /** Called for each part of imported definitions that the broker does not support. Default: none. */
+  readonly onWarning?: (text: string) => void;
+}
+
+/** RabbitMQ's HTTP API on one node. */
+export interface Management extends AsyncDisposable {
+  /** Such as `http://127.0.0.1:15672/api/`. */
+  readonly url: string;
+}
+
+const connectionsMax = 1_000;
+const timeouts = { headersTimeout: 10_000, requestTimeout: 60_000, connectionsCheckingInterval: 5_000 };
+/** Longer than a client's polling interval, so that the client is not sending while the server closes the connection. */
+const keepAliveMs = 65_000;
+const bodyBytesMax = 131_072;
+/** The limit for definitions and for messages. RabbitMQ has about the same. */
+const longBodyBytesMax = 25_165_824;
+
+const headers = {
+  "cache-control": "no-store",
+  "x-content-type-options": "nosniff",
+  "content-security-policy": "default-src 'none'; frame-ancestors 'none'",
+};
+
+/**
+ * Serves RabbitMQ's HTTP API for a broker node, over HTTPS if the broker has `tls`. Dispose of it before the broker. Throws
+ * `BrokerOptionError`, and errors of the system.
+ */
+export async function serveManagement(broker: Broker, options: ManagementOptions = {}): Promise<Management> {
+  if (!(broker instanceof Server))
+    throw new BrokerOptionError("serveManagement needs a broker from createBroker.");
+  const { tls } = broker.settings;
+  const table: OptionTable<ManagementOptions> = {
+    port: { default: tls === null ? 15_672 : 15_671, min: 0, max: 65_535, whole: true },
+    address: { default: "127.0.0.1" },
+    onWarning: { default: () => {}, is: [(value) => typeof value === "function", "be a function"] },
+  };
+  const { port, address, onWarning } = chooseOptions("serveManagement", options, table, BrokerOptionError);
+  const ofClients = tls?.clientCa === undefined ? {} : { ca: tls.clientCa, requestCert: true };
+  const http =
+    tls === null
+      ? createServer(timeouts)
+      : createSecureServer({
+          ...timeouts,
+          cert: tls.cert,
+          key: tls.key,
+          handshakeTimeout: 10_000,
+          ...ofClients,
+        });
+  http.maxConnections = connectionsMax;
+  http.keepAliveTimeout = keepAliveMs;
+  http.setTimeout(2 * keepAliveMs);
+  http.listen(port, address);
+  await once(http, "listening");
+  const bound = http.address() as AddressInfo;
+  const at = bound.family === "IPv6" ? `[${bound.address}]:${bound.port}` : `${bound.address}:${bound.port}`;
+  const rates = new Rates(broker.clock, broker.machine);
+  const shared = { server: broker, rates, listeners: listenersOf(broker, at), warn: onWarning };
+  http.on("request", (request, response) => void respond(shared, request, response));
+  return {
+    url: `${tls === null ? "http" : "https"}://${at}/api/`,
+    async [Symbol.asyncDispose]() {
+      rates[Symbol.dispose]();
+      const closed = new Promise((resolve) => http.close(resolve));
+      http.closeAllConnections();
+      await closed;
+    },
+  };
+}
+
+function listenersOf(server: Server, managementAddress: string): readonly Listener[] {
+  const isSecure = server.settings.tls !== null;
+  return [
+    { protocol: isSecure ? "amqp/ssl" : "amqp", address: server.address, isSecure },
+    { protocol: isSecure ? "https" : "http", address: managementAddress, isSecure },
+  ];
+}
+
+type Shared = Pick<Request, "server" | "rates" | "listeners" | "warn">;
+
+async function respond(shared: Shared, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const gone = new AbortController();
+  response.once("close", () => gone.abort());
+  const write = ({ status, json, headers: own }: Reply): void => {
+    const text = JSON.stringify(json) ?? "";
+    const type = text === "" ? {} : { "content-type": "application/json" };
+    const length = status === 204 ? {} : { "content-length": Buffer.byteLength(text) };
+    response.writeHead(status, { ...headers, ...type, ...length, ...own }).end(text);
+  };
+  try {
+    write(await replyTo(shared, request, gone.signal));
+  } catch (error) {
+    write(errorReply(error as Error));
+  }
+}
+
+async function replyTo(shared: Shared, request: IncomingMessage, signal: AbortSignal): Promise<Reply> {
+  const { server } = shared;
+  const { method = "GET", url = "" } = request;
+  const [, path = "", search = ""] = /^([^?]*)\??(.*)$/s.exec(url) ?? [];
+  checkSite(request.headers);
+  if (path === "/livez") return ok({ status: "ok" });
+  if (path === "/readyz") return readiness(server);
+  // Clients that join a base address and a path often repeat the slash.
+  const [, below] = /^\/+api\/+(.*)$/s.exec(path) ?? notFound();
+  const login = await authenticate(server, request);
+  const match = matchRoute(method, below!);
+  authorize({ server, login }, match);
+  const isLong = method === "POST" && /^definitions|^exchanges/.test(below!);
+  const body = await readBody(request, isLong ? longBodyBytesMax : bodyBytesMax);
+  const about = { params: match.params, query: new URLSearchParams(search), headers: request.headers };
+  return match.handle({ ...shared, ...about, login, body, wait: { signal } });
+}
+
+function errorReply(error: Error): Reply {
+  const { status, error: kind, message: reason } = httpErrorOf(error);
+  const challenge =
+    kind === "not_authorized" ? { "www-authenticate": 'Basic realm="RabbitMQ Management"' } : {};
+  return { status, json: { error: kind, reason }, headers: challenge };
+}
+
+function httpErrorOf(error: Error): HttpError {
+  if (error instanceof HttpError) return error;
+  if (error instanceof BrokerRefusedError) {
+    const text = error.message.replace(/^[A-Z_]+ - /, "");
+    if (error.reason === "not-found") return new HttpError(404, "not_found", text);
+    if (error.reason === "access-refused") return new HttpError(401, "not_authorised", text);
+    if (error.reason !== "upgrading") return new HttpError(400, "bad_request", text);
+  }
+  const isPassing = [BrokerRefusedError, TimeoutError, StoppedError, BusyError].some(
+    (kind) => error instanceof kind,
+  );
+  return new HttpError(
+    isPassing ? 503 : 500,
+    isPassing ? "service_unavailable" : "internal_error",
+    error.message,
+  );
+}

@@ -1,0 +1,99 @@
+import { bindingRoutes } from "./bindings.ts";
+import { clientRoutes } from "./clients.ts";
+import { clusterRoutes } from "./cluster.ts";
+import { exchangeRoutes } from "./exchanges.ts";
+import { exportCluster, exportVhost } from "./export.ts";
+import { healthRoutes } from "./health.ts";
+import { importDefinitions } from "./import.ts";
+import { messageRoutes } from "./messages.ts";
+import { parameterRoutes } from "./parameters.ts";
+import { policyRoutes } from "./policies.ts";
+import { queueRoutes } from "./queues.ts";
+import {
+  badRequest,
+  HttpError,
+  hasRole,
+  mayUse,
+  noContent,
+  notAuthorised,
+  notFound,
+  ok,
+  type Reply,
+  type Request,
+  type Role,
+  type Route,
+} from "./route.ts";
+import { userRoutes } from "./users.ts";
+import { vhostRoutes } from "./vhosts.ts";
+
+/** Most tools discard the body of a successful reply, so the node reports the warnings too. */
+async function runImport(request: Request): Promise<Reply> {
+  const warnings = await importDefinitions(request, request.body.json, request.params.vhost);
+  for (const text of warnings) request.warn(text);
+  return warnings.length === 0 ? noContent : ok({ warnings });
+}
+
+const definitionRoutes: readonly Route[] = [
+  ["GET definitions", "administrator", ({ server }) => ok(exportCluster(server))],
+  ["GET definitions/:vhost", "administrator", ({ server, params }) => ok(exportVhost(server, params.vhost))],
+  ["POST definitions", "administrator", runImport],
+  ["POST definitions/:vhost", "administrator", runImport],
+];
+
+const routes = [
+  ...[...clusterRoutes, ...healthRoutes, ...definitionRoutes, ...clientRoutes],
+  ...[...queueRoutes, ...exchangeRoutes, ...bindingRoutes, ...messageRoutes],
+  ...[...userRoutes, ...vhostRoutes, ...policyRoutes, ...parameterRoutes],
+].map(([pattern, role, handle]) => {
+  const [method, path] = pattern.split(" ");
+  return { method, parts: path!.split("/"), role, handle };
+});
+
+export interface Match {
+  readonly role: Role;
+  readonly handle: Route[2];
+  readonly params: Request["params"];
+}
+
+/** Splits the path before it decodes it, because names may contain `/` and may be `..`. */
+function segmentsOf(path: string): readonly string[] {
+  try {
+    return path.replace(/\/$/, "").split("/").map(decodeURIComponent);
+  } catch {
+    return badRequest("The path is not percent-encoded UTF-8.");
+  }
+}
+
+/** Finds the route for a path below `/api/`. Throws `HttpError`. */
+export function matchRoute(method: string, path: string): Match {
+  const segments = segmentsOf(path);
+  const matching = routes.filter(
+    ({ parts }) =>
+      parts.length === segments.length &&
+      parts.every((part, i) => part.startsWith(":") || part === segments[i]),
+  );
+  if (matching.length === 0) notFound();
+  const route = matching.find((one) => one.method === (method === "HEAD" ? "GET" : method));
+  if (route === undefined)
+    throw new HttpError(405, "method_not_allowed", `Use ${matching.map((one) => one.method).join(" or ")}.`);
+  const params = route.parts.flatMap((part, i) =>
+    part.startsWith(":") ? [[part.slice(1), segments[i]]] : [],
+  );
+  return { role: route.role, handle: route.handle, params: Object.fromEntries(params) };
+}
+
+const roleRefusals: Readonly<Record<Role, string>> = {
+  management: "Not management user",
+  policymaker: "User not authorised to access object",
+  monitoring: "Not monitor user",
+  administrator: "Not administrator user",
+};
+
+/** Throws `HttpError` unless the user may use the route and the vhost in its path. */
+export function authorize(caller: Pick<Request, "server" | "login">, { role, params }: Match): void {
+  for (const needed of ["management", role] as const)
+    if (!hasRole(caller.login, needed)) notAuthorised(roleRefusals[needed]);
+  if (!Object.hasOwn(params, "vhost")) return;
+  if (!caller.server.admin.vhosts().some(({ name }) => name === params.vhost)) notFound();
+  if (!mayUse(caller, params.vhost)) notAuthorised("User not authorised to access virtual host");
+}

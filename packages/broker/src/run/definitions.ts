@@ -1,0 +1,29 @@
+import { readFile } from "node:fs/promises";
+import { TimeoutError } from "@coterie/host";
+import { BrokerRefusedError } from "../errors.ts";
+import { importDefinitions } from "../management/import.ts";
+import type { Server } from "../node/server.ts";
+
+export async function readDefinitions(file: string): Promise<unknown> {
+  const text = await readFile(file, "utf8");
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The parser's message quotes the text, which may hold passwords.
+    throw new Error(`--definitions ${file} is not JSON.`);
+  }
+}
+
+/** Waits for the other nodes for as long as it takes, because they may start much later. Returns the warnings. */
+export async function loadDefinitions(server: Server, definitions: unknown): Promise<readonly string[]> {
+  for (;;) {
+    try {
+      await server.admin.catchUp();
+      return await importDefinitions({ server, wait: {} }, definitions);
+    } catch (error) {
+      const isEarly = error instanceof BrokerRefusedError && error.reason === "upgrading";
+      if (!isEarly && !(error instanceof TimeoutError)) throw error;
+      console.error("coterie-broker: the import of --definitions is waiting for the other nodes.");
+    }
+  }
+}
