@@ -6,6 +6,7 @@ import test from "ava";
 import rhea from "rhea";
 import { Amqp1Connection } from "../src/amqp1/amqp1-connection.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
+import { Logins } from "../src/node/logins.ts";
 import { settingsOf } from "../src/options.ts";
 import { Harness, memoryOverflow, operation, RecordedOutput } from "./harness.ts";
 
@@ -30,12 +31,13 @@ async function connect() {
   };
   const server = {
     settings: settingsOf({ log() {}, voters: [], heartbeatSeconds: 0 }),
-    clock: { now: () => 0, wake },
+    clock: { now: () => 0, wall: () => 0, wake },
     newSalt: () => "s",
     hasQueue: () => false,
     submit: (operations) => node.requests.push(...operations),
     closed: () => node.closed++,
   };
+  server.logins = new Logins({ ...server, machine: node.harness.machine });
   const socketOf = (_port, _host, _options, onConnected) => setImmediate(onConnected) && near;
   node.client = rhea
     .create_container()

@@ -5,6 +5,7 @@ import test from "ava";
 import rhea from "rhea";
 import { Amqp1Connection } from "../src/amqp1/amqp1-connection.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
+import { Logins } from "../src/node/logins.ts";
 import { settingsOf } from "../src/options.ts";
 import { Harness, memoryOverflow, RecordedOutput } from "./harness.ts";
 
@@ -27,6 +28,7 @@ async function connect() {
     settings: settingsOf({ log() {}, voters: [], heartbeatSeconds: 0 }),
     clock: {
       now: () => 0,
+      wall: () => 0,
       wake(at, act) {
         if (at === 0) setImmediate(act);
         return () => {};
@@ -37,6 +39,7 @@ async function connect() {
     submit: (operations) => requests.push(...operations),
     closed() {},
   };
+  server.logins = new Logins({ ...server, machine: harness.machine });
   const socketOf = (_port, _host, _options, onConnected) => {
     setImmediate(onConnected);
     return near;

@@ -18,23 +18,16 @@ import { ChannelInput } from "./channel-input.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import { FrameWriter } from "./frame-writer.ts";
 import { type Frame, Frames, frameType } from "./frames.ts";
-import { credentialsOf, isLoopback, mechanisms, serverProperties } from "./login.ts";
+import { credentialsOf, greeting, isLoopback } from "./login.ts";
 import type { Login } from "./logins.ts";
+import { isAmqp1, olderProtocolHeader, protocolHeader } from "./protocol-headers.ts";
 import type { Server } from "./server.ts";
-import { certificateNames } from "./tls.ts";
+import { Tally } from "./tally.ts";
 
 const channelMax = 2_047;
 const frameMax = 131_072;
 /** The smallest frame size that clients may ask for. */
 const frameMin = 4_096;
-const protocolHeader: Uint8Array = Buffer.from("AMQP\0\0\t\x01", "latin1");
-/** Some clients send this older header for the same protocol version. */
-const olderProtocolHeader: Uint8Array = Buffer.from("AMQP\x01\x01\0\t", "latin1");
-
-/** Whether a protocol header is for AMQP 1.0, with or without SASL. */
-function isAmqp1(header: Buffer): boolean {
-  return ["AMQP\0\x01\0", "AMQP\x03\x01\0"].includes(header.toString("latin1", 0, 7));
-}
 
 /** How long a client may take to open the connection, or to confirm that it was closed. */
 const handshakeMs = 10_000;
@@ -61,6 +54,10 @@ class Connection implements ClientConnection {
   readonly #frames: Frames = new Frames(frameMax);
   readonly #output: FrameWriter;
   readonly #channels: Map<number, ChannelInput> = new Map();
+  /** Channels whose `channel.open` this node has answered, and the log has not. */
+  readonly #earlyOpens: Tally = new Tally();
+  /** Channels whose `channel.close` is not answered yet. */
+  readonly #closes: Tally = new Tally();
   #phase: Phase = "greeting";
   #login: Login | undefined;
   #properties: Readonly<Record<string, unknown>> = {};
@@ -147,10 +144,7 @@ class Connection implements ClientConnection {
       return false;
     }
     this.#phase = "start-ok";
-    const locales = Buffer.from("en_US");
-    const offered = Buffer.from(mechanisms(certificateNames(this.#socket).length > 0));
-    const about = { major: 0, minor: 9, serverProperties, mechanisms: offered, locales };
-    this.#output.method(0, "connection.start", about);
+    this.#output.method(0, "connection.start", greeting(this.#server.machine.state.access, this.#socket));
     return true;
   }
 
@@ -194,7 +188,10 @@ class Connection implements ClientConnection {
       if (error.endsConnection) this.#phase = "closing";
     }
     // The client may reuse the number only after `channel.close-ok`.
-    if (method === closeChannel) this.#channels.delete(number);
+    if (method === closeChannel) {
+      this.#channels.delete(number);
+      this.#closes.add(number);
+    }
   }
 
   #openChannel(number: number, known: ChannelInput | undefined): void {
@@ -203,6 +200,10 @@ class Connection implements ClientConnection {
     if (number > channelMax)
       throw new AmqpError(530, `channel number ${number} is higher than the maximum, ${channelMax}`);
     this.#channels.set(number, new ChannelInput(this.#server, this.number, number));
+    // Opening cannot fail, so the client need not wait for the log. But the answer must not overtake a `channel.close-ok`.
+    if (this.#closes.has(number)) return;
+    this.#earlyOpens.add(number);
+    this.#output.method(number, "channel.open-ok", {});
   }
 
   #onConnection({ type, payload }: Frame): void {
@@ -287,7 +288,7 @@ class Connection implements ClientConnection {
       () => logins.refusal(login, vhost) === undefined,
       () => {
         const refusal = logins.refusal(login, vhost);
-        if (refusal !== undefined) return this.refuse(refusal);
+        if (refusal !== undefined) return this.refuse(refusal, methodId("connection.open"));
         this.#phase = "entering";
         const method = logins.enter(login, {
           vhost,
@@ -319,13 +320,18 @@ class Connection implements ClientConnection {
     this.#socket.end();
   }
 
-  /** Closes the connection with an error. */
-  refuse({ code, message: text }: AmqpError): void {
+  /** Closes the connection with an error. `failed` is the id of the method that has caused it. */
+  refuse({ code, message: text }: AmqpError, failed = 0): void {
     if (this.#phase === "closing") return;
     if (this.#phase === "greeting") return this.destroy();
     this.#leave();
     this.#isRefused = true;
-    this.#output.method(0, "connection.close", { code, text, classId: 0, methodId: 0 });
+    this.#output.method(0, "connection.close", {
+      code,
+      text,
+      classId: failed >>> 16,
+      methodId: failed % 65_536,
+    });
     this.#waitForEnd();
   }
 
@@ -338,6 +344,8 @@ class Connection implements ClientConnection {
   // --- From the log --------------------------------------------------------------------------------------------------------
 
   send<Name extends MethodName>(channel: number, name: Name, args: Arguments<Name>, content?: Content): void {
+    if (name === "channel.open-ok" && this.#earlyOpens.take(channel)) return;
+    if (name === "channel.close-ok") this.#closes.take(channel);
     if (name === "connection.open-ok") this.#enter();
     if (name === "connection.close-ok") {
       if (!this.#isRefused) this.#end();
@@ -351,7 +359,7 @@ class Connection implements ClientConnection {
     if (name === "channel.close") {
       const incoming = this.#channels.get(channel);
       // The client has closed the channel at the same time. It gets `channel.close-ok` instead of the error.
-      if (incoming === undefined) return this.#output.method(channel, "channel.close-ok", {});
+      if (incoming === undefined) return this.send(channel, "channel.close-ok", {});
       incoming.isClosing = true;
     }
     this.#output.method(channel, name, args, content);

@@ -1,6 +1,9 @@
+import type { Socket } from "node:net";
 import type { Arguments } from "../amqp/methods.ts";
 import { Reader } from "../amqp/reader.ts";
 import { readTable, type Table } from "../amqp/table.ts";
+import { type Access, keyOf } from "../core/access/access.ts";
+import { certificateNames } from "./tls.ts";
 
 /** The release of RabbitMQ whose behavior the broker follows. */
 export const rabbitVersion = "4.2.0";
@@ -13,7 +16,6 @@ export const serverProperties: Table = new Map(
     platform: "Node.js",
     copyright: "Coterie, MIT",
     information: "This is @coterie/broker, which serves RabbitMQ's clients",
-    cluster_name: "coterie",
     capabilities: new Map(
       [
         "publisher_confirms",
@@ -30,9 +32,21 @@ export const serverProperties: Table = new Map(
   }),
 );
 
-/** The SASL mechanisms that are offered to a client. */
-export function mechanisms(hasCertificate: boolean): string {
-  return hasCertificate ? "PLAIN AMQPLAIN ANONYMOUS EXTERNAL" : "PLAIN AMQPLAIN ANONYMOUS";
+/** The global parameter `cluster_name`, as in RabbitMQ. */
+export function clusterName({ parameters }: Access): string {
+  const name = parameters.get(keyOf("", "", "cluster_name"))?.value;
+  return typeof name === "string" ? name : "coterie";
+}
+
+export function greeting(access: Access, socket: Socket): Arguments<"connection.start"> {
+  const external = certificateNames(socket).length > 0 ? " EXTERNAL" : "";
+  return {
+    major: 0,
+    minor: 9,
+    serverProperties: new Map([...serverProperties, ["cluster_name", clusterName(access)]]),
+    mechanisms: Buffer.from(`PLAIN AMQPLAIN ANONYMOUS${external}`),
+    locales: Buffer.from("en_US"),
+  };
 }
 
 interface Credentials {
