@@ -97,7 +97,11 @@ test("security settings that are off, or concern only clients, do not stop the s
   ];
   const script =
     '# JVMFLAGS="-Dzookeeper.skipACL=yes"\nCLIENT_JVMFLAGS="-Dzookeeper.ssl.crl=true -Dzookeeper.skipACL=yes"';
-  const variables = { ZOO_ENABLE_AUTH: "no", ZOO_TLS_PORT_NUMBER: "3181" };
+  const variables = {
+    ZOO_ENABLE_AUTH: "no",
+    ZOO_TLS_PORT_NUMBER: "3181",
+    ZOOKEEPER_SERVICE_PORT_SECURE: "2281",
+  };
   const { ignored } = await plan([...lines, "forceSync=no"], [], variables, { "/conf/java.env": script });
   t.deepEqual(ignored, ["forceSync"]);
 });

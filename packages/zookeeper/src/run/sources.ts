@@ -37,8 +37,8 @@ const imageKeys: Readonly<Record<string, string>> = {
 /** Variables with which other images turn on authentication or TLS. */
 const securityVariable =
   /^ZOO_(\w+_)?(AUTH|TLS|SSL|SASL|KERBEROS|USERS|PASSWORDS)(_|$)|^ZOOKEEPER_(\w+_)?(AUTH|SSL|SASL|KERBEROS|SECURE)(_|$)/;
-/** Bitnami's image always sets these details. They have no effect unless a variable `…_ENABLE` is on. */
-const inactiveVariable = /^ZOO_TLS_(?!\w*ENABLE)/;
+/** Details that have no effect unless a variable `…_ENABLE` is on, and the variables that Kubernetes sets for services. */
+const inactiveVariable = /^ZOO_TLS_(?!\w*ENABLE)|_SERVICE_(HOST|PORT)|_PORT_\d+_/;
 
 export const isOff = (value: string): boolean => /^(false|no|off|0|)$/i.test(value);
 
