@@ -2,6 +2,7 @@
 import "./configuration.cases.ts";
 import "./connections.cases.ts";
 import "./digest-md5.cases.ts";
+import "./jute.cases.ts";
 import "./known-bugs.cases.ts";
 import "./model.cases.ts";
 import "./plan.cases.ts";

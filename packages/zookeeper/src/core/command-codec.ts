@@ -15,7 +15,7 @@ export const commands: ByteCodec<Command> = {
 };
 
 function encode(writings: readonly ClientWrite[]): Uint8Array {
-  const writer = new JuteWriter().byte(mark);
+  const writer = new JuteWriter(256 * writings.length).byte(mark);
   writer.vector(writings, ({ session, connection, who, now, hasQuotas = false, operations }) => {
     writer.long(session).text(connection).long(now).bool(hasQuotas);
     writer.vector(who, ({ scheme, id }) => writer.text(scheme).text(id));

@@ -131,9 +131,9 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
     if (known === undefined) return { replies: [], refused: "session" };
     if (known.connection !== connection) return { replies: [], refused: "moved" };
     this.state.sessions.touch(session, time);
-    const context = { now, session, who, hasTtls: this.#hasTtls, hasQuotas, ensemble };
+    const hasTtls = this.#hasTtls;
     const replies = operations.map((operation) =>
-      this.#perform(operation, { ...context, zxid: ++this.state.zxid }),
+      this.#perform(operation, { now, session, who, hasTtls, hasQuotas, ensemble, zxid: ++this.state.zxid }),
     );
     return { replies };
   }

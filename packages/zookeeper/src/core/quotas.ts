@@ -16,7 +16,7 @@ export interface Usage {
 }
 
 function ownerOf(path: string, name: string): string | undefined {
-  return path.startsWith(`${quotaRoot}/`) && path.endsWith(name)
+  return path.endsWith(name) && path.startsWith(`${quotaRoot}/`)
     ? path.slice(quotaRoot.length, -name.length) || undefined
     : undefined;
 }

@@ -47,8 +47,8 @@ export class Tree {
   readonly autoDeleted: Set<string> = new Set();
   readonly quotas: Quotas = new Quotas();
   bytes = 0;
-  readonly #undo: (() => void)[] = [];
-  readonly #changes: Change[] = [];
+  #undo: (() => void)[] = [];
+  #changes: Change[] = [];
 
   /** A tree with the nodes that every server has. */
   static initial(): Tree {
@@ -70,12 +70,15 @@ export class Tree {
 
   /** Adds a node without any checks. */
   put(path: string, node: Znode): void {
+    this.#put(path, node, path === "/" ? undefined : this.nodes.get(parentOf(path)));
+  }
+
+  #put(path: string, node: Znode, parent: Znode | undefined): void {
     this.nodes.set(path, node);
     this.bytes += path.length + (node.data?.length ?? 0);
     this.quotas.changed(path, 1, node.data?.length ?? 0);
     const owner = quotaOwner(path);
     if (owner !== undefined) this.quotas.add(owner, this.#usageOf(owner));
-    const parent = path === "/" ? undefined : this.nodes.get(parentOf(path));
     if (parent?.children === noChildren) parent.children = new Set();
     (parent?.children as Set<string> | undefined)?.add(nameOf(path));
     if (node.lives !== undefined) this.autoDeleted.add(path);
@@ -118,11 +121,12 @@ export class Tree {
   }
 
   create(path: string, settings: NewNode, header: TxnHeader): Znode {
-    const parent = this.get(parentOf(path));
+    const parentPath = parentOf(path);
+    const parent = this.get(parentPath);
     const { creates, pzxid } = parent;
     if (this.nodes.has(path)) throw new KeeperException(code.nodeExists);
     const node = nodeOf(settings, header);
-    this.put(path, node);
+    this.#put(path, node, parent);
     parent.creates++;
     parent.pzxid = header.zxid;
     this.#undo.push(() => {
@@ -130,7 +134,7 @@ export class Tree {
       Object.assign(parent, { creates, pzxid });
     });
     this.#changed(event.created, path, node);
-    this.#changed(event.childrenChanged, parentOf(path), parent);
+    this.#changed(event.childrenChanged, parentPath, parent);
     return node;
   }
 
@@ -178,8 +182,10 @@ export class Tree {
 
   /** Commits the changes and returns them. */
   commit(): readonly Change[] {
-    this.#undo.length = 0;
-    return this.#changes.splice(0);
+    const changes = this.#changes;
+    this.#undo = [];
+    this.#changes = [];
+    return changes;
   }
 
   rollBack(): void {

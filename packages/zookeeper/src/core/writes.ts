@@ -18,13 +18,9 @@ export function readAcl(reader: JuteReader): Acl[] {
 
 /** Carries out one write and returns its reply. Throws `KeeperException` and `MarshallingError`. */
 export function write(tree: Tree, type: number, record: JuteReader, context: WriteContext): JuteWriter {
+  if (creates.has(type)) return create(tree, type, record, context);
   const reply = new JuteWriter();
   switch (type) {
-    case op.create:
-    case op.create2:
-    case op.createContainer:
-    case op.createTtl:
-      return create(tree, type, record, context);
     case op.delete:
       remove(tree, record, context);
       return reply;
@@ -122,7 +118,11 @@ const creates: ReadonlySet<number> = new Set([op.create, op.create2, op.createCo
  * checks of `reconfig`, so servers replace the write with a `reconfig` that always fails.
  */
 export function forgesReconfiguration(type: number, record: Uint8Array): boolean {
-  if (!Buffer.from(record.buffer, record.byteOffset, record.length).includes(wantedPath)) return false;
+  if (type !== op.multi && !creates.has(type)) return false;
+  if (type === op.multi && !Buffer.from(record.buffer, record.byteOffset, record.length).includes(wantedPath))
+    return false;
+  // A create begins with the length of its path.
+  if (type !== op.multi && record[3] !== wantedPath.length) return false;
   const reader = new JuteReader(record);
   try {
     const operations = type === op.multi ? operationsOf(reader) : [{ type, start: reader }];

@@ -43,9 +43,8 @@ export class Frames {
       throw new RangeError(`a frame has ${length} bytes, and at most ${this.#bytesMax} are allowed`);
     if (this.#length < 4 + length) return undefined;
     const whole = this.#whole();
-    const rest = whole.subarray(4 + length);
-    this.#chunks = rest.length > 0 ? [rest] : [];
-    this.#length = rest.length;
+    this.#length -= 4 + length;
+    this.#chunks = this.#length > 0 ? [whole.subarray(4 + length)] : [];
     return whole.subarray(4, 4 + length);
   }
 }

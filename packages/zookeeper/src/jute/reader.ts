@@ -3,6 +3,10 @@ export class MarshallingError extends Error {
   override readonly name = "MarshallingError";
 }
 
+const shortMax = 15;
+/** Short texts that were decoded recently, by their hash. */
+const recent: string[] = Array.from({ length: 1_024 }, () => "");
+
 /** Decodes jute, ZooKeeper's record format: fields without tags, big-endian integers, and length -1 for null. */
 export class JuteReader {
   readonly #bytes: Buffer;
@@ -31,7 +35,9 @@ export class JuteReader {
   }
 
   int(): number {
-    return this.#bytes.readInt32BE(this.#take(4));
+    const at = this.#take(4);
+    const bytes = this.#bytes;
+    return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
   }
 
   long(): bigint {
@@ -61,7 +67,21 @@ export class JuteReader {
     const length = this.int();
     if (length < 0) return "";
     const at = this.#take(length);
-    return this.#bytes.toString("utf8", at, at + length);
+    return length <= shortMax ? this.#shortText(at, length) : this.#bytes.toString("utf8", at, at + length);
+  }
+
+  /** Schemes, ids and names of connections repeat in every write. Comparing them is cheaper than decoding them. */
+  #shortText(at: number, length: number): string {
+    const bytes = this.#bytes;
+    let hash = 0;
+    for (let i = 0; i < length; i++) hash = (hash * 31 + bytes[at + i]!) | 0;
+    const slot = hash & (recent.length - 1);
+    const known = recent[slot]!;
+    let same = 0;
+    while (same < length && bytes[at + same]! < 0x80 && bytes[at + same] === known.charCodeAt(same)) same++;
+    if (same === length && known.length === length) return known;
+    recent[slot] = bytes.toString("utf8", at, at + length);
+    return recent[slot];
   }
 
   vector<T>(item: () => T): T[] {

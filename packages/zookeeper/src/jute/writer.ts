@@ -1,3 +1,5 @@
+const shortMax = 32;
+
 /** Encodes jute: see `JuteReader`. */
 export class JuteWriter {
   #bytes: Buffer;
@@ -27,16 +29,18 @@ export class JuteWriter {
 
   int(value: number): this {
     const at = this.#room(4);
-    this.#bytes.writeInt32BE(value | 0, at);
+    const bytes = this.#bytes;
+    bytes[at] = value >> 24;
+    bytes[at + 1] = value >> 16;
+    bytes[at + 2] = value >> 8;
+    bytes[at + 3] = value;
     return this;
   }
 
   long(value: bigint | number): this {
+    if (typeof value === "number") return this.int(Math.floor(value / 2 ** 32)).int(value);
     const at = this.#room(8);
-    if (typeof value === "number") {
-      this.#bytes.writeInt32BE(Math.floor(value / 2 ** 32) | 0, at);
-      this.#bytes.writeUInt32BE(value >>> 0, at + 4);
-    } else this.#bytes.writeBigInt64BE(BigInt.asIntN(64, value), at);
+    this.#bytes.writeBigInt64BE(BigInt.asIntN(64, value), at);
     return this;
   }
 
@@ -50,11 +54,26 @@ export class JuteWriter {
   }
 
   text(value: string): this {
+    if (value.length <= shortMax && this.#ascii(value)) return this;
     const length = Buffer.byteLength(value);
     this.int(length);
     const at = this.#room(length);
     this.#bytes.write(value, at, length);
     return this;
+  }
+
+  /** Writes a text if it has only ASCII characters. For short texts, this is faster than two calls into Node. */
+  #ascii(value: string): boolean {
+    const start = this.#at;
+    const at = this.int(value.length).#room(value.length);
+    const bytes = this.#bytes;
+    let all = 0;
+    for (let i = 0; i < value.length; i++) {
+      all |= value.charCodeAt(i);
+      bytes[at + i] = value.charCodeAt(i);
+    }
+    if (all >= 0x80) this.#at = start;
+    return all < 0x80;
   }
 
   vector<T>(items: readonly T[], item: (value: T) => void): this {

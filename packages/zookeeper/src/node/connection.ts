@@ -30,6 +30,7 @@ const writes: ReadonlySet<number> = new Set([
 interface ReceivedFrame {
   readonly frame: Uint8Array;
   readonly at: number;
+  request?: Request;
 }
 
 interface Request {
@@ -207,15 +208,17 @@ class Connection implements ClientConnection {
 
   // --- Requests ----------------------------------------------------------------------------------------------------------
 
-  #request(frame: Uint8Array): Request {
-    const header = new JuteReader(frame);
-    return { xid: header.int(), type: header.int(), record: header.rest() };
+  #request(received: ReceivedFrame): Request {
+    if (received.request !== undefined) return received.request;
+    const header = new JuteReader(received.frame);
+    received.request = { xid: header.int(), type: header.int(), record: header.rest() };
+    return received.request;
   }
 
   /** Processes the next request. Returns undefined if the request was answered immediately, as reads are. */
   #processNext(): Promise<void> | undefined {
-    const { frame, at } = this.#waiting[0]!;
-    const request = this.#request(frame);
+    const { at } = this.#waiting[0]!;
+    const request = this.#request(this.#waiting[0]!);
     if (!this.#auth.isAdmitted && request.type !== op.auth && request.type !== op.sasl)
       return void this.#reject(request.xid, code.authRequired);
     if (writes.has(request.type) && !this.isReadOnly) return this.#write();
@@ -259,8 +262,8 @@ class Connection implements ClientConnection {
     const operations: Operation[] = [];
     let bytes = 0;
     while (this.#waiting.length > 0 && operations.length < operationsMax && bytes < batchBytesMax) {
-      const { frame, at } = this.#waiting[0]!;
-      const { xid, type, record } = this.#request(frame);
+      const { at } = this.#waiting[0]!;
+      const { xid, type, record } = this.#request(this.#waiting[0]!);
       if (!writes.has(type) || (bytes > 0 && bytes + record.length > batchBytesMax)) break;
       this.#waiting.shift();
       asked.push({ xid, at });

@@ -45,7 +45,9 @@ export class Watches {
 
   /** Notifies each affected watcher of a change once. */
   tell(change: Change): void {
+    const { data, child, persistent, recursive } = this.#byKind;
     const { type, path } = change;
+    if (!data.has(path) && !child.has(path) && !persistent.has(path) && recursive.size === 0) return;
     const notified = new Set<Watcher>();
     const isOfChildren = type === event.childrenChanged;
     const once: readonly Kind[] = isOfChildren
