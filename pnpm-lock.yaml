@@ -1924,6 +1924,21 @@ importers:
         specifier: 24.21.0
         version: 24.21.0
 
+  tools/deploy:
+    devDependencies:
+      '@coterie/broker':
+        specifier: workspace:*
+        version: link:../../packages/broker
+      '@coterie/etcd':
+        specifier: workspace:*
+        version: link:../../packages/etcd
+      '@coterie/zookeeper':
+        specifier: workspace:*
+        version: link:../../packages/zookeeper
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+
   tools/mutate:
     dependencies:
       '@stryker-mutator/instrumenter':
