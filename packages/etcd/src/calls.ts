@@ -1,15 +1,17 @@
+import type { BinaryReader } from "@bufbuild/protobuf/wire";
 import type { Clock } from "@coterie/host";
 import { EtcdError } from "./errors.ts";
 import * as errors from "./etcd-errors.ts";
 import type { Call } from "./grpc/call.ts";
 import { statusOf } from "./grpc/status.ts";
 import { LeaderlessTimer } from "./leaderless.ts";
+import { decodeLeniently } from "./lenient-decode.ts";
 import type { CallCounts } from "./monitoring/call-counts.ts";
 import type { Caller } from "./service/backend.ts";
 
 export interface Codec<T> {
   encode(message: T): { finish(): Uint8Array };
-  decode(bytes: Uint8Array): T;
+  decode(input: Uint8Array | BinaryReader): T;
   fromJSON(value: unknown): T;
   toJSON(message: T): unknown;
 }
@@ -72,7 +74,7 @@ export class Calls {
         call.listen(resolve, () => resolve(undefined)),
       );
       if (request === undefined) return;
-      const response = await handle(requests.decode(request), caller, call);
+      const response = await handle(decodeLeniently(requests, request), caller, call);
       void call.write(responses.encode(response).finish());
     });
   }
@@ -154,7 +156,7 @@ async function* requestsOf<In>(call: ServerCall, codec: Codec<In>, closed: Abort
   for (;;) {
     const messages = waiting;
     waiting = [];
-    for (const message of messages) yield codec.decode(message);
+    for (const message of messages) yield decodeLeniently(codec, message);
     if (waiting.length > 0) continue;
     if (isEnded || call.isClosed) return;
     await new Promise<void>((resolve) => {

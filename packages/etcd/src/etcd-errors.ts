@@ -18,6 +18,11 @@ export const tooManyOperations: ErrorFactory = define(
   "too many operations in txn request",
 );
 export const duplicateKey: ErrorFactory = define("InvalidArgument", "duplicate key given in txn request");
+export const invalidSort: ErrorFactory = define("InvalidArgument", "invalid sort option");
+export const membersBehind: ErrorFactory = define(
+  "FailedPrecondition",
+  "this request needs a newer release on every member: upgrade and start all members",
+);
 export const nestedPartialPut: ErrorFactory = define(
   "Unimplemented",
   "ignore_value and ignore_lease are not served in a transaction within a transaction: put them into the outer one",

@@ -19,7 +19,34 @@ const routes: Readonly<Record<string, string>> = {
   "kv/lease/timetolive": "Lease/LeaseTimeToLive",
   "kv/lease/leases": "Lease/LeaseLeases",
   "cluster/member/list": "Cluster/MemberList",
+  "cluster/member/add": "Cluster/MemberAdd",
+  "cluster/member/remove": "Cluster/MemberRemove",
+  "cluster/member/update": "Cluster/MemberUpdate",
+  "cluster/member/promote": "Cluster/MemberPromote",
   "maintenance/status": "Maintenance/Status",
+  "maintenance/alarm": "Maintenance/Alarm",
+  "maintenance/defragment": "Maintenance/Defragment",
+  "maintenance/hash": "Maintenance/Hash",
+  "maintenance/hashkv": "Maintenance/HashKV",
+  "maintenance/snapshot": "Maintenance/Snapshot",
+  "maintenance/transfer-leadership": "Maintenance/MoveLeader",
+  "maintenance/downgrade": "Maintenance/Downgrade",
+  "auth/enable": "Auth/AuthEnable",
+  "auth/disable": "Auth/AuthDisable",
+  "auth/status": "Auth/AuthStatus",
+  "auth/user/add": "Auth/UserAdd",
+  "auth/user/get": "Auth/UserGet",
+  "auth/user/list": "Auth/UserList",
+  "auth/user/delete": "Auth/UserDelete",
+  "auth/user/changepw": "Auth/UserChangePassword",
+  "auth/user/grant": "Auth/UserGrantRole",
+  "auth/user/revoke": "Auth/UserRevokeRole",
+  "auth/role/add": "Auth/RoleAdd",
+  "auth/role/get": "Auth/RoleGet",
+  "auth/role/list": "Auth/RoleList",
+  "auth/role/delete": "Auth/RoleDelete",
+  "auth/role/grant": "Auth/RoleGrantPermission",
+  "auth/role/revoke": "Auth/RoleRevokePermission",
   "auth/authenticate": "Auth/Authenticate",
   "lock/lock": "Lock/Lock",
   "lock/unlock": "Lock/Unlock",
@@ -30,13 +57,34 @@ const routes: Readonly<Record<string, string>> = {
   "election/observe": "Election/Observe",
 };
 
+type Renaming = readonly [from: string, to: string];
+
+/** Some calls share a message here, but have their own in etcd. Only JSON shows the different names of their fields. */
+const requestNames: Readonly<Record<string, Renaming>> = {
+  "Auth/UserGrantRole": ["user", "name"],
+  "Auth/RoleGet": ["role", "name"],
+  "Auth/RoleDelete": ["role", "name"],
+  "Maintenance/MoveLeader": ["targetID", "ID"],
+};
+const responseNames: Readonly<Record<string, Renaming>> = {
+  "Auth/UserGet": ["names", "roles"],
+  "Auth/UserList": ["names", "users"],
+  "Auth/RoleList": ["names", "roles"],
+};
+
+function renamed(message: unknown, renaming: Renaming | undefined): unknown {
+  if (renaming === undefined) return message;
+  const { [renaming[0]]: value, ...rest } = message as Record<string, unknown>;
+  return value === undefined ? rest : { ...rest, [renaming[1]]: value };
+}
+
 const httpStatuses: Readonly<Partial<Record<StatusName, number>>> = {
   InvalidArgument: 400,
   OutOfRange: 400,
   Unauthenticated: 401,
   PermissionDenied: 403,
   NotFound: 404,
-  FailedPrecondition: 412,
+  FailedPrecondition: 400,
   ResourceExhausted: 429,
   Unimplemented: 501,
   Unavailable: 503,
@@ -53,28 +101,46 @@ async function bodyOf(request: IncomingMessage): Promise<unknown> {
     if (bytes > bodyBytesMax) throw new RangeError(`a request can have at most ${bodyBytesMax} bytes`);
     parts.push(part);
   }
-  return bytes === 0 ? {} : named(JSON.parse(Buffer.concat(parts).toString()));
+  return bytes === 0 ? {} : named(JSON.parse(Buffer.concat(parts).toString(), exactly));
+}
+
+/** Keeps the digits of an integer that is too large for a number, such as the id of a lease or a member. */
+function exactly(_: string, value: unknown, { source = "" }: { readonly source?: string } = {}): unknown {
+  return typeof value === "number" && !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? source : value;
 }
 
 /** Clients may write field names in either JSON form: `range_end` or `rangeEnd`. */
 function named(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(named);
   if (typeof value !== "object" || value === null) return value;
-  const entries = Object.entries(value).map(([name, inner]) => {
+  const entries = Object.entries(value).flatMap(([name, inner]) => {
     const plain = name.replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (letter) => `_${letter.toLowerCase()}`);
-    return [plain, named(inner)] as const;
+    // Some fields, such as `isLearner`, have only the second form.
+    const converted = named(inner);
+    return [[name, converted] as const, [plain, converted] as const];
   });
   return Object.fromEntries(entries);
 }
 
+/** The largest 64-bit integer, which means "no limit", is rounded up when it becomes a number, and could not be encoded. */
+function clamped(value: unknown): unknown {
+  if (typeof value === "number")
+    return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
+  if (Array.isArray(value)) return value.map(clamped);
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, clamped(inner)]));
+}
+
 /** Encodes a message in the JSON form of protocol buffers, in which 64-bit numbers are strings. */
 function written(message: unknown): string {
-  return JSON.stringify(message, (_, value: unknown) => (typeof value === "number" ? String(value) : value));
+  return JSON.stringify(message, (name, value: unknown) =>
+    typeof value === "number" && name !== "hash" ? String(value) : value,
+  );
 }
 
 /** Handles a call in JSON over HTTP with the same handler as over gRPC. Returns false if the request is not a call. */
 export function handleJson(calls: Calls, request: IncomingMessage, response: ServerResponse): boolean {
-  const [, name = ""] = /^\/v3(?:alpha|beta)?\/(.+)$/.exec(request.url ?? "") ?? [];
+  const [, name = ""] = /^\/v3(?:alpha|beta)?\/([^?]+)/.exec(request.url ?? "") ?? [];
   const path = Object.hasOwn(routes, name) ? routes[name]! : "";
   const codecs = calls.codecsOf(path);
   if (codecs === undefined || request.method !== "POST") return false;
@@ -82,14 +148,22 @@ export function handleJson(calls: Calls, request: IncomingMessage, response: Ser
   const fail = (code: number, error: string): void => {
     const status = httpStatuses[statusNames[code]!] ?? 500;
     if (!response.headersSent) response.writeHead(status, { "content-type": "application/json" });
-    response.end(JSON.stringify({ error, message: error, code }));
+    // Has the fields of etcd 3.4 and of etcd 3.6, because clients read one or the other.
+    const inStream = { error: { code, grpc_code: code, http_code: status, message: error } };
+    response.end(
+      isStream ? `${JSON.stringify(inStream)}\n` : JSON.stringify({ error, message: error, code }),
+    );
   };
   const answer = async (): Promise<void> => {
-    const message = requests.encode(requests.fromJSON(await bodyOf(request))).finish();
+    const message = requests
+      .encode(clamped(requests.fromJSON(renamed(await bodyOf(request), requestNames[path]))))
+      .finish();
     const call: ServerCall = {
       headers: new Map([
+        ...Object.entries(request.headers).map(
+          ([header, value]) => [header.replace(/^grpc-metadata-/, ""), String(value)] as const,
+        ),
         [":path", `/etcdserverpb.${path}`],
-        ...Object.entries(request.headers).map(([header, value]) => [header, String(value)] as const),
       ]),
       certificate: undefined,
       get isClosed() {
@@ -100,12 +174,11 @@ export function handleJson(calls: Calls, request: IncomingMessage, response: Ser
       },
       listen(onMessage, onEnd = () => {}) {
         onMessage(Buffer.from(message));
-        // A watch continues until its client disconnects.
-        if (path === "Watch/Watch") response.once("close", onEnd);
-        else onEnd();
+        onEnd();
       },
       write(bytes) {
-        const decoded = responses.toJSON(responses.decode(bytes));
+        if (call.isClosed) return undefined;
+        const decoded = renamed(responses.toJSON(responses.decode(bytes)), responseNames[path]);
         if (!response.headersSent) response.writeHead(200, { "content-type": "application/json" });
         if (response.write(isStream ? `${written({ result: decoded })}\n` : written(decoded)))
           return undefined;

@@ -3,7 +3,16 @@ import { isUtf8 } from "node:buffer";
 import type { Panel, PictureNode, Row } from "@coterie/console";
 import type { Raft } from "@coterie/raft";
 import type { Entry, Store } from "@coterie/store";
-import { apiOf, fromLatin1, type StoreApi, toLatin1 } from "@coterie/store/face";
+import {
+  apiOf,
+  fromLatin1,
+  type LeaseId,
+  leaseFields,
+  leaseIdOf,
+  type ServerApi,
+  type StoreApi,
+  toLatin1,
+} from "@coterie/store/face";
 import { readShared } from "./access/shared-state.ts";
 
 const bytesShown = 5_000;
@@ -15,7 +24,7 @@ function textOf(bytes: Uint8Array): string {
 }
 
 /** The form in which etcdctl shows leases. */
-const leaseText = (id: number): string => id.toString(16).padStart(16, "0");
+const leaseText = (id: LeaseId): string => id.toString(16).padStart(16, "0");
 
 const warningOf = (api: StoreApi): string | undefined =>
   api.status().leader === null
@@ -35,7 +44,9 @@ export function etcdPanels(store: Store): readonly Panel[] {
   }));
 }
 
-function keyRow({ keyBytes, valueBytes, revision, version, lease }: Entry): Row {
+function keyRow(entry: Entry): Row {
+  const { keyBytes, valueBytes, revision, version } = entry;
+  const lease = entry.exactLease ?? entry.lease;
   const text = textOf(valueBytes);
   const owner =
     lease === 0 ? "" : { text: leaseText(lease), link: { panel: "etcd leases", search: leaseText(lease) } };
@@ -87,8 +98,8 @@ function keysPanel(store: Store): Panel {
   };
 }
 
-function leasesPanel(api: StoreApi): Panel {
-  const rowOf = ({ id }: { readonly id: number }): Row => {
+function leasesPanel(api: ServerApi): Panel {
+  const rowOf = ({ exactId: id }: { readonly exactId: LeaseId }): Row => {
     const { ttlMs, leftMs, keys } = api.lease(id)!;
     const names = [...keys].slice(0, 200).map((key) => textOf(fromLatin1(key)));
     return {
@@ -102,8 +113,8 @@ function leasesPanel(api: StoreApi): Panel {
     tab: "Leases",
     columns: ["lease", "TTL", "left", "keys"],
     search: "Id of a lease",
-    rows: async ({ pageOf }) => pageOf(api.leases(), ({ id }) => leaseText(id), rowOf),
-    nameOf: (id) => leaseText(Number(id)),
+    rows: async ({ pageOf }) => pageOf(api.leases(), ({ exactId }) => leaseText(exactId), rowOf),
+    nameOf: (id) => leaseText(leaseIdOf(id)),
     actions: [
       {
         label: "Revoke",
@@ -112,8 +123,11 @@ function leasesPanel(api: StoreApi): Panel {
           "The lease's keys are deleted at once, so its locks are free even if the client still works.",
         async run(ids, signal) {
           let revoked = 0;
-          for (const lease of ids.map(Number).filter((id) => api.lease(id) !== undefined))
-            if ((await api.propose({ type: "revoke", lease }, { signal })).refused === undefined) revoked++;
+          for (const lease of ids.map(leaseIdOf).filter((id) => api.lease(id) !== undefined))
+            if (
+              (await api.propose({ type: "revoke", ...leaseFields(lease) }, { signal })).refused === undefined
+            )
+              revoked++;
           return revoked === 1 ? "1 lease was revoked." : `${revoked} leases were revoked.`;
         },
       },

@@ -1,6 +1,6 @@
 // @ts-nocheck
 import { seededRandom } from "@coterie/host";
-import { openStore } from "@coterie/store/face";
+import { Machine, openStore, stateLimits } from "@coterie/store/face";
 import { addAuth } from "../src/service/auth.ts";
 import { Backend } from "../src/service/backend.ts";
 import { addElections } from "../src/service/elections.ts";
@@ -57,7 +57,8 @@ export class Cluster {
     for (const timer of [...this.timers]) if (timer.at <= this.now && this.timers.delete(timer)) timer.act();
   }
 
-  async server(id) {
+  /** `limits`: smaller limits for the store. */
+  async server(id, limits = {}, clusterId = "1") {
     const wake = (at, act) => {
       const timer = { at, act };
       this.timers.add(timer);
@@ -68,8 +69,13 @@ export class Cluster {
     const failed = new AbortController().signal;
     const host = { id, epoch: 1, clock, random: seededRandom(id), transport, failed, reach() {} };
     const openLog = async (_, { stateMachine }) => this.#open(stateMachine);
-    const store = await openStore(host, openLog, { group: "store", voters: [id] });
-    const backend = new Backend(host, store, "1", id);
+    const store = await openStore(
+      host,
+      openLog,
+      { group: "store", voters: [id] },
+      () => new Machine({ ...stateLimits, ...limits }),
+    );
+    const backend = new Backend(host, store, clusterId, id);
     return { backend, ...callsOf(backend) };
   }
 

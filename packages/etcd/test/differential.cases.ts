@@ -33,7 +33,7 @@ function rangeRequest(random: Random, latest: number): Partial<wire.RangeRequest
 const putRequest = (random: Random): Partial<wire.PutRequest> => ({
   key: bytes(pick(random, random.float() < 0.95 ? keys.slice(0, 5) : keys)),
   value: random.float() < 0.9 ? bytes(pick(random, ["", "x", "yy"])) : new Uint8Array(0),
-  lease: random.float() < 0.03 ? 12_345 : 0,
+  lease: random.float() < 0.03 ? "12345" : "0",
   prevKv: random.float() < 0.5,
   ignoreValue: random.float() < 0.05,
   ignoreLease: random.float() < 0.05,
@@ -73,11 +73,11 @@ function requests(random: Random, latest: number, depth: number = 2): wire.Reque
       return {
         request: {
           $case: "requestRange",
-          value: whole(wire.RangeRequest, { ...rangeRequest(random, latest), revision: 0 }),
+          value: whole(wire.RangeRequest, rangeRequest(random, latest)),
         },
       };
     if (choice === 1) {
-      const put = { ...putRequest(random), lease: 0 };
+      const put = { ...putRequest(random), lease: "0" };
       const isOuter = depth === 2;
       const ignoreValue = isOuter && random.float() < 0.1;
       const ignoreLease = isOuter && random.float() < 0.1;
@@ -85,8 +85,6 @@ function requests(random: Random, latest: number, depth: number = 2): wire.Reque
       return { request: { $case: "requestPut", value } };
     }
     const value = whole(wire.DeleteRangeRequest, deleteRequest(random));
-    // etcd does not notice that "all from a key on" may delete a key that the same transaction puts.
-    if (value.rangeEnd.length === 1 && value.rangeEnd[0] === 0) value.rangeEnd = bytes("d");
     return { request: { $case: "requestDeleteRange", value } };
   });
 }

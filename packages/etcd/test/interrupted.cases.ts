@@ -27,8 +27,8 @@ const keysOf = async ({ call }) =>
   (await call("KV/Range", range, {})).kvs.map(({ key }) => Buffer.from(key).toString());
 
 const requests = {
-  "Lock/Lock": (lease) => ({ name: bytes("jobs"), lease }),
-  "Election/Campaign": (lease) => ({ name: bytes("jobs"), lease, value: bytes("x") }),
+  "Lock/Lock": (lease) => ({ name: bytes("jobs"), lease: String(lease) }),
+  "Election/Campaign": (lease) => ({ name: bytes("jobs"), lease: String(lease), value: bytes("x") }),
 };
 
 for (const [path, requestOf] of Object.entries(requests))
@@ -39,7 +39,7 @@ for (const [path, requestOf] of Object.entries(requests))
         for (let place = 0, isOver = false; !isOver; place++) {
           const cluster = new Cluster();
           const server = await cluster.server("a");
-          for (const ID of [7, 8, 9]) await server.call("Lease/LeaseGrant", { ID, TTL: 60 }, {});
+          for (const ID of [7, 8, 9]) await server.call("Lease/LeaseGrant", { ID: String(ID), TTL: 60 }, {});
           if (held) await server.call(path, requestOf(held), {}, connected());
           const before = await keysOf(server);
           const client = connected();
@@ -63,7 +63,7 @@ for (const [path, requestOf] of Object.entries(requests))
           t.is(result, held === lease ? "done" : "etcdserver: request canceled", about);
           t.deepEqual(await keysOf(server), before, about);
           const next = server.call(path, requestOf(9), {}, connected());
-          if (held) await server.call("Lease/LeaseRevoke", { ID: held }, {});
+          if (held) await server.call("Lease/LeaseRevoke", { ID: String(held) }, {});
           await next;
           t.deepEqual(await keysOf(server), ["jobs/9"], about);
         }
@@ -74,7 +74,7 @@ test("a client gets the lock at whatever point of its waiting the holder release
   for (let place = 0, isOver = false; !isOver; place++) {
     const cluster = new Cluster();
     const server = await cluster.server("a");
-    for (const ID of [7, 8]) await server.call("Lease/LeaseGrant", { ID, TTL: 60 }, {});
+    for (const ID of [7, 8]) await server.call("Lease/LeaseGrant", { ID: String(ID), TTL: 60 }, {});
     await server.call("Lock/Lock", requests["Lock/Lock"](7), {}, connected());
     let steps = 0;
     const release = () => server.call("Lock/Unlock", { key: bytes("jobs/7") }, {});

@@ -28,16 +28,16 @@ class Caller implements Disposable {
   grant(ID: number) {
     return this.client.call("Lease/LeaseGrant", wire.LeaseGrantRequest, wire.LeaseGrantResponse, {
       TTL: 60,
-      ID,
+      ID: String(ID),
     });
   }
 
   revoke(ID: number) {
-    return this.client.call("Lease/LeaseRevoke", wire.LeaseRequest, wire.Acknowledged, { ID });
+    return this.client.call("Lease/LeaseRevoke", wire.LeaseRequest, wire.Acknowledged, { ID: String(ID) });
   }
 
   lock(name: string, lease: number): Promise<string> {
-    const asked = { name: bytes(name), lease };
+    const asked = { name: bytes(name), lease: String(lease) };
     return this.#say<wire.LockResponse>(
       this.client.call("Lock/Lock", wire.LockRequest, wire.LockResponse, asked),
       ({ key, header }) => `${text(key)} at ${header!.revision}`,
@@ -53,7 +53,7 @@ class Caller implements Disposable {
   }
 
   async campaign(name: string, lease: number, value: string): Promise<wire.LeaderKey> {
-    const asked = { name: bytes(name), lease, value: bytes(value) };
+    const asked = { name: bytes(name), lease: String(lease), value: bytes(value) };
     const { response, error } = await this.client.call(
       "Election/Campaign",
       wire.CampaignRequest,

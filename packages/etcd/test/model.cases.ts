@@ -67,6 +67,26 @@ const changes = {
   ],
 };
 
+/** The model's ids of two leases whose real ids are the same when they are rounded to a number. */
+const wideIds = new Map([
+  [1_000_001, "9223372036854775806"],
+  [1_000_002, "9223372036854775807"],
+]);
+const modelIds = new Map([...wideIds].map(([id, text]) => [text, id]));
+const isLease = (name) => name === "ID" || name === "lease";
+
+/** A request with lease ids as on the wire. */
+function withWireIds(value, name) {
+  if (typeof value === "number") return isLease(name) ? (wideIds.get(value) ?? String(value)) : value;
+  if (Array.isArray(value)) return value.map((one) => withWireIds(one));
+  if (typeof value !== "object" || value instanceof Uint8Array) return value;
+  const entries = Object.entries(value).map(([field, inner]) => [
+    field,
+    withWireIds(inner, field === "value" ? value.$case : field),
+  ]);
+  return Object.fromEntries(entries);
+}
+
 /** A response as the model writes it. */
 function plain(value) {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("latin1");
@@ -76,7 +96,12 @@ function plain(value) {
   if ("response" in value) return plain(value.response);
   if ("permType" in value) return { type: value.permType, key: plain(value.key), end: plain(value.rangeEnd) };
   const { header: _, ...fields } = value;
-  return Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, plain(field)]));
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, field]) => [
+      name,
+      isLease(name) ? (modelIds.get(field) ?? Number(field)) : plain(field),
+    ]),
+  );
 }
 
 /** Draws requests, most of which make sense in the model's state. */
@@ -149,7 +174,7 @@ function drawing(random, model) {
         call: "compact",
         request: { revision: random.between(Math.max(1, model.revision - 20), model.revision + 1) },
       }),
-      () => ({ call: "grant", request: { ID: pick([0, 7, 8, 9]), TTL: random.between(0, 60) } }),
+      () => ({ call: "grant", request: { ID: pick([0, 7, ...wideIds.keys()]), TTL: random.between(0, 60) } }),
       () => ({ call: pick(["revoke", "keepAlive", "keepAlive"]), request: { ID: lease() } }),
       () => ({ call: "timeToLive", request: { ID: lease(), keys: chance(0.7) } }),
       () => ({ call: "leaseList" }),
@@ -234,7 +259,9 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
       }
 
       const [path, message] = (call === "change" ? changes[what] : calls[call])(fields);
-      const response = await outcomeOf(async () => plain(await server.call(path, message, caller)));
+      const response = await outcomeOf(async () =>
+        plain(await server.call(path, withWireIds(message), caller)),
+      );
       const expected = await outcomeOf(() => {
         if (call === "change") return model.change(user, what, fields);
         return isSingle(call) ? model.single(user, fields) : model[call](user, fields, response.ID);
@@ -266,7 +293,7 @@ async function clusterWithUsers() {
   return { cluster, first, second, root, ann: { certificate: "ann" } };
 }
 
-const put = (key, lease = 0) => ({ type: "put", key, value: "x", lease });
+const put = (key, lease = "0") => ({ type: "put", key, value: "x", lease });
 
 test("a server that is behind lets no user see or delete the keys of others through a lease", async (t) => {
   const inner = txnOf({ compare: [], success: [], failure: [put("a", 7)] });
@@ -274,13 +301,13 @@ test("a server that is behind lets no user see or delete the keys of others thro
     calls.put(put("a", 7)),
     calls.txn({ compare: [], success: [put("a", 7)], failure: [] }),
     ["KV/Txn", { compare: [], success: [{ request: { $case: "requestTxn", value: inner } }], failure: [] }],
-    calls.revoke({ ID: 7 }),
-    calls.keepAlive({ ID: 7 }),
-    calls.timeToLive({ ID: 7, keys: true }),
+    calls.revoke({ ID: "7" }),
+    calls.keepAlive({ ID: "7" }),
+    calls.timeToLive({ ID: "7", keys: true }),
   ];
   for (const [path, request] of requests) {
     const { first, second, root, ann } = await clusterWithUsers();
-    await first.call("Lease/LeaseGrant", { ID: 7, TTL: 60 }, root);
+    await first.call("Lease/LeaseGrant", { ID: "7", TTL: 60 }, root);
     await second.backend.catchUp();
     await first.call(...calls.put(put("c", 7)), root);
     t.is(await outcomeOf(() => second.call(path, request, ann)), "permission denied", path);
@@ -359,7 +386,7 @@ test("transactions inside of others: limits, keys that are changed twice, and th
 
   for (const [more, text] of [
     [{ ignoreValue: true }, "value is provided"],
-    [{ ignoreLease: true, lease: 7 }, "lease is provided"],
+    [{ ignoreLease: true, lease: "7" }, "lease is provided"],
   ])
     t.is(await run({ ...put("a"), ...more }), text);
 });

@@ -138,6 +138,7 @@ export class EtcdModel {
       const puts = branch.filter(({ type }) => type === "put").map(({ key }) => key);
       const deleted = branch
         .filter(({ type }) => type === "delete")
+        .filter(({ end }) => end !== "\0")
         .flatMap(({ key, end }) => within(key, end));
       const isTwice = new Set(puts).size < puts.length || puts.some((key) => deleted.includes(key));
       refuseIf(isTwice, "duplicate key given in txn request");
@@ -189,6 +190,7 @@ export class EtcdModel {
 
   compact(user, { revision }) {
     this.mustBeRoot(user);
+    refuseIf(this.compacted > 1 && revision === this.compacted, "mvcc: required revision has been compacted");
     this.mustExist(revision);
     this.compacted = revision;
     return {};
@@ -216,7 +218,7 @@ export class EtcdModel {
     this.mustLogIn(user);
     const id = ID === 0 ? chosen : ID;
     refuseIf(this.leases.has(id), "lease already exists");
-    const ttl = Math.min(30 * 86_400, Math.max(2, TTL));
+    const ttl = Math.max(2, TTL);
     this.leases.set(id, { id, ttl, endsAt: this.time + ttl * 1_000 });
     return { ID: id, TTL: ttl, error: "" };
   }

@@ -14,7 +14,7 @@ const { Acknowledged, AuthenticateRequest, AuthenticateResponse, Empty, NameRequ
 const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 const range = (client: Client) => client.call("KV/Range", wire.RangeRequest, wire.RangeResponse, everything);
 
-function put(client: Client, key: string, lease = 0) {
+function put(client: Client, key: string, lease = "0") {
   const value = Buffer.from(`value of ${key}`);
   return client.call("KV/Put", wire.PutRequest, wire.PutResponse, { key: Buffer.from(key), value, lease });
 }
@@ -34,7 +34,7 @@ test.serial(
     const { ID } = await client.call("Lease/LeaseGrant", wire.LeaseGrantRequest, wire.LeaseGrantResponse, {
       TTL: 99,
     });
-    for (const key of ["a", "b", "c"]) await put(client, key, key === "b" ? ID : 0);
+    for (const key of ["a", "b", "c"]) await put(client, key, key === "b" ? ID : "0");
     await addUser(client, "root", "root");
     await addUser(client, "ann", "reader");
     const perm = { permType: 0, key: Buffer.from("a"), rangeEnd: Buffer.from("") } as const;
@@ -47,7 +47,7 @@ test.serial(
     t.deepEqual(await copying.users(), ["ann", "root"]);
     const plain = async (of: Client) => (await range(of)).kvs.map(({ key, value }) => `${key} ${value}`);
     t.deepEqual(await plain(target), await plain(client));
-    t.not((await range(target)).kvs[1]!.lease, 0);
+    t.not((await range(target)).kvs[1]!.lease, "0");
 
     await client.call("Auth/AuthEnable", Empty, Acknowledged);
     await t.throwsAsync(put(client, "a"), { message: "etcdserver: user name is empty" });

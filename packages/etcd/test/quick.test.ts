@@ -5,6 +5,7 @@ import "./connection.cases.ts";
 import "./flags.cases.ts";
 import "./frames.cases.ts";
 import "./interrupted.cases.ts";
+import "./large.cases.ts";
 import "./maintenance.cases.ts";
 import "./members.cases.ts";
 import "./model.cases.ts";

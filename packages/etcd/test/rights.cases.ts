@@ -89,10 +89,10 @@ const within = (success: wire.RequestOp[]): wire.RequestOp => ({
 const compare = [whole(wire.Compare, one)];
 
 /** The ids that etcd generates exceed a JavaScript number. */
-const ID = 4_711;
+const ID = "4711";
 
 /** Creates a lease with exactly these keys. */
-async function leaseOf(root: Caller, ...keys: string[]): Promise<number> {
+async function leaseOf(root: Caller, ...keys: string[]): Promise<string> {
   await root.ask("Lease/LeaseRevoke", { ID }).catch(() => {});
   await root.ask("Lease/LeaseGrant", { TTL: 600, ID });
   for (const key of keys) await root.ask("KV/Put", { key: bytes(key), lease: ID });

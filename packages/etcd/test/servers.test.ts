@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them. They are serial, because
 // they use real time.
 import "./differential.cases.ts";
+import "./gateway.cases.ts";
 import "./locks-elections.cases.ts";
 import "./operating.cases.ts";
 import "./rights.cases.ts";

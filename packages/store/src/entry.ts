@@ -22,6 +22,11 @@ export class Entry {
     this.lease = stored.lease;
   }
 
+  /** The id of the key's lease if a client of another protocol has chosen one beyond 2^53. `lease` is then rounded. */
+  get exactLease(): bigint | undefined {
+    return this.#stored.exactLease;
+  }
+
   /** The key as text. For a key that is not UTF-8, use `keyBytes`. */
   get key(): string {
     return textOf(this.#stored.key);

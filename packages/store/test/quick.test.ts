@@ -11,3 +11,4 @@ import "./rebalancing.cases.ts";
 import "./state.cases.ts";
 import "./stored.cases.ts";
 import "./templates.cases.ts";
+import "./version-2.cases.ts";

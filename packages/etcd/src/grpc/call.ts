@@ -1,4 +1,5 @@
 import { flags, frameHeadBytes, frameOf, numbersFrame, frameTypes as types, writeHead } from "./frames.ts";
+import { decompress } from "./gzip.ts";
 import { type Headers, writeHeaders } from "./headers.ts";
 import { statusOf } from "./status.ts";
 
@@ -83,8 +84,6 @@ export class Call {
     while (!this.isClosed && this.#bytes >= messageHeadBytes) {
       const head = this.#chunks[0]!.length >= messageHeadBytes ? this.#chunks[0]! : this.#whole();
       const length = head.readUInt32BE(1);
-      if (head[0] !== 0)
-        return this.close(statusOf("Unimplemented"), "compressed messages are not supported here");
       if (length > this.#messageBytesMax)
         return this.close(
           statusOf("ResourceExhausted"),
@@ -95,7 +94,10 @@ export class Call {
       const rest = whole.subarray(messageHeadBytes + length);
       this.#chunks = rest.length > 0 ? [rest] : [];
       this.#bytes = rest.length;
-      this.#onMessage?.(whole.subarray(messageHeadBytes, messageHeadBytes + length));
+      const sent = whole.subarray(messageHeadBytes, messageHeadBytes + length);
+      const message = whole[0] === 0 ? sent : decompress(this.headers, sent, this.#messageBytesMax);
+      if (!(message instanceof Uint8Array)) return this.close(...message);
+      this.#onMessage?.(message);
     }
   }
 

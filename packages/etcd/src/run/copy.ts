@@ -28,9 +28,9 @@ export class Copy {
   }
 
   /** Copies the leases. Returns a map from old to new lease ids. */
-  async leases(): Promise<ReadonlyMap<string, number>> {
+  async leases(): Promise<ReadonlyMap<string, string>> {
     const { LeaseGrantRequest, LeaseGrantResponse, SourceLease, SourceTimeToLive } = wire;
-    const ids = new Map<string, number>();
+    const ids = new Map<string, string>();
     const { leases } = await this.#from.call("Lease/LeaseLeases", wire.Empty, wire.SourceLeases);
     for (const lease of leases) {
       const { grantedTTL } = await this.#from.call(
@@ -48,7 +48,7 @@ export class Copy {
   }
 
   /** Copies the keys and returns their number. */
-  async keys(leases: ReadonlyMap<string, number>): Promise<number> {
+  async keys(leases: ReadonlyMap<string, string>): Promise<number> {
     let [count, revision] = [0, 0];
     let { key } = everything;
     for (;;) {
@@ -62,7 +62,7 @@ export class Copy {
     }
   }
 
-  async #put(keys: readonly wire.SourceKey[], leases: ReadonlyMap<string, number>): Promise<void> {
+  async #put(keys: readonly wire.SourceKey[], leases: ReadonlyMap<string, string>): Promise<void> {
     let success: wire.RequestOp[] = [];
     let bytes = 0;
     const flush = async (): Promise<void> => {
@@ -72,7 +72,7 @@ export class Copy {
     };
     for (const { key, value, lease } of keys) {
       const flags = { prevKv: false, ignoreValue: false, ignoreLease: false };
-      const put = { key, value, lease: leases.get(lease) ?? 0, ...flags };
+      const put = { key, value, lease: leases.get(lease) ?? "0", ...flags };
       if (bytes + value.length > bytesAtOnce || success.length === putsAtOnce) await flush();
       success.push({ request: { $case: "requestPut", value: put } });
       bytes += key.length + value.length;

@@ -5,6 +5,7 @@ import {
   apiOf,
   type Command,
   type Done,
+  type LeaseId,
   type Query,
   type Result,
   type ServerApi,
@@ -127,7 +128,7 @@ export class Backend {
   }
 
   /** The keys of a lease, from this member's copy. */
-  readonly keysOfLease = (lease: number): Iterable<string> => this.api.lease(lease)?.keys ?? [];
+  readonly keysOfLease = (lease: LeaseId): Iterable<string> => this.api.lease(lease)?.keys ?? [];
 
   /** Proposes a command. If permissions have changed since the check, the store rejects it, and both steps are repeated. */
   async propose(command: Command, caller: Caller, check: PermissionCheck): Promise<Result> {
@@ -138,6 +139,9 @@ export class Backend {
       if (this.shared.alarms.length > 0) await checkAlarms(this, command);
       const result = await this.#translate(this.api.propose({ ...command, guard }));
       if (result.refused === "full") await raiseNoSpace(this);
+      // Only version 2 of the store lifts these limits. Other commands must also work while members have an earlier version.
+      if ((result.refused === "changes" || result.refused === "leases") && command.version === undefined)
+        return this.propose({ ...command, version: 2 }, caller, check);
       if (result.refused !== "guard") return result;
       await this.catchUp();
     }
@@ -198,6 +202,7 @@ function putsToLease(step: Step): boolean {
 /** etcd's errors for log errors, by name. Any other error means that there is no majority, or an election in progress. */
 const errorsByName: Readonly<Record<string, () => Error>> = {
   CommandTooLargeError: errors.tooLarge,
+  MembersBehindError: errors.membersBehind,
   BusyError: errors.tooMany,
   StoppedError: errors.stopped,
 };

@@ -1,9 +1,9 @@
-import { fromLatin1, toLatin1 } from "@coterie/store/face";
+import { fromLatin1, keysWithPrefix, toLatin1 } from "@coterie/store/face";
 import { type Calls, signalOf } from "../calls.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import type { Backend, Caller } from "./backend.ts";
-import { keyValue, kvOf } from "./operations.ts";
+import { keyValue } from "./operations.ts";
 import { WaitQueue } from "./wait-queue.ts";
 
 const entryOf = ({ key, rev, lease }: wire.LeaderKey) => ({ key: toLatin1(key), created: rev, lease });
@@ -53,12 +53,12 @@ export function addElections(calls: Calls, backend: Backend): void {
     signal: AbortSignal,
   ): Promise<void> => {
     const queue = queueOf(name, caller);
-    const prefix = Buffer.concat([name, Buffer.from("/")]);
-    await using watch = backend.store.watch({ prefix }, { signal });
-    let leader: Uint8Array | undefined;
+    const { api } = backend;
+    const position = api.follow(keysWithPrefix(`${toLatin1(name)}/`), api.revision);
+    let leader: string | undefined;
     let sent = 0;
     const send = (kv: wire.KeyValue): Promise<void> | undefined => {
-      leader = kv.key;
+      leader = toLatin1(kv.key);
       sent = kv.modRevision;
       return write({ header: backend.header(sent), kv });
     };
@@ -68,11 +68,15 @@ export function addElections(calls: Calls, backend: Backend): void {
       if (entry !== undefined) await send(keyValue(entry));
     };
     await sendFirst();
-    for await (const { keyBytes, revision, entry } of watch) {
-      if (revision <= sent) continue;
-      const isLeader = leader !== undefined && Buffer.compare(keyBytes, leader) === 0;
-      if (leader === undefined || (isLeader && entry === null)) await sendFirst();
-      else if (isLeader && entry !== null) await send(kvOf(entry));
+    while (!signal.aborted) {
+      api.changes.check();
+      const step = position.next();
+      if (step === undefined) await api.changes.next([signal]);
+      for (const change of step?.changes ?? []) {
+        if (change.revision <= sent) continue;
+        if (leader === undefined || (change.key === leader && change.version === 0)) await sendFirst();
+        else if (change.key === leader) await send(keyValue(change));
+      }
     }
   };
   calls.stream("Election/Observe", wire.LeaderRequest, wire.LeaderResponse, async (stream, caller) => {

@@ -9,8 +9,10 @@ import {
   addHeaders,
   checkDuplicateKeys,
   checkOperationCount,
+  leavesOf,
   requirePrevious,
   requireSteps,
+  versionFor,
 } from "./transactions.ts";
 
 /** etcd's error for each reason why the store can reject a command. */
@@ -32,8 +34,8 @@ export function done(result: Result): Done {
 export function addKeys(calls: Calls, backend: Backend): void {
   calls.unary("KV/Range", wire.RangeRequest, wire.RangeResponse, async (request, caller) => {
     const asked: wire.RequestOp = { request: { $case: "requestRange", value: request } };
-    const { operations, toResponse } = planOf(asked);
-    const query = { revision: Math.max(0, request.revision), if: [], do: operations, else: [] };
+    const { operations, toResponse } = planOf(asked, true);
+    const query = { revision: 0, if: [], do: operations, else: [] };
     const check = checkFor(backend, [asked], operations);
     const result = done(await backend.read(query, request.serializable, caller, check));
     const response = toResponse(result.answers)!.value as wire.RangeResponse;
@@ -47,13 +49,14 @@ export function addKeys(calls: Calls, backend: Backend): void {
   };
   const txn = async (request: wire.TxnRequest, caller: Caller): Promise<wire.TxnResponse> => {
     checkOperationCount(request, backend.txnOpsMax);
-    const branches = branchesOf(request);
+    const isQuery = leavesOf(request).every((leaf) => leaf?.$case === "requestRange");
+    const branches = branchesOf(request, isQuery);
     for (const requests of [request.success, request.failure]) checkDuplicateKeys(requests);
     const whole = [{ type: "nested", ...branches.transaction }] as const;
     const check = checkFor(backend, [...request.success, ...request.failure], whole);
     const { succeeded, revision, responses } = await (hasPartialPuts(request)
       ? commitPartialPuts(backend, request, caller, check)
-      : commit(backend, branches, caller, check));
+      : commit(backend, request, branches, caller, check));
     addHeaders(responses, revision, (at) => backend.header(at));
     return { header: backend.header(revision), succeeded, responses };
   };
@@ -73,7 +76,14 @@ export function addKeys(calls: Calls, backend: Backend): void {
   calls.unary("KV/Txn", wire.TxnRequest, wire.TxnResponse, txn);
   calls.unary("KV/Compact", wire.CompactionRequest, wire.Acknowledged, async ({ revision }, caller) => {
     const check: PermissionCheck = (rights) => rights.requireRoot();
-    const result = done(await backend.propose({ type: "compact", revision }, caller, check));
+    await backend.catchUp();
+    check(backend.permissionsOf(caller));
+    // The store accepts a repeated compaction, but etcd does not. A new store counts as compacted at revision 1.
+    const { compacted } = backend.api;
+    if (revision < 0 || (compacted > 1 && revision <= compacted)) throw errors.compacted();
+    const result = done(
+      await backend.propose({ type: "compact", revision: Math.max(1, revision) }, caller, check),
+    );
     return { header: backend.header(result.revision) };
   });
 }
@@ -98,15 +108,18 @@ interface Committed {
 
 async function commit(
   backend: Backend,
+  request: wire.TxnRequest,
   { transaction, toResponse }: Branches,
   caller: Caller,
   check: PermissionCheck,
 ): Promise<Committed> {
-  const isRead = [...transaction.do, ...transaction.else].every(({ type }) => type === "get");
+  const leaves = leavesOf(request);
+  const isRead = leaves.every((leaf) => leaf?.$case === "requestRange");
+  const isSerializable = isRead && leaves.length > 0 && leaves.every((leaf) => leaf.value.serializable);
   const { succeeded, revision, answers } = done(
     isRead
-      ? await backend.read({ revision: 0, ...transaction }, false, caller, check)
-      : await backend.propose({ type: "transaction", ...transaction }, caller, check),
+      ? await backend.read({ revision: 0, ...transaction }, isSerializable, caller, check)
+      : await backend.propose({ type: "transaction", ...transaction, ...versionFor(request) }, caller, check),
   );
   return { succeeded, revision, responses: toResponse(succeeded, answers) };
 }
@@ -127,7 +140,13 @@ async function commitPartialPuts(
     const branch = succeeded ? { success: requests, failure: [] } : { success: [], failure: requests };
     const { transaction, toResponse } = branchesOf({ compare: request.compare, ...branch });
     const steps = [{ type: "nested", ...transaction }] as const;
-    const command = { type: "transaction", if: conditions, do: steps, else: [] } as const;
+    const command = {
+      type: "transaction",
+      if: conditions,
+      do: steps,
+      else: [],
+      ...versionFor(request),
+    } as const;
     const result = done(await backend.propose(command, caller, check));
     const [inner] = result.answers as readonly Answers[];
     if (inner?.succeeded === succeeded)

@@ -59,7 +59,10 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
     await backend.authorize(caller, (rights) => rights.requireRoot());
     const rest = (): Promise<void> => pause(backend.host.clock);
     const { entries, revision } = await readAll(backend, 0, false, caller);
-    const leases = [...backend.api.leases()].map(({ id }) => ({ id, ttlMs: backend.api.lease(id)!.ttlMs }));
+    const leases = [...backend.api.leases()].map(({ exactId: id }) => ({
+      id,
+      ttlMs: backend.api.lease(id)!.ttlMs,
+    }));
     const { bytes, pages } = await etcdFile({ entries, revision, leases }, rest);
     const digest = createHash("sha256");
     const header = backend.header(revision);

@@ -1,10 +1,11 @@
-import type { Entry } from "@coterie/store";
 import {
   type Answer,
   type Answers,
   type Comparison,
   fromLatin1,
   type KeyRange,
+  leaseFields,
+  leaseOf,
   type Operation,
   type Page,
   type Step,
@@ -27,7 +28,7 @@ import type {
 } from "../gen/etcd.ts";
 import { rangeOfKey } from "./key-range.ts";
 
-/** The store reads without a limit, because the results are then sorted, filtered and counted by etcd's rules. */
+/** The limit of a read that needs all keys of its range. */
 const all = 2 ** 31;
 
 export function rangeOf(key: Uint8Array, end: Uint8Array): KeyRange {
@@ -42,13 +43,8 @@ export function keyValue(stored: Stored, keysOnly = false): KeyValue {
     modRevision: stored.revision,
     version: stored.version,
     value: keysOnly ? new Uint8Array(0) : fromLatin1(stored.value),
-    lease: stored.lease,
+    lease: stored.lease === 0 ? "0" : String(leaseOf(stored)),
   };
-}
-
-/** Like `keyValue`, for an entry of the store's public API. */
-export function kvOf({ keyBytes, valueBytes, created, revision, version, lease }: Entry): KeyValue {
-  return { key: keyBytes, value: valueBytes, createRevision: created, modRevision: revision, version, lease };
 }
 
 const sortings = [
@@ -59,7 +55,37 @@ const sortings = [
   ({ value }: Stored) => value,
 ] as const;
 
-export function rangeResponse(request: RangeRequest, { entries }: Page): RangeResponse {
+/** How many keys a query must read. Only a request that filters or sorts needs the whole range. */
+function keysNeeded(request: RangeRequest): number {
+  const {
+    minModRevision,
+    maxModRevision,
+    minCreateRevision,
+    maxCreateRevision,
+    limit,
+    sortOrder,
+    sortTarget,
+  } = request;
+  if (request.countOnly) return 0;
+  const isFiltered = minModRevision || maxModRevision || minCreateRevision || maxCreateRevision;
+  return limit <= 0 || isFiltered || sortTarget !== 0 || sortOrder === 2 ? all : limit;
+}
+
+function getOf(request: RangeRequest, isQuery: boolean): Operation {
+  const keys = rangeOf(request.key, request.rangeEnd);
+  if (!(request.sortTarget in sortings) || request.sortOrder < 0 || request.sortOrder > 2)
+    throw errors.invalidSort();
+  // Members of earlier releases cannot count, so a command reads the whole range.
+  const get: Operation = isQuery
+    ? { type: "get", keys, limit: keysNeeded(request), counts: true }
+    : { type: "get", keys, limit: all };
+  return request.revision > 0 ? { ...get, revision: request.revision } : get;
+}
+
+export function rangeResponse(
+  request: RangeRequest,
+  { entries, count = entries.length, more: isCut }: Page,
+): RangeResponse {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision, limit } = request;
   const isWithin = (value: number, min: number, max: number): boolean =>
     value >= min && (max === 0 || value <= max);
@@ -68,19 +94,19 @@ export function rangeResponse(request: RangeRequest, { entries }: Page): RangeRe
       isWithin(revision, minModRevision, maxModRevision) &&
       isWithin(created, minCreateRevision, maxCreateRevision),
   );
-  const by = sortings[request.sortTarget] ?? sortings[0];
+  const by = sortings[request.sortTarget];
   const order = request.sortOrder === 0 && request.sortTarget !== 0 ? 1 : request.sortOrder;
   if (order !== 0) {
     const sign = order === 2 ? -1 : 1;
     kvs = [...kvs].sort((a, b) => (by(a) < by(b) ? -sign : by(a) > by(b) ? sign : 0));
   }
-  const more = limit > 0 && kvs.length > limit;
+  const more = isCut || (limit > 0 && kvs.length > limit);
   const shown = request.countOnly ? [] : more ? kvs.slice(0, limit) : kvs;
   return {
     header: undefined,
     kvs: shown.map((stored) => keyValue(stored, request.keysOnly)),
     more: request.countOnly ? false : more,
-    count: entries.length,
+    count,
   };
 }
 
@@ -91,14 +117,14 @@ export interface Plan {
   toResponse(answers: readonly Answer[]): ResponseOp["response"];
 }
 
-export function planOf({ request }: RequestOp): Plan {
+/** `isQuery`: whether the request is part of a read that does not go through the log. */
+export function planOf({ request }: RequestOp, isQuery: boolean = false): Plan {
   if (request === undefined) throw errors.keyNotFound();
   switch (request.$case) {
     case "requestRange": {
       const { value } = request;
-      const operation: Operation = { type: "get", keys: rangeOf(value.key, value.rangeEnd), limit: all };
       return {
-        operations: [operation],
+        operations: [getOf(value, isQuery)],
         toResponse: ([page]) => ({ $case: "responseRange", value: rangeResponse(value, page as Page) }),
       };
     }
@@ -119,7 +145,7 @@ export function planOf({ request }: RequestOp): Plan {
       };
     }
     case "requestTxn": {
-      const branches = branchesOf(request.value);
+      const branches = branchesOf(request.value, isQuery);
       return {
         operations: [{ type: "nested", ...branches.transaction }],
         toResponse: ([answers]) => {
@@ -138,8 +164,10 @@ export interface Branches {
   toResponse(succeeded: boolean, answers: readonly Answer[]): ResponseOp[];
 }
 
-export function branchesOf({ compare, success, failure }: TxnRequest): Branches {
-  const [first, second] = [success, failure].map((requests) => requests.map(planOf)) as [Plan[], Plan[]];
+export function branchesOf({ compare, success, failure }: TxnRequest, isQuery: boolean = false): Branches {
+  const [first, second] = [success, failure].map((requests) =>
+    requests.map((one) => planOf(one, isQuery)),
+  ) as [Plan[], Plan[]];
   const operationsOf = (plans: readonly Plan[]): Step[] => plans.flatMap(({ operations }) => operations);
   return {
     transaction: { if: compare.map(comparisonOf), do: operationsOf(first), else: operationsOf(second) },
@@ -160,8 +188,8 @@ function responsesOf(plans: readonly Plan[], answers: readonly Answer[]): Respon
 export function putOf({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): Operation {
   if (key.length === 0) throw errors.emptyKey();
   if (ignoreValue && value.length > 0) throw errors.valueProvided();
-  if (ignoreLease && lease !== 0) throw errors.leaseProvided();
-  return { type: "put", key: toLatin1(key), value: toLatin1(value), lease };
+  if (ignoreLease && lease !== "0") throw errors.leaseProvided();
+  return { type: "put", key: toLatin1(key), value: toLatin1(value), ...leaseFields(lease) };
 }
 
 export function putResponse({ prevKv }: PutRequest, answer: Answer): PutResponse {
@@ -177,13 +205,16 @@ export function deleteResponse(answers: readonly Answer[]): DeleteRangeResponse 
 
 const relations = ["=", ">", "<", "!="] as const;
 const targets = ["version", "created", "revision", "value", "lease"] as const;
+/** The field of a comparison that holds the operand for each target. */
+const operandFields = ["version", "createRevision", "modRevision", "value", "lease"] as const;
 
 export function comparisonOf({ key, rangeEnd, result, target, targetUnion }: Compare): Comparison {
-  const operand = targetUnion?.value ?? 0;
-  return {
-    keys: rangeOf(key, rangeEnd),
-    target: targets[target]!,
-    relation: relations[result]!,
-    operand: typeof operand === "number" ? operand : toLatin1(operand),
-  };
+  const about = { keys: rangeOf(key, rangeEnd), target: targets[target]!, relation: relations[result]! };
+  // As in etcd, an operand for another target counts as empty.
+  if (targetUnion?.$case !== operandFields[target] || targetUnion === undefined)
+    return { ...about, operand: about.target === "value" ? "" : 0 };
+  if (targetUnion.$case === "value") return { ...about, operand: toLatin1(targetUnion.value) };
+  if (targetUnion.$case !== "lease") return { ...about, operand: targetUnion.value };
+  const { lease, ...exact } = leaseFields(targetUnion.value);
+  return { ...about, operand: lease, ...exact };
 }

@@ -1,5 +1,6 @@
 import {
   type Comparison,
+  leaseOf,
   type Operation,
   oneKey,
   type Page,
@@ -51,7 +52,7 @@ export function completePuts(
     const keys = oneKey(entry.key);
     conditions.push({ keys, target: "revision", relation: "=", operand: entry.revision });
     const value = put.ignoreValue ? Buffer.from(entry.value, "latin1") : put.value;
-    const lease = put.ignoreLease ? entry.lease : put.lease;
+    const lease = put.ignoreLease ? String(leaseOf(entry)) : put.lease;
     const whole = { ...put, value, lease, ignoreValue: false, ignoreLease: false };
     return { request: { $case: "requestPut", value: whole } };
   };

@@ -1,4 +1,4 @@
-import { type KeyRange, oneKey, type Step, toLatin1 } from "@coterie/store/face";
+import { type KeyRange, type LeaseId, leaseOf, oneKey, type Step, toLatin1 } from "@coterie/store/face";
 import type { Rights } from "../access/rights.ts";
 import * as errors from "../etcd-errors.ts";
 import type { RequestOp, ResponseHeader, ResponseOp, TxnRequest } from "../gen/etcd.ts";
@@ -25,7 +25,8 @@ export function checkDuplicateKeys(requests: readonly RequestOp[]): Touched {
   );
   const put = new Set<string>();
   const add = (key: string, isFine = !put.has(key)): void => {
-    const isGone = deleted.some(({ from, to }) => key >= from && (to === null || key < to));
+    // etcd accepts a put into a deleted range without an end. Clients use this to replace all keys at once.
+    const isGone = deleted.some(({ from, to }) => to !== null && key >= from && key < to);
     if (!isFine || isGone) throw errors.duplicateKey();
     put.add(key);
   };
@@ -43,11 +44,26 @@ export function checkDuplicateKeys(requests: readonly RequestOp[]): Touched {
   return { put, deleted };
 }
 
+/** All ranges, puts and deletes of a transaction, in both branches and at any depth. */
+export function leavesOf({ success, failure }: TxnRequest): RequestOp["request"][] {
+  return [...success, ...failure].flatMap(({ request }) =>
+    request?.$case === "requestTxn" ? leavesOf(request.value) : [request],
+  );
+}
+
+/** The version of the store that a transaction needs. Members of earlier releases ignore the revision of a range in a command. */
+export function versionFor(request: TxnRequest): { readonly version?: number } {
+  const readsHistory = leavesOf(request).some(
+    (leaf) => leaf?.$case === "requestRange" && leaf.value.revision > 0,
+  );
+  return readsHistory ? { version: 2 } : {};
+}
+
 /** Returns the keys of a lease. */
-export type LeaseKeys = (lease: number) => Iterable<string>;
+export type LeaseKeys = (lease: LeaseId) => Iterable<string>;
 
 /** Throws unless the caller may write all keys of a lease, because the keys are deleted when the lease ends. */
-export function requireLease(lease: number, rights: Rights, keysOfLease: LeaseKeys): void {
+export function requireLease(lease: LeaseId, rights: Rights, keysOfLease: LeaseKeys): void {
   rights.requireLogin();
   if (rights.hasFullAccess) return;
   for (const key of keysOfLease(lease)) rights.requireWrite(oneKey(key));
@@ -68,7 +84,7 @@ export function requireSteps(steps: readonly Step[], rights: Rights, keysOfLease
   for (const step of steps) {
     if (step.type === "put") {
       rights.requireWrite(oneKey(step.key));
-      if (step.lease !== 0) requireLease(step.lease, rights, keysOfLease);
+      if (step.lease !== 0) requireLease(leaseOf(step), rights, keysOfLease);
     } else if (step.type === "delete") rights.requireWrite(step.keys);
     else if (step.type === "get") rights.requireRead(step.keys);
     else {

@@ -2,6 +2,7 @@ import {
   type Done,
   type KeyValue,
   keysWithPrefix,
+  leaseFields,
   oneKey,
   type Page,
   type Result,
@@ -24,7 +25,8 @@ export interface QueueEntry {
   readonly key: string;
   /** The revision that created the key. */
   readonly created: number;
-  readonly lease: number;
+  /** As in etcd's API: a decimal number. */
+  readonly lease: string;
   /** The latest revision when the caller joined. */
   readonly revision: number;
   /** Whether this call has created the key. Otherwise, the lease was already in the queue. */
@@ -56,14 +58,14 @@ export class WaitQueue {
   }
 
   /** Joins the queue or finds the lease's existing entry, and sets the entry's value. Lease 0 creates a new lease. */
-  async join(given: number, value: string): Promise<QueueEntry> {
-    const lease = given === 0 ? await this.#grant() : given;
-    const key = `${this.#prefix}${lease.toString(16)}`;
+  async join(given: string, value: string): Promise<QueueEntry> {
+    const lease = given === "0" ? await this.#grant() : given;
+    const key = `${this.#prefix}${BigInt(lease).toString(16)}`;
     const keys = oneKey(key);
     const isNew = { keys, target: "created", relation: "=", operand: 0 } as const;
     const { succeeded, revision, answers } = await this.commit({
       if: [isNew],
-      do: [{ type: "put", key, value, lease }],
+      do: [{ type: "put", key, value, ...leaseFields(lease) }],
       else: [{ type: "get", keys, limit: 1 }],
     });
     if (succeeded) return { key, created: revision, lease, revision, isNew: true };
@@ -72,9 +74,10 @@ export class WaitQueue {
     return before === value ? entry : { ...entry, revision: await this.setValue(entry, value) };
   }
 
-  async #grant(): Promise<number> {
+  async #grant(): Promise<string> {
     const check = (rights: Rights): void => rights.requireLogin();
-    return (await asClient(this.#backend.propose({ type: "grant", ttlMs }, this.#caller, check))).lease;
+    const { lease } = await asClient(this.#backend.propose({ type: "grant", ttlMs }, this.#caller, check));
+    return String(lease);
   }
 
   /** Resolves when the entry is first. Leaves the queue if the caller gives up. */
@@ -125,7 +128,11 @@ export class WaitQueue {
     value: string,
   ): Promise<number> {
     const isThere = { keys: oneKey(key), target: "created", relation: "=", operand: created } as const;
-    const result = await this.commit({ if: [isThere], do: [{ type: "put", key, value, lease }], else: [] });
+    const result = await this.commit({
+      if: [isThere],
+      do: [{ type: "put", key, value, ...leaseFields(lease) }],
+      else: [],
+    });
     if (!result.succeeded) throw errors.notElected();
     return result.revision;
   }

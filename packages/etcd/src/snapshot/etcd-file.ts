@@ -1,4 +1,4 @@
-import type { KeyValue as Stored } from "@coterie/store/face";
+import type { LeaseId, KeyValue as Stored } from "@coterie/store/face";
 import * as wire from "../gen/etcd.ts";
 import { keyValue } from "../service/operations.ts";
 import { type Bucket, boltFile, type Item, type Pause } from "./bolt.ts";
@@ -6,7 +6,7 @@ import { type Bucket, boltFile, type Item, type Pause } from "./bolt.ts";
 export interface Contents {
   readonly entries: readonly Stored[];
   readonly revision: number;
-  readonly leases: readonly { readonly id: number; readonly ttlMs: number }[];
+  readonly leases: readonly { readonly id: LeaseId; readonly ttlMs: number }[];
 }
 
 /** The key under which etcd stores an entry: the revision, and a counter within the revision. */
@@ -18,9 +18,9 @@ function revisionOf(main: number, sub: number): Buffer {
   return bytes;
 }
 
-function numberOf(value: number): Buffer {
+function numberOf(value: LeaseId): Buffer {
   const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64BE(BigInt(value));
+  bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(value)));
   return bytes;
 }
 
@@ -41,9 +41,9 @@ export function etcdFile({ entries, revision, leases }: Contents, pause: Pause):
     key: () => keysOf(byRevision),
     lease: () =>
       [...leases]
-        .sort((a, b) => a.id - b.id)
+        .sort((a, b) => Buffer.compare(numberOf(a.id), numberOf(b.id)))
         .map(({ id, ttlMs }): Item => {
-          const stored = wire.StoredLease.encode({ ID: id, TTL: Math.round(ttlMs / 1_000) });
+          const stored = wire.StoredLease.encode({ ID: String(id), TTL: Math.round(ttlMs / 1_000) });
           return [numberOf(id), stored.finish()];
         }),
     meta: () => [

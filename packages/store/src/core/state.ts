@@ -11,40 +11,16 @@ import {
   type Transaction,
 } from "./commands.ts";
 import { allKeys, type Bytes, type KeyRange, oneKey, overlaps } from "./key-range.ts";
-import { type HistoryLimits, Keyspace, type KeyValue, sizeOf, type VersionStore } from "./keyspace.ts";
+import { Keyspace, type KeyValue, sizeOf, type VersionStore } from "./keyspace.ts";
 import { type Leased, type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Lease, Leases } from "./leases.ts";
 import { OwnedRanges } from "./owned-ranges.ts";
 import type { ShardSummary } from "./shard-summary.ts";
+import type { StateLimits } from "./state-limits.ts";
 import { countChanges, execute, operationsOf, perform, planOf } from "./transaction.ts";
 import { MemoryVersionStore } from "./version-store.ts";
 
-/** Limits of the store. They are not options, because all members must have the same limits. Tests use smaller ones. */
-export interface StateLimits {
-  /** The maximum size of all keys and values, including about 150 bytes of overhead per key. */
-  readonly bytesMax: number;
-  /** How many keys one transaction may change, and how many keys one lease may have. */
-  readonly changesMax: number;
-  readonly leasesMax: number;
-  readonly history: HistoryLimits;
-  /** The maximum size of one migration. Clients can neither read nor change the keys until the migration has ended. */
-  readonly givenKeysMax: number;
-  readonly givenBytesMax: number;
-  readonly rangesMax: number;
-  /** A shard with fewer changes per second is never considered hot. */
-  readonly hotWrites: number;
-}
-
-export const stateLimits: StateLimits = {
-  bytesMax: 2 ** 30,
-  changesMax: 100_000,
-  leasesMax: 100_000,
-  history: { revisionsMax: 100_000, bytesMax: 2 ** 28 },
-  givenKeysMax: 10_000,
-  givenBytesMax: 2 ** 22,
-  rangesMax: 10_000,
-  hotWrites: 1_000,
-};
+export { type StateLimits, stateLimits } from "./state-limits.ts";
 
 /** A migration of keys to another shard. The field names are part of the snapshot format. */
 export interface RangeMigration {
