@@ -1,3 +1,7 @@
+import type { AmqpError as LinkError } from "rhea";
+import type { Vhost } from "../core/model.ts";
+import { replyTo } from "../core/publishing.ts";
+
 /** The target of a link's address: an existing queue, a queue that is declared if it is missing, or an exchange. */
 export type LinkAddress =
   | { readonly queue: string; readonly autoDeclare: boolean }
@@ -18,4 +22,20 @@ export function parseAddress(address: unknown): LinkAddress | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** The error for a link to a queue or an exchange that does not exist. */
+export function missingTarget(
+  vhost: Vhost | undefined,
+  address: LinkAddress | undefined,
+): LinkError | undefined {
+  if (address === undefined) return undefined;
+  const isFound =
+    "queue" in address
+      ? address.autoDeclare || address.queue.startsWith(replyTo) || vhost?.queues.has(address.queue)
+      : vhost?.exchanges.has(address.exchange);
+  const what = "queue" in address ? `queue '${address.queue}'` : `exchange '${address.exchange}'`;
+  return isFound
+    ? undefined
+    : { condition: "amqp:not-found", description: `no ${what} in vhost '${vhost?.name}'` };
 }

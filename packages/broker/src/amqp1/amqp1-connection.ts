@@ -13,14 +13,16 @@ import { type Arguments, type MethodName, methodBytes } from "../amqp/methods.ts
 import type { Operation } from "../core/entries.ts";
 import { type Content, costOf } from "../core/model.ts";
 import type { ClientConnection } from "../node/client-connection.ts";
-import { isLoopback } from "../node/login.ts";
+import { isLoopback, serverProperties } from "../node/login.ts";
 import { type Login, ownLogin } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import type { LinkAddress } from "./addresses.ts";
 import { ConsumerLink } from "./consumer-link.ts";
+import { isCoordinator, markCoordinators } from "./coordinators.ts";
 import { FrameGuard } from "./frame-guard.ts";
-import type { Call, Link, LinkConnection, Outcome } from "./link.ts";
+import type { Call, Link, LinkConnection, Outcome, Topology } from "./link.ts";
 import { separateLinkNames } from "./link-names.ts";
+import { Management, managementAddress, managementChannel } from "./management.ts";
 import { PublisherLink } from "./publisher-link.ts";
 import { keepEncoded } from "./sections.ts";
 
@@ -33,6 +35,11 @@ const handshakeMs = 10_000;
 const reportBytes = 1_048_576;
 
 const refusal = { condition: "amqp:resource-limit-exceeded", description: "The queue rejected the message." };
+
+/** RabbitMQ's own clients check the product and the version. */
+const openProperties = Object.fromEntries(
+  [...serverProperties].filter(([, value]) => typeof value === "string"),
+);
 
 const outcomes: Readonly<Record<Outcome, (delivery: Delivery, error: LinkError) => void>> = {
   accepted: (delivery) => delivery.accept(),
@@ -54,6 +61,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   readonly #socket: Socket;
   readonly #amqp: Connection;
   readonly #guard: FrameGuard;
+  readonly #management: Management = new Management(this);
   readonly #links: Map<number, Link> = new Map();
   readonly #channels: Map<Sender | Receiver, number> = new Map();
   /** Channels of detached links. The log may still send messages to them until it has closed them. */
@@ -88,6 +96,8 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
     this.#amqp = container.create_connection({
       max_frame_size: frameMax,
       channel_max: 255,
+      offered_capabilities: ["LINK_PAIR_V1_0", "ANONYMOUS-RELAY"],
+      properties: openProperties,
       ...(settings.heartbeatSeconds > 0 && { idle_time_out: settings.heartbeatSeconds * 1_000 }),
       session_buffer_size: { outgoing: 65_536, incoming: 2_048 },
       receiver_options: {
@@ -106,6 +116,15 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
 
   get settings(): Server["settings"] {
     return this.#server.settings;
+  }
+
+  get salt(): string {
+    return this.#salt;
+  }
+
+  get topology(): Topology {
+    const { machine, leader, settings } = this.#server;
+    return { vhost: machine.state.vhosts.get(this.#vhost), leader, replicas: settings.voters };
   }
 
   #login(user: string, password: string): boolean {
@@ -142,6 +161,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
     on("session_open", ({ session }) => {
       separateLinkNames(session!);
       keepEncoded(session!);
+      markCoordinators(session!);
     });
     // rhea emits end events immediately, but other events at the end of the turn. End events are deferred to keep the order.
     const end = (name: string, act: (context: EventContext) => void): void =>
@@ -149,15 +169,24 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
     end("connection_close", () => this.#leave());
     for (const name of ["error", "protocol_error", "connection_error", "disconnected"])
       on(name, () => this.destroy());
-    on("receiver_open", ({ receiver }) =>
-      this.#attach(receiver!, (channel) => new PublisherLink(this, channel, receiver!)),
-    );
-    on("sender_open", ({ sender }) =>
-      this.#attach(sender!, (channel) => new ConsumerLink(this, channel, sender!)),
-    );
+    on("receiver_open", ({ receiver }) => {
+      if (isCoordinator(receiver!))
+        receiver!.close({
+          condition: "amqp:not-implemented",
+          description: "Transactions are not supported.",
+        });
+      else if (receiver!.target?.address === managementAddress) this.#management.attach(receiver!);
+      else this.#attach(receiver!, (channel) => new PublisherLink(this, channel, receiver!));
+    });
+    on("sender_open", ({ sender }) => {
+      if (sender!.source?.address === managementAddress) this.#management.attach(sender!);
+      else this.#attach(sender!, (channel) => new ConsumerLink(this, channel, sender!));
+    });
     on("message", ({ receiver, message, delivery }) => {
       const link = this.#linkOf(receiver!);
       if (link instanceof PublisherLink) link.take(message as unknown as Buffer, delivery!);
+      else if (receiver!.target?.address === managementAddress)
+        this.#management.take(receiver!, message as unknown as Buffer, delivery!);
     });
     on("sender_flow", ({ sender }) => this.#consumerLink(sender)?.flow());
     on("sender_draining", ({ sender }) => this.#consumerLink(sender)?.drain());
@@ -276,6 +305,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
 
   send<Name extends MethodName>(channel: number, name: Name, args: Arguments<Name>, content?: Content): void {
     if (name === "connection.close") return this.#end(args as Arguments<"connection.close">);
+    if (channel === managementChannel) return this.#management.onMethod(name, args);
     const link = this.#links.get(channel);
     if (name === "channel.close-ok" || name === "channel.close") this.#closing.delete(channel);
     if (name === "basic.deliver") this.#cost += costOf(content!);

@@ -1,17 +1,23 @@
 import type { Delivery, Sender } from "rhea";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
+import type { Table } from "../amqp/table.ts";
 import type { Content } from "../core/model.ts";
-import { type LinkAddress, parseAddress } from "./addresses.ts";
+import { replyTo } from "../core/publishing.ts";
+import { type LinkAddress, missingTarget, parseAddress } from "./addresses.ts";
 import type { Call, Link, LinkConnection } from "./link.ts";
+import { streamFilters } from "./stream-filters.ts";
 import { toAmqp1 } from "./translation.ts";
 
 /** The largest number of unacknowledged messages per link, regardless of the client's credit. */
 const heldMax = 1_000;
 const settled = 1;
+/** With this capability, a dynamic source asks for direct reply-to. */
+const volatileQueue = "rabbitmq:volatile-queue";
 
 /**
  * A link on which a client consumes messages. The link's prefetch count is the number of unacknowledged messages plus the
  * client's remaining credit. While the prefetch count is 0, the link has no consumer, so that other clients get the messages.
+ * A stream's consumer stays, because it would lose its offset. It gets one message ahead, which waits here for credit.
  */
 export class ConsumerLink implements Link {
   readonly link: Sender;
@@ -21,6 +27,10 @@ export class ConsumerLink implements Link {
   readonly #unsettled: Map<Delivery, number> = new Map();
   readonly #isSettled: boolean;
   #queue = "";
+  #arguments: Table = new Map();
+  #isStream = false;
+  /** Messages of a stream that wait for credit. */
+  readonly #ahead: (readonly [tag: number, message: Buffer])[] = [];
   #credit = 0;
   #limit = 0;
   /** While draining: how many `basic.qos-ok` are still expected. The last one arrives after all available messages. */
@@ -42,6 +52,7 @@ export class ConsumerLink implements Link {
   #begin(): void {
     const { source } = this.link;
     const connection = this.#connection;
+    if (source?.dynamic && [source.capabilities].flat().includes(volatileQueue)) return this.#beginReplies();
     if (source?.dynamic) {
       this.#queue = connection.newName();
       this.link.set_source({ address: this.#queue, dynamic: true });
@@ -49,7 +60,13 @@ export class ConsumerLink implements Link {
     }
     const address: LinkAddress | undefined = parseAddress(source?.address);
     if (address === undefined) return connection.rejectAddress(this);
-    this.link.set_source({ address: source.address });
+    const { arguments: table, applied: filter, hasExpression } = streamFilters(source.filter);
+    if (hasExpression) {
+      const description = "Filter expressions are not supported. Use rabbitmq:stream-filter.";
+      return this.link.close({ condition: "amqp:not-implemented", description });
+    }
+    this.#arguments = table;
+    this.link.set_source({ address: source.address, ...(table.size > 0 && { filter }) });
     if ("queue" in address) {
       this.#queue = address.queue;
       return connection.declareIfMissing(this.#channel, address);
@@ -61,9 +78,26 @@ export class ConsumerLink implements Link {
     connection.call(this.#channel, "queue.bind", binding);
   }
 
+  #beginReplies(): void {
+    const address = `/queues/${replyTo}.${this.#connection.salt}.${this.#channel}`;
+    this.#queue = replyTo;
+    this.link.set_source({ address, dynamic: true, capabilities: [volatileQueue] });
+    this.#connection.call(this.#channel, "basic.consume", { ...consume, queue: replyTo, noAck: true });
+  }
+
+  /** The log has reached the link's attachment. */
+  #onOpen(): void {
+    const { vhost } = this.#connection.topology;
+    const missing = missingTarget(vhost, parseAddress(this.link.source?.address));
+    if (missing !== undefined) return this.link.close(missing);
+    this.#isStream = vhost?.queues.get(this.#queue)?.settings.type === "stream";
+    if (this.#isStream) this.#updatePrefetch();
+  }
+
   /** The client has changed its credit. */
   flow(): void {
     this.#credit = (this.link as unknown as { readonly credit: number }).credit;
+    while (this.#credit > 0 && this.#ahead.length > 0) this.#transfer(...this.#ahead.shift()!);
     this.#updatePrefetch();
   }
 
@@ -77,17 +111,20 @@ export class ConsumerLink implements Link {
 
   /** Updates the prefetch count. `ends`: the methods that cause the update, which go into the same log entry. */
   #updatePrefetch(...ends: readonly Call[]): void {
-    const limit = Math.min(heldMax, this.#credit + this.#unsettled.size);
+    if (this.#queue === "" || this.#queue === replyTo) return;
+    const limit = Math.min(heldMax, Math.max(this.#credit + this.#unsettled.size, this.#isStream ? 1 : 0));
     const calls: Call[] = [];
     if (limit > 0 && limit !== this.#limit)
       calls.push(["basic.qos", { size: 0, count: limit, global: true }]);
-    if (limit > 0 && this.#limit === 0) calls.push(["basic.consume", { ...consume, queue: this.#queue }]);
+    if (limit > 0 && this.#limit === 0)
+      calls.push(["basic.consume", { ...consume, queue: this.#queue, arguments: this.#arguments }]);
     if (limit === 0 && this.#limit > 0) calls.push(["basic.cancel", { tag: consume.tag, nowait: true }]);
     this.#limit = limit;
     this.#connection.callAll(this.#channel, [...calls, ...ends]);
   }
 
   onMethod<Name extends MethodName>(name: Name, args: Arguments<Name>, content?: Content): void {
+    if (name === "channel.open-ok") this.#onOpen();
     if (name === "basic.deliver") this.#deliver(args as Arguments<"basic.deliver">, content!);
     if (name === "basic.cancel")
       this.link.close({ condition: "amqp:resource-deleted", description: "The queue was deleted." });
@@ -101,6 +138,12 @@ export class ConsumerLink implements Link {
 
   #deliver({ tag, exchange, key, redelivered }: Arguments<"basic.deliver">, content: Content): void {
     const message = toAmqp1(content, { exchange, key, returns: redelivered ? 1 : 0 });
+    // Direct replies have no queue to wait in. As in RabbitMQ, they are dropped if the client has no credit.
+    if (this.#credit > 0 || !(this.#isStream || this.#queue === replyTo)) this.#transfer(tag, message);
+    else if (this.#isStream) this.#ahead.push([tag, message]);
+  }
+
+  #transfer(tag: number, message: Buffer): void {
     const delivery = this.link.send(message, undefined, 0);
     this.#credit--;
     if (this.#isSettled) this.#updatePrefetch(["basic.ack", { tag, multiple: false }]);

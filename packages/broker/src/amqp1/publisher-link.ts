@@ -1,6 +1,6 @@
 import rhea, { type Delivery, type Message, type Receiver } from "rhea";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
-import { parseAddress } from "./addresses.ts";
+import { missingTarget, parseAddress } from "./addresses.ts";
 import type { Link, LinkConnection } from "./link.ts";
 import { fromAmqp1 } from "./translation.ts";
 
@@ -59,6 +59,9 @@ export class PublisherLink implements Link {
 
   onMethod<Name extends MethodName>(name: Name, _args: Arguments<Name>): void {
     if (name === "basic.return") this.#isReturned = true;
+    if (name !== "channel.open-ok") return;
+    const missing = missingTarget(this.#connection.topology.vhost, parseAddress(this.#address));
+    if (missing !== undefined) this.link.close(missing);
   }
 
   onConfirm(published: number, isAccepted: boolean): void {

@@ -73,7 +73,7 @@ function losesDetail({ code, content }: Section): boolean {
   return code === sectionCode.applicationProperties && !(content.value as Typed[]).every(isPlain);
 }
 
-function tableValue(value: unknown): Value {
+export function tableValue(value: unknown): Value {
   if (value === null || value === undefined) return null;
   if (typeof value === "number") return Number.isInteger(value) ? value : new FloatValue(value);
   if (typeof value === "boolean" || typeof value === "string" || typeof value === "bigint") return value;
@@ -145,9 +145,11 @@ function exactOf(body: Uint8Array, headers: Table): readonly Section[] {
   ];
 }
 
-function plain(value: Value): unknown {
+/** Converts a value of a table to a value for rhea. */
+export function plain(value: Value): unknown {
   if (value instanceof FloatValue) return value.value;
-  if (typeof value === "bigint") return typeof shortened(value) === "number" ? Number(value) : String(value);
+  if (typeof value === "bigint")
+    return typeof shortened(value) === "number" ? rhea.types.wrap_long(Number(value)) : String(value);
   if (value instanceof Uint8Array) return Buffer.from(value);
   if (value instanceof Map) return Object.fromEntries([...value].map(([name, item]) => [name, plain(item)]));
   return Array.isArray(value) ? value.map(plain) : value;
