@@ -19,4 +19,12 @@ export type {
 export type { Broker, BrokerNode, MessageReport, QueuePlace, QueueReport } from "./node/broker.ts";
 export { createBroker } from "./node/create-broker.ts";
 export type { Format } from "./node/formats.ts";
-export type { BrokerLog, BrokerLogOptions, BrokerOptions, OpenLog, TlsOptions } from "./options.ts";
+export type {
+  BrokerLog,
+  BrokerLogOptions,
+  BrokerOptions,
+  ListenerOptions,
+  MqttOptions,
+  OpenLog,
+  TlsOptions,
+} from "./options.ts";

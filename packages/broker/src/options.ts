@@ -21,6 +21,21 @@ export interface TlsOptions {
   readonly clientCa?: string | Buffer;
 }
 
+/** Where a server for another protocol than AMQP listens. */
+export interface ListenerOptions {
+  /** 0 picks a free port. Default: the protocol's usual port. */
+  readonly port?: number;
+  /** Default: the broker's `address`. */
+  readonly address?: string;
+  /** Default: the broker's `tls`. */
+  readonly tls?: TlsOptions | null;
+}
+
+export interface MqttOptions extends ListenerOptions {
+  /** How long a session and its messages are kept at most while its client is disconnected. Default: 86,400. */
+  readonly sessionSecondsMax?: number;
+}
+
 /** Options of `createBroker`. Sizes are in bytes. */
 export interface BrokerOptions {
   /** The protocol that replicates the queues: `createRaft`, `createPaxos`, or a function that adds options to one of them. */
@@ -52,6 +67,8 @@ export interface BrokerOptions {
   readonly heartbeatSeconds?: number;
   /** The largest number of open client connections. Default: 10,000. */
   readonly connectionsMax?: number;
+  /** Serves MQTT clients: `{ port, address, tls, sessionSecondsMax }`, each optional; null: off. Default: null. */
+  readonly mqtt?: MqttOptions | null;
 }
 
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
@@ -95,9 +112,25 @@ export const optionTable: OptionTable<BrokerOptions> = {
   folder: { default: tmpdir() },
   heartbeatSeconds: { default: 60, min: 0, max: 65_535, whole: true },
   connectionsMax: { default: 10_000, min: 1, whole: true },
+  mqtt: { default: null, is: [(value) => typeof value === "object", "be an object such as { port: 1883 }"] },
 };
 
 /** Throws `BrokerOptionError`. */
 export function settingsOf(options: BrokerOptions): Chosen<BrokerOptions> {
   return chooseOptions("createBroker", options, optionTable, BrokerOptionError);
+}
+
+/** Undefined if MQTT is off. Throws `BrokerOptionError`. */
+export function mqttSettingsOf({
+  mqtt,
+  address,
+  tls,
+}: Chosen<BrokerOptions>): Chosen<MqttOptions> | undefined {
+  const table: OptionTable<MqttOptions> = {
+    port: { default: 1_883, min: 0, max: 65_535, whole: true },
+    address: { default: address },
+    tls: { ...optionTable.tls, default: tls },
+    sessionSecondsMax: { default: 86_400, min: 1, max: 0xffff_ffff, whole: true },
+  };
+  return mqtt === null ? undefined : chooseOptions("createBroker's mqtt", mqtt, table, BrokerOptionError);
 }

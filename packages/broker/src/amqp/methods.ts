@@ -106,6 +106,16 @@ export const methods = {
   /** A `ChangeRequest` as JSON. It belongs to no connection. Since version 3 of the rules. */
   "admin.change": "0 8 request:X",
   "admin.change-ok": "0 9",
+  /** Attaches an MQTT session. The content is the will, unless `willKey` is empty. `mqtt.*`: since version 3 of the rules. */
+  "mqtt.connect": "0 40 clientId:S isClean:b expirySeconds:l willKey:S willRetain:b willDelaySeconds:l",
+  "mqtt.connect-ok": "0 41 isResumed:b",
+  /** Another connection has attached the session, which has ended this connection. */
+  "mqtt.taken-over": "0 42",
+  "mqtt.disconnect": "0 43 expirySeconds:l keepsWill:b",
+  /** Stores the content as the retained message of a routing key. */
+  "mqtt.retain": "0 44 key:S",
+  /** Adds the retained messages that match a binding key to a queue. */
+  "mqtt.get-retained": "0 45 queue:S key:S",
 } as const;
 
 export type MethodName = keyof typeof methods;

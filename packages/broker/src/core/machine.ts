@@ -2,6 +2,7 @@ import { type ByteCodec, type LogPosition, type StateMachine, values } from "@co
 import { expire, processChanges } from "./delivering.ts";
 import { type Entry, entries } from "./entries.ts";
 import type { ClientOutput, Node } from "./model.ts";
+import { expireSessions } from "./mqtt/sessions.ts";
 import type { Overflow } from "./overflow.ts";
 import { perform } from "./perform.ts";
 import { publishDelayed } from "./publishing.ts";
@@ -59,6 +60,7 @@ export abstract class BrokerMachine {
         perform(state, node, operation);
         processChanges(state);
       }
+    expireSessions(state);
     this.onChange();
     return null;
   }

@@ -20,6 +20,7 @@ import { markReady } from "./delivering.ts";
 import type { Operation } from "./entries.ts";
 import type { Channel, Connection, Node } from "./model.ts";
 import { move } from "./moving.ts";
+import { performMqtt } from "./mqtt/sessions.ts";
 import { publish } from "./publishing.ts";
 import { closeChannel, closeConnection, removeConsumer } from "./removing.ts";
 import type { State } from "./state.ts";
@@ -180,6 +181,10 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
     case "queue.delete":
       return answer("queue.delete-ok", { messages: dropQueue(state, channel, method.args) });
     default:
+      if (method.name.startsWith("mqtt.")) {
+        const { properties = noProperties, body = noBody } = operation;
+        return performMqtt(state, channel, method, { properties, body });
+      }
       return performChannelControl(state, channel, method, answer);
   }
 }

@@ -95,7 +95,7 @@ export function publish(
 }
 
 /** Adds a published message to a queue. Returns false if the queue has rejected it. */
-function offer(
+export function offer(
   state: State,
   queue: Queue,
   message: Publish,

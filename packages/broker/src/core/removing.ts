@@ -97,6 +97,7 @@ export function closeChannel(state: State, channel: Channel): void {
 
 export function closeConnection(state: State, connection: Connection): void {
   connection.node.connections.delete(connection.number);
+  state.mqtt.disconnected(connection, state.time);
   for (const channel of [...connection.channels.values()]) closeChannel(state, channel);
   for (const queue of [...connection.queues]) deleteQueue(state, queue);
 }

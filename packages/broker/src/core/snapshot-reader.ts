@@ -4,6 +4,7 @@ import { readTable, type Table } from "../amqp/table.ts";
 import { Exchange } from "./exchange.ts";
 import { unpackMessages } from "./message.ts";
 import { type Channel, type Connection, type Consumer, Queue } from "./model.ts";
+import { restoreMqtt } from "./mqtt/mqtt-records.ts";
 import type { DurableOverflow } from "./overflow.ts";
 import { replyAddressOf } from "./publishing.ts";
 import { applyExchangePolicy, applyQueuePolicy } from "./queue-policies.ts";
@@ -40,6 +41,7 @@ export async function readSnapshot(
       if (record.access !== undefined) state.access.restore(record.access);
       isBegun = true;
     } else if ("node" in record && "connections" in record) restoreNode(state, record);
+    else if ("mqtt" in record) restoreMqtt(state, record);
     else if ("exchange" in record) {
       const vhost = state.vhost(record.vhost);
       const settings = { ...record.settings, arguments: tableOf(record.settings.arguments) };

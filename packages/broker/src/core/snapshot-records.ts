@@ -2,6 +2,7 @@ import type { StoredAccess } from "./access/access.ts";
 import type { ExchangeSettings } from "./exchange.ts";
 import type { DelayedMessage } from "./message.ts";
 import type { Channel, Connection, Consumer, Node, Queue, QueueFlags } from "./model.ts";
+import type { StoredMqtt } from "./mqtt/mqtt-records.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a header, nodes with their clients, exchanges,
 // queues, bindings, unacknowledged messages, consumers, and the queued messages. Order is kept wherever it matters, so that
@@ -121,6 +122,7 @@ interface StoredDelayed {
 }
 
 export type StoredRecord =
+  | StoredMqtt
   | StoredEarly
   | StoredDelayed
   | SnapshotHeader

@@ -2,6 +2,7 @@ import { values } from "@coterie/state-machine";
 import { Writer } from "../amqp/writer.ts";
 import { bodyBytes, type PackedSegment, type Parts } from "./lane.ts";
 import { type Message, packMessages, sizeOf } from "./message.ts";
+import { mqttRecords } from "./mqtt/mqtt-records.ts";
 import { type DurableOverflow, defaultSegmentBytes, type Segment } from "./overflow.ts";
 import { metadataRecords } from "./snapshot-metadata.ts";
 import type { StoredMessages, StoredRecord } from "./snapshot-records.ts";
@@ -58,9 +59,10 @@ export function writeCheckpoint(state: State, overflow: DurableOverflow): Iterab
   })();
 }
 
-/** Records of the delayed and the early messages as of this call. */
+/** Records of the delayed and the early messages, and of MQTT's state, as of this call. */
 export function timedRecords(state: State): Iterable<StoredRecord> {
   const delayed = state.delayed.toArray();
+  const mqtt = mqttRecords(state);
   const queues = [...state.vhosts.values()].flatMap(({ name: vhost, queues }) =>
     [...queues.values()].map(({ name: of, lanes }) => ({
       of,
@@ -69,6 +71,7 @@ export function timedRecords(state: State): Iterable<StoredRecord> {
     })),
   );
   return (function* () {
+    yield* mqtt;
     for (const some of inBatches(delayed))
       yield { places: some.map(({ place }) => place), delayed: packMessages(some) };
     for (const { messages, ...queue } of queues)

@@ -5,6 +5,7 @@ import { Access } from "./access/access.ts";
 import { Exchange, type ExchangeType } from "./exchange.ts";
 import type { DelayedMessage, Message } from "./message.ts";
 import type { ClientOutput, Consumer, Node, Queue, Vhost } from "./model.ts";
+import { MqttState } from "./mqtt/mqtt-state.ts";
 import type { Overflow } from "./overflow.ts";
 import { applyPolicies } from "./queue-policies.ts";
 import { streamDueAt } from "./streams.ts";
@@ -46,6 +47,7 @@ export class State {
   readonly queuesWithFormat: Set<Queue> = new Set();
   /** The messages in all delayed exchanges. */
   readonly delayed: TimedMessages<DelayedMessage> = new TimedMessages();
+  readonly mqtt: MqttState = new MqttState();
   readonly overflow: Overflow;
   output: ClientOutput;
   readonly #timers = new btree.default<Timer, undefined>(
@@ -69,9 +71,13 @@ export class State {
     return vhost;
   }
 
-  /** The log time at which the next queue timer or delayed message is due. */
+  /** The log time at which the next queue timer, delayed message or MQTT session is due. */
   get nextDue(): number {
-    return Math.min(this.#timers.minKey()?.at ?? Number.POSITIVE_INFINITY, this.nextDelayed);
+    return Math.min(
+      this.#timers.minKey()?.at ?? Number.POSITIVE_INFINITY,
+      this.nextDelayed,
+      this.mqtt.nextDue,
+    );
   }
 
   /** The log time at which the next delayed message is due. */

@@ -59,9 +59,11 @@ export interface Broker extends AsyncDisposable {
 /** What `createBroker` returns. */
 export interface BrokerNode extends Broker {
   readonly admin: BrokerAdmin;
+  /** The address that MQTT clients connect to. Undefined without the option `mqtt`. */
+  readonly mqttAddress: string | undefined;
 }
 
-/** A server for another protocol than AMQP. */
+/** A server that accepts the clients of one protocol. */
 export interface Listener extends AsyncDisposable {
   readonly address: string;
 }

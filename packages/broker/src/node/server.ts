@@ -1,5 +1,4 @@
-import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket, type Server as TcpServer } from "node:net";
+import type { Socket } from "node:net";
 import type { Cancel, Chosen, Clock, Host, Wait } from "@coterie/host";
 import { LogClock } from "@coterie/service-kit";
 import { AmqpError } from "../amqp/codes.ts";
@@ -13,6 +12,7 @@ import type { BrokerLog, BrokerOptions } from "../options.ts";
 import { Admin } from "./admin.ts";
 import {
   type BrokerNode,
+  type Listener,
   type MessageReport,
   type QueuePlace,
   type QueueReport,
@@ -23,10 +23,10 @@ import { Converter } from "./converter.ts";
 import { DiskMachine } from "./disk-machine.ts";
 import { DiskOverflow } from "./disk-overflow.ts";
 import { type Call, InternalClient, type Reply, type RequestOptions } from "./internal-client.ts";
+import { listen } from "./listen.ts";
 import { Logins } from "./logins.ts";
 import { entriesMax, Proposer } from "./proposer.ts";
 import type { TemporaryOverflow } from "./temporary-overflow.ts";
-import { createSecureServer } from "./tls.ts";
 
 /** Space for everything in an entry except the largest message. */
 const overheadBytes = 1_114_112;
@@ -57,7 +57,8 @@ export class Server implements BrokerNode, ClientOutput {
   #log: BrokerLog | undefined;
   #proposer: Proposer | undefined;
   #logClock: LogClock<undefined> | undefined;
-  #tcp: TcpServer | undefined;
+  /** By protocol. */
+  readonly #listeners: Map<string, Listener> = new Map();
   #cancelTick: Cancel = () => {};
   #last = 0;
   #keptAliveAt = 0;
@@ -90,7 +91,7 @@ export class Server implements BrokerNode, ClientOutput {
       await this.join();
       // A single node replays its whole log before it accepts clients.
       if (this.settings.voters.length === 1) await this.#raiseRules();
-      await this.#listen(admit);
+      this.#listeners.set("amqp", await listen(this.settings, admit));
     } catch (error) {
       await this[Symbol.asyncDispose]();
       throw error;
@@ -135,12 +136,16 @@ export class Server implements BrokerNode, ClientOutput {
     this.#isRaising = false;
   }
 
-  async #listen(admit: (socket: Socket) => void): Promise<void> {
-    const { port, address, tls } = this.settings;
-    const tcp = tls === null ? createServer(admit) : createSecureServer(tls, admit);
-    tcp.listen(port, address);
-    await once(tcp, "listening");
-    this.#tcp = tcp;
+  /** Starts the server of a protocol. If that fails, the node stops. */
+  async addListener(protocol: string, start: () => Promise<Listener>): Promise<void> {
+    try {
+      const listener = await start();
+      this.#listeners.set(protocol, listener);
+      if (this.#closing !== undefined) await listener[Symbol.asyncDispose]();
+    } catch (error) {
+      await this[Symbol.asyncDispose]();
+      throw error;
+    }
   }
 
   get id(): string {
@@ -148,8 +153,11 @@ export class Server implements BrokerNode, ClientOutput {
   }
 
   get address(): string {
-    const { address, port, family } = this.#tcp!.address() as AddressInfo;
-    return family === "IPv6" ? `[${address}]:${port}` : `${address}:${port}`;
+    return this.#listeners.get("amqp")!.address;
+  }
+
+  get mqttAddress(): string | undefined {
+    return this.#listeners.get("mqtt")?.address;
   }
 
   newNumber(): number {
@@ -422,8 +430,8 @@ export class Server implements BrokerNode, ClientOutput {
   async #close(): Promise<void> {
     this.#cancelTick();
     this.#removeMetrics();
-    this.#tcp?.close();
-    await this.#closeConnections();
+    const stopping = [...this.#listeners.values()].map((listener) => listener[Symbol.asyncDispose]());
+    await Promise.all([this.#closeConnections(), ...stopping]);
     this.#internalClient.close();
     this.#logClock?.close();
     this.#proposer?.close();

@@ -155,6 +155,7 @@ function deleteVhost(state: State, configured: Configured, name: string): void {
   disconnect(state, ({ vhost }) => vhost.name === name, `vhost '${name}' is down`);
   for (const queue of [...(state.vhosts.get(name)?.queues.values() ?? [])]) deleteQueue(state, queue);
   for (const message of state.delayed.toArray()) if (message.place[0] === name) state.delayed.remove(message);
+  state.mqtt.forget(state.vhost(name));
   state.vhosts.delete(name);
   access.vhosts.delete(name);
   if (configured.vhosts.includes(name)) access.deletedVhosts.add(name);
