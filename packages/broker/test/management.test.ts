@@ -1,2 +1,4 @@
 // The tests of the command line and the HTTP API share one process.
 import "./flags.cases.ts";
+import "./management.cases.ts";
+import "./management-api.cases.ts";

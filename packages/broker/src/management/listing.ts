@@ -26,7 +26,7 @@ export function listed({ query }: Request, items: readonly object[]): Reply {
   const matches = nameFilter(query);
   const filtered = all.filter((item) => matches(String(valueAt(item, ["name"]) ?? "")));
   const pages = Math.ceil(filtered.length / size);
-  if (page > Math.max(1, pages))
+  if ((page - 1) * size > filtered.length)
     throw new HttpError(400, "page_out_of_range", `There is no page ${page}: the last page is ${pages}.`);
   const onPage = filtered.slice((page - 1) * size, page * size);
   return ok({

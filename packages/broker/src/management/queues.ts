@@ -60,6 +60,8 @@ function queueJson(request: Request, queue: Queue): object {
   const [first] = consumers;
   return {
     ...queueDefinition(queue),
+    // Terraform replaces a queue whose arguments differ from those that it has declared.
+    arguments: jsonOf(queue.flags.arguments),
     type: settings.type,
     node: nodeName(server.leader ?? server.id),
     state: server.leader === null ? "minority" : "running",
