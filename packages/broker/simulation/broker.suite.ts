@@ -1,9 +1,10 @@
 import { createRaft } from "@coterie/raft";
 import type { Suite } from "@coterie/simulation";
+import { latestRules } from "../src/core/rules.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";
 import { Server } from "../src/node/server.ts";
 import { settingsOf } from "../src/options.ts";
-import { Client, type Known, nothingKnown, queue } from "./client.ts";
+import { Client, type Known, nothingKnown, queue, stream } from "./client.ts";
 
 interface Call {
   readonly op: "publish" | "settle" | "leave";
@@ -18,6 +19,7 @@ let clients: Map<Server, Promise<Client>> = new Map();
 
 /** The node's client. Connects a new one if the last has lost its connection. */
 async function clientOf(server: Server): Promise<Client> {
+  if (server.machine.state.rules < latestRules) throw new Error("the broker has no streams yet");
   const client = await clients.get(server)?.catch(() => undefined);
   if (client !== undefined && !client.isGone) return client;
   const entering = Client.enter(server, known);
@@ -25,10 +27,13 @@ async function clientOf(server: Server): Promise<Client> {
   return entering;
 }
 
-/** Whether a member's copy of the queue is empty, without unacknowledged messages. */
+/** Whether a member's copy of the queue is empty, without unacknowledged messages, and the stream's consumers are at its end. */
 function isDone({ machine }: Server): boolean {
-  const work = machine.state.vhost("/").queues.get(queue);
-  return work !== undefined && work.size === 0 && work.unacked === 0;
+  const { queues } = machine.state.vhost("/");
+  const [work, history] = [queues.get(queue), queues.get(stream)];
+  if (work === undefined || history?.lastPosition !== work.lastPosition) return false;
+  const isRead = [...history.consumers].every(({ cursor }) => cursor!.position > history.lastPosition);
+  return isRead && work.size === 0 && work.unacked === 0;
 }
 
 /** At every node, clients publish, consume and disconnect. */
@@ -50,7 +55,12 @@ export const suite: Suite<Server, Call> = {
   invariants: () => {
     known = nothingKnown();
     clients = new Map();
-    return [{ name: "an acknowledged message is never delivered again", check: () => known.fault }];
+    return [
+      {
+        name: "an acknowledged message is never delivered again, and an offset keeps its message",
+        check: () => known.fault,
+      },
+    ];
   },
   converged: (servers) =>
     servers.every(isDone) && [...known.confirmed].every((text) => known.arrived.has(text)),

@@ -1,4 +1,5 @@
 import type { Arguments, Method, MethodName } from "../src/amqp/methods.ts";
+import { readProperties } from "../src/amqp/properties.ts";
 import { admit } from "../src/node/connection.ts";
 import { frameType } from "../src/node/frames.ts";
 import type { Server } from "../src/node/server.ts";
@@ -6,6 +7,12 @@ import { declare, empty, subscribe } from "../test/harness.ts";
 import { MemorySocket } from "./memory-socket.ts";
 
 export const queue = "work";
+/** Gets a copy of each message. It is short, so that retention overtakes its consumers. */
+export const stream = "history";
+const streamArguments = new Map<string, string | number>([
+  ["x-queue-type", "stream"],
+  ["x-max-length-bytes", 100],
+]);
 const prefetch = 3;
 
 /** What clients know of each message, by its text. */
@@ -14,13 +21,22 @@ export interface Known {
   /** Acknowledged, and the broker has answered a later request. */
   readonly settled: Set<string>;
   readonly arrived: Set<string>;
+  /** The text at each offset of the stream. */
+  readonly history: Map<bigint, string>;
   fault: string | undefined;
   /** Number of the last message. It makes texts unique, because operations may be repeated. */
   last: number;
 }
 
 export function nothingKnown(): Known {
-  return { confirmed: new Set(), settled: new Set(), arrived: new Set(), fault: undefined, last: 0 };
+  return {
+    confirmed: new Set(),
+    settled: new Set(),
+    arrived: new Set(),
+    history: new Map(),
+    fault: undefined,
+    last: 0,
+  };
 }
 
 /** A client of one node that publishes with confirms and consumes. It ends with its connection. */
@@ -32,6 +48,8 @@ export class Client {
   readonly #lost: Set<(error: Error) => void> = new Set();
   #consumes = false;
   #published = 0;
+  /** The offset of the latest delivery from the stream. */
+  #offset = -1n;
   #delivered: Arguments<"basic.deliver"> | undefined;
   /** Acknowledged since the last answered request. */
   #acknowledged: string[] = [];
@@ -41,6 +59,7 @@ export class Client {
     this.#known = known;
     this.#socket = new MemorySocket((frame, method) => {
       if (method !== undefined) this.#hear(method);
+      else if (frame.type === frameType.header) this.#noteOffset(frame.payload);
       else if (frame.type === frameType.body) this.#arrive(Buffer.from(frame.payload).toString());
     });
     this.#socket.on("close", () => {
@@ -68,16 +87,41 @@ export class Client {
     await client.#ask("connection.open-ok", () => socket.request(0, "connection.open", { vhost: "/" }));
     socket.request(1, "channel.open", {});
     socket.request(1, "queue.declare", { ...declare, queue, nowait: true });
+    socket.request(1, "queue.declare", {
+      ...declare,
+      queue: stream,
+      arguments: streamArguments,
+      nowait: true,
+    });
+    const unanswered = { key: "1", nowait: true, arguments: empty };
+    socket.request(1, "exchange.declare", {
+      ...declare,
+      exchange: "hash",
+      type: "x-consistent-hash",
+      internal: false,
+      nowait: true,
+    });
+    socket.request(1, "exchange.bind", { ...unanswered, source: "amq.fanout", destination: "hash" });
+    socket.request(1, "queue.bind", { ...unanswered, exchange: "hash", queue });
+    socket.request(1, "queue.bind", { ...unanswered, exchange: "amq.fanout", queue: stream });
     socket.request(1, "basic.qos", { size: 0, count: prefetch, global: false });
     await client.#ask("confirm.select-ok", () => socket.request(1, "confirm.select", { nowait: false }));
     return client;
   }
 
-  /** Starts a consumer. */
+  /** Starts a consumer of the queue, and one of the stream. */
   consume(): void {
     if (this.#consumes || this.isGone) return;
     this.#consumes = true;
     this.#socket.request(1, "basic.consume", { ...subscribe, queue, tag: "c", nowait: true });
+    const fromFirst = new Map([["x-stream-offset", "first"]]);
+    this.#socket.request(1, "basic.consume", {
+      ...subscribe,
+      queue: stream,
+      tag: stream,
+      nowait: true,
+      arguments: fromFirst,
+    });
   }
 
   #ask(answer: MethodName, say: () => void): Promise<void> {
@@ -103,7 +147,7 @@ export class Client {
     const text = `${what} ${++this.#known.last}`;
     return this.#unlessLost((done) => {
       this.#unconfirmed.set(++this.#published, { text, done });
-      const about = { exchange: "", key: queue, mandatory: false, immediate: false };
+      const about = { exchange: "amq.fanout", key: text, mandatory: false, immediate: false };
       this.#socket.request(1, "basic.publish", about, text);
     });
   }
@@ -138,16 +182,29 @@ export class Client {
     answered?.();
   }
 
+  #noteOffset(contentHeader: Uint8Array): void {
+    const offset = readProperties(contentHeader.subarray(12)).headers?.get("x-stream-offset");
+    if (typeof offset !== "bigint") return;
+    if (offset <= this.#offset) this.#known.fault ??= `offset ${offset} was delivered after ${this.#offset}`;
+    this.#offset = offset;
+  }
+
   #arrive(text: string): void {
-    const { settled, arrived } = this.#known;
-    if (settled.has(text)) this.#known.fault ??= `${text} was delivered again after it was acknowledged`;
-    arrived.add(text);
-    const { tag } = this.#delivered!;
+    const { settled, arrived, history } = this.#known;
+    const { tag, consumer } = this.#delivered!;
+    if (consumer === stream) {
+      const before = history.get(this.#offset) ?? text;
+      if (before !== text) this.#known.fault ??= `offset ${this.#offset} was ${before}, and now is ${text}`;
+      history.set(this.#offset, text);
+    } else {
+      if (settled.has(text)) this.#known.fault ??= `${text} was delivered again after it was acknowledged`;
+      arrived.add(text);
+    }
     // Not synchronously, because an entry is being applied.
     queueMicrotask(() => {
       if (this.isGone) return;
       this.#socket.request(1, "basic.ack", { tag, multiple: false });
-      this.#acknowledged.push(text);
+      if (consumer !== stream) this.#acknowledged.push(text);
     });
   }
 }

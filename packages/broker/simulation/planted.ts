@@ -37,6 +37,14 @@ export const planted: readonly PlantedBug[] = [
     withinSeeds: 20,
   },
   {
+    name: "stream-read-twice",
+    what: "a consumer of a stream gets the same offset again",
+    file: file("core/streams.ts"),
+    find: "cursor.position = Math.max(cursor.position, firstPosition(queue));",
+    replace: "cursor.position = Math.max(cursor.position - 1, firstPosition(queue));",
+    withinSeeds: 5,
+  },
+  {
     name: "acknowledged-on-delivery",
     what: "a message counts as acknowledged when it is delivered",
     file: file("core/delivering.ts"),
