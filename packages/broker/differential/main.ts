@@ -1,13 +1,19 @@
-// Sends the same random operations to Debian's RabbitMQ and to this broker, and compares the answers, including errors.
+// Sends the same scenarios and random operations to RabbitMQ 4.2 and to this broker, and compares the answers, including errors.
+// `rabbitmq-server` must be on the PATH.
 //
 // usage: npm run nx -- differential @coterie/broker [--operations 300] [--seed 1]
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
+import { isDeepStrictEqual, parseArgs } from "node:util";
 import { type Random, seededRandom } from "@coterie/host";
 import { type ChannelModel, type ConfirmChannel, connect, type GetMessage, type Message } from "amqplib";
+import type { BrokerNode } from "../src/index.ts";
 import { Brokers } from "../test/brokers.ts";
+import { differences } from "./differences.ts";
+import { checkFederation } from "./federation.ts";
 import { hasRabbitMq, RabbitMq } from "./rabbitmq.ts";
+import { type Scenario, scenarios } from "./scenarios.ts";
+import { plain, Session, type Subject } from "./session.ts";
 
 /** A client that records the result of each operation. */
 class RecordingClient {
@@ -63,15 +69,6 @@ class RecordingClient {
 
 type Operation = (channel: ConfirmChannel, held: GetMessage[]) => Promise<unknown>;
 
-/** Everything in a message except delivery tags and times. */
-function plain({ content, fields, properties }: Message | GetMessage): unknown {
-  const { deliveryTag: _, ...others } = fields;
-  const headers = { ...properties.headers };
-  const deaths = headers["x-death"];
-  if (deaths) headers["x-death"] = deaths.map(({ time: _, ...death }) => death) as never;
-  return { content: content.toString(), fields: others, properties: { ...properties, headers } };
-}
-
 const pick = <Item>(random: Random, items: readonly Item[]): Item =>
   items[random.between(0, items.length - 1)]!;
 
@@ -79,6 +76,7 @@ const kinds = ["direct", "fanout", "topic", "headers"];
 const keys = ["", "a", "a.b", "a.b.c", "b", "a..b"];
 const patterns = [...keys, "#", "*", "a.*", "#.b", "a.#", "*.b.*", "#.b.#"];
 const headers = [{}, { a: 1 }, { a: "1" }, { a: 1, b: true }, { b: true, "x-c": 1 }];
+const copies = ["a", "a.b", "q2", "q3"];
 const matches = [{}, { "x-match": "any" }, { "x-match": "all" }, { "x-match": "any-with-x" }];
 const queueArguments = [
   {},
@@ -109,6 +107,7 @@ function draw(random: Random, number: number): readonly [name: string, Operation
     priority: random.between(0, 5),
     correlationId: `${number}`,
     mandatory: flag,
+    ...pick(random, [{}, {}, { CC: pick(random, copies) }, { BCC: pick(random, copies) }]),
   };
   const publish = async (channel: ConfirmChannel, to: string, by: string): Promise<unknown> => {
     let isAccepted = true;
@@ -189,18 +188,58 @@ async function answersOf(address: string, count: number, seed: string): Promise<
 
 type Answer = readonly [operation: string, answer: unknown];
 
+async function observe(subject: Subject, scenario: Scenario, name: string): Promise<unknown> {
+  await using session = await Session.open(subject.address);
+  const result = await scenario(session, name, subject).catch(async (error) => {
+    await sleep(50);
+    if (session.code === undefined) throw error;
+  });
+  return { result, code: session.code };
+}
+
+/** Prints the scenarios with unexpected results, and returns their number. */
+async function compareScenarios(original: Subject, ours: Subject): Promise<number> {
+  let unexpected = 0;
+  const waiting = Object.entries({ ...scenarios, ...differences }).entries();
+  const work = async (): Promise<void> => {
+    for (const [i, [title, scenario]] of waiting) {
+      const results = await Promise.all(
+        [original, ours].map((subject) => observe(subject, scenario, `s${i}`)),
+      );
+      if (isDeepStrictEqual(results[0], results[1]) !== title in differences) continue;
+      unexpected++;
+      console.log(
+        `${title}\n  RabbitMQ: ${JSON.stringify(results[0])}\n  Coterie:  ${JSON.stringify(results[1])}`,
+      );
+    }
+  };
+  // Scenarios mostly wait, so a few run at once.
+  await Promise.all([work(), work(), work()]);
+  return unexpected;
+}
+
 async function main(): Promise<void> {
   const options = {
     operations: { type: "string", default: "300" },
     seed: { type: "string", default: "1" },
   } as const;
   const { operations, seed } = parseArgs({ options }).values;
-  if (!hasRabbitMq)
-    return console.log("Skipped: install Debian's package rabbitmq-server to compare with RabbitMQ.");
+  if (!hasRabbitMq) return console.log("Skipped: put rabbitmq-server on the PATH to compare with RabbitMQ.");
   await using brokers = await Brokers.start(1);
   await using original = await RabbitMq.start();
+  const { address, admin } = brokers.nodes[0] as BrokerNode;
+  const unexpected = await compareScenarios(original, {
+    address,
+    putPolicy: (policy) => admin.putPolicy({ ...policy, vhost: "/" }),
+    deletePolicy: (name) => admin.deletePolicy({ name, vhost: "/" }),
+  });
+  const [same, other] = [scenarios, differences].map((table) => Object.keys(table).length);
+  console.log(`${same} scenarios must agree, and ${other} must differ: ${unexpected} did not.`);
+  if (unexpected > 0) process.exitCode = 1;
+  await checkFederation(original, address);
+  console.log("RabbitMQ has federated an exchange.");
   const theirs = await answersOf(original.address, Number(operations), seed);
-  const ours = await answersOf(brokers.nodes[0]!.address, Number(operations), seed);
+  const ours = await answersOf(address, Number(operations), seed);
   for (const [i, [name, answer]] of ours.entries()) deepStrictEqual([name, answer], theirs[i]);
   const text = JSON.stringify(ours);
   for (const part of ['"code":404', '"code":406', '"returned":[{', '"x-death"', '"redelivered":true'])
