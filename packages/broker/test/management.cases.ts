@@ -168,7 +168,7 @@ test.serial("the command line imports definitions at the start, and reads users 
   await writeFile(join(directory, "users"), "root:s3cret\n");
   const child = spawn(process.execPath, [
     ...["--conditions=@coterie/source", join(import.meta.dirname, "../src/run/main.ts")],
-    ...["--data", join(directory, "data"), "--port", "0", "--management", "0"],
+    ...["--data", join(directory, "data"), "--port", "0", "--management", "0", "--mqtt", "0"],
     ...["--definitions", exportFile, "--user-file", join(directory, "users")],
   ]);
   t.teardown(() => void child.kill("SIGKILL"));
@@ -179,6 +179,7 @@ test.serial("the command line imports definitions at the start, and reads users 
     if (url !== "") break;
   }
   t.like(await new Api(url, "root:s3cret").get("queues/shop"), [{ name: "jobs" }, { name: "log" }]);
+  await new Api(url, "root:s3cret").expect(t, [200, "GET health/checks/protocol-listener/mqtt"]);
   child.kill();
   t.deepEqual(await once(child, "exit"), [0, null]);
   t.regex((await errors).join(""), /parameter 'move' in vhost 'shop' was skipped/);

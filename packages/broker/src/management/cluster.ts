@@ -1,10 +1,9 @@
 import { availableParallelism, totalmem } from "node:os";
-import { delayedType, exchangeTypes } from "../core/exchange.ts";
-import { rabbitVersion } from "../node/login.ts";
+import { delayedType, exchangeTypes, hashType } from "../core/exchange.ts";
+import { clusterName, rabbitVersion } from "../node/login.ts";
 import type { Server } from "../node/server.ts";
 import { channelsOf, connectionsOf } from "./clients.ts";
 import { listed, shown } from "./listing.ts";
-import { clusterName } from "./parameters.ts";
 import { queuesOf } from "./queues.ts";
 import {
   hasRole,
@@ -20,7 +19,7 @@ import {
 } from "./route.ts";
 import { visibleVhosts } from "./vhosts.ts";
 
-export const knownExchangeTypes: readonly string[] = [...exchangeTypes, delayedType, "x-consistent-hash"];
+export const knownExchangeTypes: readonly string[] = [...exchangeTypes, delayedType, hashType];
 
 /** Clients choose features by `rabbitmq_version`. */
 export const product: Readonly<Record<string, string>> = {
@@ -63,7 +62,7 @@ function overview(request: Request): Reply {
     ...product,
     ...runtime,
     management_version: rabbitVersion,
-    cluster_name: clusterName(server),
+    cluster_name: clusterName(server.machine.state.access),
     cluster_tags: {},
     node_tags: {},
     rates_mode: "basic",

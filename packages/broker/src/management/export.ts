@@ -1,11 +1,11 @@
 import type { Policy } from "../core/access/records.ts";
 import type { Vhost } from "../core/model.ts";
-import { rabbitVersion } from "../node/login.ts";
+import { clusterName, rabbitVersion } from "../node/login.ts";
 import type { Server } from "../node/server.ts";
 import { bindingDefinition, declaredBindings } from "./bindings.ts";
 import { product } from "./cluster.ts";
 import { exchangeDefinition } from "./exchanges.ts";
-import { clusterName, globalParameters } from "./parameters.ts";
+import { globalParameters } from "./parameters.ts";
 import { policyJson } from "./policies.ts";
 import { queueDefinition, queuesOf } from "./queues.ts";
 import { vhostOf } from "./route.ts";
@@ -54,7 +54,7 @@ export function exportCluster(server: Server): object {
     rabbit_version: rabbitVersion,
     ...product,
     rabbitmq_definition_format: "cluster",
-    original_cluster_name: clusterName(server),
+    original_cluster_name: clusterName(server.machine.state.access),
     users: admin.users().map(userJson),
     vhosts: vhosts.map(vhostDefinition),
     permissions: admin.permissions(),

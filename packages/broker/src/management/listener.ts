@@ -6,6 +6,7 @@ import { BusyError, chooseOptions, type OptionTable, StoppedError, TimeoutError 
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
 import { Server } from "../node/server.ts";
+import { mqttSettingsOf } from "../options.ts";
 import { authenticate, checkSite, readBody } from "./guards.ts";
 import { readiness } from "./health.ts";
 import { Rates } from "./rates.ts";
@@ -89,11 +90,15 @@ export async function serveManagement(broker: Broker, options: ManagementOptions
 }
 
 function listenersOf(server: Server, managementAddress: string): readonly Listener[] {
-  const isSecure = server.settings.tls !== null;
-  return [
+  const { mqttAddress, settings } = server;
+  const isSecure = settings.tls !== null;
+  const listeners = [
     { protocol: isSecure ? "amqp/ssl" : "amqp", address: server.address, isSecure },
     { protocol: isSecure ? "https" : "http", address: managementAddress, isSecure },
   ];
+  if (mqttAddress === undefined) return listeners;
+  const hasTls = mqttSettingsOf(settings)!.tls !== null;
+  return [...listeners, { protocol: hasTls ? "mqtt/ssl" : "mqtt", address: mqttAddress, isSecure: hasTls }];
 }
 
 type Shared = Pick<Request, "server" | "rates" | "listeners" | "warn">;

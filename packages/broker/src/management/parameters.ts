@@ -1,3 +1,4 @@
+import { clusterName } from "../node/login.ts";
 import type { Server } from "../node/server.ts";
 import { listed, shown } from "./listing.ts";
 import {
@@ -5,7 +6,6 @@ import {
   type Caller,
   done,
   noContent,
-  nodeName,
   notFound,
   ok,
   type Request,
@@ -26,11 +26,6 @@ export function putGlobalParameter({ server, wait }: Caller, name: string, value
   return server.admin.putParameter({ ...global, name, value }, wait);
 }
 
-export function clusterName(server: Server): string {
-  const given = globalParameters(server).find(({ name }) => name === "cluster_name")?.value;
-  return typeof given === "string" ? given : nodeName(server.settings.voters.toSorted()[0] ?? server.id);
-}
-
 function find({ server, params }: Request): object | undefined {
   return globalParameters(server).find(({ name }) => name === params.name);
 }
@@ -40,7 +35,7 @@ const noLimits: Route[2] = () => badRequest("This broker has no limits for singl
 
 /** Shovels, federation links and limits are refused, because storing them would let the caller believe that they work. */
 export const parameterRoutes: readonly Route[] = [
-  ["GET cluster-name", "management", ({ server }) => ok({ name: clusterName(server) })],
+  ["GET cluster-name", "management", ({ server }) => ok({ name: clusterName(server.machine.state.access) })],
   [
     "PUT cluster-name",
     "administrator",

@@ -78,7 +78,7 @@ async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   if (flags.help) return console.log(usage);
   const { id, listen, advertise, peers, insecure, voters, port, address, vhosts } = flags;
-  const { httpPort, messageBytesMax, secretFile } = flags;
+  const { httpPort, mqttPort, messageBytesMax, secretFile } = flags;
   const users = await allUsers(flags);
   const definitions = flags.definitions === undefined ? undefined : await readDefinitions(flags.definitions);
   const tls = await tlsOf(flags.cert, flags.key, flags.clientCa);
@@ -91,8 +91,10 @@ async function main(args: readonly string[]): Promise<void> {
   const settings = {
     ...{ log: createRaft, voters, port, address, tls, users, vhosts },
     ...(messageBytesMax !== undefined && { messageBytesMax }),
+    mqtt: mqttPort === undefined ? null : { port: mqttPort },
   };
-  const broker = await listening(`--port ${port}`, createBroker(host, settings));
+  const ports = mqttPort === undefined ? `--port ${port}` : `--port ${port} or --mqtt ${mqttPort}`;
+  const broker = await listening(ports, createBroker(host, settings));
   const page =
     httpPort === undefined
       ? undefined
@@ -115,6 +117,7 @@ async function main(args: readonly string[]): Promise<void> {
     throw error;
   }
   console.log(`RabbitMQ clients can connect to ${broker.address}.`);
+  if (broker.mqttAddress !== undefined) console.log(`MQTT clients can connect to ${broker.mqttAddress}.`);
   if (page !== undefined) console.log(`The queues are shown at ${page.url}`);
   if (management !== undefined) console.log(`The HTTP API is at ${management.url}`);
 }
