@@ -103,7 +103,7 @@ async function startBroker(bench: Bench): Promise<AmqpBroker | undefined> {
 async function startRabbitMq(bench: Bench): Promise<AmqpBroker | undefined> {
   const amqplib = await bench.peer("amqplib");
   if (amqplib && hasRabbitMq()) return AmqpBroker.rabbitMq(amqplib);
-  bench.note("RabbitMQ is not measured: install rabbitmq-server");
+  bench.note("RabbitMQ is not measured: install rabbitmq-server, or set RABBITMQ_SERVER to its path");
   return undefined;
 }
 

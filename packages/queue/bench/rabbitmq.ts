@@ -9,8 +9,8 @@ import { freePort, listening, Servers } from "./servers.ts";
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Foreign = any;
 
-/** The package's own script: the one in the PATH changes the user. */
-const program = "/usr/lib/rabbitmq/bin/rabbitmq-server";
+/** By default Debian's own script, because its script in the PATH changes the user. */
+const program = process.env.RABBITMQ_SERVER ?? "/usr/lib/rabbitmq/bin/rabbitmq-server";
 
 export function hasRabbitMq(): boolean {
   return existsSync(program);

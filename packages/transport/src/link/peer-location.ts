@@ -37,7 +37,8 @@ export class PeerLocation {
   /** No connection to that address succeeded. */
   failed(address: string): void {
     if (address !== this.address) return;
-    const known = [this.#configured, this.#announced, this.#suggested].filter((one) => one !== undefined);
+    const all = new Set([this.#configured, this.#announced, this.#suggested]);
+    const known = [...all].filter((one) => one !== undefined);
     this.address = known[(known.indexOf(address) + 1) % known.length] ?? address;
   }
 }

@@ -41,3 +41,13 @@ test("if no link can be made, all known addresses are tried in turn", (t) => {
   });
   t.deepEqual(tried, ["a", "b", "c", "a"]);
 });
+
+test("a new address is tried again after an old one that was both announced and stored", (t) => {
+  const peer = new PeerLocation();
+  peer.announce("old");
+  peer.suggest("old");
+  peer.configure("new");
+  peer.failed("new");
+  peer.failed("old");
+  t.is(peer.address, "new");
+});
