@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { etcdVersionOf, leaderOf, type Member, startCluster } from "../cluster.ts";
 import { versionIn } from "../programs.ts";
 import type { Testbed } from "../testbed.ts";
@@ -10,6 +11,8 @@ interface Pod extends ApiObject {
 }
 
 const killEveryMs = 20_000;
+/** Keeps the watches of idle resources ahead of the compaction. */
+const progressAsInKubeadm = "--watch-progress-notify-interval=5s";
 const core = `/api/v1/namespaces/${namespace}`;
 const apps = `/apis/apps/v1/namespaces/${namespace}`;
 
@@ -115,13 +118,19 @@ async function listsFromCache(plane: ControlPlane): Promise<number> {
     .reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
 }
 
+/** How often etcd has ended a watch of the API server during an election. The API server then lists that resource again. */
+function leaderlessWatches(testbed: Testbed): number {
+  const log = readFileSync(testbed.path("kube-apiserver.log"), "utf8");
+  return log.match(/watch chan error.*no leader/g)?.length ?? 0;
+}
+
 export async function kubernetes(testbed: Testbed): Promise<string> {
   for (const name of ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"])
     program(name);
   testbed.versions.push(
     `Kubernetes ${versionIn(await testbed.run(program("kube-apiserver"), ["--version"]))}`,
   );
-  const members = await startCluster(testbed, "etcd");
+  const members = await startCluster(testbed, "etcd", () => [progressAsInKubeadm]);
   testbed.versions.push(
     `@coterie/etcd as ${await etcdVersionOf(testbed, await leaderOf(testbed, "etcd", members))}`,
   );
@@ -171,6 +180,7 @@ export async function kubernetes(testbed: Testbed): Promise<string> {
   const events = watches.reduce((sum, watch) => sum + watch.events, 0);
   return (
     `${rollouts} scalings and rollouts through ${kills} kills; ${events} events in order, with all ${writes} writes of the audit log; ` +
-    `${lists} lists showed the write before them (${await listsFromCache(plane)} lists came from the cache)`
+    `${lists} lists showed the write before them (${await listsFromCache(plane)} lists came from the cache); ` +
+    `${leaderlessWatches(testbed)} watches of other resources ended with "no leader"`
   );
 }
