@@ -54,7 +54,7 @@ export function checkTopic(
   throw new AmqpError(403, `${right} access to ${what} refused for user '${user}'`);
 }
 
-/** Throws `AmqpError` if the channel's user lacks a permission for the request. The checks and their order are RabbitMQ's. */
+/** Throws `AmqpError` if the channel's user lacks a permission for the request. The checks and their order are those of RabbitMQ 4.2.5. */
 export function checkRequest(state: State, channel: Channel, method: Method, properties?: Uint8Array): void {
   const { connection } = channel;
   if (!state.access.users.has(connection.user)) return;
@@ -132,13 +132,6 @@ function checkKeys(
   for (const one of all) checkTopic(state, connection, "write", exchange, one);
 }
 
-/** Any one right allows a passive declaration. */
-function checkPassive(state: State, { connection }: Channel, kind: Kind, name: string): void {
-  const may = (right: Right): boolean =>
-    state.access.may(connection.user, connection.vhost.name, right, name);
-  if (!may("read") && !may("write")) checkRight(state, connection, "configure", kind, name);
-}
-
 /** A new queue or exchange that passes messages on needs the same rights as a binding. */
 function checkForwarding(state: State, { connection }: Channel, kind: Kind, name: string, to: unknown): void {
   if (typeof to !== "string") return;
@@ -147,13 +140,9 @@ function checkForwarding(state: State, { connection }: Channel, kind: Kind, name
 }
 
 function checkQueueDeclare(state: State, channel: Channel, args: Arguments<"queue.declare">): void {
-  const { connection, lastQueue } = channel;
+  const { connection } = channel;
   const { queue, passive, arguments: table } = args;
-  if (queue === replyTo || queue.startsWith(`${replyTo}.`)) return;
-  if (passive) {
-    if (queue !== "" || lastQueue !== "") checkPassive(state, channel, "queue", queue || lastQueue);
-    return;
-  }
+  if (passive || queue === replyTo || queue.startsWith(`${replyTo}.`)) return;
   const name = queue || `amq.gen-${connection.salt}${(connection.names + 1).toString(36)}`;
   checkRight(state, connection, "configure", "queue", name);
   if (!connection.vhost.queues.has(name))
@@ -164,7 +153,7 @@ function checkExchangeDeclare(state: State, channel: Channel, args: Arguments<"e
   const { connection } = channel;
   const { exchange, passive, arguments: table } = args;
   refuseDefault(exchange);
-  if (passive) return checkPassive(state, channel, "exchange", exchange);
+  if (passive) return;
   checkRight(state, connection, "configure", "exchange", exchange);
   if (!connection.vhost.exchanges.has(exchange))
     checkForwarding(state, channel, "exchange", exchange, table.get("alternate-exchange"));

@@ -7,7 +7,8 @@ import { type Expression, PatternError, type Place, parsePattern, wordBytes } fr
 const statesMax = 2_048;
 const sourceLengthMax = 4_096;
 const resultsMax = 256;
-const patternsMax = 4_096;
+/** The size of the cache of patterns, in states. */
+const cachedStatesMax = 262_144;
 
 /** A state reads a byte, or passes if its condition holds, or leads to several states. */
 interface Step {
@@ -127,17 +128,23 @@ function isAt(place: Place, name: Uint8Array, at: number): boolean {
 }
 
 const compiled: Map<string, Pattern | undefined> = new Map();
+let cachedStates = 0;
 
 /** The compiled pattern, from a cache. Undefined if the pattern is invalid. */
 export function patternOf(source: string): Pattern | undefined {
-  if (!compiled.has(source)) {
-    if (compiled.size === patternsMax) compiled.delete(compiled.keys().next().value!);
-    try {
-      compiled.set(source, new Pattern(source));
-    } catch (error) {
-      if (!(error instanceof PatternError)) throw error;
-      compiled.set(source, undefined);
-    }
+  if (compiled.has(source)) return compiled.get(source);
+  let pattern: Pattern | undefined;
+  try {
+    pattern = new Pattern(source);
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error;
   }
-  return compiled.get(source);
+  if (cachedStates > cachedStatesMax) {
+    compiled.clear();
+    cachedStates = 0;
+  }
+  // A pattern's source and results take about as much memory as 64 states.
+  cachedStates += 64 + (pattern?.states ?? 0);
+  compiled.set(source, pattern);
+  return pattern;
 }
