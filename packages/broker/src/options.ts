@@ -17,7 +17,7 @@ export type OpenLog = kit.OpenLog<Entry, null, null, null>;
 export interface TlsOptions {
   readonly cert: string | Buffer;
   readonly key: string | Buffer;
-  /** The CA for client certificates. If set, clients must have a certificate. With EXTERNAL, its common name is the user. */
+  /** The CA for client certificates. If set, clients must have a certificate. With EXTERNAL, its subject names the user. */
   readonly clientCa?: string | Buffer;
 }
 
@@ -48,9 +48,9 @@ export interface BrokerOptions {
   readonly address?: string;
   /** Certificate and key for encrypted client connections (`amqps`); null: clients connect without encryption. Default: null. */
   readonly tls?: TlsOptions | null;
-  /** User names and passwords. `guest` can log in from this machine only. Default: `guest` with the password `guest`. */
+  /** Names and passwords of administrators with all rights; `broker.admin` adds other users. `guest` can log in from this machine only. Default: `guest` with the password `guest`. */
   readonly users?: Readonly<Record<string, string>>;
-  /** The virtual hosts. Default: `/`. */
+  /** The virtual hosts; `broker.admin` adds others. Default: `/`. */
   readonly vhosts?: readonly string[];
   /** Message formats by content type, in addition to JSON and `application/x-www-form-urlencoded`. Default: none. */
   readonly formats?: Readonly<Record<string, Format>>;

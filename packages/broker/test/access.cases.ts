@@ -20,6 +20,11 @@ function login(connection, more = {}) {
   return operation([connection, 0], "client.login", { ...client, ...claim, ...more });
 }
 
+/** Resolves with the error, if there is one. */
+function putVhost(world, name, wait) {
+  return new Promise((resolve) => world.on("n1", ({ admin }) => admin.putVhost({ name }, wait).then(resolve, resolve)));
+}
+
 function withAda() {
   const harness = new Harness();
   const changes = [
@@ -169,9 +174,7 @@ test("without a majority a channel opens, and a change times out", async (t) => 
   t.deepEqual(await client.send(close), ["channel.close-ok"]);
   for (const id of ["n2", "n3"]) world.crash(id);
   t.deepEqual(await client.send([1, "channel.open", {}]), ["channel.open-ok"]);
-  const failure = world.on("n1", ({ admin }) =>
-    admin.putVhost({ name: "v" }, { timeoutMs: 100 }).catch((error) => error),
-  );
+  const failure = putVhost(world, "v", { timeoutMs: 100 });
   await world.runFor(200);
   t.like(await failure, { name: "TimeoutError", mayCommit: true });
 });
@@ -181,12 +184,10 @@ test("a change that waits for an upgrade is refused in the end, and is never app
   for (const id of ["n2", "n3"]) world.crash(id);
   const { state } = world.node("n1").machine;
   state.rules = 2;
-  const failure = world.on("n1", ({ admin }) =>
-    admin.putVhost({ name: "v" }, { timeoutMs: 100 }).catch((error) => error),
-  );
+  const failure = putVhost(world, "v", { timeoutMs: 100 });
   await world.runFor(200);
   t.like(await failure, { reason: "upgrading", mayCommit: false });
-  const later = world.on("n1", ({ admin }) => admin.putVhost({ name: "w" }));
+  const later = putVhost(world, "w");
   state.rules = 3;
   for (const id of ["n2", "n3"]) await world.restart(id);
   await world.runFor(5_000);
@@ -198,4 +199,20 @@ test("a change that waits for an upgrade is refused in the end, and is never app
       .map(({ name }) => name),
     ["/", "w"],
   );
+});
+
+test("the first clients of a new cluster get the latest rules, unless a member stays away", async (t) => {
+  for (const isComplete of [true, false]) {
+    const world = await startBrokers(3, {}, 0);
+    world.crash("n3");
+    const stream = { ...declare, queue: "s", arguments: new Map([["x-queue-type", "stream"]]) };
+    const answer = new Promise((resolve) =>
+      world.on("n1", (server) => server.request([["queue.declare", stream]]).then(([{ name }]) => resolve(name), ({ reason }) => resolve(reason))),
+    );
+    await world.until(() => world.node("n1").leader !== null, 10_000);
+    await world.runFor(500);
+    if (isComplete) await world.restart("n3");
+    await world.runFor(5_000);
+    t.is(await answer, isComplete ? "queue.declare-ok" : "conflict");
+  }
 });

@@ -10,7 +10,7 @@ import { settingsOf } from "../src/options.ts";
 import { declare } from "./harness.ts";
 
 /** Starts brokers in virtual time. */
-export async function startBrokers(nodes, options = {}) {
+export async function startBrokers(nodes, options = {}, rules = latestRules) {
   const world = new World({
     seed: 1,
     nodes,
@@ -22,7 +22,7 @@ export async function startBrokers(nodes, options = {}) {
     },
   });
   await world.until(
-    () => world.ids.every((id) => world.node(id)?.machine.state.rules === latestRules),
+    () => world.ids.every((id) => world.node(id)?.machine.state.rules === rules),
     10_000,
   );
   return world;

@@ -1,6 +1,6 @@
 import type { Random, Wait } from "@coterie/host";
 import { configuredTags, everything } from "../core/access/access.ts";
-import { type ClientDetails, connectionId } from "../core/access/details.ts";
+import { connectionId } from "../core/access/details.ts";
 import type { Change, Parameter, Permission, Policy, TopicPermission } from "../core/access/records.ts";
 import type { State } from "../core/state.ts";
 import {
@@ -213,9 +213,7 @@ export class Admin implements BrokerAdmin {
   connections(): readonly ConnectionReport[] {
     return [...this.#node.machine.state.nodes.values()].flatMap(({ id: node, connections }) =>
       [...connections.values()].map((connection) => {
-        const { name, vhost, user, channels, about } = connection as typeof connection & {
-          about?: ClientDetails;
-        };
+        const { name, vhost, user, channels, about } = connection;
         const { protocol = "AMQP", connectedAt = 0, properties = {} } = structuredClone(about) ?? {};
         const id = connectionId(connection);
         return {

@@ -38,6 +38,8 @@ export class Proposer {
   /** The number of this incarnation. */
   life: number;
   #number = 0;
+  /** Clients' operations that wait for `release`. */
+  #held: Group[] | undefined = [];
   /** Bytes of operations that are not proposed yet. */
   bytes = 0;
   /** Aborted when an incarnation ends, because the incarnation's entries are then obsolete. */
@@ -57,7 +59,16 @@ export class Proposer {
     let bytes = 0;
     for (const operation of operations) bytes += operationBytes(operation);
     this.bytes += bytes;
-    this.#batcher.add({ operations, count: operations.length, bytes });
+    const group = { operations, count: operations.length, bytes };
+    if (this.#held !== undefined && operations.length > 0) this.#held.push(group);
+    else this.#batcher.add(group);
+  }
+
+  /** Begins to propose clients' operations. */
+  release(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const group of held) this.#batcher.add(group);
   }
 
   /** Proposes an entry even without operations, to renew the node's lease and to advance log time. */
@@ -77,6 +88,7 @@ export class Proposer {
     this.life++;
     this.#number = 0;
     this.#batcher.clear();
+    this.#held &&= [];
     this.bytes = 0;
     this.keepAlive();
   }

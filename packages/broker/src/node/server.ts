@@ -35,6 +35,8 @@ const waitingBytesMax = 33_554_432;
 const tickMs = 250;
 /** How long a stopping node waits for its clients to confirm that their connections are closed. */
 const farewellMs = 1_000;
+/** How long the first requests to a new cluster wait for the latest rules, which need an answer from every member. */
+const rulesMs = 2_000;
 /** How often the server retries writing to a full disk. */
 const retryDiskMs = 1_000;
 /** A checkpoint is saved after this many bytes of log. A restart can replay them within a second. */
@@ -69,6 +71,8 @@ export class Server implements BrokerNode, ClientOutput {
   #isOverLimit = false;
   #retriedAt = 0;
   #isRaising = false;
+  /** When this node's first entry was applied. */
+  #joinedAt: number = Number.POSITIVE_INFINITY;
 
   constructor(host: Host, settings: Chosen<BrokerOptions>, overflow: DiskOverflow | TemporaryOverflow) {
     this.#host = host;
@@ -131,9 +135,17 @@ export class Server implements BrokerNode, ClientOutput {
   async #raiseRules(): Promise<void> {
     this.#isRaising = true;
     await this.#proposer!.settled();
+    this.#joinedAt = Math.min(this.#joinedAt, this.clock.now());
+    this.#releaseRequests();
     if (this.machine.state.rules < latestRules)
       await this.#log!.propose(rulesEntry(latestRules)).catch(() => {});
     this.#isRaising = false;
+    this.#releaseRequests();
+  }
+
+  #releaseRequests(): void {
+    if (this.machine.state.rules > 0 || this.clock.now() - this.#joinedAt >= rulesMs) this.#proposer!.release();
+    this.#internalClient.submitChanges();
   }
 
   /** Starts the server of a protocol. If that fails, the node stops. */
@@ -271,7 +283,7 @@ export class Server implements BrokerNode, ClientOutput {
     this.#cancelTick = clock.wake(clock.now() + tickMs, () => this.#tick());
     this.#measure();
     if (this.machine.state.rules < latestRules && !this.#isRaising) void this.#raiseRules();
-    this.#internalClient.submitChanges();
+    this.#releaseRequests();
     const isAlone = this.settings.voters.length === 1;
     if (isAlone || clock.now() - this.#keptAliveAt < leaseMs / 4) return;
     this.#keptAliveAt = clock.now();
