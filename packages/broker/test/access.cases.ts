@@ -22,7 +22,9 @@ function login(connection, more = {}) {
 
 /** Resolves with the error, if there is one. */
 function putVhost(world, name, wait) {
-  return new Promise((resolve) => world.on("n1", ({ admin }) => admin.putVhost({ name }, wait).then(resolve, resolve)));
+  return new Promise((resolve) =>
+    world.on("n1", ({ admin }) => admin.putVhost({ name }, wait).then(resolve, resolve)),
+  );
 }
 
 function withAda() {
@@ -180,16 +182,14 @@ test("without a majority a channel opens, and a change times out", async (t) => 
 });
 
 test("a change that waits for an upgrade is refused in the end, and is never applied", async (t) => {
-  const world = await startBrokers(3);
-  for (const id of ["n2", "n3"]) world.crash(id);
-  const { state } = world.node("n1").machine;
-  state.rules = 2;
+  const world = await startBrokers(3, {}, 0);
+  world.crash("n3");
+  await world.runFor(5_000);
   const failure = putVhost(world, "v", { timeoutMs: 100 });
   await world.runFor(200);
   t.like(await failure, { reason: "upgrading", mayCommit: false });
   const later = putVhost(world, "w");
-  state.rules = 3;
-  for (const id of ["n2", "n3"]) await world.restart(id);
+  world.start("n3");
   await world.runFor(5_000);
   await later;
   t.deepEqual(
@@ -207,11 +207,16 @@ test("the first clients of a new cluster get the latest rules, unless a member s
     world.crash("n3");
     const stream = { ...declare, queue: "s", arguments: new Map([["x-queue-type", "stream"]]) };
     const answer = new Promise((resolve) =>
-      world.on("n1", (server) => server.request([["queue.declare", stream]]).then(([{ name }]) => resolve(name), ({ reason }) => resolve(reason))),
+      world.on("n1", (server) =>
+        server.request([["queue.declare", stream]]).then(
+          ([{ name }]) => resolve(name),
+          ({ reason }) => resolve(reason),
+        ),
+      ),
     );
     await world.until(() => world.node("n1").leader !== null, 10_000);
     await world.runFor(500);
-    if (isComplete) await world.restart("n3");
+    if (isComplete) world.start("n3");
     await world.runFor(5_000);
     t.is(await answer, isComplete ? "queue.declare-ok" : "conflict");
   }

@@ -34,8 +34,20 @@ test.serial("permissions allow and refuse the same requests as in RabbitMQ, in t
   ]);
   await rabbit.declareExisting(address);
   for (const row of rabbit.table) t.is(await rabbit.answerTo(address, row), row[1], String(row.slice(2)));
+  // RabbitMQ accepts these hashes for the passwords `pä` and `p`.
+  for (const [hashingAlgorithm, password, passwordHash] of [
+    [
+      "sha512",
+      "pä",
+      "c2FsdMxF/SsgvRtisEQJMNDorwWc+LJvOb9rGLoj8iKJ/CbC9rUR0p0mH31QxKkvKVFdfeM9e2B7rcheT7G/AZQSeCU=",
+    ],
+    ["md5", "p", "c2FsdBnxnpwxhT38j58ZNQngE7Y="],
+  ]) {
+    await admin.putUser({ name: "app", hashingAlgorithm, passwordHash });
+    await (await connect(`amqp://${address}`, { credentials: credentials.plain("app", password) })).close();
+  }
   t.false(await canLogIn({ address }, "stranger:test12"));
-  t.false(await canLogIn({ address }, "app:test1"));
+  t.false(await canLogIn({ address }, "app:test12"));
 });
 
 test.serial("a change on one node applies to logins and open connections of the others", async (t) => {

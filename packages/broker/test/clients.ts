@@ -21,10 +21,7 @@ export async function startBrokers(nodes, options = {}, rules = latestRules) {
       return server;
     },
   });
-  await world.until(
-    () => world.ids.every((id) => world.node(id)?.machine.state.rules === rules),
-    10_000,
-  );
+  await world.until(() => world.ids.every((id) => world.node(id)?.machine.state.rules === rules), 10_000);
   return world;
 }
 

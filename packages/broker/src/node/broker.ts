@@ -2,6 +2,7 @@ import type { Wait } from "@coterie/host";
 import { readProperties } from "../amqp/properties.ts";
 import { FloatValue, shortened, type Value } from "../amqp/table.ts";
 import type { Message } from "../core/message.ts";
+import type { State } from "../core/state.ts";
 import type { BrokerAdmin } from "./admin-types.ts";
 
 /** The current state of a queue, and its totals since it was declared. */
@@ -66,6 +67,20 @@ export interface BrokerNode extends Broker {
 /** A server that accepts the clients of one protocol. */
 export interface Listener extends AsyncDisposable {
   readonly address: string;
+}
+
+export function queueReports({ vhosts }: State): readonly QueueReport[] {
+  return [...vhosts.values()].flatMap(({ name: vhost, queues }) =>
+    [...queues.values()].map(({ name, size: messages, unacked: held, consumers, bytes, totals }) => ({
+      vhost,
+      name,
+      messages,
+      held,
+      consumers: consumers.size,
+      bytes,
+      ...totals,
+    })),
+  );
 }
 
 export function reportOf({ position, exchange, key, properties, body, returns }: Message): MessageReport {

@@ -3,6 +3,7 @@ import { type Arguments, type Method, type MethodName, methodBytes } from "../am
 import type { Change } from "../core/access/records.ts";
 import { type Operation, operationBytes } from "../core/entries.ts";
 import type { Content } from "../core/model.ts";
+import { stepMax } from "../core/moving.ts";
 import type { State } from "../core/state.ts";
 import { BrokerRefusedError, type RefusalReason } from "../errors.ts";
 import type { QueuePlace } from "./broker.ts";
@@ -89,6 +90,28 @@ export class InternalClient {
       return replies;
     } finally {
       this.#replies.delete(connection);
+    }
+  }
+
+  /** Returns the number of messages affected. */
+  async #count(call: Call, place: QueuePlace & Wait): Promise<number> {
+    const [reply] = await this.request([call], place);
+    return (reply!.args as Arguments<"queue.purge-ok">).messages;
+  }
+
+  purge(queue: string, place: QueuePlace & Wait): Promise<number> {
+    return this.#count(["queue.purge", { queue, nowait: false }], place);
+  }
+
+  async move(queue: string, target: string, place: QueuePlace & Wait): Promise<number> {
+    const { clock } = this.#node;
+    const deadline = clock.now() + (place.timeoutMs ?? Number.POSITIVE_INFINITY);
+    for (let sum = 0; ; ) {
+      // The caller's timeout is for all steps together.
+      const left = place.timeoutMs === undefined ? {} : { timeoutMs: Math.max(0, deadline - clock.now()) };
+      const moved = await this.#count(["queue.move", { queue, target }], { ...place, ...left });
+      sum += moved;
+      if (moved < stepMax) return sum;
     }
   }
 

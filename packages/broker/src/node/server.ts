@@ -6,7 +6,6 @@ import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
 import { leaseMs, MemoryMachine } from "../core/machine.ts";
 import type { Channel, ClientOutput, Connection as ConnectionState, Content, Node } from "../core/model.ts";
-import { stepMax } from "../core/moving.ts";
 import { latestRules } from "../core/rules.ts";
 import type { BrokerLog, BrokerOptions } from "../options.ts";
 import { Admin } from "./admin.ts";
@@ -16,6 +15,7 @@ import {
   type MessageReport,
   type QueuePlace,
   type QueueReport,
+  queueReports,
   reportOf,
 } from "./broker.ts";
 import type { ClientConnection } from "./client-connection.ts";
@@ -144,7 +144,8 @@ export class Server implements BrokerNode, ClientOutput {
   }
 
   #releaseRequests(): void {
-    if (this.machine.state.rules > 0 || this.clock.now() - this.#joinedAt >= rulesMs) this.#proposer!.release();
+    if (this.machine.state.rules > 0 || this.clock.now() - this.#joinedAt >= rulesMs)
+      this.#proposer!.release();
     this.#internalClient.submitChanges();
   }
 
@@ -348,17 +349,7 @@ export class Server implements BrokerNode, ClientOutput {
   // --- Operating the broker ------------------------------------------------------------------------------------------------
 
   queues(): readonly QueueReport[] {
-    return [...this.machine.state.vhosts.values()].flatMap(({ name: vhost, queues }) =>
-      [...queues.values()].map(({ name, size: messages, unacked: held, consumers, bytes, totals }) => ({
-        vhost,
-        name,
-        messages,
-        held,
-        consumers: consumers.size,
-        bytes,
-        ...totals,
-      })),
-    );
+    return queueReports(this.machine.state);
   }
 
   messages(
@@ -379,26 +370,12 @@ export class Server implements BrokerNode, ClientOutput {
     return this.#log!.barrier(wait);
   }
 
-  /** Returns the number of messages affected. */
-  async #count(call: Call, place: QueuePlace & Wait): Promise<number> {
-    const [reply] = await this.request([call], place);
-    return (reply!.args as Arguments<"queue.purge-ok">).messages;
-  }
-
   purge(queue: string, place: QueuePlace & Wait = {}): Promise<number> {
-    return this.#count(["queue.purge", { queue, nowait: false }], place);
+    return this.#internalClient.purge(queue, place);
   }
 
-  async move(queue: string, target: string, place: QueuePlace & Wait = {}): Promise<number> {
-    const { clock } = this;
-    const deadline = clock.now() + (place.timeoutMs ?? Number.POSITIVE_INFINITY);
-    for (let sum = 0; ; ) {
-      // The caller's timeout is for all steps together.
-      const left = place.timeoutMs === undefined ? {} : { timeoutMs: Math.max(0, deadline - clock.now()) };
-      const moved = await this.#count(["queue.move", { queue, target }], { ...place, ...left });
-      sum += moved;
-      if (moved < stepMax) return sum;
-    }
+  move(queue: string, target: string, place: QueuePlace & Wait = {}): Promise<number> {
+    return this.#internalClient.move(queue, target, place);
   }
 
   metrics(): Readonly<Record<string, number>> {
