@@ -109,7 +109,10 @@ export class Logins {
 
   /** The user that the client's certificate names: by its distinguished name, or else by its common name. */
   certified(socket: Socket): Login | undefined {
-    const user = certificateNames(socket).find((name) => this.passwordOf(name) !== undefined);
+    // A common name must not pose as another certificate's distinguished name.
+    const user = certificateNames(socket)
+      .filter((name, i) => i === 0 || !name.includes("=") || this.configured.users.includes(name))
+      .find((name) => this.passwordOf(name) !== undefined);
     return user === undefined ? undefined : this.#loginOf(user);
   }
 

@@ -1,5 +1,3 @@
-import type { Connection } from "../model.ts";
-
 /** What is known about a client. Since version 3 of the rules. */
 export interface ClientDetails {
   readonly protocol: string;
@@ -11,7 +9,12 @@ export interface ClientDetails {
   readonly clientId?: string;
 }
 
+interface ConnectionAddress {
+  readonly node: { readonly id: string; readonly life: number };
+  readonly number: number;
+}
+
 /** Identifies a connection among those of all nodes. */
-export function connectionId({ node, number }: Connection): string {
+export function connectionId({ node, number }: ConnectionAddress): string {
   return `${node.id}:${node.life}:${number}`;
 }
