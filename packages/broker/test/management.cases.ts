@@ -152,14 +152,22 @@ test.serial("a rate is the change per second in the last interval", async (t) =>
     },
   };
   using rates = new Rates(clock, machine);
-  const sample = () => {
+  const sample = (query = "") => {
     now += sampleMs;
     wake();
-    return rates.of([...machine.state.vhosts.get("/")!.queues.values()]).message_stats;
+    return rates.of([...machine.state.vhosts.get("/")!.queues.values()], new URLSearchParams(query))
+      .message_stats;
   };
   await api.expect(t, [200, publish, message], [200, publish, message]);
   t.like(sample(), { publish: 3, publish_details: { rate: 0.4 }, ack_details: { rate: 0 } });
-  t.like(sample(), { publish: 3, publish_details: { rate: 0 } });
+  const samples = [3, 3, 1].map((sample, back) => ({ sample, timestamp: (2 - back) * sampleMs }));
+  t.like(sample("msg_rates_age=60"), { publish_details: { rate: 0, avg_rate: 0.2, samples } });
+  for (let i = 0; i < 10; i++) sample();
+  t.like(
+    sample("msg_rates_age=600"),
+    { publish_details: { avg_rate: 0, avg: 3 } },
+    "the history is one minute long",
+  );
 });
 
 test.serial("the command line imports definitions at the start, and reads users from a file", async (t) => {

@@ -61,12 +61,32 @@ function placeOf({ node, user, vhost }: Connection): object {
   return { node: nodeName(node.id), user, vhost: vhost.name, state: "running" };
 }
 
-function connectionJson(connection: Connection): object {
+/** A node knows only the addresses of its own listeners. */
+function listenerOf({ server, listeners }: Request, { node, about }: Connection): object {
+  const protocol = about?.protocol.startsWith("MQTT") ? "mqtt" : "amqp";
+  const listener = listeners.find((one) => one.protocol.startsWith(protocol));
+  return node.id !== server.id || listener === undefined
+    ? {}
+    : { ...splitAddress(listener.address), ssl: listener.isSecure };
+}
+
+function listConnections(
+  request: Request,
+  connections: readonly Connection[] = connectionsOf(request),
+): Reply {
+  return listed(
+    request,
+    connections.map((connection) => connectionJson(request, connection)),
+  );
+}
+
+function connectionJson(request: Request, connection: Connection): object {
   const { protocol = "AMQP 0-9-1", connectedAt = 0, properties = {} } = connection.about ?? {};
   const { connection_name: given } = properties;
   return {
     ...peerOf(connection),
     ...placeOf(connection),
+    ...listenerOf(request, connection),
     type: "network",
     protocol,
     channels: connection.channels.size,
@@ -135,8 +155,6 @@ function showChannel(request: Request): Reply {
   return shown(request, { ...channelJson(channel), consumer_details: consumers });
 }
 
-const listConnections = (request: Request): Reply =>
-  listed(request, connectionsOf(request).map(connectionJson));
 const listChannels = (request: Request): Reply =>
   listed(request, channelsOf(connectionsOf(request)).map(channelJson));
 
@@ -151,7 +169,7 @@ export const clientRoutes: readonly Route[] = [
   [
     "GET connections/username/:user",
     "management",
-    (request) => listed(request, connectionsOfUser(request, "monitoring").map(connectionJson)),
+    (request) => listConnections(request, connectionsOfUser(request, "monitoring")),
   ],
   [
     "DELETE connections/username/:user",
@@ -161,7 +179,7 @@ export const clientRoutes: readonly Route[] = [
   [
     "GET connections/:name",
     "management",
-    (request) => shown(request, connectionJson(connectionOf(request, "monitoring"))),
+    (request) => shown(request, connectionJson(request, connectionOf(request, "monitoring"))),
   ],
   [
     "DELETE connections/:name",

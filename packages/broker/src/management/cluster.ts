@@ -52,7 +52,7 @@ function overview(request: Request): Reply {
   const vhosts = visibleVhosts(request).map(({ name }) => vhostOf(server, name));
   const queues = queuesOf(vhosts);
   const connections = connectionsOf(request);
-  const { totals, message_stats } = rates.of(queues);
+  const { totals, message_stats } = rates.of(queues, request.query);
   const node = nodeName(server.id);
   const listeners = request.listeners.map(({ protocol, address, isSecure }) => {
     const { host, port } = splitAddress(address);
@@ -105,9 +105,9 @@ function nodesOf(server: Server): readonly { readonly name: string }[] {
   const { bytes = 0 } = server.metrics();
   return [...new Set([...voters, server.id])].map((id) => {
     const connections = server.machine.state.nodes.get(id)?.connections.size ?? 0;
-    // Monitors warn by these ratios, so they show the limit that matters here.
+    // Monitors warn by these ratios, so they show the limit that matters here. The listening socket counts too.
     const usage = ["sockets", "fd", "proc"].flatMap((name) => [
-      [`${name}_used`, connections],
+      [`${name}_used`, connections + 1],
       [`${name}_total`, connectionsMax],
     ]);
     return {

@@ -56,7 +56,7 @@ function queueJson(request: Request, queue: Queue): object {
     name,
     settings.type,
   );
-  const { totals, message_stats } = rates.of([queue]);
+  const { totals, message_stats } = rates.of([queue], request.query);
   const [first] = consumers;
   return {
     ...queueDefinition(queue),

@@ -32,8 +32,8 @@ export function visibleVhosts(request: Request): readonly VhostReport[] {
   return request.server.admin.vhosts().filter(({ name }) => seesAll || mayUse(request, name));
 }
 
-function vhostJson({ server, rates }: Request, vhost: VhostReport): object {
-  const { totals, message_stats } = rates.of(queuesOf([vhostOf(server, vhost.name)]));
+function vhostJson({ server, rates, query }: Request, vhost: VhostReport): object {
+  const { totals, message_stats } = rates.of(queuesOf([vhostOf(server, vhost.name)]), query);
   const states = server.settings.voters.map((id) => [
     nodeName(id),
     server.machine.state.nodes.get(id)?.isOver === false ? "running" : "nodedown",
