@@ -20,8 +20,6 @@ function canReceive({ channel, noAck, prefetch, delivered }: Consumer): boolean 
 export function markReady(state: State, consumer: Consumer): void {
   const { queue, isReady } = consumer;
   if (isReady || queue === undefined || !queue.consumers.has(consumer) || !canReceive(consumer)) return;
-  // Consumers of a stream do not take turns.
-  if (queue.isStream) return void state.changedQueues.add(queue);
   if (queue.settings.singleActive && queue.active !== consumer) return;
   consumer.isReady = true;
   queue.readyConsumers.insert(consumer, (other, { priority }) => other.priority < priority);
@@ -70,13 +68,18 @@ function deliverAll(state: State, queue: Queue): void {
   }
 }
 
+/** Each ready consumer reads as far as it can. Only those whose search for a filter is paused stay in the list. */
 function deliverStream(state: State, queue: Queue): void {
-  for (const consumer of queue.consumers)
+  for (let left = queue.readyConsumers.size; left > 0; left--) {
+    const consumer = queue.readyConsumers.shift()!;
     while (canReceive(consumer)) {
       const message = readNext(state, queue, consumer);
       if (message === undefined) break;
       deliver(state, queue, consumer, message);
     }
+    consumer.isReady = consumer.cursor!.resumesAt > 0;
+    if (consumer.isReady) queue.readyConsumers.push(consumer);
+  }
 }
 
 function deliver(state: State, queue: Queue, consumer: Consumer, message: Message): void {

@@ -1,4 +1,5 @@
 import type { Table } from "../amqp/table.ts";
+import { markReady } from "./delivering.ts";
 import { delayedType, Exchange, hashType } from "./exchange.ts";
 import { delayOf } from "./headers.ts";
 import type { Message } from "./message.ts";
@@ -75,6 +76,7 @@ export function enqueue(
     },
     state.expiresInAnyOrder(queue),
   );
+  if (isStream) for (const consumer of queue.consumers) markReady(state, consumer);
   queue.totals.published++;
   state.changedQueues.add(queue);
   return true;

@@ -125,7 +125,7 @@ function removalTime(queue: Queue): number {
 export function maintainStream(state: State, queue: Queue): void {
   for (let i = 0; i < streamStepMax && removalTime(queue) <= state.time; i++) queue.shift();
   queue.usedAt = state.time;
-  for (const { cursor } of queue.consumers)
+  for (const { cursor } of queue.readyConsumers.toArray())
     if (cursor!.resumesAt > 0 && cursor!.resumesAt <= state.time) {
       cursor!.resumesAt = 0;
       state.changedQueues.add(queue);
@@ -135,6 +135,7 @@ export function maintainStream(state: State, queue: Queue): void {
 /** The log time at which `maintainStream` has work to do. */
 export function streamDueAt(queue: Queue): number {
   let at = Math.max(removalTime(queue), queue.usedAt + 1);
-  for (const { cursor } of queue.consumers) if (cursor!.resumesAt > 0) at = Math.min(at, cursor!.resumesAt);
+  for (const { cursor } of queue.readyConsumers.toArray())
+    if (cursor!.resumesAt > 0) at = Math.min(at, cursor!.resumesAt);
   return at;
 }
