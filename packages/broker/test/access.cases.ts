@@ -2,6 +2,7 @@
 import test from "ava";
 import { limits } from "../src/core/access/changing.ts";
 import { checkTopic } from "../src/core/access/checking.ts";
+import { Policies } from "../src/core/access/policies.ts";
 import { startBrokers, VirtualClient } from "./clients.ts";
 import { declare, Harness, operation } from "./harness.ts";
 
@@ -115,6 +116,29 @@ test("the policy with the highest priority applies, within the limits of an oper
   t.deepEqual(of("q", "exchange"), ["exchanges", undefined, { "alternate-exchange": "x" }]);
   harness.apply([change({ deletePolicy: { vhost: "/", name: "high", isOperator: false } })]);
   t.like(of("q", "classic"), ["low", "high"]);
+});
+
+test("after any changes, a name has the same policies as on a member that starts anew", (t) => {
+  let seed = 1;
+  const pick = (items) => {
+    seed = (seed * 48_271) % 2_147_483_647;
+    return items[seed % items.length];
+  };
+  const policies = new Policies();
+  for (let i = 0; i < 300; i++) {
+    const { putPolicy } = policy(pick([..."pqr"]), {
+      pattern: pick(["", "a", "b"]),
+      priority: pick([0, 1]),
+      applyTo: pick(["all", "exchanges"]),
+      isOperator: pick([true, false]),
+      definition: { expires: i + 1 },
+    });
+    policies[pick(["put", "put", "delete"])](putPolicy);
+    const anew = new Policies();
+    for (const one of policies.all()) anew.put(one);
+    const query = ["/", pick(["a", "b"]), pick(["classic", "exchange"])];
+    t.deepEqual(policies.of(...query), anew.of(...query));
+  }
 });
 
 test("the patterns of a vhost's policies have a total size", (t) => {

@@ -36,48 +36,92 @@ const none: EffectivePolicy = { policy: undefined, operatorPolicy: undefined, de
 
 type PolicyName = Pick<Policy, "vhost" | "name" | "isOperator">;
 
+/** The highest priority first, and then by name. */
+function inOrder(a: Policy, b: Policy): number {
+  return b.priority - a.priority || Number(a.name > b.name) - Number(a.name < b.name);
+}
+
+function isSame(a: PolicyName | undefined, b: PolicyName): boolean {
+  return a?.name === b.name && a.isOperator === b.isOperator;
+}
+
+/** The policy that applies to a name, among the ordinary or among the operator policies. */
+interface Choice {
+  readonly name: string;
+  readonly subject: PolicySubject;
+  readonly isOperator: boolean;
+  policy: Policy | undefined;
+}
+
+const choicesMax = 262_144;
+
 export class Policies {
-  /** The policies of each vhost: the highest priority first, and then by name. */
+  /** The policies of each vhost, in order. */
   readonly #byVhost: Map<string, readonly Policy[]> = new Map();
+  /** A cache by vhost. With it, a new policy costs one match per queue, instead of one per queue and policy. */
+  readonly #choices: Map<string, Map<string, Choice>> = new Map();
+  #choicesAdded = 0;
 
   all(): Policy[] {
     return [...this.#byVhost.values()].flat();
   }
 
   /** The other policies of this policy's vhost. */
-  besides({ vhost, name, isOperator }: PolicyName): Policy[] {
-    const known = this.#byVhost.get(vhost) ?? [];
-    return known.filter((other) => other.name !== name || other.isOperator !== isOperator);
+  besides(policy: PolicyName): Policy[] {
+    return (this.#byVhost.get(policy.vhost) ?? []).filter((other) => !isSame(other, policy));
   }
 
   put(policy: Policy): void {
-    const sorted = [...this.besides(policy), policy].sort(
-      (a, b) => b.priority - a.priority || Number(a.name > b.name) - Number(a.name < b.name),
-    );
-    this.#byVhost.set(policy.vhost, sorted);
+    this.#byVhost.set(policy.vhost, [...this.besides(policy), policy].sort(inOrder));
+    this.#forget(policy);
+    for (const choice of this.#choices.get(policy.vhost)?.values() ?? []) {
+      const isBetter = choice.policy === undefined || inOrder(policy, choice.policy) < 0;
+      if (
+        isBetter &&
+        choice.isOperator === policy.isOperator &&
+        appliesTo(policy, choice.name, choice.subject)
+      )
+        choice.policy = policy;
+    }
   }
 
   /** Returns false if there is no such policy. */
   delete(policy: PolicyName): boolean {
     const left = this.besides(policy);
     if (left.length === (this.#byVhost.get(policy.vhost)?.length ?? 0)) return false;
-    if (left.length === 0) this.#byVhost.delete(policy.vhost);
+    if (left.length === 0) this.deleteVhost(policy.vhost);
     else this.#byVhost.set(policy.vhost, left);
+    this.#forget(policy);
     return true;
+  }
+
+  #forget(policy: PolicyName): void {
+    const choices = this.#choices.get(policy.vhost);
+    for (const [key, choice] of choices ?? []) if (isSame(choice.policy, policy)) choices!.delete(key);
   }
 
   deleteVhost(vhost: string): void {
     this.#byVhost.delete(vhost);
+    this.#choices.delete(vhost);
   }
 
-  /** Matches the name against the vhost's policies. Callers keep the result until a policy changes. */
+  #choose(vhost: string, name: string, subject: PolicySubject, isOperator: boolean): Policy | undefined {
+    const key = `${isOperator} ${subject} ${name}`;
+    const known = this.#choices.get(vhost)?.get(key);
+    if (known !== undefined) return known.policy;
+    if (++this.#choicesAdded % choicesMax === 0) this.#choices.clear();
+    const policies = this.#byVhost.get(vhost)!;
+    const policy = policies.find((one) => one.isOperator === isOperator && appliesTo(one, name, subject));
+    const choices = this.#choices.get(vhost) ?? new Map<string, Choice>();
+    this.#choices.set(vhost, choices.set(key, { name, subject, isOperator, policy }));
+    return policy;
+  }
+
+  /** The policies that apply to a queue or an exchange. */
   of(vhost: string, name: string, subject: PolicySubject): EffectivePolicy {
-    const known = this.#byVhost.get(vhost);
-    if (known === undefined || name === "") return none;
-    const find = (isOperator: boolean): Policy | undefined =>
-      known.find((one) => one.isOperator === isOperator && appliesTo(one, name, subject));
-    const policy = find(false);
-    const limits = subject === "exchange" ? undefined : find(true);
+    if (!this.#byVhost.has(vhost) || name === "") return none;
+    const policy = this.#choose(vhost, name, subject, false);
+    const limits = subject === "exchange" ? undefined : this.#choose(vhost, name, subject, true);
     const definition = { ...policy?.definition };
     for (const [key, limit] of Object.entries(limits?.definition ?? {}))
       definition[key] = stricter(definition[key], limit);
