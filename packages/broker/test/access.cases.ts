@@ -118,7 +118,7 @@ test("the policy with the highest priority applies, within the limits of an oper
   t.like(of("q", "classic"), ["low", "high"]);
 });
 
-test("after any changes, a name has the same policies as on a member that starts anew", (t) => {
+test("after any changes, a name has the same policies as on a member that has just started", (t) => {
   let seed = 1;
   const pick = (items) => {
     seed = (seed * 48_271) % 2_147_483_647;
@@ -134,10 +134,10 @@ test("after any changes, a name has the same policies as on a member that starts
       definition: { expires: i + 1 },
     });
     policies[pick(["put", "put", "delete"])](putPolicy);
-    const anew = new Policies();
-    for (const one of policies.all()) anew.put(one);
+    const fresh = new Policies();
+    for (const one of policies.all()) fresh.put(one);
     const query = ["/", pick(["a", "b"]), pick(["classic", "exchange"])];
-    t.deepEqual(policies.of(...query), anew.of(...query));
+    t.deepEqual(policies.of(...query), fresh.of(...query));
   }
 });
 
