@@ -12,9 +12,19 @@ export function shown({ query }: Request, item: object): Reply {
   return ok(selector(query)(item));
 }
 
-/** Replies with a list. The query can sort it, select `columns`, and ask for a page, which it can filter by `name`. */
-export function listed({ query }: Request, items: readonly object[]): Reply {
-  const select = selector(query);
+/**
+ * Replies with a list. The query can sort it, select `columns`, and ask for a page, which it can filter by `name`. With
+ * `complete`, the items need only `vhost` and `name`, and only those in the reply are completed.
+ */
+export function listed<Item extends object>(
+  request: Request,
+  items: readonly Item[],
+  complete?: (item: Item) => object,
+): Reply {
+  const { query } = request;
+  if (complete !== undefined && query.has("sort")) return listed(request, items.map(complete));
+  const columns = selector(query);
+  const select = (item: Item): unknown => columns(complete?.(item) ?? item);
   const all = sorted(items, query);
   if (!query.has("page")) return ok(all.map(select));
   const page = Number(query.get("page"));
@@ -68,7 +78,7 @@ function compare(a: unknown, b: unknown): number {
   return first! < second! ? -1 : first! > second! ? 1 : 0;
 }
 
-function sorted(items: readonly object[], query: URLSearchParams): readonly object[] {
+function sorted<Item>(items: readonly Item[], query: URLSearchParams): readonly Item[] {
   const paths = [query.get("sort") ?? "vhost", "vhost", "name"].map((name) => name.split("."));
   const list = items.toSorted((a, b) =>
     paths.reduce((order, path) => order || compare(valueAt(a, path), valueAt(b, path)), 0),

@@ -93,10 +93,12 @@ export function declareQueue(caller: Caller, vhost: string, name: string, fields
 }
 
 function listQueues(request: Request): Reply {
-  return listed(
-    request,
-    queuesOf(vhostsOf(request)).map((queue) => queueJson(request, queue)),
-  );
+  const items = queuesOf(vhostsOf(request)).map((queue) => ({
+    vhost: queue.vhost.name,
+    name: queue.name,
+    queue,
+  }));
+  return listed(request, items, ({ queue }) => queueJson(request, queue));
 }
 
 function showQueue(request: Request): Reply {
