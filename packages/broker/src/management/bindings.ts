@@ -4,20 +4,10 @@ import { type Binding, Exchange } from "../core/exchange.ts";
 import type { Queue, Vhost } from "../core/model.ts";
 import { exchangeName, exchangeOf } from "./exchanges.ts";
 import { jsonOf, short } from "./fields.ts";
+import { badRequest, notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import { queueOf } from "./queues.ts";
-import {
-  badRequest,
-  type Caller,
-  done,
-  notFound,
-  type Reply,
-  type Request,
-  type Route,
-  send,
-  vhostOf,
-  vhostsOf,
-} from "./route.ts";
+import { type Caller, done, type Reply, type Request, type Route, send, vhostOf, vhostsOf } from "./route.ts";
 
 /** A binding by names. */
 export interface NamedBinding {

@@ -1,13 +1,12 @@
 import { connectionId } from "../core/access/details.ts";
 import type { Channel, Connection, Consumer } from "../core/model.ts";
 import type { Server } from "../node/server.ts";
+import { notAuthorised, notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import {
   done,
   hasRole,
   nodeName,
-  notAuthorised,
-  notFound,
   type Reply,
   type Request,
   type Role,

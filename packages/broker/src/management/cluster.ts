@@ -3,13 +3,13 @@ import { delayedType, exchangeTypes, hashType } from "../core/exchange.ts";
 import { clusterName, rabbitVersion } from "../node/login.ts";
 import type { Server } from "../node/server.ts";
 import { channelsOf, connectionsOf } from "./clients.ts";
+import { notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import { queuesOf } from "./queues.ts";
 import {
   hasRole,
   noContent,
   nodeName,
-  notFound,
   ok,
   type Reply,
   type Request,

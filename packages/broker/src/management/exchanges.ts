@@ -1,10 +1,10 @@
 import type { Exchange } from "../core/exchange.ts";
 import { type Fields, jsonOf, short } from "./fields.ts";
+import { notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import {
   type Caller,
   done,
-  notFound,
   type Reply,
   type Request,
   type Route,

@@ -1,5 +1,5 @@
 import { FloatValue, type Table, type Value } from "../amqp/table.ts";
-import { badRequest } from "./route.ts";
+import { badRequest } from "./http-error.ts";
 
 const shortBytesMax = 255;
 const depthMax = 32;

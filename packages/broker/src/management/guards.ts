@@ -4,7 +4,7 @@ import { isLoopback } from "../node/login.ts";
 import type { Login } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import { Fields } from "./fields.ts";
-import { badRequest, HttpError } from "./route.ts";
+import { badRequest, HttpError } from "./http-error.ts";
 
 /** Whether a Host header is an IP address or `localhost`. Another web site can point any other name at this machine. */
 export function isPlainHost(host: string): boolean {

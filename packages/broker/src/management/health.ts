@@ -1,7 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import type { Server } from "../node/server.ts";
 import { isRunning } from "./cluster.ts";
-import { badRequest, nodeName, ok, type Reply, type Request, type Route, splitAddress } from "./route.ts";
+import { badRequest } from "./http-error.ts";
+import { nodeName, ok, type Reply, type Request, type Route, splitAddress } from "./route.ts";
 
 const readyMs = 3_000;
 const unitDays: Readonly<Record<string, number>> = { days: 1, weeks: 7, months: 30, years: 365 };

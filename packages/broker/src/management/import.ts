@@ -3,10 +3,11 @@ import { changeBinding } from "./bindings.ts";
 import { knownExchangeTypes } from "./cluster.ts";
 import { declareExchange } from "./exchanges.ts";
 import { Fields } from "./fields.ts";
+import { badRequest, HttpError } from "./http-error.ts";
 import { putGlobalParameter } from "./parameters.ts";
 import { putPolicy } from "./policies.ts";
 import { declareQueue } from "./queues.ts";
-import { badRequest, type Caller, HttpError, vhostOf } from "./route.ts";
+import { type Caller, vhostOf } from "./route.ts";
 import { putPermission, putTopicPermission, putUser } from "./users.ts";
 import { putVhost } from "./vhosts.ts";
 

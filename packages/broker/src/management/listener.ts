@@ -9,8 +9,9 @@ import { Server } from "../node/server.ts";
 import { mqttSettingsOf } from "../options.ts";
 import { authenticate, checkSite, readBody } from "./guards.ts";
 import { readiness } from "./health.ts";
+import { HttpError, notFound } from "./http-error.ts";
 import { Rates } from "./rates.ts";
-import { HttpError, type Listener, notFound, ok, type Reply, type Request } from "./route.ts";
+import { type Listener, ok, type Reply, type Request } from "./route.ts";
 import { authorize, matchRoute } from "./router.ts";
 
 /** Options of `serveManagement`. */

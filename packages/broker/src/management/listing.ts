@@ -1,6 +1,7 @@
 import { Pattern } from "../core/access/pattern.ts";
 import { PatternError } from "../core/access/pattern-syntax.ts";
-import { badRequest, HttpError, ok, type Reply, type Request } from "./route.ts";
+import { badRequest, HttpError } from "./http-error.ts";
+import { ok, type Reply, type Request } from "./route.ts";
 
 const pageSizeMax = 500;
 const columnsMax = 100;

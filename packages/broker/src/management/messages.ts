@@ -6,8 +6,9 @@ import { BrokerRefusedError } from "../errors.ts";
 import type { Call } from "../node/internal-client.ts";
 import { exchangeOf } from "./exchanges.ts";
 import { type Fields, jsonOf } from "./fields.ts";
+import { badRequest, HttpError } from "./http-error.ts";
 import { queueOf } from "./queues.ts";
-import { badRequest, HttpError, ok, type Reply, type Request, type Route } from "./route.ts";
+import { ok, type Reply, type Request, type Route } from "./route.ts";
 
 /** One request gets at most this many messages, and stops after the message that reaches this size. */
 const messagesMax = 1_000;

@@ -1,17 +1,8 @@
 import { clusterName } from "../node/login.ts";
 import type { Server } from "../node/server.ts";
+import { badRequest, notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
-import {
-  badRequest,
-  type Caller,
-  done,
-  noContent,
-  notFound,
-  ok,
-  type Request,
-  type Route,
-  stored,
-} from "./route.ts";
+import { type Caller, done, noContent, ok, type Request, type Route, stored } from "./route.ts";
 
 const global = { vhost: "", component: "" };
 

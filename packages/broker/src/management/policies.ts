@@ -1,7 +1,8 @@
 import { type Policy, policyTargets } from "../core/access/records.ts";
 import type { Fields } from "./fields.ts";
+import { notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
-import { type Caller, done, notFound, type Request, type Route, stored, vhostNamesOf } from "./route.ts";
+import { type Caller, done, type Request, type Route, stored, vhostNamesOf } from "./route.ts";
 
 export function policyJson({ vhost, name, pattern, applyTo, definition, priority }: Policy): object {
   return { vhost, name, pattern, "apply-to": applyTo, definition, priority };

@@ -1,13 +1,12 @@
 import type { Queue, Vhost } from "../core/model.ts";
 import { consumerJson, peerOf } from "./clients.ts";
 import { type Fields, jsonOf, short } from "./fields.ts";
+import { badRequest, notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import {
-  badRequest,
   type Caller,
   done,
   nodeName,
-  notFound,
   type Reply,
   type Request,
   type Route,

@@ -4,25 +4,13 @@ import { clusterRoutes } from "./cluster.ts";
 import { exchangeRoutes } from "./exchanges.ts";
 import { exportCluster, exportVhost } from "./export.ts";
 import { healthRoutes } from "./health.ts";
+import { badRequest, HttpError, notAuthorised, notFound } from "./http-error.ts";
 import { importDefinitions } from "./import.ts";
 import { messageRoutes } from "./messages.ts";
 import { parameterRoutes } from "./parameters.ts";
 import { policyRoutes } from "./policies.ts";
 import { queueRoutes } from "./queues.ts";
-import {
-  badRequest,
-  HttpError,
-  hasRole,
-  mayUse,
-  noContent,
-  notAuthorised,
-  notFound,
-  ok,
-  type Reply,
-  type Request,
-  type Role,
-  type Route,
-} from "./route.ts";
+import { hasRole, mayUse, noContent, ok, type Reply, type Request, type Role, type Route } from "./route.ts";
 import { userRoutes } from "./users.ts";
 import { vhostRoutes } from "./vhosts.ts";
 

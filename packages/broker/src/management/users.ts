@@ -1,18 +1,8 @@
 import type { UserReport } from "../node/admin-types.ts";
 import type { Fields } from "./fields.ts";
+import { badRequest, notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
-import {
-  badRequest,
-  type Caller,
-  done,
-  noContent,
-  notFound,
-  ok,
-  type Reply,
-  type Request,
-  type Route,
-  stored,
-} from "./route.ts";
+import { type Caller, done, noContent, ok, type Reply, type Request, type Route, stored } from "./route.ts";
 
 const hashPrefix = "rabbit_password_hashing_";
 const algorithms = ["sha256", "sha512", "md5"] as const;

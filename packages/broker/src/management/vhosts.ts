@@ -1,5 +1,6 @@
 import type { VhostReport } from "../node/admin-types.ts";
 import { Fields } from "./fields.ts";
+import { notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import { queuesOf } from "./queues.ts";
 import {
@@ -8,7 +9,6 @@ import {
   hasRole,
   mayUse,
   nodeName,
-  notFound,
   type Reply,
   type Request,
   type Route,
