@@ -176,6 +176,12 @@ export class EtcdModel {
 
   /** A put, range or delete request. */
   single(user, operation) {
+    const { type, key, lease, ignoreValue, prevKv } = operation;
+    if (type === "put" && ignoreValue && lease && !this.leases.has(lease)) {
+      this.must(user, "write", key);
+      if (prevKv) this.must(user, "read", key);
+      refuseIf(true, "requested lease not found");
+    }
     if (operation.type !== "range" || operation.revision === 0)
       return this.txn(user, { compare: [], success: [operation], failure: [] }).responses[0];
     this.must(user, "read", operation.key, operation.end);

@@ -12,6 +12,8 @@ export class Entry {
   readonly version: number;
   /** The id of the key's lease; 0: none. */
   readonly lease: number;
+  /** The id of the key's lease if a client of another protocol has chosen one beyond 2^53. `lease` is then rounded. */
+  declare readonly exactLease?: bigint;
   readonly #stored: KeyValue;
 
   constructor(stored: KeyValue) {
@@ -20,11 +22,7 @@ export class Entry {
     this.created = stored.created;
     this.version = stored.version;
     this.lease = stored.lease;
-  }
-
-  /** The id of the key's lease if a client of another protocol has chosen one beyond 2^53. `lease` is then rounded. */
-  get exactLease(): bigint | undefined {
-    return this.#stored.exactLease;
+    if (stored.exactLease !== undefined) this.exactLease = stored.exactLease;
   }
 
   /** The key as text. For a key that is not UTF-8, use `keyBytes`. */

@@ -1,4 +1,4 @@
-import type { Answers, Done, Page, Result, Step } from "@coterie/store/face";
+import { type Answers, type Done, leaseIdOf, type Page, type Result, type Step } from "@coterie/store/face";
 import type { Calls } from "../calls.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
@@ -63,6 +63,12 @@ export function addKeys(calls: Calls, backend: Backend): void {
   calls.unary("KV/Put", wire.PutRequest, wire.PutResponse, async (request, caller) => {
     const asked: wire.RequestOp = { request: { $case: "requestPut", value: request } };
     if (request.ignoreValue || request.ignoreLease) {
+      // Outside of a transaction, etcd reports a missing lease before a missing key.
+      if (request.lease !== "0") {
+        await backend.catchUp();
+        checkFor(backend, [asked], planOf(asked).operations)(backend.permissionsOf(caller));
+        if (!backend.api.lease(leaseIdOf(request.lease))) throw errors.leaseNotFound();
+      }
       const { header, responses } = await txn({ compare: [], success: [asked], failure: [] }, caller);
       return { ...(responses[0]!.response!.value as wire.PutResponse), header };
     }

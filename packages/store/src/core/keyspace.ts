@@ -71,7 +71,7 @@ export interface VersionStore {
   get(key: Bytes): Version | undefined;
   /** The latest versions of a key and all keys after it, in order. */
   from(key: Bytes): Iterable<Version>;
-  /** The number of keys in a range at a revision, if the store can count them without reading their values. */
+  /** The number of keys in a range at a revision, without reading each key. */
   count?(range: KeyRange, revision: number): number;
   /** Adds a new version. `previous` is the key's latest version so far. */
   push(change: KeyValue, previous: Version | null): Version;

@@ -1,10 +1,12 @@
 import sorted from "sorted-btree";
-import type { Bytes } from "./key-range.ts";
+import { type Bytes, contains, type KeyRange } from "./key-range.ts";
 import type { KeyspaceSnapshot, KeyValue, RevisionChanges, Version, VersionStore } from "./keyspace.ts";
 import { withExactLease } from "./lease-id.ts";
 
 // `sorted-btree` is a CommonJS package. In Node.js, its default export is therefore a property of the imported object.
 const { default: Tree } = sorted;
+
+type Keys = InstanceType<typeof Tree<Bytes, undefined>>;
 
 /** The number of maps in a `KeyMap`. */
 const parts = 64;
@@ -38,10 +40,9 @@ class KeyMap<Value> {
  */
 export class MemoryVersionStore implements VersionStore {
   readonly #newest: KeyMap<Version> = new KeyMap();
-  readonly #order: InstanceType<typeof Tree<Bytes, undefined>> = new Tree<Bytes, undefined>(
-    undefined,
-    compare,
-  );
+  readonly #order: Keys = new Tree(undefined, compare);
+  /** The keys in `#order` whose latest version is a deletion. */
+  readonly #deleted: Keys = new Tree(undefined, compare);
   #history: RevisionChanges[] = [];
   /** The number of discarded revisions at the start of `#history`. Removing them one by one would be slow. */
   #forgotten = 0;
@@ -56,12 +57,25 @@ export class MemoryVersionStore implements VersionStore {
     for (const next of this.#order.keys(key)) yield this.#newest.get(next)!;
   }
 
+  /** Counts the current keys in the trees, which is much faster than looking up each key. Then undoes the later changes. */
+  count(range: KeyRange, revision: number): number {
+    let count = countIn(this.#order, range) - countIn(this.#deleted, range);
+    for (const later of this.latest()) {
+      if (later.revision <= revision) break;
+      for (const { key, version, previous } of later.changes)
+        if (contains(range, key)) count += (previous && previous.version > 0 ? 1 : 0) - (version > 0 ? 1 : 0);
+    }
+    return count;
+  }
+
   push(change: KeyValue, previous: Version | null): Version {
     const { key, value, created, revision, version, lease, exactLease } = change;
     const copy = { key: previous?.key ?? key, value, created, revision, version, lease, previous };
     const made: Version = withExactLease(copy, exactLease);
     if (previous === null) this.#order.set(key, undefined);
     else if (this.#replaced.size > 0) this.#keepForSnapshots(previous);
+    if (version === 0) this.#deleted.set(made.key, undefined);
+    else if (previous?.version === 0) this.#deleted.delete(key);
     this.#newest.set(made.key, made);
     return made;
   }
@@ -76,6 +90,7 @@ export class MemoryVersionStore implements VersionStore {
 
   replace(version: KeyValue): void {
     this.#order.set(version.key, undefined);
+    this.#deleted.delete(version.key);
     this.#newest.set(version.key, { ...version, previous: null });
   }
 
@@ -98,6 +113,7 @@ export class MemoryVersionStore implements VersionStore {
       if (version.version > 0 || this.#newest.get(version.key) !== version) continue;
       this.#newest.delete(version.key);
       this.#order.delete(version.key);
+      this.#deleted.delete(version.key);
     }
     this.#history[this.#forgotten++] = forgotten;
     if (this.#forgotten >= 1_024 && this.#forgotten * 2 >= this.#history.length) {
@@ -148,6 +164,11 @@ export class MemoryVersionStore implements VersionStore {
 }
 
 const forgotten: RevisionChanges = { revision: 0, changes: [], isQuiet: true };
+
+function countIn(keys: Keys, { from, to }: KeyRange): number {
+  const end = to ?? keys.maxKey();
+  return end === undefined || end < from ? 0 : keys.forRange(from, end, to === null);
+}
 
 function compare(a: Bytes, b: Bytes): number {
   return a < b ? -1 : a > b ? 1 : 0;
