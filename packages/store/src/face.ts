@@ -1,5 +1,7 @@
 // The low-level API for packages that serve a store through another protocol, such as @coterie/etcd.
+import type { Wait } from "@coterie/host";
 import type { ChangeWaiter } from "@coterie/service-kit";
+import type { Command, Result, ServerCommand } from "./core/commands.ts";
 import type { KeyRange } from "./core/key-range.ts";
 import type { KeyspaceSnapshot } from "./core/keyspace.ts";
 import type { LeaseId } from "./core/lease-id.ts";
@@ -24,6 +26,7 @@ export type {
   Query,
   Refusal,
   Result,
+  ServerCommand,
   Step,
   Transaction,
 } from "./core/commands.ts";
@@ -53,6 +56,7 @@ export interface StoreApi extends Pick<Base, "propose" | "read" | "revision" | "
 
 /** What `apiOf` returns. */
 export interface ServerApi extends StoreApi {
+  propose(command: Command | ServerCommand, wait?: Wait): Promise<Result>;
   /** The maximum size of all keys and values. The command `limit` sets it. */
   readonly bytesMax: number;
   /** The oldest revision at which `follow` can start. */
@@ -86,7 +90,7 @@ export function apiOf(store: Store): ServerApi {
       const { compacted, atCompacted } = base.state.keyspace;
       return atCompacted ? compacted : compacted + 1;
     },
-    propose: (command, wait) => base.propose(command, wait),
+    propose: (command, wait) => base.propose(command as Command, wait),
     read: (query, options) => base.read(query, options),
     get revision() {
       return base.revision;

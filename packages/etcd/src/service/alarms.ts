@@ -1,4 +1,4 @@
-import type { Command, Step } from "@coterie/store/face";
+import type { Command, ServerCommand, Step } from "@coterie/store/face";
 import type { Alarm } from "../access/shared-state.ts";
 import type { Calls } from "../calls.ts";
 import * as errors from "../etcd-errors.ts";
@@ -63,7 +63,7 @@ export async function raiseNoSpace(backend: Backend): Promise<void> {
 }
 
 /** Throws if an alarm forbids the command. */
-export async function checkAlarms(backend: Backend, command: Command): Promise<void> {
+export async function checkAlarms(backend: Backend, command: Command | ServerCommand): Promise<void> {
   if (errorFor(backend.shared.alarms, command) === undefined) return;
   // A client may have cleared the alarm at another member a moment ago.
   await backend.catchUp();
@@ -71,7 +71,7 @@ export async function checkAlarms(backend: Backend, command: Command): Promise<v
   if (error !== undefined) throw error();
 }
 
-function errorFor(alarms: readonly Alarm[], command: Command): (() => Error) | undefined {
+function errorFor(alarms: readonly Alarm[], command: Command | ServerCommand): (() => Error) | undefined {
   if (alarms.length === 0 || command.type === "renew") return undefined;
   if (alarms.some(({ type }) => type === "CORRUPT")) return errors.corrupt;
   const adds =

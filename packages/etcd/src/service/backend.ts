@@ -9,6 +9,7 @@ import {
   type Query,
   type Result,
   type ServerApi,
+  type ServerCommand,
   type Step,
 } from "@coterie/store/face";
 import type { Accounts } from "../access/accounts.ts";
@@ -131,7 +132,7 @@ export class Backend {
   readonly keysOfLease = (lease: LeaseId): Iterable<string> => this.api.lease(lease)?.keys ?? [];
 
   /** Proposes a command. If permissions have changed since the check, the store rejects it, and both steps are repeated. */
-  async propose(command: Command, caller: Caller, check: PermissionCheck): Promise<Result> {
+  async propose(command: Command | ServerCommand, caller: Caller, check: PermissionCheck): Promise<Result> {
     // The caller needs permissions for all keys of the lease, and another member may have attached a key a moment ago.
     if (this.shared.accounts.isEnabled && usesLease(command)) await this.catchUp();
     for (;;) {
@@ -189,7 +190,7 @@ export class Backend {
   }
 }
 
-function usesLease(command: Command): boolean {
+function usesLease(command: Command | ServerCommand): boolean {
   if (command.type !== "transaction") return command.type === "revoke" || command.type === "renew";
   return [...command.do, ...command.else].some(putsToLease);
 }

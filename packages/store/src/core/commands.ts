@@ -71,16 +71,21 @@ type OwnCommand =
   | { readonly type: "compact"; readonly revision: number }
   /** Replaces the data that a server of another protocol stores next to the keys, such as its users. Adds no revision. */
   | { readonly type: "keep"; readonly kept: Bytes }
-  /** Sets the maximum size of all keys and values. */
-  | { readonly type: "limit"; readonly bytesMax: number }
-  /**
-   * Adds entries from another store, which keep their revisions, and compacts up to `revision`. The store skips to `revision` if
-   * it is behind. Watches do not report the entries. Their leases must exist.
-   */
-  | { readonly type: "load"; readonly revision: number; readonly entries: readonly KeyValue[] }
   | GroupsCommand;
 
-export function isOfVersion2(command: Command): boolean {
+/** Commands that only `ServerApi` proposes. They are not part of `Command`, because programs may handle all its types. */
+export type ServerCommand = Guarded &
+  /** Sets the maximum size of all keys and values. */
+  (
+    | { readonly type: "limit"; readonly bytesMax: number }
+    /**
+     * Adds entries from another store, which keep their revisions, and compacts up to `revision`. The store skips to `revision` if
+     * it is behind. Watches do not report the entries. Their leases must exist.
+     */
+    | { readonly type: "load"; readonly revision: number; readonly entries: readonly KeyValue[] }
+  );
+
+export function isOfVersion2(command: Command | ServerCommand): boolean {
   const { type, version } = command;
   return (
     version === 2 ||

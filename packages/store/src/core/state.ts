@@ -7,6 +7,7 @@ import {
   type Query,
   type Refusal,
   type Result,
+  type ServerCommand,
   type Step,
   type Transaction,
 } from "./commands.ts";
@@ -137,7 +138,7 @@ export class State implements ShardSummary {
     this.keyspace.interleaveRevisions(this.shard);
   }
 
-  apply(command: Command, { index, time }: LogPosition): Result {
+  apply(command: Command | ServerCommand, { index, time }: LogPosition): Result {
     this.time = time;
     this.#endLeases();
     if ((command.guard ?? this.kept.changes) !== this.kept.changes) return { refused: "guard" };
@@ -301,7 +302,7 @@ export class State implements ShardSummary {
     return this.#done();
   }
 
-  #load({ revision, entries }: Extract<Command, { readonly type: "load" }>): Result {
+  #load({ revision, entries }: Extract<ServerCommand, { readonly type: "load" }>): Result {
     const { keyspace, leases } = this;
     if (this.#isSharded) return { refused: "elsewhere" };
     // The lease of an entry may have ended during a long import. Its keys would have been deleted with it.
