@@ -1291,6 +1291,9 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../transport
+      bcryptjs:
+        specifier: ^3.0.3
+        version: 3.0.3
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -1304,6 +1307,9 @@ importers:
       '@coterie/console':
         specifier: workspace:^
         version: link:../console
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@grpc/grpc-js':
         specifier: ^1.14.7
         version: 1.14.7
@@ -3566,6 +3572,10 @@ packages:
 
   bcryptjs@2.4.3:
     resolution: {integrity: sha512-V/Hy/X9Vt7f3BbPJEi8BdVFMByHi+jNXrYkW3huaybV/kQ0KJg0Y6PkEMbn+zeT+i+SiKZ/HMqJGIIt4LZDqNQ==}
+
+  bcryptjs@3.0.3:
+    resolution: {integrity: sha512-GlF5wPWnSa/X5LKM1o0wz0suXIINz1iHRLvTS+sLyi7XPbe5ycmYI3DlZqVGZZtDgl4DmasFg7gOB3JYbphV5g==}
+    hasBin: true
 
   bignumber.js@9.3.1:
     resolution: {integrity: sha512-Ko0uX15oIUS7wJ3Rb30Fs6SkVbLmPBAKdlm7q9+ak9bbIeFf0MwuBsQV6z7+X768/cHsfg+WlysDWJcmthjsjQ==}
@@ -7433,6 +7443,8 @@ snapshots:
       tweetnacl: 0.14.5
 
   bcryptjs@2.4.3: {}
+
+  bcryptjs@3.0.3: {}
 
   bignumber.js@9.3.1: {}
 

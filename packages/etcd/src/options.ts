@@ -41,6 +41,12 @@ export interface EtcdOptions {
   readonly clientUrls?: Readonly<Record<string, string>>;
   /** The largest request. Default: 4,194,304. */
   readonly requestBytesMax?: number;
+  /** The size at which the store refuses writes; null: the size stays as it is, at first 1 GiB. The leader's value counts. Default: null. */
+  readonly quotaBytes?: number | null;
+  /** The most operations in one transaction. Default: 128. */
+  readonly txnOpsMax?: number;
+  /** The interval of progress notifications for watches that ask for them. Default: 600,000. */
+  readonly progressMs?: number;
   /** Further ports, each `{ address, port, tls, isForMetrics }`. */
   readonly listeners?: readonly ListenerOptions[];
   /** This member's name in the member list; null: the id of the host. Default: null. */
@@ -63,12 +69,19 @@ export const optionTable: OptionTable<EtcdOptions> = {
   peerUrls: { default: [], is: [Array.isArray, "be a list of URLs"] },
   clientUrls: { default: {} },
   requestBytesMax: { default: 4 << 20, min: 1_024, whole: true },
+  quotaBytes: { default: null, is: [isQuota, "be a number of bytes above 0"] },
+  txnOpsMax: { default: 128, min: 1, whole: true },
+  progressMs: { default: 600_000, min: 100 },
   listeners: { default: [], is: [areListeners, "be a list of { address, port }"] },
   name: { default: null, is: [isTextOrNull, "be a string"] },
   compaction: { default: null, is: [isCompaction, "be { retentionMs } or { revisions }, above 0"] },
   json: { default: true },
   joinRefusal: { default: null, is: [isTextOrNull, "be a string"] },
 };
+
+function isQuota(value: unknown): boolean {
+  return value === null || (Number.isSafeInteger(value) && (value as number) > 0);
+}
 
 function isTextOrNull(value: unknown): boolean {
   return value === null || typeof value === "string";

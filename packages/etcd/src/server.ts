@@ -22,6 +22,7 @@ import { addLeases } from "./service/leases.ts";
 import { addLocks } from "./service/locks.ts";
 import { addMaintenance } from "./service/maintenance.ts";
 import { Members, memberIdOf } from "./service/members.ts";
+import { keepQuota } from "./service/quota.ts";
 import { addWatches } from "./service/watches.ts";
 
 export interface EtcdServer extends AsyncDisposable {
@@ -39,10 +40,22 @@ export function addServices(calls: Calls, backend: Backend, members: Members): v
 }
 
 /** Serves a store to etcd's clients. Throws `EtcdOptionError`, and `StoreOptionError` if the store has several groups. */
-export async function serveEtcd(host: Host, store: Store, options: EtcdOptions): Promise<EtcdServer> {
+export function serveEtcd(host: Host, store: Store, options: EtcdOptions): Promise<EtcdServer> {
+  return openServer(host, store, options, async () => {});
+}
+
+/** Like `serveEtcd`. Clients can connect only after `prepare` has finished. */
+export async function openServer(
+  host: Host,
+  store: Store,
+  options: EtcdOptions,
+  prepare: (backend: Backend) => Promise<void>,
+): Promise<EtcdServer> {
   const settings = chooseOptions("serveEtcd", options, optionTable, EtcdOptionError);
   const { voters, address, tls, advertise, peerUrls, clientUrls, compaction, requestBytesMax } = settings;
   const backend = new Backend(host, store, memberIdOf([...voters].sort().join()), memberIdOf(host.id));
+  backend.txnOpsMax = settings.txnOpsMax;
+  backend.progressMs = settings.progressMs;
   const members = new Members(backend, voters, clientUrls);
   const counts = new CallCounts(() => host.clock.now());
   const calls = new Calls(counts, () => backend.api.status().leader !== null, host.clock);
@@ -53,6 +66,7 @@ export async function serveEtcd(host: Host, store: Store, options: EtcdOptions):
   members.joinRefusal = settings.joinRefusal;
   const sampler = new LogSampler(backend);
   const tasks: Disposable[] = [members, probes, sampler];
+  if (settings.quotaBytes !== null) tasks.push(keepQuota(backend, settings.quotaBytes));
   if (compaction !== null) tasks.push(compactRegularly(backend, compaction));
 
   const listeners: Listener[] = [];
@@ -75,13 +89,14 @@ export async function serveEtcd(host: Host, store: Store, options: EtcdOptions):
     for (const listener of [...listeners, ...forMetrics]) await listener[Symbol.asyncDispose]();
   };
   try {
-    listeners.push(await listen(calls.serve, plain, settings));
-    for (const { isForMetrics, ...one } of settings.listeners) {
-      const at = { ...one, tls: one.tls ?? null, requestBytesMax };
-      if (isForMetrics)
-        forMetrics.push(await listen(null, monitoringHandler(sources, ["/metrics", "/"]), at));
-      else listeners.push(await listen(calls.serve, plain, at));
-    }
+    const more = settings.listeners.map((one) => ({ ...one, tls: one.tls ?? null, requestBytesMax }));
+    // Liveness probes succeed while the server prepares.
+    for (const at of more.filter(({ isForMetrics }) => isForMetrics))
+      forMetrics.push(await listen(null, monitoringHandler(sources, ["/metrics", "/"]), at));
+    await prepare(backend);
+    for (const at of [settings, ...more.filter(({ isForMetrics }) => !isForMetrics)])
+      listeners.push(await listen(calls.serve, plain, at));
+    sources.health.isStarted = true;
   } catch (error) {
     await close();
     throw error;

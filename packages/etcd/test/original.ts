@@ -22,8 +22,8 @@ export class Original implements AsyncDisposable {
     this.#directory = directory;
   }
 
-  static async start(): Promise<Original> {
-    const directory = await mkdtemp(join(tmpdir(), "etcd-"));
+  static async start(restored?: string): Promise<Original> {
+    const directory = restored ?? (await mkdtemp(join(tmpdir(), "etcd-")));
     const [port, peer] = await freePorts(2);
     const url = `http://127.0.0.1:${port}`;
     const peerUrl = `http://127.0.0.1:${peer}`;

@@ -11,3 +11,4 @@ import "./members.cases.ts";
 import "./model.cases.ts";
 import "./stored.cases.ts";
 import "./watches.cases.ts";
+import "./monitoring.cases.ts";

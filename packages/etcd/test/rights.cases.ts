@@ -255,6 +255,7 @@ const table: readonly Row[] = [
   },
   { call: "Maintenance/Defragment", may: "L----+", request: () => ({}) },
   { call: "Maintenance/Downgrade", may: "L----+", before: "++++++", request: () => ({}) },
+  { call: "Maintenance/Import", may: "L----+", before: "++++++", request: () => ({}) },
   { call: "Maintenance/Hash", may: "L----+", request: () => ({}) },
   { call: "Maintenance/HashKV", may: "L----+", request: () => ({}) },
   { call: "Maintenance/Snapshot", may: "L----+", request: () => ({}) },

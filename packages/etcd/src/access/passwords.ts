@@ -13,6 +13,8 @@ export async function hashPassword(password: string): Promise<string> {
 }
 
 export async function isPassword(password: string, kept: string): Promise<boolean> {
+  // Users from a snapshot of etcd keep their bcrypt hashes until their passwords change.
+  if (kept.startsWith("$2")) return (await import("bcryptjs")).compare(password, kept);
   const [, salt = "", hash = ""] = kept.split(":");
   const wanted = Buffer.from(hash, "base64url");
   const given = await derive(password, Buffer.from(salt, "base64url"), hashBytes);

@@ -10,6 +10,8 @@ export interface Shared {
   readonly alarms: readonly Alarm[];
   /** The id of the cluster. An initial member records it, because members that join later cannot derive it. */
   readonly clusterId?: string | undefined;
+  /** The member or the `copy` command that is filling the store. */
+  readonly importer?: string | undefined;
 }
 
 /** An active alarm. `member` is a member's id in etcd's API. */
@@ -42,10 +44,11 @@ interface Stored {
   readonly roles: readonly (readonly [string, readonly Permission[]])[];
   readonly members: readonly (readonly [string, MemberRecord])[];
   readonly alarms?: readonly Alarm[];
+  readonly importer?: string | undefined;
   readonly clusterId?: string | undefined;
 }
 
-export function encodeShared({ accounts, seal, members, alarms, clusterId }: Shared): string {
+export function encodeShared({ accounts, seal, members, alarms, clusterId, importer }: Shared): string {
   const { isEnabled, users, roles } = accounts;
   const stored: Stored = {
     isEnabled,
@@ -55,6 +58,7 @@ export function encodeShared({ accounts, seal, members, alarms, clusterId }: Sha
     members: [...members],
     clusterId,
     alarms,
+    importer,
   };
   return toLatin1(Buffer.from(JSON.stringify(stored)));
 }
@@ -68,6 +72,7 @@ export function readShared(text: string): Shared {
     roles,
     members,
     alarms = [],
+    importer,
     clusterId,
   } = JSON.parse(Buffer.from(fromLatin1(text)).toString()) as Stored;
   return {
@@ -76,5 +81,6 @@ export function readShared(text: string): Shared {
     members: new Map(members),
     alarms,
     ...(clusterId === undefined ? {} : { clusterId }),
+    ...(importer === undefined ? {} : { importer }),
   };
 }

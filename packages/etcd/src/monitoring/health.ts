@@ -18,6 +18,8 @@ const readMs = 5_000;
 
 /** etcd's health checks over HTTP. They need no login. */
 export class Health {
+  /** Whether clients can connect. */
+  isStarted = false;
   successes = 0;
   failures = 0;
   readonly #backend: Backend;
@@ -74,6 +76,7 @@ export class Health {
     const { api, host } = this.#backend;
     host.failed.throwIfAborted();
     if (!isSerializable && api.status().leader === null) throw new Error("etcdserver: no leader");
+    if (!isSerializable && !this.isStarted) throw new Error("the server is starting");
     const options = { timeoutMs: readMs, ...(isSerializable && { consistency: "stale" as const }) };
     await api.read({ revision: 0, if: [], do: [], else: [] }, options);
   }

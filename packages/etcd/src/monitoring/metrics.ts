@@ -60,7 +60,7 @@ function addServer(text: MetricsText, { backend, members, counts, health, sample
 
 function addStore(text: MetricsText, { backend: { api, store }, counts, sampler }: MetricsSources): void {
   const { store_bytes: bytes = 0, store_keys: keys = 0 } = store.metrics();
-  text.gauge("etcd_server_quota_backend_bytes", 2 ** 30);
+  text.gauge("etcd_server_quota_backend_bytes", api.bytesMax);
   text.gauge("etcd_mvcc_db_total_size_in_bytes", bytes);
   text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", bytes);
   text.gauge("etcd_debugging_mvcc_keys_total", keys);

@@ -1,4 +1,4 @@
-import { type ClientHttp2Session, connect } from "node:http2";
+import { type ClientHttp2Session, connect, type SecureClientSessionOptions } from "node:http2";
 import type { Codec } from "../calls.ts";
 import { EtcdError } from "../errors.ts";
 
@@ -10,10 +10,10 @@ export class Client implements Disposable {
   readonly #url: string;
   #token: string | undefined;
 
-  /** `ca`: the CA of the server's certificate, in PEM. */
-  constructor(url: string, ca?: Buffer) {
+  /** `ca`: the CA of the server's certificate, in PEM. `own`: the client's certificate. */
+  constructor(url: string, ca?: Buffer, own: Pick<SecureClientSessionOptions, "cert" | "key"> = {}) {
     this.#url = url;
-    this.#session = connect(url, ca ? { ca } : {});
+    this.#session = connect(url, { ca, ...own });
     // Avoids an unhandled error event. Each call reports the error.
     this.#session.on("error", () => {});
   }

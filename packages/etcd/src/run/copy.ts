@@ -1,15 +1,20 @@
+import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { EtcdOptionError } from "../errors.ts";
+import { EtcdError, EtcdOptionError } from "../errors.ts";
 import * as wire from "../gen/etcd.ts";
+import { ImportRequest, type KeyRecord, type LeaseRecord } from "../gen/transfer.ts";
+import { statusOf } from "../grpc/status.ts";
+import { defaultBump, type Piece, piecesOf, revisionMax } from "../snapshot/importing.ts";
 import { Client } from "./client.ts";
 
 export const copyUsage = `coterie-etcd copy --from http://127.0.0.1:2379 --to http://127.0.0.1:2479
-                  [--user NAME:PASSWORD] [--cacert FILE]
+                  [--user NAME:PASSWORD] [--cacert FILE] [--cert FILE --key FILE] [--bump-revision 1000000000]
 
-Copies the keys of a running etcd at one revision, with leases, users and roles. Revisions are not kept. Leases get new
-ids and their full TTL. Passwords cannot be copied: set them with \`etcdctl user passwd\`.
---user: a user who may read everything there; --cacert: the CA of the servers' certificates.`;
+Copies the keys of a running etcd at one revision, with leases, users and roles. Keys keep their revisions. Leases keep
+their ids and get their full TTL. Passwords cannot be copied: set them with \`etcdctl user passwd\`.
+The copy continues --bump-revision above the source's revision, and all earlier revisions count as compacted.
+--user: a user who may read everything there; --cacert: the CA of the servers' certificates; --cert, --key: the client's.`;
 
 const pageMax = 1_000;
 /** The limits of one transaction, which stay below etcd's limits for transactions and requests. */
@@ -27,20 +32,64 @@ export class Copy {
     this.#to = to;
   }
 
-  /** Copies the leases. Returns a map from old to new lease ids. */
-  async leases(): Promise<ReadonlyMap<string, string>> {
-    const { LeaseGrantRequest, LeaseGrantResponse, SourceLease, SourceTimeToLive } = wire;
-    const ids = new Map<string, string>();
-    const { leases } = await this.#from.call("Lease/LeaseLeases", wire.Empty, wire.SourceLeases);
+  /** Copies keys with their revisions, and leases with their ids. Returns undefined if the target cannot import them. */
+  async exactly(bump: number): Promise<{ keys: number; leases: number } | undefined> {
+    const { header } = await this.#from.call("KV/Range", wire.RangeRequest, wire.RangeResponse, {
+      key: everything.key,
+    });
+    const all = { importer: `copy-${randomBytes(12).toString("hex")}`, revision: header!.revision + bump };
+    const send = (piece: Partial<Piece & { isLast: boolean }>) =>
+      this.#to.call("Maintenance/Import", ImportRequest, wire.Acknowledged, { ...all, ...piece });
+    try {
+      await send({});
+    } catch (error) {
+      if (error instanceof EtcdError && error.code === statusOf("Unimplemented")) return undefined;
+      throw error;
+    }
+    const counts = { keys: 0, leases: 0 };
+    for await (const piece of piecesOf({
+      keys: () => this.#keysAt(header!.revision),
+      leases: () => this.#leases(),
+    })) {
+      await send(piece);
+      counts.keys += piece.keys.length;
+      counts.leases += piece.leases.length;
+    }
+    await send({ isLast: true });
+    return counts;
+  }
+
+  async *#keysAt(revision: number): AsyncIterable<KeyRecord> {
+    for (let { key } = everything; ; ) {
+      const request = { key, rangeEnd: everything.rangeEnd, limit: pageMax, revision };
+      const { kvs, more } = await this.#from.call("KV/Range", wire.RangeRequest, wire.RangeResponse, request);
+      yield* kvs;
+      if (!more) return;
+      key = Buffer.concat([kvs.at(-1)!.key, Buffer.from([0])]);
+    }
+  }
+
+  async #leases(): Promise<LeaseRecord[]> {
+    const alive: LeaseRecord[] = [];
+    const { leases } = await this.#from.call("Lease/LeaseLeases", wire.Empty, wire.LeaseLeasesResponse);
     for (const lease of leases) {
       const { grantedTTL } = await this.#from.call(
         "Lease/LeaseTimeToLive",
-        SourceLease,
-        SourceTimeToLive,
+        wire.LeaseTimeToLiveRequest,
+        wire.LeaseTimeToLiveResponse,
         lease,
       );
-      if (grantedTTL <= 0) continue;
-      const request = { TTL: grantedTTL };
+      if (grantedTTL > 0) alive.push({ ID: lease.ID, TTL: grantedTTL });
+    }
+    return alive;
+  }
+
+  /** Copies the leases. Returns a map from old to new lease ids. */
+  async leases(): Promise<ReadonlyMap<string, string>> {
+    const { LeaseGrantRequest, LeaseGrantResponse } = wire;
+    const ids = new Map<string, string>();
+    for (const lease of await this.#leases()) {
+      const request = { TTL: lease.TTL };
       const granted = await this.#to.call("Lease/LeaseGrant", LeaseGrantRequest, LeaseGrantResponse, request);
       ids.set(lease.ID, granted.ID);
     }
@@ -53,7 +102,7 @@ export class Copy {
     let { key } = everything;
     for (;;) {
       const request = { key, rangeEnd: everything.rangeEnd, limit: pageMax, revision };
-      const page = await this.#from.call("KV/Range", wire.RangeRequest, wire.SourceRange, request);
+      const page = await this.#from.call("KV/Range", wire.RangeRequest, wire.RangeResponse, request);
       revision ||= page.header!.revision;
       await this.#put(page.kvs, leases);
       count += page.kvs.length;
@@ -62,7 +111,7 @@ export class Copy {
     }
   }
 
-  async #put(keys: readonly wire.SourceKey[], leases: ReadonlyMap<string, string>): Promise<void> {
+  async #put(keys: readonly wire.KeyValue[], leases: ReadonlyMap<string, string>): Promise<void> {
     let success: wire.RequestOp[] = [];
     let bytes = 0;
     const flush = async (): Promise<void> => {
@@ -108,7 +157,16 @@ export async function copy(args: readonly string[]): Promise<void> {
   const text = { type: "string" } as const;
   const { values } = parseArgs({
     args: [...args],
-    options: { from: text, to: text, user: text, cacert: text, help: { type: "boolean", short: "h" } },
+    options: {
+      from: text,
+      to: text,
+      user: text,
+      cacert: text,
+      cert: text,
+      key: text,
+      "bump-revision": text,
+      help: { type: "boolean", short: "h" },
+    },
   });
   if (values.help) return console.log(copyUsage);
   const { from, to, user, cacert } = values;
@@ -117,9 +175,18 @@ export async function copy(args: readonly string[]): Promise<void> {
       throw new EtcdOptionError(
         `--${name} must be a URL such as http://127.0.0.1:2379, not ${url ?? "missing"}.`,
       );
-  const ca = cacert === undefined ? undefined : await readFile(cacert);
-  using source = new Client(from!, ca);
-  using target = new Client(to!, ca);
+  const bump = Number(values["bump-revision"] ?? defaultBump);
+  if (!Number.isInteger(bump) || bump < 0 || bump > revisionMax / 2)
+    throw new EtcdOptionError(
+      `--bump-revision must be a whole number of revisions, not ${values["bump-revision"]}.`,
+    );
+  if ((values.cert === undefined) !== (values.key === undefined))
+    throw new EtcdOptionError("--cert and --key must be given together.");
+  const [ca, cert, key] = await Promise.all(
+    [cacert, values.cert, values.key].map((file) => (file ? readFile(file) : undefined)),
+  );
+  using source = new Client(from!, ca, { cert, key });
+  using target = new Client(to!, ca, { cert, key });
   if (user !== undefined) {
     const [name = "", ...password] = user.split(":");
     const asked = { name, password: password.join(":") };
@@ -129,14 +196,18 @@ export async function copy(args: readonly string[]): Promise<void> {
     );
   }
   const one = { ...everything, limit: 1 };
-  await source.call("KV/Range", wire.RangeRequest, wire.SourceRange, one);
+  await source.call("KV/Range", wire.RangeRequest, wire.RangeResponse, one);
   const there = await target.call("KV/Range", wire.RangeRequest, wire.RangeResponse, one);
   if (there.count > 0) throw new EtcdOptionError(`${to} is not empty. Copy into a server without keys.`);
   const copying = new Copy(source, target);
-  const leases = await copying.leases();
-  const keys = await copying.keys(leases);
+  let counts = await copying.exactly(bump);
+  if (counts === undefined) {
+    console.log(`${to} cannot import revisions or lease ids, so keys and leases get new ones.`);
+    const leases = await copying.leases();
+    counts = { keys: await copying.keys(leases), leases: leases.size };
+  }
   const users = await copying.users();
-  console.log(`Copied: ${keys} keys, ${leases.size} leases, ${users.length} users.`);
+  console.log(`Copied: ${counts.keys} keys, ${counts.leases} leases, ${users.length} users.`);
   if (users.length > 0)
     console.log(
       `Set the users' passwords with etcdctl user passwd NAME, then run etcdctl auth enable: ${users.join(", ")}`,

@@ -1,7 +1,9 @@
 import { readFileSync } from "node:fs";
 import { EtcdOptionError } from "../errors.ts";
 import type { CompactionOptions, EtcdOptions } from "../options.ts";
+import { defaultBump, revisionMax } from "../snapshot/importing.ts";
 import { type Port, portsOf, type TlsFiles, tlsOf } from "./client-flags.ts";
+import type { Restore } from "./first-start.ts";
 import { refused, withoutEffect } from "./flag-table.ts";
 import { FlagValues, type Variables } from "./flag-values.ts";
 import { type PeerConfiguration, peersOf } from "./peer-flags.ts";
@@ -20,9 +22,14 @@ export interface Configuration extends PeerConfiguration {
   /** Further options of `serveEtcd`. */
   readonly server: Partial<EtcdOptions>;
   readonly timing: { readonly heartbeatIntervalMs?: number; readonly electionTimeoutMs?: number };
+  /** The snapshot that fills a new cluster. */
+  readonly restore: Restore | undefined;
+  readonly rootPassword: string | undefined;
   /** What the operator should know about the flags. */
   readonly notices: readonly string[];
 }
+
+const quotaBytesMax = 8 * 2 ** 30;
 
 function compactionOf(flags: FlagValues): CompactionOptions | undefined {
   const name = "auto-compaction-retention";
@@ -59,6 +66,9 @@ export function configurationOf(
   const peers = peersOf(flags);
   const metrics = ports.find(({ isForMetrics }) => isForMetrics);
   const name = flags.text("name");
+  const progressMs = flags.durationMs("watch-progress-notify-interval", "ns");
+  const file = flags.text("initial-snapshot");
+  const bump = flags.integer("bump-revision", 0, revisionMax / 2) ?? defaultBump;
   const unused = flags.names.filter((one) => withoutEffect.has(one));
   return {
     ...peers,
@@ -71,6 +81,9 @@ export function configurationOf(
     tls,
     server: defined({
       requestBytesMax: flags.integer("max-request-bytes", 0) || undefined,
+      quotaBytes: flags.integer("quota-backend-bytes", 0, quotaBytesMax) || undefined,
+      txnOpsMax: flags.integer("max-txn-ops", 0) || undefined,
+      progressMs: progressMs ? Math.max(100, progressMs) : undefined,
       compaction: compactionOf(flags),
       json: flags.isOn("enable-grpc-gateway"),
     }),
@@ -78,6 +91,8 @@ export function configurationOf(
       heartbeatIntervalMs: flags.integer("heartbeat-interval", 1, 50_000),
       electionTimeoutMs: flags.integer("election-timeout", 1, 50_000),
     }),
+    restore: file === undefined || peers.joins ? undefined : { file, bump },
+    rootPassword: flags.text("root-password"),
     notices: [
       ...(unused.length > 0 ? [`These flags have no effect on this server: --${unused.join(", --")}.`] : []),
       ...(peers.closedAdvice

@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { createHost, folderOwner, type Host, keysFromSecretFile } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { createStore, type Store } from "@coterie/store";
-import { apiOf } from "@coterie/store/face";
+import { apiOf, stateLimits } from "@coterie/store/face";
 import { generateKeys } from "@coterie/transport";
 import { EtcdOptionError } from "../errors.ts";
 import type { TlsOptions } from "../options.ts";
-import { serveEtcd } from "../server.ts";
+import { openServer } from "../server.ts";
 import type { TlsFiles } from "./client-flags.ts";
+import { requireLogin, restore } from "./first-start.ts";
 import type { Configuration } from "./flags.ts";
 
 /** etcd limits requests to 1.5 MiB. A log command is a little larger than the keys and values that it contains. */
@@ -40,7 +41,7 @@ export async function startMember(configuration: Configuration): Promise<Member>
       ...port,
       tls: isSecure ? tls : null,
     }));
-    const server = await serveEtcd(host, store, {
+    const options = {
       ...configuration.server,
       voters,
       address: first!.address,
@@ -51,6 +52,11 @@ export async function startMember(configuration: Configuration): Promise<Member>
       peerUrls,
       name: name === undefined || name === host.id ? null : name,
       joinRefusal: closedAdvice ? `this member admits no other members. ${closedAdvice}` : null,
+    };
+    const server = await openServer(host, store, options, async (backend) => {
+      if (configuration.restore)
+        await restore(backend, configuration.restore, configuration.server.quotaBytes);
+      if (configuration.rootPassword) await requireLogin(backend, configuration.rootPassword);
     });
     parts.unshift(server);
     return { address: server.address, failed: host.failed, [Symbol.asyncDispose]: close };
@@ -103,11 +109,14 @@ async function openStore(
   voters: readonly string[],
   configuration: Configuration,
 ): Promise<Store> {
-  const { timing, closedAdvice } = configuration;
+  const { timing, closedAdvice, data, server } = configuration;
+  const folder = join(data, "state");
+  const isOnDisk = (server.quotaBytes ?? 0) > stateLimits.bytesMax || existsSync(folder);
   const store = await createStore(host, {
     log: (on, options) => createRaft(on, { ...options, ...timing }),
     voters,
     commandBytesMax,
+    ...(isOnDisk && { folder }),
   });
   const { voters: now = [] } = apiOf(store).status() as { readonly voters?: readonly string[] };
   if (closedAdvice === undefined || now.length <= 1) return store;

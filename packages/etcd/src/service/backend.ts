@@ -148,6 +148,11 @@ export class Backend {
     }
   }
 
+  /** Proposes a command that no client has asked for. */
+  proposeAsServer(command: Command): Promise<Result> {
+    return this.#translate(this.api.propose(command));
+  }
+
   async read(query: Query, isSerializable: boolean, caller: Caller, check: PermissionCheck): Promise<Result> {
     const result = await this.#translate(
       this.api.read(query, isSerializable ? { consistency: "stale" } : {}),

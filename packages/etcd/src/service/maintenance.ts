@@ -5,6 +5,8 @@ import type { Calls } from "../calls.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { etcdFile } from "../snapshot/etcd-file.ts";
+import { addImport } from "../snapshot/importing.ts";
+import { Spool } from "../snapshot/spool.ts";
 import { pause } from "../timers.ts";
 import { clusterVersion, version } from "../version.ts";
 import { addAlarms } from "./alarms.ts";
@@ -38,7 +40,7 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
       dbSizeInUse: size,
       isLearner: members.isLearner,
       storageVersion: clusterVersion,
-      dbSizeQuota: 2 ** 30,
+      dbSizeQuota: backend.api.bytesMax,
       downgradeInfo: { enabled: false, targetVersion: "" },
     };
   });
@@ -54,32 +56,38 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
       return { header: backend.header(), hash, compactRevision, hashRevision: revision };
     });
 
-  // Sends everything except users as an etcd database file, followed by its checksum.
-  calls.stream("Maintenance/Snapshot", wire.Empty, wire.SnapshotResponse, async ({ write }, caller) => {
+  // Sends the keys with their history, the leases and the users as an etcd database file, followed by its checksum.
+  calls.stream("Maintenance/Snapshot", wire.Empty, wire.SnapshotResponse, async (stream, caller) => {
     await backend.authorize(caller, (rights) => rights.requireRoot());
     const rest = (): Promise<void> => pause(backend.host.clock);
-    const { entries, revision } = await readAll(backend, 0, false, caller);
-    const leases = [...backend.api.leases()].map(({ exactId: id }) => ({
-      id,
-      ttlMs: backend.api.lease(id)!.ttlMs,
+    await backend.catchUp();
+    const { api } = backend;
+    const leases = [...api.leases()].map(({ exactId }) => ({
+      ID: String(exactId),
+      TTL: Math.ceil(api.lease(exactId)!.ttlMs / 1_000),
     }));
-    const { bytes, pages } = await etcdFile({ entries, revision, leases }, rest);
+    await using spool = new Spool(backend.host);
+    const contents = { keys: api.snapshot(), leases, accounts: backend.shared.accounts };
+    const { bytes, pages, revision } = await etcdFile(contents, spool, rest);
+    const { signal } = stream;
     const digest = createHash("sha256");
     const header = backend.header(revision);
     let remainingBytes = bytes;
     const send = async (blob: Buffer): Promise<void> => {
+      if (signal?.aborted) throw errors.canceled();
       digest.update(blob);
       remainingBytes -= blob.length;
-      await write({ header, remainingBytes, blob, version: clusterVersion });
+      await stream.write({ header, remainingBytes, blob, version: clusterVersion });
       await rest();
     };
     const part: Buffer[] = [];
     for (const page of pages) if (part.push(page) === pagesAtOnce) await send(Buffer.concat(part.splice(0)));
     if (part.length > 0) await send(Buffer.concat(part.splice(0)));
-    await write({ header, remainingBytes: 0, blob: digest.digest(), version: clusterVersion });
+    await stream.write({ header, remainingBytes: 0, blob: digest.digest(), version: clusterVersion });
   });
 
   addAlarms(calls, backend);
+  addImport(calls, backend);
 
   // This server implements one version of etcd, so no version is a valid target.
   calls.unary("Maintenance/Downgrade", wire.DowngradeRequest, wire.Acknowledged, async (request, caller) => {
@@ -109,12 +117,4 @@ async function hashKeys(backend: Backend, wanted: number, caller: Caller) {
     if (!more) return { hash, revision };
     from = `${entries.at(-1)!.key}\0`;
   }
-}
-
-async function readAll(backend: Backend, revision: number, isSerializable: boolean, caller: Caller) {
-  const keys = { from: "", to: null };
-  const query = { revision, if: [], do: [{ type: "get", keys, limit: 2 ** 31 } as const], else: [] };
-  const read = backend.read(query, isSerializable, caller, (rights) => rights.requireRoot());
-  const { answers, revision: current } = done(await read);
-  return { entries: (answers[0] as Page).entries, revision: current };
 }

@@ -287,7 +287,9 @@ export class Members implements Disposable {
       if (id === own || url === undefined || this.#told.get(id) === url) continue;
       this.#told.set(id, url);
       try {
-        transport[hasMoved ? "connect" : "suggest"]?.(id, `tcp://${urlOf(url).host}`);
+        const address = `tcp://${urlOf(url).host}`;
+        transport.suggest?.(id, address);
+        if (hasMoved) transport.connect(id, address);
       } catch {
         // The transport cannot use this address, and keeps the previous one.
       }

@@ -1,9 +1,10 @@
 // Writes files in the format of bbolt, etcd's database: a B+ tree of pages, as defined in bbolt's `page.go` and `db.go`.
 
 const pageBytes = 4_096;
-const headBytes = 16;
-const elementBytes = 16;
-const kinds = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;
+export const headBytes = 16;
+export const elementBytes = 16;
+export const magic = 0xed0cdaed;
+export const kinds = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;
 /** The first page with data. Pages 0 to 2 are two meta pages and the freelist. */
 const firstPage = 3;
 const isBucket = 1;
@@ -117,8 +118,13 @@ async function layoutOf(bucket: Bucket, at: number, pause: Pause): Promise<Bucke
   const branches: Buffer[] = [];
   while (level.length > 1) {
     const above: Child[] = [];
-    for (let from = 0; from < level.length; from += childrenMax) {
-      const children = level.slice(from, from + childrenMax);
+    // The children are spread evenly, because bbolt panics when it rebalances below a branch with only one child.
+    const count = Math.ceil(level.length / childrenMax);
+    for (let i = 0; i < count; i++) {
+      const children = level.slice(
+        Math.floor((i * level.length) / count),
+        Math.floor(((i + 1) * level.length) / count),
+      );
       const page = branchPage(next, children);
       above.push({ first: children[0]!.first, id: next });
       branches.push(page);
@@ -134,7 +140,7 @@ function endOf({ leaves, at, branches }: BucketLayout): number {
   return at + pages + branches.reduce((sum, page) => sum + page.length / pageBytes, 0);
 }
 
-function checksum(bytes: Uint8Array): bigint {
+export function checksum(bytes: Uint8Array): bigint {
   let hash = 0xcbf29ce484222325n;
   for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
   return hash;
@@ -144,7 +150,7 @@ function metaPage(id: number, root: number, end: number): Buffer {
   const page = Buffer.alloc(pageBytes);
   head(page, id, kinds.meta, 0);
   const meta = page.subarray(headBytes);
-  meta.writeUInt32LE(0xed0cdaed, 0);
+  meta.writeUInt32LE(magic, 0);
   meta.writeUInt32LE(2, 4);
   meta.writeUInt32LE(pageBytes, 8);
   for (const [offset, value] of [

@@ -1,58 +1,95 @@
-import type { LeaseId, KeyValue as Stored } from "@coterie/store/face";
-import * as wire from "../gen/etcd.ts";
-import { keyValue } from "../service/operations.ts";
+import { fromLatin1, type KeyspaceSnapshot, type KeyValue, leaseOf } from "@coterie/store/face";
+import type { Accounts } from "../access/accounts.ts";
+import { encodeShared, readShared } from "../access/shared-state.ts";
+import { KeyRecord, LeaseRecord } from "../gen/transfer.ts";
+import { clusterVersion } from "../version.ts";
 import { type Bucket, boltFile, type Item, type Pause } from "./bolt.ts";
+import type { Spool } from "./spool.ts";
 
 export interface Contents {
-  readonly entries: readonly Stored[];
-  readonly revision: number;
-  readonly leases: readonly { readonly id: LeaseId; readonly ttlMs: number }[];
+  readonly keys: KeyspaceSnapshot;
+  readonly leases: readonly LeaseRecord[];
+  readonly accounts: Accounts;
 }
 
-/** The key under which etcd stores an entry: the revision, and a counter within the revision. */
-function revisionOf(main: number, sub: number): Buffer {
-  const bytes = Buffer.alloc(17);
+/** The bucket with users and roles. etcd does not read it, because it could not check this server's password hashes. */
+export const ownBucket = "coterie";
+const recordsAtOnce = 2_000;
+
+/** The key under which etcd stores a change: the revision, a counter within the revision, and a mark for deletions. */
+function revisionOf(main: number, sub: number, isDeletion: boolean = false): Buffer {
+  const bytes = Buffer.alloc(isDeletion ? 18 : 17, "t");
   bytes.writeBigUInt64BE(BigInt(main), 0);
   bytes.write("_", 8);
   bytes.writeBigUInt64BE(BigInt(sub), 9);
   return bytes;
 }
 
-function numberOf(value: LeaseId): Buffer {
+function numberOf(value: number | string): Buffer {
   const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(value)));
+  bytes.writeBigInt64BE(BigInt(value));
   return bytes;
 }
 
-function* keysOf(entries: readonly Stored[]): Iterable<Item> {
-  let [main, sub] = [0, 0];
-  for (const entry of entries) {
-    sub = entry.revision === main ? sub + 1 : 0;
-    main = entry.revision;
-    yield [revisionOf(main, sub), wire.KeyValue.encode(keyValue(entry)).finish()];
-  }
+function recordOf(entry: KeyValue): Uint8Array {
+  const { key, value, created, revision, version } = entry;
+  return KeyRecord.encode({
+    key: fromLatin1(key),
+    value: fromLatin1(value),
+    createRevision: created,
+    modRevision: version === 0 ? 0 : revision,
+    version,
+    lease: String(leaseOf(entry)),
+  }).finish();
 }
 
-/** A file for `etcdctl snapshot restore`, with the current keys, their revisions, and the leases. */
-export function etcdFile({ entries, revision, leases }: Contents, pause: Pause): ReturnType<typeof boltFile> {
-  const byRevision = [...entries].sort((a, b) => a.revision - b.revision || (a.key < b.key ? -1 : 1));
-  const compacted = revisionOf(revision, 0);
-  const filled: Readonly<Record<string, () => Iterable<Item>>> = {
-    key: () => keysOf(byRevision),
-    lease: () =>
-      [...leases]
-        .sort((a, b) => Buffer.compare(numberOf(a.id), numberOf(b.id)))
-        .map(({ id, ttlMs }): Item => {
-          const stored = wire.StoredLease.encode({ ID: String(id), TTL: Math.round(ttlMs / 1_000) });
-          return [numberOf(id), stored.finish()];
-        }),
-    meta: () => [
-      [Buffer.from("consistent_index"), numberOf(1)],
-      [Buffer.from("finishedCompactRev"), compacted],
-      [Buffer.from("scheduledCompactRev"), compacted],
-    ],
+function* changesOf({ base, history }: KeyspaceSnapshot): Iterable<KeyValue> {
+  yield* base;
+  for (const { changes } of history) yield* changes;
+}
+
+/** A file for `etcdutl snapshot restore`, with the keys, their history and the leases. `revision` is its latest revision. */
+export async function etcdFile(
+  { keys, leases, accounts }: Contents,
+  spool: Spool,
+  pause: Pause,
+): Promise<Awaited<ReturnType<typeof boltFile>> & { readonly revision: number }> {
+  const revisions: number[] = [];
+  const deletions = new Set<number>();
+  let revision = keys.compacted;
+  for (const change of changesOf(keys)) {
+    if (change.version === 0) deletions.add(revisions.length);
+    revision = Math.max(revision, change.revision);
+    await spool.add(recordOf(change));
+    if (revisions.push(change.revision) % recordsAtOnce === 0) await pause();
+  }
+  // The sort is stable, so the changes of one revision keep their order.
+  const order = [...revisions.keys()].sort((a, b) => revisions[a]! - revisions[b]!);
+  const compacted = revisionOf(keys.compacted, 0);
+  const meta = {
+    consistent_index: numberOf(1),
+    ...(keys.compacted > 1 && { finishedCompactRev: compacted, scheduledCompactRev: compacted }),
+    storageVersion: Buffer.from(clusterVersion),
+    term: numberOf(1),
   };
-  const names = "alarm auth authRoles authUsers cluster key lease members members_removed meta".split(" ");
+  const filled: Readonly<Record<string, () => Iterable<Item>>> = {
+    *key() {
+      let [main, sub] = [0, 0];
+      for (const number of order) {
+        sub = revisions[number] === main ? sub + 1 : 0;
+        main = revisions[number]!;
+        yield [revisionOf(main, sub, deletions.has(number)), spool.get(number)];
+      }
+    },
+    lease: () =>
+      leases
+        .map((lease): Item => [numberOf(lease.ID), LeaseRecord.encode(lease).finish()])
+        .sort(([a], [b]) => Buffer.compare(a, b)),
+    meta: () => Object.entries(meta).map(([name, value]): Item => [Buffer.from(name), value]),
+    [ownBucket]: () => [[Buffer.from("shared"), fromLatin1(encodeShared({ ...readShared(""), accounts }))]],
+  };
+  const names =
+    `alarm auth authRoles authUsers cluster ${ownBucket} key lease members members_removed meta`.split(" ");
   const buckets = names.map((name): Bucket => ({ name, items: filled[name] ?? (() => []) }));
-  return boltFile(buckets, pause);
+  return { ...(await boltFile(buckets, pause)), revision };
 }
