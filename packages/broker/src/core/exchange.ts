@@ -47,7 +47,7 @@ export class Exchange implements BindingTarget {
   policyAlternate: string | undefined;
   readonly routing: RoutingType;
   /** Built on first use after each change of the bindings. */
-  #ring: HashRing | undefined;
+  #ring: HashRing<Binding> | undefined;
   readonly #byKey: Map<string, Set<Binding>> = new Map();
   readonly #topics: Topics<Binding> = new Topics();
 

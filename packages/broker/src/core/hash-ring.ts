@@ -3,7 +3,6 @@ import { AmqpError } from "../amqp/codes.ts";
 import { readProperties } from "../amqp/properties.ts";
 import { FloatValue, type Table, type Value, writeValue } from "../amqp/table.ts";
 import { Writer } from "../amqp/writer.ts";
-import type { Binding, BindingTarget } from "./exchange.ts";
 
 // The exchange type `x-consistent-hash`. The hash functions are part of the rules: all members must choose the same binding.
 
@@ -40,13 +39,13 @@ export function hashedValue(table: Table, key: string, headers: () => Table, pro
 }
 
 /** Gives each target as many buckets as the weight of its first binding. A new target takes values only for itself. */
-export class HashRing {
+export class HashRing<Binding extends { readonly target: object; readonly key: string }> {
   readonly #bindings: Binding[] = [];
   /** For each binding, the number of buckets up to and including its own. */
   readonly #ends: number[] = [];
 
   constructor(bindings: Iterable<Binding>) {
-    const targets = new Set<BindingTarget>();
+    const targets = new Set<object>();
     for (const binding of bindings) {
       if (targets.has(binding.target)) continue;
       targets.add(binding.target);

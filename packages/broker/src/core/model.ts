@@ -200,6 +200,14 @@ export class Queue implements BindingTarget {
     return this.declared.type === "stream";
   }
 
+  /** Adds all consumers to the list of ready ones, because a stream has a new message for each. */
+  wakeConsumers(): void {
+    for (const consumer of this.consumers) {
+      if (!consumer.isReady) this.readyConsumers.push(consumer);
+      consumer.isReady = true;
+    }
+  }
+
   laneOf(priority: number): Lane {
     return this.lanes[Math.max(0, this.settings.priorityMax - priority)]!;
   }

@@ -1,12 +1,19 @@
+import type { Access } from "./access/access.ts";
 import type { Exchange } from "./exchange.ts";
 import type { Queue, Vhost } from "./model.ts";
 import { ageMsOf, type QueueSettings } from "./queue-settings.ts";
-import type { State } from "./state.ts";
+
+/** The parts of the broker's state that policies use. */
+interface PolicyState {
+  readonly access: Access;
+  readonly time: number;
+  readonly changedQueues: Set<Queue>;
+}
 
 type Definition = Readonly<Record<string, unknown>>;
 
 /** Applies the current policies to all queues and exchanges of a vhost. Messages in a queue keep their expiry. */
-export function applyPolicies(state: State, vhost: Vhost): void {
+export function applyPolicies(state: PolicyState, vhost: Vhost): void {
   for (const exchange of vhost.exchanges.values()) applyExchangePolicy(state, vhost, exchange);
   for (const queue of vhost.queues.values()) {
     const { expiresMs } = queue.settings;
@@ -17,13 +24,13 @@ export function applyPolicies(state: State, vhost: Vhost): void {
   }
 }
 
-export function applyExchangePolicy({ access }: State, vhost: Vhost, exchange: Exchange): void {
+export function applyExchangePolicy({ access }: PolicyState, vhost: Vhost, exchange: Exchange): void {
   if (exchange.name === "") return;
   const { definition } = access.policies.of(vhost.name, exchange.name, "exchange");
   exchange.policyAlternate = text(definition["alternate-exchange"]);
 }
 
-export function applyQueuePolicy({ access }: State, queue: Queue): void {
+export function applyQueuePolicy({ access }: PolicyState, queue: Queue): void {
   const { declared, vhost, name, flags } = queue;
   const { definition } = access.policies.of(vhost.name, name, declared.type);
   queue.settings =

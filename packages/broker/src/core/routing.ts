@@ -1,5 +1,4 @@
 import type { Table } from "../amqp/table.ts";
-import { markReady } from "./delivering.ts";
 import { delayedType, Exchange, hashType } from "./exchange.ts";
 import { delayOf } from "./headers.ts";
 import type { Message } from "./message.ts";
@@ -76,7 +75,7 @@ export function enqueue(
     },
     state.expiresInAnyOrder(queue),
   );
-  if (isStream) for (const consumer of queue.consumers) markReady(state, consumer);
+  if (isStream) queue.wakeConsumers();
   queue.totals.published++;
   state.changedQueues.add(queue);
   return true;

@@ -8,7 +8,7 @@ import type { ClientOutput, Consumer, Node, Queue, Vhost } from "./model.ts";
 import { MqttState } from "./mqtt/mqtt-state.ts";
 import type { Overflow } from "./overflow.ts";
 import { applyPolicies } from "./queue-policies.ts";
-import { streamDueAt } from "./streams.ts";
+import { streamDueAt } from "./stream-timers.ts";
 import { TimedMessages } from "./timed-messages.ts";
 
 const given: readonly (readonly [string, ExchangeType])[] = [

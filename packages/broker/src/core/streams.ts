@@ -6,6 +6,7 @@ import type { Message } from "./message.ts";
 import type { Channel, Consumer, Queue, StreamCursor } from "./model.ts";
 import { ageMsOf } from "./queue-settings.ts";
 import { named, type State } from "./state.ts";
+import { removalTime } from "./stream-timers.ts";
 
 // A stream is a queue with one lane. Consumers read it by position, and only retention removes messages. A message's offset is
 // its position minus 1. Members pack their segments differently, so nothing here may depend on where a segment ends.
@@ -112,15 +113,6 @@ function matches({ filter, matchesUnfiltered }: StreamCursor, { properties }: Me
   return typeof value === "string" ? filter.includes(value) : matchesUnfiltered;
 }
 
-/** The log time at which retention removes the first message. A stream that is too large still keeps its last message. */
-function removalTime(queue: Queue): number {
-  const { bytesMax, ageMsMax } = queue.settings;
-  if (queue.bytes > bytesMax && queue.size > 1) return 0;
-  if (queue.size === 0 || ageMsMax === Number.POSITIVE_INFINITY) return Number.POSITIVE_INFINITY;
-  // Rounds up to whole seconds, so that an idle broker does not write a log entry for each message.
-  return Math.ceil((queue.first!.appended!.time + ageMsMax) / 1_000) * 1_000;
-}
-
 /** Removes the oldest messages of a stream that is too old or too large, and lets paused consumers go on. */
 export function maintainStream(state: State, queue: Queue): void {
   for (let i = 0; i < streamStepMax && removalTime(queue) <= state.time; i++) queue.shift();
@@ -130,12 +122,4 @@ export function maintainStream(state: State, queue: Queue): void {
       cursor!.resumesAt = 0;
       state.changedQueues.add(queue);
     }
-}
-
-/** The log time at which `maintainStream` has work to do. */
-export function streamDueAt(queue: Queue): number {
-  let at = Math.max(removalTime(queue), queue.usedAt + 1);
-  for (const { cursor } of queue.readyConsumers.toArray())
-    if (cursor!.resumesAt > 0) at = Math.min(at, cursor!.resumesAt);
-  return at;
 }
