@@ -23,7 +23,7 @@ test.serial("clients of MQTT and AMQP exchange messages with their properties", 
   await using broker = await start();
   await using amqp = await Client.connect(broker.node.address);
   await amqp.channel.assertQueue("all");
-  await amqp.channel.bindQueue("all", "amq.topic", "rooms.*.v1/2");
+  await amqp.channel.bindQueue("all", "amq.topic", "rooms.*.v1.2");
   using publisher = await broker.connect("publisher");
   using subscriber = await broker.connect("subscriber");
   t.like(await subscriber.subscribe("rooms/+/#", { qos: 2 }, { subscriptionIdentifier: 7 }), {
@@ -32,7 +32,7 @@ test.serial("clients of MQTT and AMQP exchange messages with their properties", 
   const properties = {
     contentType: "text/plain",
     payloadFormatIndicator: true,
-    responseTopic: "replies/a",
+    responseTopic: "replies/a.b",
     correlationData: Buffer.from("7"),
     userProperties: { unit: "°C", twice: ["a", "b"], CC: "other" },
   };
@@ -41,12 +41,16 @@ test.serial("clients of MQTT and AMQP exchange messages with their properties", 
   t.like(got, { topic: "rooms/a/v1.2", qos: 1, properties: { ...properties, subscriptionIdentifier: 7 } });
   const { headers, ...known } = (await amqp.channel.get("all")).properties;
   t.like(known, { contentType: "text/plain", correlationId: "7", deliveryMode: 2 });
-  t.like(headers, { unit: "°C", "x-reply-to-topic": "replies.a", "x-mqtt-publish-qos": 1, CC: undefined });
+  t.like(headers, { unit: "°C", "x-reply-to-topic": "replies.a.b", "x-mqtt-publish-qos": 1, CC: undefined });
 
   // MQTT cannot express the first routing key.
   amqp.channel.publish("amq.topic", "rooms.b.#", Buffer.from("lost"));
-  amqp.channel.publish("amq.topic", "rooms.b", Buffer.from("19"), { headers: { n: 3, list: [1] } });
-  t.like(await subscriber.next(), { topic: "rooms/b", qos: 0, properties: { userProperties: { n: "3" } } });
+  amqp.channel.publish("amq.topic", "rooms.b", Buffer.from("19"), { headers: { "x-n": 3, list: [1] } });
+  t.like(await subscriber.next(), {
+    topic: "rooms/b",
+    qos: 0,
+    properties: { userProperties: { "x-n": "3" } },
+  });
   subscriber.send({ cmd: "unsubscribe", messageId: 9, unsubscriptions: ["rooms/+/#", "other"] });
   t.like(await subscriber.next(), { cmd: "unsuback", granted: [0, 0x11] });
   t.like(await publisher.publish("rooms/a", ""), { reasonCode: 0x10 });
@@ -186,7 +190,8 @@ test.serial("the broker names the reason for a refusal", async (t) => {
     t.like(await act(client), { cmd: "disconnect", reasonCode });
   }
   using client = await broker.connect("x".repeat(233));
-  for (const filter of ["a/#/b", "a+", "*"]) t.like(await client.subscribe(filter), { granted: [0x8f] });
+  for (const filter of ["a/#/b", "a+", "*", "a.*"])
+    t.like(await client.subscribe(filter), { granted: [0x8f] });
 });
 
 test.serial("packets that a client sends with CONNECT count, even if it leaves at once", async (t) => {

@@ -4,13 +4,16 @@ import { type Properties, writeProperties } from "../amqp/properties.ts";
 import { FloatValue, type Table, type Value } from "../amqp/table.ts";
 import type { Content } from "../core/model.ts";
 import { MqttRefusal, reason } from "./reasons.ts";
-import { isTopicName, nameBytesMax, swapSeparators } from "./topics.ts";
+import { isTopicName, keyOf, nameBytesMax, topicOf } from "./topics.ts";
 
-/** Headers for the parts of an MQTT message that AMQP has no property for. The first three are also RabbitMQ's. */
+/** Headers for the parts of an MQTT message that AMQP has no property for. The first two are also RabbitMQ's. */
 export const header = {
-  qos: "x-mqtt-publish-qos",
   responseKey: "x-reply-to-topic",
   correlation: "x-correlation-id",
+  qos: "x-mqtt-publish-qos",
+  /** The topic and the response topic, if they have dots, which routing keys cannot tell from slashes. */
+  topic: "x-mqtt-topic",
+  responseTopic: "x-mqtt-response-topic",
   retain: "x-mqtt-retain",
   isText: "x-mqtt-utf8",
   /** The publisher's client id, if the publisher has a matching subscription with No Local. */
@@ -28,6 +31,7 @@ type MqttProperties = NonNullable<IPublishPacket["properties"]>;
 
 /** A PUBLISH packet or a will. */
 interface MqttMessage {
+  readonly topic: string;
   readonly payload: Buffer | string;
   readonly qos?: number;
   readonly retain?: boolean;
@@ -36,25 +40,28 @@ interface MqttMessage {
 
 const isShort = (text: string | Buffer): boolean => Buffer.byteLength(text) <= nameBytesMax;
 
-/** The broker interprets CC, BCC and headers that begin with `x-`, so user properties must not set them. */
-const isUserHeader = (name: string): boolean => !/^(x-|B?CC$)/.test(name) && isShort(name);
+/** Headers that affect routing, or that the translations between protocols use, are not user properties. */
+const reservedHeaders = /^(x-mqtt-|x-amqp-1\.0-|(x-reply-to-topic|x-correlation-id|B?CC)$)/;
+const isUserHeader = (name: string): boolean => !reservedHeaders.test(name) && isShort(name);
 
 /** Converts an MQTT message to the broker's format. `wall`: milliseconds since 1970. Throws `MqttRefusal`. */
 export function fromMqtt(message: MqttMessage, wall: number, publisher?: string): Content {
-  const { payload, qos = 0, retain, properties: given = {} } = message;
+  const { topic, payload, qos = 0, retain, properties: given = {} } = message;
   const { contentType, correlationData, responseTopic, messageExpiryInterval } = given;
   const headers = userHeaders(given.userProperties ?? {}).set(header.qos, Math.min(qos, 1));
   const known: { -readonly [Name in keyof Properties]: Properties[Name] } = {
     headers,
     deliveryMode: qos === 0 ? 1 : persistent,
   };
+  if (topic.includes(".")) headers.set(header.topic, topic);
   if (retain) headers.set(header.retain, true);
   if (given.payloadFormatIndicator) headers.set(header.isText, true);
   if (publisher !== undefined) headers.set(header.publisher, publisher);
   if (responseTopic !== undefined) {
     if (!isTopicName(responseTopic))
       throw new MqttRefusal(reason.protocolError, "The response topic is not a valid topic name.");
-    headers.set(header.responseKey, swapSeparators(responseTopic));
+    headers.set(header.responseKey, keyOf(responseTopic));
+    if (responseTopic.includes(".")) headers.set(header.responseTopic, responseTopic);
   }
   if (contentType !== undefined) {
     if (!isShort(contentType))
@@ -99,7 +106,7 @@ export function mqttPropertiesOf(known: Properties, wall: number): MqttPropertie
   if (headers.get(header.isText) === true) properties.payloadFormatIndicator = true;
   if (isString(contentType)) properties.contentType = contentType;
   if (typeof responseKey === "string" && isTopicName(responseKey))
-    properties.responseTopic = swapSeparators(responseKey);
+    properties.responseTopic = topicOf(responseKey, headers.get(header.responseTopic));
   if (correlation instanceof Uint8Array && correlation.length <= stringBytesMax)
     properties.correlationData = Buffer.from(correlation);
   if (Object.keys(userProperties).length > 0) properties.userProperties = userProperties;
@@ -121,7 +128,7 @@ function userPropertiesOf(headers: Table): UserProperties {
   const exact = headers.get(header.userProperties);
   const pairs: readonly Value[] = Array.isArray(exact)
     ? exact
-    : [...headers].filter(([name]) => !name.startsWith("x-")).map(([name, value]) => [name, textOf(value)]);
+    : [...headers].filter(([name]) => isUserHeader(name)).map(([name, value]) => [name, textOf(value)]);
   const properties: Record<string, string[]> = Object.create(null);
   for (const pair of pairs) {
     const [name, value] = Array.isArray(pair) ? pair : [];

@@ -35,8 +35,9 @@ export class Publisher {
       throw new MqttRefusal(reason.protocolError, "The packet identifier is missing.");
     if (packet.properties?.subscriptionIdentifier !== undefined)
       throw new MqttRefusal(reason.protocolError, "Clients cannot publish a subscription identifier.");
-    const key = this.#keyOf(packet);
-    const content = fromMqtt(packet, link.wall(), this.#markOf(key));
+    const topic = this.#topicOf(packet);
+    const key = routingKeyOf(topic);
+    const content = fromMqtt({ ...packet, topic }, link.wall(), this.#markOf(key));
     this.#published++;
     if (qos > 0) this.#waiting.set(this.#published, messageId);
     if (packet.retain) link.call("mqtt.retain", { key }, content);
@@ -44,16 +45,16 @@ export class Publisher {
     link.call("basic.publish", { exchange: mqttExchange, key, mandatory, immediate: false }, content);
   }
 
-  #keyOf({ topic, properties }: IPublishPacket): string {
+  #topicOf({ topic, properties }: IPublishPacket): string {
     const alias = properties?.topicAlias;
-    if (alias === undefined) return routingKeyOf(topic);
+    if (alias === undefined) return topic;
     if (alias < 1 || alias > topicAliasMax)
       throw new MqttRefusal(reason.topicAliasInvalid, `Use topic aliases from 1 to ${topicAliasMax}.`);
-    if (topic !== "") this.#aliases.set(alias, routingKeyOf(topic));
-    const key = this.#aliases.get(alias);
-    if (key === undefined)
+    if (topic !== "") this.#aliases.set(alias, topic);
+    const known = this.#aliases.get(alias);
+    if (known === undefined)
       throw new MqttRefusal(reason.protocolError, `The topic alias ${alias} is not set.`);
-    return key;
+    return known;
   }
 
   onReturn(): void {

@@ -15,7 +15,7 @@ import type { ClientLink } from "./client-link.ts";
 import { header, mqttPropertiesOf, qosOf } from "./messages.ts";
 import { MqttRefusal, reason } from "./reasons.ts";
 import { newSubscription, type Subscription, Subscriptions, subscriptionOf } from "./subscriptions.ts";
-import { bindingKeyOf, isTopicName, swapSeparators } from "./topics.ts";
+import { bindingKeyOf, isTopicName, topicOf } from "./topics.ts";
 
 /** The largest number of unacknowledged messages, regardless of the client's Receive Maximum. */
 const unackedMax = 128;
@@ -191,7 +191,7 @@ export class Subscriber {
     const keepsRetain = matching.some(({ retainAsPublished }) => retainAsPublished);
     const packet: IPublishPacket = {
       cmd: "publish",
-      topic: swapSeparators(key),
+      topic: topicOf(key, known.headers?.get(header.topic)),
       payload: Buffer.from(body.buffer, body.byteOffset, body.length),
       qos: queueQos === 0 ? 0 : qosOf(known),
       retain: isReplayed || (keepsRetain && known.headers?.get(header.retain) === true),

@@ -3,9 +3,14 @@ import { MqttRefusal, reason } from "./reasons.ts";
 /** The largest length of AMQP's names and routing keys. */
 export const nameBytesMax = 255;
 
-/** Converts a topic name to a routing key, or back. MQTT separates levels with slashes, and AMQP with dots. */
-export function swapSeparators(text: string): string {
-  return text.replace(/[./]/g, (separator) => (separator === "." ? "/" : "."));
+/** MQTT separates levels with slashes, and AMQP with dots. As in RabbitMQ, a dot in a topic also separates levels. */
+export function keyOf(topic: string): string {
+  return topic.replaceAll("/", ".");
+}
+
+/** `original`: the topic that an MQTT client has used, if it had dots. It counts only if it fits the routing key. */
+export function topicOf(key: string, original: unknown): string {
+  return typeof original === "string" && keyOf(original) === key ? original : key.replaceAll(".", "/");
 }
 
 const fits = (text: string): boolean =>
@@ -17,7 +22,7 @@ export function isTopicName(topic: string): boolean {
 
 /** Throws `MqttRefusal`. */
 export function routingKeyOf(topic: string): string {
-  if (isTopicName(topic)) return swapSeparators(topic);
+  if (isTopicName(topic)) return keyOf(topic);
   throw new MqttRefusal(
     reason.topicNameInvalid,
     `A topic must have 1 to ${nameBytesMax} bytes, and no + or #.`,
@@ -28,6 +33,8 @@ export function routingKeyOf(topic: string): string {
 export function bindingKeyOf(filter: string): string | undefined {
   const levels = filter.split("/");
   const isValid = (level: string, at: number): boolean =>
-    level === "#" ? at === levels.length - 1 : level === "+" || (level !== "*" && !/[+#]/.test(level));
-  return fits(filter) && levels.every(isValid) ? swapSeparators(filter).replaceAll("+", "*") : undefined;
+    level === "#"
+      ? at === levels.length - 1
+      : level === "+" || !(level.split(".").includes("*") || /[+#]/.test(level));
+  return fits(filter) && levels.every(isValid) ? keyOf(filter).replaceAll("+", "*") : undefined;
 }
