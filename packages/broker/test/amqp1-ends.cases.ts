@@ -32,12 +32,13 @@ async function connect() {
   const server = {
     settings: settingsOf({ log() {}, voters: [], heartbeatSeconds: 0 }),
     clock: { now: () => 0, wall: () => 0, wake },
+    machine: node.harness.machine,
     newSalt: () => "s",
     hasQueue: () => false,
     submit: (operations) => node.requests.push(...operations),
     closed: () => node.closed++,
   };
-  server.logins = new Logins({ ...server, machine: node.harness.machine });
+  server.logins = new Logins(server);
   const socketOf = (_port, _host, _options, onConnected) => setImmediate(onConnected) && near;
   node.client = rhea
     .create_container()

@@ -57,7 +57,7 @@ test.serial("/management declares, shows, purges and deletes queues", async (t) 
   await publish(path, { body: "1" });
   t.like(await request("GET", path), {
     status: 200,
-    body: { message_count: 1, replicas: ["a"], durable: true },
+    body: { message_count: 1, replicas: ["rabbit@a"], durable: true },
   });
   t.like(await request("DELETE", `${path}/messages`), { status: 200, body: { message_count: 1 } });
   t.like(await request("DELETE", path), { status: 200, body: { message_count: 0 } });
@@ -136,3 +136,27 @@ test.serial(
     t.like(sql.error, { condition: "amqp:not-implemented" });
   },
 );
+
+test.serial("property filters select messages of a stream, and are refused for other queues", async (t) => {
+  await using broker = await start();
+  const { connection, request, publish } = broker;
+  await request("PUT", "/queues/s", { arguments: { "x-queue-type": "stream" } });
+  for (const [subject, n] of [
+    ["order", 1],
+    ["reorder", 2],
+    ["order.new", 2],
+  ])
+    for (const address of ["/queues/s", "plain"])
+      await publish(address, { subject, application_properties: { n }, body: "" });
+  const filter = {
+    "rabbitmq:stream-offset-spec": "first",
+    a: types.wrap_described(types.wrap_symbolic_map({ subject: "&p:order" }), 0x173),
+    b: types.wrap_described(types.wrap_map({ n: 2 }), 0x174),
+  };
+  const open = (address) => connection.open_receiver({ source: { address, filter }, snd_settle_mode: 1 });
+  t.is((await next(open("/queues/s"), "message")).message.subject, "order.new");
+  t.like((await next(open("plain"), "receiver_error")).receiver.error, { condition: "amqp:not-implemented" });
+  // The second response follows the link's end.
+  await request("GET", "/queues/plain");
+  t.like(await request("GET", "/queues/plain"), { body: { message_count: 3 } });
+});

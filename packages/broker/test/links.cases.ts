@@ -34,12 +34,13 @@ async function connect() {
         return () => {};
       },
     },
+    machine: harness.machine,
     newSalt: () => "s",
     hasQueue: () => false,
     submit: (operations) => requests.push(...operations),
     closed() {},
   };
-  server.logins = new Logins({ ...server, machine: harness.machine });
+  server.logins = new Logins(server);
   const socketOf = (_port, _host, _options, onConnected) => {
     setImmediate(onConnected);
     return near;

@@ -12,8 +12,9 @@ import type { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, type MethodName, methodBytes } from "../amqp/methods.ts";
 import type { Operation } from "../core/entries.ts";
 import { type Content, costOf } from "../core/model.ts";
+import { nodeName } from "../management/route.ts";
 import type { ClientConnection } from "../node/client-connection.ts";
-import { isLoopback, serverProperties } from "../node/login.ts";
+import { clusterName, isLoopback, serverProperties } from "../node/login.ts";
 import { type Login, ownLogin } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import type { LinkAddress } from "./addresses.ts";
@@ -37,9 +38,14 @@ const reportBytes = 1_048_576;
 const refusal = { condition: "amqp:resource-limit-exceeded", description: "The queue rejected the message." };
 
 /** RabbitMQ's own clients check the product and the version. */
-const openProperties = Object.fromEntries(
-  [...serverProperties].filter(([, value]) => typeof value === "string"),
-);
+function openProperties({ id, machine }: Server): Record<string, unknown> {
+  const texts = [...serverProperties].filter(([, value]) => typeof value === "string");
+  return {
+    ...Object.fromEntries(texts),
+    cluster_name: clusterName(machine.state.access),
+    node: nodeName(id),
+  };
+}
 
 const outcomes: Readonly<Record<Outcome, (delivery: Delivery, error: LinkError) => void>> = {
   accepted: (delivery) => delivery.accept(),
@@ -97,7 +103,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
       max_frame_size: frameMax,
       channel_max: 255,
       offered_capabilities: ["LINK_PAIR_V1_0", "ANONYMOUS-RELAY"],
-      properties: openProperties,
+      properties: openProperties(server),
       ...(settings.heartbeatSeconds > 0 && { idle_time_out: settings.heartbeatSeconds * 1_000 }),
       session_buffer_size: { outgoing: 65_536, incoming: 2_048 },
       receiver_options: {
@@ -124,7 +130,8 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
 
   get topology(): Topology {
     const { machine, leader, settings } = this.#server;
-    return { vhost: machine.state.vhosts.get(this.#vhost), leader, replicas: settings.voters };
+    const vhost = machine.state.vhosts.get(this.#vhost);
+    return { vhost, leader: leader && nodeName(leader), replicas: settings.voters.map(nodeName) };
   }
 
   #login(user: string, password: string): boolean {

@@ -1,11 +1,10 @@
 import type { Delivery, Sender } from "rhea";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
-import type { Table } from "../amqp/table.ts";
 import type { Content } from "../core/model.ts";
 import { replyTo } from "../core/publishing.ts";
 import { type LinkAddress, missingTarget, parseAddress } from "./addresses.ts";
 import type { Call, Link, LinkConnection } from "./link.ts";
-import { streamFilters } from "./stream-filters.ts";
+import { StreamFilters } from "./stream-filters.ts";
 import { toAmqp1 } from "./translation.ts";
 
 /** The largest number of unacknowledged messages per link, regardless of the client's credit. */
@@ -27,7 +26,7 @@ export class ConsumerLink implements Link {
   readonly #unsettled: Map<Delivery, number> = new Map();
   readonly #isSettled: boolean;
   #queue = "";
-  #arguments: Table = new Map();
+  readonly #filters: StreamFilters;
   #isStream = false;
   /** Messages of a stream that wait for credit. */
   readonly #ahead: (readonly [tag: number, message: Buffer])[] = [];
@@ -40,6 +39,7 @@ export class ConsumerLink implements Link {
     this.link = link;
     this.#connection = connection;
     this.#channel = channel;
+    this.#filters = new StreamFilters(link.source?.filter);
     this.#isSettled = link.snd_settle_mode === settled;
     // Makes rhea send messages as settled.
     if (this.#isSettled)
@@ -60,13 +60,10 @@ export class ConsumerLink implements Link {
     }
     const address: LinkAddress | undefined = parseAddress(source?.address);
     if (address === undefined) return connection.rejectAddress(this);
-    const { arguments: table, applied: filter, hasExpression } = streamFilters(source.filter);
-    if (hasExpression) {
-      const description = "Filter expressions are not supported. Use rabbitmq:stream-filter.";
-      return this.link.close({ condition: "amqp:not-implemented", description });
-    }
-    this.#arguments = table;
-    this.link.set_source({ address: source.address, ...(table.size > 0 && { filter }) });
+    if (this.#filters.hasSql)
+      return this.#refuseFilter("SQL filters are not supported. Use property filters.");
+    const filter = this.#filters.applied;
+    this.link.set_source({ address: source.address, ...(Object.keys(filter).length > 0 && { filter }) });
     if ("queue" in address) {
       this.#queue = address.queue;
       return connection.declareIfMissing(this.#channel, address);
@@ -92,6 +89,11 @@ export class ConsumerLink implements Link {
     if (missing !== undefined) return this.link.close(missing);
     this.#isStream = vhost?.queues.get(this.#queue)?.settings.type === "stream";
     if (this.#isStream) this.#updatePrefetch();
+    else if (this.#filters.hasConditions) this.#refuseFilter("Only streams support property filters.");
+  }
+
+  #refuseFilter(description: string): void {
+    this.link.close({ condition: "amqp:not-implemented", description });
   }
 
   /** The client has changed its credit. */
@@ -117,7 +119,7 @@ export class ConsumerLink implements Link {
     if (limit > 0 && limit !== this.#limit)
       calls.push(["basic.qos", { size: 0, count: limit, global: true }]);
     if (limit > 0 && this.#limit === 0)
-      calls.push(["basic.consume", { ...consume, queue: this.#queue, arguments: this.#arguments }]);
+      calls.push(["basic.consume", { ...consume, queue: this.#queue, arguments: this.#filters.arguments }]);
     if (limit === 0 && this.#limit > 0) calls.push(["basic.cancel", { tag: consume.tag, nowait: true }]);
     this.#limit = limit;
     this.#connection.callAll(this.#channel, [...calls, ...ends]);
@@ -137,7 +139,11 @@ export class ConsumerLink implements Link {
   }
 
   #deliver({ tag, exchange, key, redelivered }: Arguments<"basic.deliver">, content: Content): void {
+    // The message is requeued when the client confirms that the link is detached.
+    if (!this.link.is_open()) return;
     const message = toAmqp1(content, { exchange, key, returns: redelivered ? 1 : 0 });
+    if (this.#isStream && !this.#filters.matches(message))
+      return this.#connection.call(this.#channel, "basic.ack", { tag, multiple: false });
     // Direct replies have no queue to wait in. As in RabbitMQ, they are dropped if the client has no credit.
     if (this.#credit > 0 || !(this.#isStream || this.#queue === replyTo)) this.#transfer(tag, message);
     else if (this.#isStream) this.#ahead.push([tag, message]);

@@ -50,14 +50,17 @@ export class Management {
       const description = `Attach a receiver with the same name to ${managementAddress} first.`;
       return from.close({ condition: "amqp:precondition-failed", description });
     }
-    if (bytes.length > requestBytesMax || this.#pending.length >= pendingMax || !link.has_credit()) {
+    if (bytes.length > requestBytesMax || this.#pending.length >= pendingMax || !link.sendable()) {
       const description = `Give credit for the response, and send at most ${pendingMax} requests of ${requestBytesMax} bytes at once.`;
       return from.close({ condition: "amqp:resource-limit-exceeded", description });
     }
     const { subject, to, body } = rhea.message.decode(bytes) as unknown as Message;
     const properties = sectionsOf(bytes).find(({ code }) => code === sectionCode.properties);
+    const id: Typed | undefined = properties?.content.value[0];
+    // The response is encoded while the log applies an entry, where an invalid id must not throw.
+    if (id !== undefined) rhea.message.encode({ correlation_id: id } as unknown as Message);
     const request = requestOf(subject, to, body, this.#connection.topology.vhost);
-    this.#pending.push({ request, link, id: properties?.content.value[0], messages: 0 });
+    this.#pending.push({ request, link, id, messages: 0 });
     const close: Call = ["channel.close", { code: 200, text: "", classId: 0, methodId: 0 }];
     const calls = request.call === undefined ? [] : [request.call];
     this.#connection.callAll(managementChannel, [["channel.open", {}], ...calls, close]);
@@ -76,6 +79,11 @@ export class Management {
   #respond([status, body]: Response): void {
     const { link, id } = this.#pending.shift()!;
     if (!link.is_open()) return;
+    if (!link.sendable())
+      return link.close({
+        condition: "amqp:resource-limit-exceeded",
+        description: "A response has no credit.",
+      });
     const about = { subject: String(status), application_properties: { "http:response": "1.1" } };
     link.send({ ...about, correlation_id: id, body } as unknown as Message);
   }
