@@ -1,9 +1,6 @@
 import test from "ava";
-import { configurationOf } from "../src/run/configuration.ts";
+import { readZooCfg } from "../src/run/configuration.ts";
 import { usersOf } from "../src/run/jaas.ts";
-import { Properties } from "../src/run/properties.ts";
-
-const readZooCfg = (text: string) => configurationOf(new Properties().parse(text, "zoo.cfg"));
 
 test("zoo.cfg is parsed with any line endings and with a byte order mark", (t) => {
   const lines = [

@@ -62,6 +62,7 @@ test("a security setting that is not supported stops the start, from any source"
     "ssl.crl=true",
     "ssl.clientHostnameVerification=true",
     "skipACL=yes",
+    "requireClientAuthScheme=sasl",
     "audit.enable=true",
     "enforce.auth.enabled=yes",
   ]) {
@@ -102,8 +103,10 @@ test("security settings that are off, or concern only clients, do not stop the s
     ZOO_TLS_PORT_NUMBER: "3181",
     ZOOKEEPER_SERVICE_PORT_SECURE: "2281",
   };
-  const { ignored } = await plan([...lines, "forceSync=no"], [], variables, { "/conf/java.env": script });
-  t.deepEqual(ignored, ["forceSync"]);
+  const { ignored } = await plan([...lines, "forceSync=no", "ssl.crl=true"], [], variables, {
+    "/conf/java.env": script,
+  });
+  t.deepEqual(ignored, ["forceSync", "ssl.crl"]);
 });
 
 test("a required scheme must be one that clients can use", async (t) => {

@@ -1,5 +1,6 @@
 // @ts-nocheck
 import { readFileSync } from "node:fs";
+import { createConnection } from "node:net";
 import { connect } from "node:tls";
 import test from "ava";
 import { code, op } from "../src/core/codes.ts";
@@ -135,4 +136,18 @@ test.serial("a failed SASL login gets a reply with an empty token, which Java's 
   const { error, record } = await client.call(op.sasl, new JuteWriter().text('username="ann"'));
   t.deepEqual([error, record.buffer()], [code.authRequired, null]);
   t.is(await client.answer(), undefined);
+});
+
+test.serial("the server does not pile up replies for a client that does not read", async (t) => {
+  await using ensemble = await Ensemble.start(1);
+  const socket = createConnection(Number(ensemble.addresses[0].split(":")[1]), "127.0.0.1");
+  await using slow = await Client.connect(socket);
+  await using other = await Client.connect(ensemble.addresses[0]);
+  await slow.create("/big", "x".repeat(1_000_000));
+  socket.pause();
+  for (let i = 0; i < 60; i++) slow.send(op.getData, reading("/big"));
+  for (const path of ["/a", "/b"]) await other.create(path);
+  t.true(ensemble.server(0).metrics().packets_sent_total < 50);
+  socket.resume();
+  for (let i = 0; i < 60; i++) t.like(await slow.answer(), { xid: i + 2, error: code.ok });
 });

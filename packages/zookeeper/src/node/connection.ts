@@ -41,6 +41,8 @@ interface Request {
 
 /** While more requests than this are pending, the server stops reading from the client. */
 const requestsMax = 1_000;
+/** While more bytes of replies than this are unsent, the server processes no further request of the client. */
+const unsentBytesMax = 4 << 20;
 /** The largest number of operations per log entry. */
 const operationsMax = 200;
 const noRecord = new Uint8Array(0);
@@ -141,6 +143,7 @@ class Connection implements ClientConnection {
           const answering = this.#processNext();
           if (answering !== undefined) await answering;
         }
+        if (this.#socket.writableLength > unsentBytesMax) await this.#drained();
         if (this.#socket.isPaused() && this.#waiting.length < requestsMax / 2) this.#socket.resume();
       }
     } catch {
@@ -149,6 +152,18 @@ class Connection implements ClientConnection {
     } finally {
       this.#isServing = false;
     }
+  }
+
+  #drained(): Promise<void> {
+    const socket = this.#socket;
+    if (!socket.writableNeedDrain) return Promise.resolve();
+    return new Promise((resolve) => {
+      const done = (): void => {
+        socket.off("drain", done).off("close", done);
+        resolve();
+      };
+      socket.on("drain", done).on("close", done);
+    });
   }
 
   // --- Sessions ----------------------------------------------------------------------------------------------------------

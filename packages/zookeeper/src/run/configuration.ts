@@ -1,6 +1,6 @@
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
-import type { Properties } from "./properties.ts";
+import { Properties } from "./properties.ts";
 
 const defaultData = "zookeeper-data";
 
@@ -24,6 +24,10 @@ export interface Endpoint {
 /** Keys that can be ignored without a warning. The server list already contains the role that `peerType` sets. */
 const ignoredKeys =
   /^(initLimit|syncLimit|peerType|preAllocSize|snapCount|standaloneEnabled|dataLogDir|autopurge\..*|serverCnxnFactory|version)$/;
+
+/** Reads the text of a `zoo.cfg`, without other sources of settings. */
+export const readZooCfg = (text: string): Configuration =>
+  configurationOf(new Properties().parse(text, "zoo.cfg"));
 
 /** Reads the servers, the folder and the limits. Throws `ZooKeeperOptionError`. */
 export function configurationOf(properties: Properties): Configuration {

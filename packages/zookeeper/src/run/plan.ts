@@ -60,7 +60,7 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
       ...authentication,
       ...(flags.join ? { voters: [], weights: [] } : { voters }),
     },
-    ignored: refuseUnsupported(properties),
+    ignored: refuseUnsupported(properties, ports.tls !== null),
   };
 }
 

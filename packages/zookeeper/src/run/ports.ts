@@ -32,8 +32,6 @@ export async function portsOf(
   const secure = endpointOf("secureClientPort", listed[1]);
   const port = flags.port ?? clear.port;
   const plain = port !== undefined || secure.port === undefined;
-  // Without a secure port, ZooKeeper does not use these keys either.
-  if (secure.port === undefined) for (const key of properties.keys(/^ssl\./)) properties.text(key);
   // The HTTP ports have no login, so by default they are no easier to reach than the client port.
   const { address } = plain ? clear : secure;
   return {

@@ -14,6 +14,10 @@ const advice: readonly (readonly [RegExp, string])[] = [
   [/kerberos|auth_to_local/i, kerberos],
   [/^(admin|metricsProvider)\./, proxy],
   [/^client\.portUnification/, "Use secureClientPort for TLS, and clientPort for other clients."],
+  [
+    /^requireClientAuthScheme/,
+    "ZooKeeper ignores it too. Remove it, or use sessionRequireClientSASLAuth=true.",
+  ],
   [/authProvider/, "The available schemes are digest, ip, sasl and x509."],
 ];
 
@@ -22,7 +26,7 @@ const sensitive = /ssl|tls|https|sasl|auth|kerberos|acl|secur|super|x509|unifica
 
 /** Keys that concern only clients, tuning, or details of a feature whose main key is rejected. */
 const harmless =
-  /^(sasl\.client.*|client\.secure|ssl\.quorum\..*|sslQuorumReloadCertFiles|quorum\.auth\.(learner|server|kerberos)\..*|ssl\.hostnameVerification|ssl\.handshakeDetectionTimeoutMillis|netty\..*|enableEagerACLCheck|requireClientAuthScheme|audit\.impl\.class|metricsProvider\.className|oraclePath)$/;
+  /^(sasl\.client.*|client\.secure|ssl\.quorum\..*|sslQuorumReloadCertFiles|quorum\.auth\.(learner|server|kerberos)\..*|ssl\.hostnameVerification|ssl\.handshakeDetectionTimeoutMillis|netty\..*|enableEagerACLCheck|audit\.impl\.class|metricsProvider\.className|oraclePath)$/;
 
 /** Keys whose value is supported if it matches. For all other keys, only "off" is. */
 const supportedValues: readonly (readonly [key: RegExp, value: RegExp])[] = [
@@ -33,13 +37,15 @@ const supportedValues: readonly (readonly [key: RegExp, value: RegExp])[] = [
 ];
 
 /** Throws for security settings that no code has read. Returns the other unread keys. */
-export function refuseUnsupported(properties: Properties): string[] {
+export function refuseUnsupported(properties: Properties, hasTls: boolean): string[] {
   const ignored: string[] = [];
   const problems: string[] = [];
   for (const key of properties.unread()) {
     const value = properties.text(key)!;
     const supported = supportedValues.find(([pattern]) => pattern.test(key))?.[1];
-    if (!sensitive.test(key) || harmless.test(key)) ignored.push(key);
+    // Without a secure port, ZooKeeper does not use these keys either.
+    const isUnused = !hasTls && key.startsWith("ssl.");
+    if (isUnused || !sensitive.test(key) || harmless.test(key)) ignored.push(key);
     else if (!(supported?.test(value) ?? isOff(value))) {
       const instead = advice.find(([pattern]) => pattern.test(key))?.[1] ?? "Remove it to start without it.";
       // The message omits the value, which may be a password.
