@@ -48,13 +48,11 @@ export class Calls {
   readonly #handlers: Map<string, (call: ServerCall, caller: Caller) => Promise<void>> = new Map();
   readonly #codecs: Map<string, Codecs> = new Map();
   readonly #counts: CallCounts;
-  readonly #hasLeader: () => boolean;
   readonly #leaderless: LeaderlessTimer;
 
   constructor(counts: CallCounts, hasLeader: () => boolean, clock: Clock) {
     this.#leaderless = new LeaderlessTimer(clock, hasLeader);
     this.#counts = counts;
-    this.#hasLeader = hasLeader;
   }
 
   codecsOf(path: string): Codecs | undefined {
@@ -74,6 +72,8 @@ export class Calls {
         call.listen(resolve, () => resolve(undefined)),
       );
       if (request === undefined) return;
+      const election = requiresLeader(call) && this.#leaderless.waitForLeader();
+      if (election) await election;
       const response = await handle(decodeLeniently(requests, request), caller, call);
       void call.write(responses.encode(response).finish());
     });
@@ -94,6 +94,7 @@ export class Calls {
       // `serve` then closes the call, which aborts the signal and so ends the handler.
       const lost = Promise.withResolvers<never>();
       using _ = this.#leaderless.add(() => lost.reject(errors.noLeader()));
+      this.#leaderless.waitForLeader()?.catch(lost.reject);
       await Promise.race([handled, lost.promise]);
     });
   }
@@ -117,9 +118,7 @@ export class Calls {
     this.#counts.end(path, code, begun);
   };
 
-  #callerOf(call: ServerCall): Caller {
-    const { headers, certificate } = call;
-    if (requiresLeader(call) && !this.#hasLeader()) throw errors.noLeader();
+  #callerOf({ headers, certificate }: ServerCall): Caller {
     return { token: headers.get("token") ?? headers.get("authorization"), certificate };
   }
 }

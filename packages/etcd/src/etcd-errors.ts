@@ -88,6 +88,7 @@ export const authFailed: ErrorFactory = define(
   "authentication failed, invalid user ID or password",
 );
 export const denied: ErrorFactory = define("PermissionDenied", "permission denied");
+export const permissionMissing: ErrorFactory = define("InvalidArgument", "permission not given");
 export const roleNotGranted: ErrorFactory = define("FailedPrecondition", "role is not granted to the user");
 export const permissionNotGranted: ErrorFactory = define(
   "FailedPrecondition",

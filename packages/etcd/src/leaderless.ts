@@ -1,9 +1,14 @@
 import type { Clock } from "@coterie/host";
+import * as errors from "./etcd-errors.ts";
+import { pause } from "./timers.ts";
 
 /** etcd's default election timeout. */
 const checkMs = 1_000;
 /** An ordinary election must not end streams, because clients need much longer to open them again. */
 const checksMax = 3;
+/** How long a new call waits for an election, and how often it looks for the result. */
+const electionMs = 2_000;
+const pollMs = 25;
 
 /** Ends the streams that require a leader when this member has had none for some seconds. Their clients then try another member. */
 export class LeaderlessTimer {
@@ -11,10 +16,32 @@ export class LeaderlessTimer {
   readonly #hasLeader: () => boolean;
   readonly #streams: Set<() => void> = new Set();
   #cancel: (() => void) | undefined;
+  /** When a call was last rejected. */
+  #rejectedAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, hasLeader: () => boolean) {
     this.#clock = clock;
     this.#hasLeader = hasLeader;
+  }
+
+  /**
+   * Returns a promise if there is no leader, which rejects unless one is elected soon. The clients of a failed leader reconnect
+   * at once, during the election, and kube-apiserver lists everything again if its watch is rejected.
+   */
+  waitForLeader(): Promise<void> | undefined {
+    return this.#hasLeader() ? undefined : this.#wait();
+  }
+
+  async #wait(): Promise<void> {
+    const now = this.#clock.now();
+    // During a longer outage, calls are rejected at once.
+    const deadline = now - this.#rejectedAt < electionMs ? now : now + electionMs;
+    while (this.#clock.now() < deadline) {
+      await pause(this.#clock, pollMs);
+      if (this.#hasLeader()) return;
+    }
+    this.#rejectedAt = this.#clock.now();
+    throw errors.noLeader();
   }
 
   /** Calls `end` if the leader is lost before the result is disposed of. */

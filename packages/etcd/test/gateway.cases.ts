@@ -67,6 +67,22 @@ for (const [name, start] of Object.entries(servers))
     }
   });
 
+test.serial("the role root shows all keys, as in etcd 3.6", async (t) => {
+  await using server = await startServer();
+  const post = async (path, request) =>
+    (
+      await fetch(`http://${server.address}/v3/auth/${path}`, {
+        method: "POST",
+        body: JSON.stringify(request),
+      })
+    ).json();
+  await post("role/add", { name: "root" });
+  t.deepEqual((await post("role/get", { role: "root" })).perm, [
+    { permType: "READWRITE", range_end: "AA==" },
+  ]);
+  t.like(await post("role/grant", { name: "root" }), { message: "etcdserver: permission not given" });
+});
+
 test.serial("requests may be compressed with gzip, within the limit for their size", async (t) => {
   await using server = await startServer({ requestBytesMax: 10_000 });
   const options = { "grpc.default_compression_algorithm": grpc.compressionAlgorithms.gzip };

@@ -335,7 +335,7 @@ export class EtcdModel {
   getRole(user, { role }) {
     if (!this.users.get(user)?.has(role)) this.mustBeRoot(user);
     refuseIf(!this.roles.has(role), "role name not found");
-    return { perm: this.roles.get(role) };
+    return { perm: role === "root" ? [{ type: 2, key: "", end: "\0" }] : this.roles.get(role) };
   }
 
   names(user, which) {

@@ -282,4 +282,20 @@ test("a stream that requires a leader ends after three seconds without one, and 
   await turns();
   t.deepEqual(ended, ["14 etcdserver: no leader"]);
   t.deepEqual([cluster.timers.size, server.backend.store.metrics().store_watches_waiting], [0, 1]);
+
+  // A new stream waits for an election. During a longer outage, it is rejected at once.
+  const count = async (ms) => {
+    cluster.pass(ms);
+    await turns();
+    return ended.length;
+  };
+  open(["hasleader", "true"]);
+  t.is(await count(500), 1);
+  hasLeader = true;
+  t.is(await count(500), 1);
+  hasLeader = false;
+  open(["hasleader", "true"]);
+  t.deepEqual([await count(1_900), await count(100)], [1, 2]);
+  open(["hasleader", "true"]);
+  t.is(await count(0), 3);
 });

@@ -33,6 +33,9 @@ export const noAccounts: Accounts = { isEnabled: false, users: new Map(), roles:
 /** The name of the user and of the role that have all permissions. */
 export const root = "root";
 
+/** How etcd shows the permissions of the role `root`. */
+export const rootPermission: Permission = { type: permissions.readWrite, key: "", end: "\0" };
+
 export function userOf({ users }: Accounts, name: string): User {
   const user = users.get(name);
   if (user === undefined) throw errors.userNotFound();

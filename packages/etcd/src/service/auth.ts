@@ -71,7 +71,7 @@ export function addAuth(calls: Calls, backend: Backend): void {
     return (accounts) => change.deleteRole(accounts, name);
   });
   addChange("Auth/RoleGrantPermission", wire.RoleGrantRequest, ({ name, perm }) => {
-    if (perm === undefined) throw errors.emptyKey();
+    if (perm === undefined) throw errors.permissionMissing();
     const permission = { type: perm.permType, key: toLatin1(perm.key), end: toLatin1(perm.rangeEnd) };
     return (accounts) => change.grantPermission(accounts, name, permission);
   });
@@ -99,9 +99,12 @@ export function addAuth(calls: Calls, backend: Backend): void {
   calls.unary("Auth/RoleGet", NameRequest, wire.RoleGetResponse, async ({ name }, caller) => {
     await backend.catchUp();
     backend.permissionsOf(caller).requireOwn("", name);
-    const perm = change
-      .roleOf(backend.shared.accounts, name)
-      .map(({ type, key, end }) => ({ permType: type, key: fromLatin1(key), rangeEnd: fromLatin1(end) }));
+    const granted = change.roleOf(backend.shared.accounts, name);
+    const perm = (name === change.root ? [change.rootPermission] : granted).map(({ type, key, end }) => ({
+      permType: type,
+      key: fromLatin1(key),
+      rangeEnd: fromLatin1(end),
+    }));
     return { header: backend.header(), perm };
   });
 }

@@ -4,6 +4,7 @@ import { EtcdError } from "../errors.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { statusNames } from "../grpc/status.ts";
+import { pause } from "../timers.ts";
 import type { Backend, Caller } from "./backend.ts";
 import { rangeOf } from "./operations.ts";
 import { Watch } from "./watch.ts";
@@ -137,7 +138,7 @@ class Watches {
           await sent;
         isBehind ||= watch.revision < revision && this.#open.get(id) === watch;
       }
-      if (isBehind) await new Promise<void>((resolve) => void host.clock.wake(host.clock.now(), resolve));
+      if (isBehind) await pause(host.clock);
       else if (meeting) {
         await this.#answerProgress(meeting.revision, meeting.requests);
         meeting = undefined;
