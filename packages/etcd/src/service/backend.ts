@@ -149,7 +149,7 @@ export class Backend {
   }
 
   /** Proposes a command that no client has asked for. */
-  proposeAsServer(command: Command): Promise<Result> {
+  proposeAsServer(command: Command | ServerCommand): Promise<Result> {
     return this.#translate(this.api.propose(command));
   }
 

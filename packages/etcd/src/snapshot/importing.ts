@@ -1,5 +1,5 @@
 // Fills an empty store with keys that keep their revisions, and leases that keep their ids.
-import { type Command, leaseFields, type Result, toLatin1 } from "@coterie/store/face";
+import { type Command, leaseFields, type Result, type ServerCommand, toLatin1 } from "@coterie/store/face";
 import type { Calls } from "../calls.ts";
 import { EtcdError } from "../errors.ts";
 import { Acknowledged } from "../gen/etcd.ts";
@@ -52,7 +52,7 @@ async function* keyPieces(source: Source, areLeased: boolean): AsyncIterable<Pie
 export async function loadPiece(
   { keys, leases }: Piece,
   revision: number,
-  propose: (command: Command) => Promise<Result>,
+  propose: (command: Command | ServerCommand) => Promise<Result>,
 ): Promise<void> {
   const grants = leases.map(({ ID, TTL }) =>
     propose({ type: "grant", ttlMs: TTL * 1_000, ...leaseFields(ID), version: 2 }),
