@@ -57,7 +57,7 @@ test.serial("/management declares, shows, purges and deletes queues", async (t) 
   await publish(path, { body: "1" });
   t.like(await request("GET", path), {
     status: 200,
-    body: { message_count: 1, replicas: ["rabbit@a"], durable: true },
+    body: { message_count: 1, replicas: ["rabbit@a"], durable: 1 },
   });
   t.like(await request("DELETE", `${path}/messages`), { status: 200, body: { message_count: 1 } });
   t.like(await request("DELETE", path), { status: 200, body: { message_count: 0 } });
@@ -80,7 +80,7 @@ test.serial("/management binds, lists bindings and unbinds", async (t) => {
   for (const more of [{}, { n: 1 }])
     t.like(await request("POST", "/bindings", { ...binding, arguments: more }), { status: 204 });
   await publish("/exchanges/e/a%2Bb%20c", { body: "1" });
-  t.like(await request("GET", "/queues/q"), { body: { message_count: 1, exclusive: true } });
+  t.like(await request("GET", "/queues/q"), { body: { message_count: 1, exclusive: 1 } });
   const list = async () => (await request("GET", "/bindings?src=e&dstq=q&key=a%2Bb+c")).body;
   const [plain, special] = await list();
   t.like(special, { ...binding, arguments: { n: 1 } });

@@ -125,6 +125,11 @@ class Fields {
   }
 }
 
+/** The two-byte encoding of a boolean. RabbitMQ's JavaScript client reads the one-byte encoding of true as false. */
+function longBoolean(value: boolean): unknown {
+  return (rhea.types as unknown as { Boolean(value: number): unknown }).Boolean(Number(value));
+}
+
 function queueResponse(status: number, name: string, { vhost, leader, replicas }: Topology): Response {
   const queue: Queue | undefined = vhost?.queues.get(name);
   if (queue === undefined) return [404, `queue '${name}' not found`];
@@ -132,9 +137,9 @@ function queueResponse(status: number, name: string, { vhost, leader, replicas }
   const body = {
     name,
     vhost: queue.vhost.name,
-    durable: queue.flags.durable,
-    auto_delete: queue.flags.autoDelete,
-    exclusive: queue.owner !== undefined,
+    durable: longBoolean(queue.flags.durable),
+    auto_delete: longBoolean(queue.flags.autoDelete),
+    exclusive: longBoolean(queue.owner !== undefined),
     type: queue.settings.type,
     arguments: plain(queue.flags.arguments),
     message_count: types.wrap_ulong(queue.size),
