@@ -62,7 +62,7 @@ test("the status names the leader, or says that there is none", async (t) => {
 
 test("a snapshot of several responses counts down its bytes, and ends with their checksum", async (t) => {
   const { cluster, server, put } = await start();
-  await put("large", "x".repeat(300_000));
+  for (let i = 0; i < 4; i++) await put(`large ${i}`, "x".repeat(300_000));
   for (let i = 0; i < 300; i++) await put(`key ${i}`, `value ${i};`.repeat(100));
   const responses = [];
   let isDone = false;
@@ -74,6 +74,10 @@ test("a snapshot of several responses counts down its bytes, and ends with their
   const file = Buffer.concat(responses.map(({ blob }) => blob));
   t.deepEqual([checksum, remainingBytes], [createHash("sha256").update(file).digest(), 0]);
   t.true(responses.length > 1 && file.includes("value 299;"));
+  t.true(
+    responses.every(({ blob }) => blob.length < 600_000),
+    "large values do not add up in one response",
+  );
   let left = file.length;
   for (const response of responses) {
     left -= response.blob.length;

@@ -7,6 +7,7 @@ import test from "ava";
 import { Acknowledged } from "../src/gen/etcd.ts";
 import { ImportRequest } from "../src/gen/transfer.ts";
 import { Copy } from "../src/run/copy.ts";
+import { boltFile, kinds } from "../src/snapshot/bolt.ts";
 import { Spool } from "../src/snapshot/spool.ts";
 import { hasEtcd, Original } from "./original.ts";
 import { connect, etcdctl, hasEtcdctl, servers, until } from "./run.ts";
@@ -143,4 +144,12 @@ test.serial("records that do not fit into memory are read back from a file", asy
     texts.map((_, i) => Buffer.from(spool.get(i)).toString()),
     texts,
   );
+});
+
+test("every branch page of a snapshot has at least two children, as bbolt requires", async (t) => {
+  const items = Array.from({ length: 65 }, (_, i) => [Buffer.from([i]), Buffer.alloc(3_000)]);
+  const { pages } = await boltFile([{ name: "key", items: () => items }], async () => {});
+  const branches = [...pages].filter((page) => page.readUInt16LE(8) === kinds.branch);
+  const children = branches.map((page) => page.readUInt16LE(10));
+  t.deepEqual(children, [32, 33, 2]);
 });

@@ -14,8 +14,8 @@ import type { Backend, Caller } from "./backend.ts";
 import { done } from "./kv.ts";
 import { type Members, memberIdOf } from "./members.ts";
 
-/** The number of snapshot pages in one response. */
-const pagesAtOnce = 64;
+/** A response of a snapshot ends with the page that reaches this size. */
+const blobBytes = 1 << 18;
 /** The number of keys that are hashed before other tasks run. */
 const keysAtOnce = 1_000;
 
@@ -81,7 +81,14 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
       await rest();
     };
     const part: Buffer[] = [];
-    for (const page of pages) if (part.push(page) === pagesAtOnce) await send(Buffer.concat(part.splice(0)));
+    let partBytes = 0;
+    for (const page of pages) {
+      part.push(page);
+      partBytes += page.length;
+      if (partBytes < blobBytes) continue;
+      await send(Buffer.concat(part.splice(0)));
+      partBytes = 0;
+    }
     if (part.length > 0) await send(Buffer.concat(part.splice(0)));
     await stream.write({ header, remainingBytes: 0, blob: digest.digest(), version: clusterVersion });
   });

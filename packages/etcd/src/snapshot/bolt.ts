@@ -35,6 +35,7 @@ interface BucketLayout {
 /** Called during long work, to let other tasks run. */
 export type Pause = () => Promise<void>;
 const itemsAtOnce = 2_000;
+const bytesAtOnce = 1 << 20;
 
 function pagesOf(bytes: number): number {
   return Math.ceil(bytes / pageBytes);
@@ -42,7 +43,7 @@ function pagesOf(bytes: number): number {
 
 async function leavesOf(bucket: Bucket, pause: Pause): Promise<Leaf[]> {
   const leaves: Leaf[] = [];
-  let [bytes, count, seen] = [headBytes, 0, 0];
+  let [bytes, count, seen, read] = [headBytes, 0, 0, 0];
   let first: Uint8Array | undefined;
   for (const [key, value] of bucket.items()) {
     const size = elementBytes + key.length + value.length;
@@ -53,7 +54,10 @@ async function leavesOf(bucket: Bucket, pause: Pause): Promise<Leaf[]> {
     first ??= key;
     bytes += size;
     count++;
-    if (++seen % itemsAtOnce === 0) await pause();
+    read += size;
+    if (++seen < itemsAtOnce && read < bytesAtOnce) continue;
+    [seen, read] = [0, 0];
+    await pause();
   }
   if (first !== undefined) leaves.push({ count, pages: pagesOf(bytes), first });
   return leaves;
