@@ -8,7 +8,8 @@ const jaas = (module) => `Server {\n ${module} required\n user_ann="pw";\n};`;
 const digest = jaas("org.apache.zookeeper.server.auth.DigestLoginModule");
 
 test("the ports of a zoo.cfg are on all interfaces unless an address is named, and flags alone stay on loopback", async (t) => {
-  const admin = { port: 8_080, address: "0.0.0.0", optional: true };
+  const admin = { port: 8_080, address: "127.0.0.1", optional: true };
+  t.like(await optionsOf(["clientPort=2182", "admin.enableServer=true"]), { admin: { address: "0.0.0.0" } });
   t.like(await optionsOf(["clientPort=2182"]), { port: 2_182, address: "0.0.0.0", admin, tickMs: 3_000 });
   const local = { address: "127.0.0.1", admin: { address: "127.0.0.1" } };
   t.like(await optionsOf(["clientPort=2182", "clientPortAddress=127.0.0.1"]), local);

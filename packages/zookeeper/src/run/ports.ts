@@ -50,9 +50,11 @@ export async function portsOf(
 function adminOf({ flags, properties, isZooCfg }: PortSources, address: string) {
   const written = properties.whole("admin.serverPort");
   const isEnabled = properties.flag("admin.enableServer") ?? (isZooCfg || written !== undefined);
+  // The admin server has no login, so it stays on loopback unless a setting asks for it.
+  const isAskedFor = (flags.adminPort ?? written ?? properties.flag("admin.enableServer")) !== undefined;
   const admin = {
     port: flags.adminPort ?? written ?? 8_080,
-    address: properties.text("admin.serverAddress") || address,
+    address: properties.text("admin.serverAddress") || (isAskedFor ? address : "127.0.0.1"),
     path: properties.text("admin.commandURL") || "/commands",
     // Several servers on one machine often share the default port.
     optional: (flags.adminPort ?? written) === undefined,
