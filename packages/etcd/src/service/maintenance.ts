@@ -9,7 +9,7 @@ import { addImport } from "../snapshot/importing.ts";
 import { Spool } from "../snapshot/spool.ts";
 import { pause } from "../timers.ts";
 import { clusterVersion, version } from "../version.ts";
-import { addAlarms } from "./alarms.ts";
+import { addAlarms } from "./alarm-call.ts";
 import type { Backend, Caller } from "./backend.ts";
 import { done } from "./kv.ts";
 import { type Members, memberIdOf } from "./members.ts";
