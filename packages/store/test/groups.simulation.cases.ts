@@ -12,6 +12,8 @@ import {
   StoreOptionError,
 } from "../src/index.ts";
 import { openStore } from "../src/node/open.ts";
+import type { Shards } from "../src/node/shards.ts";
+import type { StoreNode } from "../src/node/store-node.ts";
 import { run } from "./support/run.ts";
 
 /** So small that a hundred keys are spread. */
@@ -431,4 +433,22 @@ test("refuses invalid numbers of groups", async (t) => {
     await t.throwsAsync(createStore({} as never, { log: createRaft, voters: ["a"], ...numbers }), {
       instanceOf: StoreOptionError,
     });
+});
+
+test("no keys migrate while a member has been opened with one group", async (t) => {
+  const groups: Record<string, number> = { n1: 3, n2: 3, n3: 1 };
+  const world = new World<Store>({
+    seed: 6,
+    nodes: 3,
+    start: (host, voters) => createStore(host, { log: createRaft, voters, groups: groups[host.id]! }),
+  });
+  await world.until(() => world.node("n1")?.status().leader != null, 10_000);
+  const migrate = (store: Store) =>
+    ((store as StoreNode).base as Shards).migrate(0, { from: "a", to: "b" }, 1, { timeoutMs: 3_000 });
+  await t.throwsAsync(run(world, migrate), { name: "MembersBehindError" });
+  groups.n3 = 3;
+  world.crash("n3");
+  world.start("n3");
+  await world.until(() => world.node("n3")?.status().leader != null, 10_000);
+  t.is((await run(world, migrate)).refused, undefined);
 });
