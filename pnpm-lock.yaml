@@ -252,6 +252,9 @@ importers:
       '@opentelemetry/api':
         specifier: ^1.9.0
         version: 1.10.0
+      bcryptjs:
+        specifier: ^3.0.3
+        version: 3.0.3
       cli-progress:
         specifier: 3.12.0
         version: 3.12.0
@@ -276,6 +279,9 @@ importers:
       marked:
         specifier: ^18.4.0
         version: 18.4.2
+      mqtt-packet:
+        specifier: ^9.0.2
+        version: 9.0.2(supports-color@7.2.0)
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -294,6 +300,9 @@ importers:
       ws:
         specifier: ^8.18.0
         version: 8.23.4
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
       zeromq:
         specifier: 6.8.0
         version: 6.8.0

@@ -16,7 +16,7 @@ const publish = "POST exchanges/%2F/amq.default/publish";
 
 test.serial("an export of RabbitMQ is imported, and what is not supported is named", async (t) => {
   const { api, brokers, warnings } = await startApi(t);
-  const { status, json } = await api.call("POST definitions", await readFile(exportFile, "utf8"));
+  const { status, json } = await api.call("POST definitions", `\ufeff${await readFile(exportFile, "utf8")}`);
   t.is(status, 200, JSON.stringify(json));
   t.deepEqual(json.warnings, warnings);
   const named = [

@@ -10,6 +10,7 @@ import {
   mutableCausalContext,
   versionVector,
 } from "../src/index.ts";
+import { assertReplicas } from "../src/context/replica-sets.ts";
 import { damaged, forged } from "./arbitraries.ts";
 
 /** The model: a plain set of dots, written "id:counter". */
@@ -208,14 +209,13 @@ test("causal context: non-canonical encodings are rejected even with a valid che
   }
 });
 
-test("the number of replicas with gaps is limited in all operations", (t) => {
+test("the number of replicas with gaps is limited, but exceeds the visitors of many years", (t) => {
   const gaps = (count: number, from = 0): Record<string, number[]> =>
     Object.fromEntries(Array.from({ length: count }, (_, i) => [`r${from + i}`, [2, 2]]));
   const full = causalContext(gaps(65_536)).toMutable();
-  t.throws(() => causalContext(gaps(65_537)), { code: "CLOCKS_TOO_LARGE" });
-  t.throws(() => full.add("one more", 2), { code: "CLOCKS_TOO_LARGE" });
-  t.throws(() => full.merge(causalContext(gaps(1, 70_000))), { code: "CLOCKS_TOO_LARGE" });
-  t.is(full.size, 65_536);
+  full.add("one more", 2);
+  t.is(full.size, 65_537);
+  t.throws(() => assertReplicas(8_388_609), { code: "CLOCKS_TOO_LARGE" });
 });
 
 test("invalid arguments cause a typed error and change nothing", (t) => {

@@ -6,7 +6,7 @@ export class ForeignFolderError extends Error {
   override readonly name = "ForeignFolderError";
   constructor(directory: string, found: string, wanted: string) {
     super(
-      `${directory} belongs to ${found}, not to ${wanted}. A node that starts on the data of another one would break its promises: give this node its own folder, or an empty one.`,
+      `${directory} belongs to ${found}, not to ${wanted}. A node must not use another node's data. Give this node its own folder, or an empty one.`,
     );
   }
 }

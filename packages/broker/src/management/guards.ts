@@ -45,7 +45,7 @@ export async function readBody(request: IncomingMessage, bytesMax: number): Prom
     if (bytes <= bytesMax) chunks.push(chunk);
   }
   if (bytes > bytesMax) throw new HttpError(413, "bad_request", `The body is longer than ${bytesMax} bytes.`);
-  return new Fields(bytes === 0 ? {} : parsed(Buffer.concat(chunks).toString()));
+  return new Fields(bytes === 0 ? {} : parsed(new TextDecoder().decode(Buffer.concat(chunks))));
 }
 
 function parsed(text: string): unknown {

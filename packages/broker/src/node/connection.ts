@@ -246,7 +246,7 @@ class Connection implements ClientConnection {
   }
 
   #refuseLogin(mechanism: string): void {
-    const text = `Login was refused using authentication mechanism ${mechanism}. For details see the broker logfile.`;
+    const text = `Login was refused using authentication mechanism ${mechanism}. Check the user and the password. guest can log in only from the same machine.`;
     if (this.#supports("authentication_failure_close")) this.refuse(new AmqpError(403, text));
     else this.destroy();
   }

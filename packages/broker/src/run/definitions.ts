@@ -1,11 +1,11 @@
-import { readFile } from "node:fs/promises";
 import { TimeoutError } from "@coterie/host";
 import { BrokerRefusedError } from "../errors.ts";
 import { importDefinitions } from "../management/import.ts";
 import type { Server } from "../node/server.ts";
+import { readText } from "./text-file.ts";
 
 export async function readDefinitions(file: string): Promise<unknown> {
-  const text = await readFile(file, "utf8");
+  const text = await readText("--definitions", file);
   try {
     return JSON.parse(text);
   } catch {

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 import { readFile } from "node:fs/promises";
+import { resolve } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { createHost, keysFromSecretFile, StoppedError } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
@@ -11,6 +12,7 @@ import type { TlsOptions } from "../options.ts";
 import { loadDefinitions, readDefinitions } from "./definitions.ts";
 import { type Flags, parseFlags, usage, usersOf } from "./flags.ts";
 import { showQueues } from "./page.ts";
+import { readText } from "./text-file.ts";
 
 async function tlsOf(
   cert: string | undefined,
@@ -52,7 +54,7 @@ async function listening<Result>(option: string, begun: Promise<Result>): Promis
 
 async function allUsers({ users, userFile }: Flags): Promise<Flags["users"]> {
   if (userFile === undefined) return users;
-  const lines = (await readFile(userFile, "utf8")).split(/\r?\n/).filter((line) => line.trim() !== "");
+  const lines = (await readText("--user-file", userFile)).split(/\r?\n/).filter((line) => line.trim() !== "");
   return { ...usersOf(`Each line of --user-file ${userFile}`, lines), ...users };
 }
 
@@ -120,6 +122,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (broker.mqttAddress !== undefined) console.log(`MQTT clients can connect to ${broker.mqttAddress}.`);
   if (page !== undefined) console.log(`The queues are shown at ${page.url}`);
   if (management !== undefined) console.log(`The HTTP API is at ${management.url}`);
+  console.log(`The data is in ${resolve(flags.data)}`);
 }
 
 try {

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { version } from "../version.ts";
 import { configurationOf } from "./flags.ts";
 import { startMember } from "./member.ts";
@@ -9,6 +10,7 @@ async function serve(args: readonly string[]): Promise<void> {
   for (const notice of configuration.notices) console.error(`coterie-etcd: ${notice}`);
   const member = await startMember(configuration);
   console.log(`etcd clients can connect to ${member.address}.`);
+  console.log(`The data is in ${resolve(configuration.data)}`);
   for (const signal of ["SIGINT", "SIGTERM"] as const)
     process.once(signal, () => void member[Symbol.asyncDispose]());
   member.failed.addEventListener("abort", () => {
@@ -26,6 +28,10 @@ export async function run(args: readonly string[]): Promise<void> {
     else await serve(args);
   } catch (error) {
     console.error(`coterie-etcd: ${(error as Error).message}`);
+    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE")
+      console.error(
+        "Stop the program that listens there, or change --listen-client-urls or --listen-metrics-urls.",
+      );
     // Resources that were opened before the error would keep the process alive.
     process.exit(2);
   }

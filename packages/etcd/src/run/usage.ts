@@ -14,7 +14,7 @@ These flags of etcd work too, also as environment variables such as ETCD_NAME, a
   --cert-file --key-file --trusted-ca-file --client-cert-auth --cipher-suites --tls-min-version --tls-max-version
   --quota-backend-bytes --max-request-bytes --max-txn-ops --auto-compaction-mode --auto-compaction-retention
   --heartbeat-interval --election-timeout --watch-progress-notify-interval --enable-grpc-gateway
-Flags that tune etcd's internals have no effect. A security flag that the server cannot follow stops the start.
+Flags that tune etcd's internals have no effect. The server refuses to start with a security flag that it does not support.
 
 coterie-etcd copy --from http://127.0.0.1:2379 --to http://127.0.0.1:2479
   copies keys, leases, users and roles of a running etcd; see copy --help.`;

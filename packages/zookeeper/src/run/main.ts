@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import * as module from "node:module";
 import { hostname } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { createHost, keysFromSecretFile } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { createZab } from "@coterie/zab";
@@ -52,6 +52,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (server.adminAddress)
     console.log(`The admin server is at http://${server.adminAddress}${options.admin?.path}`);
   if (server.prometheusAddress) console.log(`Metrics are at http://${server.prometheusAddress}/metrics`);
+  console.log(`The data is in ${resolve(data)}`);
   // Saves compiled code for a faster next start.
   module.flushCompileCache?.();
   const stop = async (): Promise<void> => {
@@ -87,6 +88,10 @@ async function importFrom(server: ZooKeeper, address: string, auths: readonly st
 
 main(process.argv.slice(2)).catch((error) => {
   console.error(`coterie-zookeeper: ${(error as Error).message}`);
+  if (error.code === "EADDRINUSE")
+    console.error(
+      "Stop the program that listens there, or change clientPort, secureClientPort or the admin or metrics port.",
+    );
   // Resources that were opened before the error would keep the process alive.
   process.exit(2);
 });
