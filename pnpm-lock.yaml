@@ -1668,6 +1668,9 @@ importers:
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
 
   packages/simulation:
     dependencies:

@@ -46,6 +46,25 @@ export class Brokers implements AsyncDisposable {
     await this.#hosts[index]?.[Symbol.asyncDispose]();
   }
 
+  /** Starts a stopped node again. */
+  async startAgain(index: number, { isEmptied = false } = {}): Promise<void> {
+    const id = this.#ids[index]!;
+    const directory = join(this.#directory, id);
+    if (isEmptied) await rm(directory, { recursive: true });
+    const host = await createHost({ id, listen: "tcp://127.0.0.1:*", directory });
+    this.#hosts[index] = host;
+    for (const other of this.#hosts.filter((one) => one !== host)) {
+      host.transport.connect(other.id, other.transport.address);
+      other.transport.connect(id, host.transport.address);
+    }
+    this.nodes[index] = await createBroker(host, {
+      log: createRaft,
+      voters: this.#ids,
+      port: 0,
+      ...this.#options,
+    });
+  }
+
   async restart(): Promise<void> {
     for (const index of this.#ids.keys()) await this.stop(index);
     await this.#startAll();

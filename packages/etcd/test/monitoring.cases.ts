@@ -32,6 +32,18 @@ test("without a leader, a member is alive but not ready", async (t) => {
   );
 });
 
+test("a member that has lost its disk is not ready, and names the remedy", async (t) => {
+  const { backend, state } = await start();
+  const health = new Health(backend, { isLearner: false });
+  health.isStarted = true;
+  state.lostDiskSeenBy = ["b"];
+  for (const path of ["/health", "/readyz"]) {
+    const { status, text } = await health.answer(path, new URLSearchParams());
+    t.is(status, 503);
+    t.regex(text, /member remove, then member add/);
+  }
+});
+
 test("one slow sync among quick ones shows in the buckets", (t) => {
   let now = {};
   const api = { log: { metrics: () => now }, status: () => ({ leader: "a" }) };

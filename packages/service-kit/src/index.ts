@@ -19,4 +19,5 @@ export {
   type SessionKeeperOptions,
 } from "./session-keeper.ts";
 export { SessionRequests } from "./session-requests.ts";
+export { hasLostVote, VoteKeeper, type VoteKeeperOptions } from "./vote-keeper.ts";
 export { waitForGroup } from "./wait-for-group.ts";

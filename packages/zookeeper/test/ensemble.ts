@@ -59,6 +59,29 @@ export class Ensemble implements AsyncDisposable {
     this.#hosts.delete(id);
   }
 
+  /** Stops a server, and starts it with an empty folder. */
+  async loseDisk(index: number): Promise<void> {
+    await this.stop(index);
+    const id = this.#ids[index]!;
+    const directory = join(this.#directory, id);
+    await rm(directory, { recursive: true });
+    const host = await createHost({ id, listen: "tcp://127.0.0.1:*", directory });
+    for (const [peer, other] of this.#hosts) {
+      host.transport.connect(peer, other.transport.address);
+      other.transport.connect(id, host.transport.address);
+    }
+    this.#hosts.set(id, host);
+    const server = await createZooKeeper(host, {
+      log: createRaft,
+      voters: this.#ids,
+      port: 0,
+      tickMs: 200,
+      ...this.#options,
+    });
+    this.#servers.set(id, server);
+    this.addresses[index] = server.address;
+  }
+
   async restart(): Promise<void> {
     for (const index of this.#ids.keys()) await this.stop(index);
     await this.#startAll();

@@ -3,6 +3,7 @@
 import "./differential.cases.ts";
 import "./import-batches.cases.ts";
 import "./import.cases.ts";
+import "./lost-disk.cases.ts";
 import "./observers.cases.ts";
 import "./operation.cases.ts";
 import "./ports.cases.ts";

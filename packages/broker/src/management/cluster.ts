@@ -86,10 +86,6 @@ function overview(request: Request): Reply {
   });
 }
 
-export function isRunning(server: Server, id: string): boolean {
-  return id === server.id || server.machine.state.nodes.get(id)?.isOver === false;
-}
-
 /** A node knows only its own process. For the other nodes, these numbers are 0. */
 function processJson(isOwn: boolean): object {
   return {
@@ -113,7 +109,7 @@ function nodesOf(server: Server): readonly { readonly name: string }[] {
     return {
       name: nodeName(id),
       type: "disc",
-      running: isRunning(server, id),
+      running: server.isVoting(id),
       being_drained: false,
       partitions: [],
       rabbitmq_version: rabbitVersion,

@@ -1,6 +1,5 @@
 import { X509Certificate } from "node:crypto";
 import type { Server } from "../node/server.ts";
-import { isRunning } from "./cluster.ts";
 import { badRequest } from "./http-error.ts";
 import { nodeName, ok, type Reply, type Request, type Route, splitAddress } from "./route.ts";
 
@@ -13,12 +12,12 @@ const failed = (reason: string, details: object = {}): Reply => ({
   json: { status: "failed", reason, ...details },
 });
 
-/** Passes if a majority answers, and this node has applied all that the majority has committed. */
+/** Passes if a majority answers, and this node votes and has applied all that the majority has committed. */
 export async function readiness(server: Server): Promise<Reply> {
   if (server.leader === null) return failed("The cluster has no leader.");
   try {
     await server.admin.catchUp({ timeoutMs: readyMs });
-    return passed();
+    return server.awaitsVote ? failed("This node has no vote until it has caught up.") : passed();
   } catch {
     return failed("This node does not reach a majority, or is still catching up.");
   }
@@ -37,7 +36,7 @@ function belowConnectionLimit({ server }: Request): Reply {
 function quorumCritical({ server }: Request): Reply {
   const { voters } = server.settings;
   if (voters.length === 1) return passed({ reason: "single node cluster" });
-  const others = voters.filter((id) => id !== server.id && isRunning(server, id));
+  const others = voters.filter((id) => id !== server.id && server.isVoting(id));
   if (server.leader !== null && 2 * others.length > voters.length) return passed();
   return failed("All queues would lose their majority if this node stopped.", { queues: [] });
 }

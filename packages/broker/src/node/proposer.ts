@@ -1,4 +1,4 @@
-import { type Host, StoppedError } from "@coterie/host";
+import { type Host, type Random, StoppedError } from "@coterie/host";
 import { Batcher, takeFitting } from "@coterie/service-kit";
 import { type Entry, type Operation, operationBytes } from "../core/entries.ts";
 import type { BrokerMachine } from "../core/machine.ts";
@@ -11,7 +11,7 @@ export const entriesMax = 2;
 const entrySize = { count: 4_096, bytes: 1_048_576 };
 const retryMs = 50;
 
-/** Incarnation numbers start at the host's epoch times this number. So they never repeat after a restart of the host. */
+/** Incarnation numbers start at the host's epoch times this number. So they grow with each restart of the host. */
 const incarnationsMax = 2 ** 20;
 
 /** Operations that were added in the same call. */
@@ -27,6 +27,7 @@ interface Group {
  */
 export class Proposer {
   readonly #host: Host;
+  readonly #random: Random;
   readonly #log: BrokerLog;
   readonly #machine: BrokerMachine;
   readonly #drained: () => void;
@@ -51,7 +52,23 @@ export class Proposer {
     this.#log = log;
     this.#machine = machine;
     this.#drained = drained;
-    this.life = host.epoch * incarnationsMax;
+    this.#random = host.random.fork("incarnations");
+    this.life = host.epoch * incarnationsMax + this.#gap();
+  }
+
+  /** The epoch begins again with an empty folder. A random gap avoids the numbers that were used with the earlier folder. */
+  #gap(): number {
+    return this.#random.between(1, incarnationsMax / 2);
+  }
+
+  /** The number of this node's latest incarnation in the applied state. */
+  get #appliedLife(): number {
+    return this.#machine.state.nodes.get(this.#host.id)?.life ?? 0;
+  }
+
+  /** Whether the state has a higher number from an earlier folder of this node, and so ignores this incarnation's entries. */
+  get isSuperseded(): boolean {
+    return this.#appliedLife > this.life;
   }
 
   /** Adds operations, which all go into the same entry. */
@@ -85,7 +102,7 @@ export class Proposer {
   startIncarnation(): void {
     this.#ending.abort();
     this.#ending = new AbortController();
-    this.life++;
+    this.life = this.isSuperseded ? this.#appliedLife + this.#gap() : this.life + 1;
     this.#number = 0;
     this.#batcher.clear();
     this.#held &&= [];

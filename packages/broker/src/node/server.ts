@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Cancel, Chosen, Clock, Host, Wait } from "@coterie/host";
-import { LogClock } from "@coterie/service-kit";
+import { LogClock, VoteKeeper } from "@coterie/service-kit";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
@@ -57,6 +57,7 @@ export class Server implements BrokerNode, ClientOutput {
   readonly #paused: Set<ClientConnection> = new Set();
   readonly #blocked: Set<ClientConnection> = new Set();
   #log: BrokerLog | undefined;
+  #votes: VoteKeeper | undefined;
   #proposer: Proposer | undefined;
   #logClock: LogClock<undefined> | undefined;
   /** By protocol. */
@@ -93,8 +94,11 @@ export class Server implements BrokerNode, ClientOutput {
   async start(admit: (socket: Socket) => void): Promise<void> {
     try {
       await this.join();
+      const { voters } = this.settings;
+      if (voters.length > 1)
+        this.#votes = VoteKeeper.open(this.#host, this.#log!, { group: "broker", voters: () => voters });
       // A single node replays its whole log before it accepts clients.
-      if (this.settings.voters.length === 1) await this.#raiseRules();
+      if (voters.length === 1) await this.#raiseRules();
       this.#listeners.set("amqp", await listen(this.settings, admit));
     } catch (error) {
       await this[Symbol.asyncDispose]();
@@ -121,7 +125,10 @@ export class Server implements BrokerNode, ClientOutput {
     };
     const clockLog = { status: () => joined.status(), propose: tick };
     const logClock = new LogClock(this.#host, clockLog, undefined, () => this.machine.state);
-    this.machine.onChange = () => logClock.onChange();
+    this.machine.onChange = () => {
+      if (proposer.isSuperseded) this.#startIncarnation();
+      logClock.onChange();
+    };
     this.#log = joined;
     this.#proposer = proposer;
     this.#logClock = logClock;
@@ -296,6 +303,18 @@ export class Server implements BrokerNode, ClientOutput {
     return this.#log?.status().leader ?? null;
   }
 
+  /** Whether this node has no vote yet, after a start with an empty or a restored folder. */
+  get awaitsVote(): boolean {
+    return this.#votes?.awaitsVote === true;
+  }
+
+  /** Whether a node runs and its vote counts. For a node that does not report this, its lease decides. */
+  isVoting(id: string): boolean {
+    return (
+      this.#votes?.isVoting(id) ?? (id === this.id || this.machine.state.nodes.get(id)?.isOver === false)
+    );
+  }
+
   get isLeader(): boolean {
     return this.leader === this.#host.id;
   }
@@ -419,6 +438,7 @@ export class Server implements BrokerNode, ClientOutput {
   async #close(): Promise<void> {
     this.#cancelTick();
     this.#removeMetrics();
+    this.#votes?.[Symbol.dispose]();
     const stopping = [...this.#listeners.values()].map((listener) => listener[Symbol.asyncDispose]());
     await Promise.all([this.#closeConnections(), ...stopping]);
     this.#internalClient.close();

@@ -23,15 +23,6 @@ export function statusOfAll(groups: OpenGroups): Record<string, GroupStatus> {
   return Object.fromEntries([...groups].map(([name, group]) => [name, statusOf(group)]));
 }
 
-/**
- * Whether the leader may count this node as a voter although its disk is new. Either another voter has known its earlier disk,
- * or it does not know the group's members: the first voters are not in the log.
- */
-export function hasLostVote(group: Group): boolean {
-  const { lostDiskSeenBy, voters } = group.status();
-  return lostDiskSeenBy !== undefined || voters.length === 0;
-}
-
 /** Whether this node is still getting a vote back that the group needs. */
 export function awaitsVote(group: Group): boolean {
   const { id, voters, isChanging } = { ...group.status(), ...statusOf(group) };

@@ -1,11 +1,12 @@
 import type { Member, Membership } from "@coterie/gossip";
 import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import { hasLostVote } from "@coterie/service-kit";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision } from "../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../core/next-change.ts";
 import { type DecisionLog, describeDecision } from "./decision-log.ts";
-import { type Group, hasLostVote, type OpenGroups, recordGroup, statusOf } from "./groups.ts";
+import { type Group, type OpenGroups, recordGroup, statusOf } from "./groups.ts";
 
 const checkEveryMs = 1_000;
 const changeMs = 30_000;

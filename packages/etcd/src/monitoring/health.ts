@@ -15,6 +15,7 @@ export interface HttpAnswer {
 type Check = () => unknown;
 
 const readMs = 5_000;
+const noVote = "the member has lost its data and its vote: use etcdctl member remove, then member add";
 
 /** etcd's health checks over HTTP. They need no login. */
 export class Health {
@@ -38,12 +39,18 @@ export class Health {
       linearizable_read: () => this.#read(false),
       non_learner: () => {
         if (members.isLearner) throw new Error("not supported for learner");
+        if (this.#hasLostVote) throw new Error(noVote);
       },
     };
     this.#checks = new Map<string, Record<string, Check>>([
       ["livez", { serializable_read }],
       ["readyz", readyz],
     ]);
+  }
+
+  get #hasLostVote(): boolean {
+    const { lostDiskSeenBy } = this.#backend.api.status() as { readonly lostDiskSeenBy?: readonly string[] };
+    return lostDiskSeenBy !== undefined;
   }
 
   /** Returns undefined if the path is not that of a health check. */
@@ -62,6 +69,7 @@ export class Health {
     let reason = "";
     if (alarm) reason = `ALARM ${alarm.type}`;
     else if (!isSerializable && this.#backend.api.status().leader === null) reason = "RAFT NO LEADER";
+    else if (!isSerializable && this.#hasLostVote) reason = noVote;
     else
       await this.#read(isSerializable).catch((error: Error) => {
         reason = `RANGE ERROR:${error.message}`;

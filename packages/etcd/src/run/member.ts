@@ -12,6 +12,7 @@ import { openServer } from "../server.ts";
 import type { TlsFiles } from "./client-flags.ts";
 import { requireLogin, restore } from "./first-start.ts";
 import type { Configuration } from "./flags.ts";
+import { warnOfLostDisk } from "./lost-disk.ts";
 
 /** etcd limits requests to 1.5 MiB. A log command is a little larger than the keys and values that it contains. */
 const commandBytesMax = 4 << 20;
@@ -113,7 +114,7 @@ async function openStore(
   const folder = join(data, "state");
   const isOnDisk = (server.quotaBytes ?? 0) > stateLimits.bytesMax || existsSync(folder);
   const store = await createStore(host, {
-    log: (on, options) => createRaft(on, { ...options, ...timing }),
+    log: (on, options) => createRaft(on, { ...options, ...timing }).then((log) => warnOfLostDisk(on, log)),
     voters,
     commandBytesMax,
     ...(isOnDisk && { folder }),

@@ -10,6 +10,7 @@ export async function createZooKeeper(host: Host, options: ZooKeeperOptions): Pr
   const server = new Server(host, settingsOf(options));
   await server.join();
   try {
+    server.keepVotes();
     await listen(server, host);
   } catch (error) {
     await server[Symbol.asyncDispose]();

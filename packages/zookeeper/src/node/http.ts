@@ -7,19 +7,32 @@ type Answer = readonly [status: number, type: string, body: string];
 
 const plainText = "text/plain; charset=utf-8";
 const connectionsMax = 256;
+const readyMs = 2_000;
+
+/** A leader may have lost its majority, so only a read through the log shows that the ensemble works. */
+async function readiness(server: Server): Promise<Answer> {
+  if (server.status.leader === null) return [503, plainText, "There is no leader.\n"];
+  try {
+    await server.catchUp(readyMs);
+  } catch {
+    return [503, plainText, "This server does not reach a majority, or is still catching up.\n"];
+  }
+  if (server.awaitsVote) return [503, plainText, "This server has no vote until it has caught up.\n"];
+  return [200, plainText, "ok\n"];
+}
 
 /** Serves the probes, and the paths for which `route` has an answer. */
 function serve(server: Server, route: (path: string) => Answer | undefined): HttpServer {
-  const answer = (method: string | undefined, path: string): Answer => {
+  const answer = (method: string | undefined, path: string): Answer | Promise<Answer> => {
     if (!["GET", "HEAD", "POST"].includes(method ?? "")) return [405, plainText, "Use GET.\n"];
-    if (path === "/readyz" && server.status.leader === null) return [503, plainText, "There is no leader.\n"];
-    if (path === "/livez" || path === "/readyz") return [200, plainText, "ok\n"];
+    if (path === "/readyz") return readiness(server);
+    if (path === "/livez") return [200, plainText, "ok\n"];
     return route(path) ?? [404, plainText, "Not found.\n"];
   };
   const http = createServer(
     { requestTimeout: 20_000, headersTimeout: 20_000 },
-    ({ method, url = "" }, response) => {
-      const [status, type, body] = answer(method, url.replace(/\/*(\?.*)?$/, ""));
+    async ({ method, url = "" }, response) => {
+      const [status, type, body] = await answer(method, url.replace(/\/*(\?.*)?$/, ""));
       response.writeHead(status, { "content-type": type, "x-content-type-options": "nosniff" }).end(body);
     },
   );

@@ -1,8 +1,10 @@
 import type { Cancel, Chosen, Clock, Host, NodeId } from "@coterie/host";
 import type { Consensus, ConsensusStatus, FollowedLog, LogStatus } from "@coterie/log-engine";
-import { LogClock } from "@coterie/service-kit";
+import { LogClock, VoteKeeper } from "@coterie/service-kit";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
+import { readEnsemble, votersOf } from "../core/ensemble.ts";
 import { type Listener, ZooKeeperMachine } from "../core/machine.ts";
+import { ensembleOf, pendingEnsemble } from "../core/reconfiguration.ts";
 import type { Session } from "../core/sessions.ts";
 import type { Change, Tree } from "../core/tree.ts";
 import { type Imported, type ImportOptions, importTree } from "../import/import-tree.ts";
@@ -84,6 +86,7 @@ export class Server implements ZooKeeper, Listener {
   #memberChanges: MemberChanges | undefined;
   #logClock: LogClock<Command> | undefined;
   #log: Log | undefined;
+  #votes: VoteKeeper | undefined;
   #cancelTick: Cancel = () => {};
   #lastName = 0;
   #lastSession = 0n;
@@ -119,6 +122,25 @@ export class Server implements ZooKeeper, Listener {
     this.#logClock = logClock;
     this.#scheduleTick(tickMs / 2);
     this.#host.failed.addEventListener("abort", () => void this[Symbol.asyncDispose](), { once: true });
+  }
+
+  /** Begins to restore the votes of servers that start with an empty folder. Call it after `join`. */
+  keepVotes(): void {
+    const voters = (): readonly NodeId[] => this.#listedVoters();
+    this.#votes = VoteKeeper.open(this.#host, this.#log!, { group: "zookeeper", voters });
+  }
+
+  /** The voters of the current configuration. None during a reconfiguration, which changes the members itself. */
+  #listedVoters(): readonly NodeId[] {
+    if (pendingEnsemble(this.tree) !== undefined) return [];
+    const { servers, version } = readEnsemble(ensembleOf(this.tree, this.settings.configuration));
+    const { voters } = this.settings;
+    return version === 0 && voters.length > 0 ? voters : votersOf(servers);
+  }
+
+  /** Whether this server has no vote yet, after a start with an empty or a restored folder. */
+  get awaitsVote(): boolean {
+    return this.#votes?.awaitsVote === true;
   }
 
   get address(): string {
@@ -191,7 +213,10 @@ export class Server implements ZooKeeper, Listener {
     if (inspection?.role !== "leader" || this.voters.length === 1) return {};
     const { id, members, commitIndex } = inspection;
     const follows = (member: NodeId): boolean =>
-      member !== id && inspection.matchIndex(member) >= commitIndex - lagMax;
+      member !== id &&
+      inspection.isUncounted?.(member) !== true &&
+      this.#votes?.isVoting(member) !== false &&
+      inspection.matchIndex(member) >= commitIndex - lagMax;
     const learners = members.all.filter((member) => member !== id);
     const synced = members.voters.filter(follows).length;
     return {
@@ -330,6 +355,7 @@ export class Server implements ZooKeeper, Listener {
     for (const connection of this.connections) connection.close();
     this.#logClock?.close();
     this.#memberChanges?.close();
+    this.#votes?.[Symbol.dispose]();
     await this.#log?.[Symbol.asyncDispose]();
   }
 }

@@ -1,0 +1,159 @@
+import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
+import type { Consensus } from "@coterie/log-engine";
+import { jsonCodec } from "@coterie/transport";
+
+type Member = Consensus<never, unknown, never, unknown>;
+
+/** What a member reports about itself. */
+type State = "voter" | "learner" | "unconfirmed" | "emptied" | "stopped";
+
+const reportEveryMs = 500;
+/** A member that has not reported for this long counts as stopped. */
+const silentMs = 2_000;
+
+/**
+ * Whether the leader may count this member as a voter although its disk is new. Either another voter has known its earlier disk,
+ * or it does not know the group's members: the first voters are not in the log.
+ */
+export function hasLostVote(member: Pick<Member, "status">): boolean {
+  const { lostDiskSeenBy, voters } = member.status();
+  return lostDiskSeenBy !== undefined || voters.length === 0;
+}
+
+export interface VoteKeeperOptions {
+  /** The name of the group. */
+  readonly group: string;
+  /** The members that should vote. Other learners are never promoted. */
+  readonly voters: () => readonly NodeId[];
+}
+
+/**
+ * Restores the vote of a member that has started with an empty folder. The leader makes it a learner, so that no member relies
+ * on its earlier votes, and promotes it once it has caught up. A new leader continues after either step.
+ */
+export class VoteKeeper implements Disposable {
+  readonly #host: Host;
+  readonly #member: Member;
+  readonly #options: VoteKeeperOptions;
+  readonly #channel: Channel<State>;
+  readonly #reports: Map<NodeId, { readonly state: State; readonly at: number }> = new Map();
+  readonly #stopListening: () => void;
+  #cancel: Cancel = () => {};
+  #isChanging = false;
+  #isClosed = false;
+  #warning = "";
+
+  /** Returns undefined for a log that has no elected leader, or that only follows a group. */
+  static open(host: Host, log: object, options: VoteKeeperOptions): VoteKeeper | undefined {
+    const isMember = "changeMembers" in log && "inspect" in log;
+    return isMember ? new VoteKeeper(host, log as Member, options) : undefined;
+  }
+
+  private constructor(host: Host, member: Member, options: VoteKeeperOptions) {
+    this.#host = host;
+    this.#member = member;
+    this.#options = options;
+    this.#channel = host.transport.open(`votes/${options.group}`, jsonCodec<State>());
+    this.#channel.receive((from, state) => {
+      if (member.inspect().members.all.includes(from))
+        this.#reports.set(from, { state, at: host.clock.now() });
+    });
+    this.#stopListening = member.on("lost-disk", () =>
+      this.#warn(
+        `${host.id} has started with an empty folder, and has no vote. The leader restores the vote once ${host.id} has caught up. Keep the other members running until then.`,
+      ),
+    );
+    this.#tick();
+  }
+
+  /** Whether this member should vote, but its vote does not count yet. */
+  get awaitsVote(): boolean {
+    const { id } = this.#host;
+    if (this.#ownState() === "voter") return false;
+    return this.#member.inspect().members.isVoter(id) || this.#options.voters().includes(id);
+  }
+
+  /** Whether a member runs and its vote counts. Undefined if it has never reported: earlier versions do not report. */
+  isVoting(id: NodeId): boolean | undefined {
+    const state = this.#stateOf(id);
+    return state === undefined ? undefined : state === "voter";
+  }
+
+  #stateOf(id: NodeId): State | undefined {
+    if (id === this.#host.id) return this.#ownState();
+    const report = this.#reports.get(id);
+    return report && this.#host.clock.now() - report.at > silentMs ? "stopped" : report?.state;
+  }
+
+  #ownState(): State {
+    const { id, members, isUnconfirmed } = this.#member.inspect();
+    if (isUnconfirmed) return hasLostVote(this.#member) ? "emptied" : "unconfirmed";
+    return members.isVoter(id) ? "voter" : "learner";
+  }
+
+  #tick(): void {
+    const { clock } = this.#host;
+    this.#cancel = clock.wake(clock.now() + reportEveryMs, () => this.#tick());
+    this.#report(this.#ownState());
+    if (this.#isChanging || this.#member.inspect().role !== "leader") return;
+    this.#isChanging = true;
+    this.#restore()
+      .catch((error) => this.#warn(`A vote cannot be restored yet: ${errorText(error)}`))
+      .finally(() => {
+        this.#isChanging = false;
+      });
+  }
+
+  #report(state: State): void {
+    const { id, leader, members } = this.#member.inspect();
+    for (const to of new Set([...members.all, leader ?? id])) if (to !== id) this.#channel.send(to, state);
+  }
+
+  /** The next member to demote or to promote. */
+  #next(): NodeId | undefined {
+    const { members, isUncounted } = this.#member.inspect();
+    if (members.isJoint) return undefined;
+    // A report may be outdated, so the protocol's last message must agree with it.
+    const needsChange = (id: NodeId): boolean =>
+      this.#stateOf(id) === "emptied"
+        ? members.isVoter(id) && isUncounted?.(id) === true
+        : this.#stateOf(id) === "learner" && members.learners.includes(id) && isUncounted?.(id) !== true;
+    const found = members.all.filter(needsChange);
+    return found.length === 0 ? undefined : this.#options.voters().find((id) => found.includes(id));
+  }
+
+  async #restore(): Promise<void> {
+    const member = this.#member;
+    if (this.#next() === undefined) return;
+    const committed = member.inspect().commitIndex;
+    // The option `voters` may depend on entries that a new leader has not applied yet.
+    await member.barrier();
+    const id = this.#next();
+    if (id === undefined) return;
+    const { voters, learners, membersIndex: expect } = member.status();
+    const without = (ids: readonly NodeId[]): NodeId[] => ids.filter((other) => other !== id);
+    if (voters.includes(id))
+      return member.changeMembers({ voters: without(voters), learners: [...learners, id], expect });
+    if (member.inspect().matchIndex(id) < committed) return;
+    await member.changeMembers({ voters: [...voters, id], learners: without(learners), expect });
+    this.#warn(`${id} has caught up, and votes again.`);
+  }
+
+  #warn(text: string): void {
+    if (!this.#isClosed && text !== this.#warning) this.#host.warn?.(text);
+    this.#warning = text;
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#cancel();
+    this.#stopListening();
+    try {
+      this.#report("stopped");
+    } catch {
+      // The host was closed first. The other members notice the silence.
+    }
+    this.#channel[Symbol.dispose]();
+  }
+}
