@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { assertReplicas } from "../src/context/replica-sets.ts";
 import {
   type CausalContext,
   causalContext,
@@ -10,7 +11,6 @@ import {
   mutableCausalContext,
   versionVector,
 } from "../src/index.ts";
-import { assertReplicas } from "../src/context/replica-sets.ts";
 import { damaged, forged } from "./arbitraries.ts";
 
 /** The model: a plain set of dots, written "id:counter". */
