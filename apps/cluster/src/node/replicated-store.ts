@@ -86,6 +86,16 @@ export interface LatestKey extends Pick<Entry, "key" | "revision"> {
   entry(): Entry;
 }
 
+/** Where `latest` looks for keys. */
+export interface LatestSearch {
+  /** How many of each group's latest changes to look at. Default: 50. */
+  readonly changes?: number;
+  /** Omits the keys that begin with this text. Default: omits none. */
+  readonly exceptPrefix?: string;
+  /** Keys to include even if their changes are older. Default: none. */
+  readonly also?: readonly string[];
+}
+
 const latestMax = 50;
 const pageMax = 1_000;
 
@@ -187,11 +197,14 @@ export class ReplicatedStore {
   }
 
   /** The latest entries that this node has applied, the newest first. */
-  latest(): readonly LatestKey[] {
+  latest({ changes = latestMax, exceptPrefix, also = [] }: LatestSearch = {}): readonly LatestKey[] {
+    const omitted = exceptPrefix === undefined ? undefined : keyIn(exceptPrefix);
     const found = new Map<string, KeyValue>();
     for (const { machine } of this.#keys.groups) {
       const { keyspace, owned } = machine.state;
-      for (const key of keyspace.lastChanged(latestMax)) {
+      const changed = new Set(keyspace.lastChanged(changes));
+      const listed = [...changed].filter((key) => omitted === undefined || !key.startsWith(omitted));
+      for (const key of [...listed.slice(0, latestMax), ...also.map((key) => keyIn(key))]) {
         const one = owned.find(key) && keyspace.get(key);
         if (one) found.set(key, one);
       }

@@ -57,6 +57,24 @@ test("/overview lists the latest keys, the newest first, and shows values that a
   t.like(latest[2], { key: "k20", text: "<b>é</b>" });
 });
 
+test("the page lists a written key, however many keys the load writes after it", async (t) => {
+  const reports = { own: () => ({}), all: async () => new Map() } as never;
+  const extension = { addPage: nodePage({ reports }) };
+  const server = createServer(new LocalStore(), { cluster: "test", extension });
+  const put = (key: string) => server.inject({ method: "PUT", url: `/kv/${key}`, body: "x" });
+  const load = (count: number) => Promise.all(Array.from({ length: count }, (_, i) => put(`load/${i % 5}`)));
+  const listed = async () =>
+    (await server.inject({ url: "/report" })).json().keys.latest.map(({ key }: { key: string }) => key);
+  await put("mine");
+  await load(300);
+  t.deepEqual(await listed(), ["mine"]);
+  for (let i = 0; i < 10; i++) await load(500);
+  await put("newer");
+  t.deepEqual(await listed(), ["newer", "mine"]);
+  await server.inject({ method: "DELETE", url: "/kv/mine" });
+  t.deepEqual(await listed(), ["newer"]);
+});
+
 test("a report names small commands, and does not decode large ones", (t) => {
   const command = (bytes: number) => {
     const value = { key: "k", value: new Uint8Array(bytes), contentType: "", condition: undefined };

@@ -11,7 +11,7 @@ import {
 } from "@coterie/checker";
 import { seededRandom } from "@coterie/host";
 import { StoreClient } from "../../client/client.ts";
-import type { LoadView } from "../view/view.ts";
+import { type LoadView, loadPrefix } from "../view/view.ts";
 import { type Clients, keys, startClients } from "./clients.ts";
 import { Samples } from "./samples.ts";
 
@@ -21,8 +21,6 @@ const pauseMs = 10;
 /** The length of a round. Each round has its own keys, and its history is discarded after the last check. */
 const roundMs = 10_000;
 const checkEveryMs = 1_000;
-/** The prefix of the load's keys. */
-export const loadPrefix = "load/";
 
 type Verdict = NonNullable<LoadView["verdict"]>;
 

@@ -4,7 +4,7 @@ import type { Entry } from "../../gen/store.ts";
 import { parseStoredContent } from "../../http/content.ts";
 import type { PageContext, ServerExtension } from "../../http/server.ts";
 import type { Reports } from "../node/reports.ts";
-import type { KeysView, KeyView, OwnView } from "../view/view.ts";
+import { type KeysView, type KeyView, loadPrefix, type OwnView } from "../view/view.ts";
 import { liveRoute } from "./live.ts";
 import { pageRoutes } from "./routes.ts";
 
@@ -24,6 +24,8 @@ interface EntryRoute {
 const shownMax = 200;
 const listMs = 1_000;
 const keysMax = 20;
+/** More changes than the load makes between two requests of the page. */
+const changesSeen = 5_000;
 
 /** The beginning of a value, if it is text. */
 function textOf({ value, contentType }: Entry): string | undefined {
@@ -61,7 +63,7 @@ function viewRoutes(
   let known = new Map<string, KeyView>();
   const keys = (): KeysView => {
     const latest = store
-      .latest()
+      .latest({ changes: changesSeen, exceptPrefix: loadPrefix, also: [...known.keys()] })
       .slice(0, keysMax)
       .map(({ key, revision, entry }) => {
         const before = known.get(key);

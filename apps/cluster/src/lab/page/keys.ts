@@ -4,9 +4,6 @@ import { ask, changed, headings } from "./actions.ts";
 import { allWatched, leave, type Watched, watch } from "./watched.ts";
 import { count } from "./words.ts";
 
-/** The load's keys are not listed, because they change too fast to be read. */
-const loadPrefix = "load/";
-export const isOfLoad = (key: string): boolean => key.startsWith(loadPrefix);
 const shown = 12;
 const freshMs = 1_500;
 
@@ -102,9 +99,7 @@ function row({ key, entry }: Watched, isWatched: boolean): TemplateResult {
 /** A form to look up, write, delete and watch keys, and a list of the watched and the latest keys. */
 export function keys({ latest }: KeysView): TemplateResult {
   const watched = allWatched();
-  const others = latest
-    .filter(({ key }) => !isOfLoad(key) && !watched.some((one) => one.key === key))
-    .slice(0, shown);
+  const others = latest.filter(({ key }) => !watched.some((one) => one.key === key)).slice(0, shown);
   for (const key of seen.keys())
     if (![...watched, ...others].some((one) => one.key === key)) seen.delete(key);
   return html`<form class="entry" @submit=${onSubmit}>

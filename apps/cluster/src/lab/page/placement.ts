@@ -1,7 +1,6 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { View } from "../view/view.ts";
 import { changed } from "./actions.ts";
-import { isOfLoad } from "./keys.ts";
 import { later } from "./later.ts";
 
 const keysMax = 10;
@@ -19,7 +18,7 @@ const examples = ["apple", "kiwi", "lemon", "mango", "olive", "plum"].map((key) 
 /** Shows which node would own each key with consistent hashing, and which keys would move to a new node. */
 export function placement({ nodes, keys }: View): TemplateResult {
   const ids = nodes.map(({ id }) => id);
-  const own = keys.latest.filter(({ key }) => !isOfLoad(key)).slice(0, keysMax);
+  const own = keys.latest.slice(0, keysMax);
   const joining = `n${Math.max(...ids.map((id) => Number(/\d+$/.exec(id)?.[0] ?? 0))) + 1}`;
   const toggle = (): void => {
     isJoining = !isJoining;

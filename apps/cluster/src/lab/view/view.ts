@@ -70,9 +70,12 @@ export interface Election {
   readonly leader: string | undefined;
 }
 
+/** The prefix of the load's keys. */
+export const loadPrefix = "load/";
+
 export interface KeysView {
   readonly count: number;
-  /** The keys written last, the newest first. */
+  /** The keys written last, the newest first. The load's keys are omitted, because they change too fast to be read. */
   readonly latest: readonly KeyView[];
 }
 
