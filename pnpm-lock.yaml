@@ -33,6 +33,9 @@ catalogs:
     '@codemirror/view':
       specifier: 6.43.15
       version: 6.43.15
+    '@noble/ciphers':
+      specifier: ^2.0.0
+      version: 2.5.0
     '@noble/hashes':
       specifier: ^2.0.0
       version: 2.5.1
@@ -246,6 +249,9 @@ importers:
       '@codemirror/view':
         specifier: 6.43.15
         version: 6.43.15
+      '@noble/ciphers':
+        specifier: ^2.0.0
+        version: 2.5.0
       '@noble/hashes':
         specifier: ^2.0.0
         version: 2.5.1
@@ -1795,6 +1801,9 @@ importers:
       '@coterie/ports':
         specifier: workspace:^
         version: link:../ports
+      '@noble/ciphers':
+        specifier: 'catalog:'
+        version: 2.5.0
       zeromq:
         specifier: 'catalog:'
         version: 6.8.0
@@ -2746,6 +2755,10 @@ packages:
 
   '@napi-rs/wasm-runtime@0.2.4':
     resolution: {integrity: sha512-9zESzOO5aDByvhIAsOy9TbpZ0Ur2AJbUI7UT73kcUTS2mxAMHOBaa1st/jAymNoCtvrit99kkzT1FZuXVcgfIQ==}
+
+  '@noble/ciphers@2.5.0':
+    resolution: {integrity: sha512-8GB6VZwFrAex77/Mu3UBHhoTKxod8lc0yXxoGyhhyp9uXDLBVE4LoIQCJyOcQInmU7s7GcT0jqa3Vm7aTu7Xww==}
+    engines: {node: '>= 20.19.0'}
 
   '@noble/hashes@2.5.1':
     resolution: {integrity: sha512-mhnBGOEFngMqupzVZ3fN0kiDrb5SMM9mXnG3FE4FlUSR+wRlaUr1P5GGvTc7aaiZfW5ZtDwPMILuy7IyNpIE4g==}
@@ -6623,6 +6636,8 @@ snapshots:
       '@emnapi/core': 1.4.5
       '@emnapi/runtime': 1.4.5
       '@tybys/wasm-util': 0.9.0
+
+  '@noble/ciphers@2.5.0': {}
 
   '@noble/hashes@2.5.1': {}
 

@@ -24,6 +24,7 @@ catalog:
   "@bufbuild/protobuf": ^2.2.0
   "@changesets/changelog-git": 1.0.0
   "@changesets/cli": 3.0.3
+  "@noble/ciphers": ^2.0.0
   "@noble/hashes": ^2.0.0
   "@codemirror/commands": 6.11.1
   "@codemirror/state": 6.7.6
