@@ -84,6 +84,7 @@ catalog:
   publint: 0.3.25
   react: 19.3.1
   react-dom: 19.3.1
+  rolldown: 1.6.0
   sorted-btree: ^2.1.0
   ts-proto: 2.18.0
   typescript: 7.0.2

@@ -111,7 +111,7 @@ const only = (target: string): string[] => [
   ...options,
 ];
 
-/** The projects that run more than `tsc -b` to build. */
+/** The projects that run more than `tsc -b` and the bundler to build. */
 const assembled = ["coterie", "@coterie/zookeeper"];
 
 /**
@@ -125,6 +125,7 @@ async function build(): Promise<void> {
   // More checkers would repeat each other's work, and the tests need the other cores. GOGC trades memory (1.4 GB) for
   // fewer garbage collections.
   await step("tsc", ["-b", "--checkers", "1", "--builders", "2", ...projects], { env: { GOGC: "400" } });
+  await step("node", ["tools/bundle/main.ts", "--all"]);
   await step("nx", [...only("build"), `--projects=${assembled.join()}`]);
 }
 

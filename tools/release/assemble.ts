@@ -6,8 +6,8 @@ import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join, posix, relative, resolve, sep } from "node:path";
 import { type Package, publishedPackages, workspace } from "./packages.ts";
 
-/** Maps the import name of each scoped package's entries to its path in the folder. */
-function entries(packages: readonly Package[]): Map<string, string> {
+/** Maps the import name of each scoped package's entries to its path in the folder, under a condition of `exports`. */
+function entries(packages: readonly Package[], condition: "node" | "default"): Map<string, string> {
   const found = new Map<string, string>();
   for (const { manifest, folder } of packages) {
     if (!manifest.name.startsWith("@")) continue;
@@ -15,7 +15,11 @@ function entries(packages: readonly Package[]): Map<string, string> {
       if (typeof target === "object" && target?.default !== undefined)
         found.set(
           manifest.name + entry.slice(1),
-          posix.join("packages", basename(folder), target.default.replace(/^\.\/dist\//, "")),
+          posix.join(
+            "packages",
+            basename(folder),
+            (target[condition] ?? target.default).replace(/^\.\/dist\//, ""),
+          ),
         );
   }
   return found;
@@ -49,12 +53,20 @@ export async function assemble(into: string): Promise<void> {
         join(into, "packages", basename(folder), "package.json"),
         JSON.stringify({ type: "module", imports: manifest.imports }).replaceAll('"./dist/', '"./'),
       );
-  const places = entries(packages);
+  const files = entries(packages, "default");
+  const bundles = entries(packages, "node");
+  // `coterie/NAME` leads to the bundle in Node, and to the files of tsc elsewhere, like `@coterie/NAME`.
+  for (const name of bundles.keys()) {
+    const entry = join(into, name.slice("@coterie/".length));
+    await cp(`${entry}.js`, `${entry}.bundle.js`);
+  }
   for (const entry of await readdir(into, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
     const path = join(entry.parentPath, entry.name);
     const code = (await readFile(path, "utf8")).replace(/^\/\/# sourceMappingURL=.*\n?/m, "");
-    await writeFile(path, byPath(code, relative(into, path).replaceAll(sep, "/"), places));
+    const file = relative(into, path).replaceAll(sep, "/");
+    const isForNode = file.endsWith(".bundle.js") || file.startsWith("cli/");
+    await writeFile(path, byPath(code, file, isForNode ? bundles : files));
   }
 }
 

@@ -11,7 +11,9 @@ export interface Manifest {
   readonly peerDependenciesMeta?: Readonly<Record<string, unknown>>;
   readonly imports?: unknown;
   readonly engines?: Readonly<Record<string, string>>;
-  readonly exports?: Readonly<Record<string, string | { readonly default: string } | null>>;
+  readonly exports?: Readonly<
+    Record<string, string | { readonly node?: string; readonly default: string } | null>
+  >;
 }
 
 export interface Package {

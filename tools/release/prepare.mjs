@@ -17,9 +17,10 @@ const env = Object.fromEntries(
 );
 
 const build = [
-  'pnpm install --frozen-lockfile --prefer-offline --filter "./packages/*" --filter "./apps/cluster" --filter "./tools/ci" --filter "./tools/bench"',
+  'pnpm install --frozen-lockfile --prefer-offline --filter "./packages/*" --filter "./apps/cluster" --filter "./tools/ci" --filter "./tools/bench" --filter "./tools/bundle"',
   "pnpm --recursive run generate",
   "pnpm exec tsc -b packages/*/tsconfig.lib.json",
+  "pnpm exec node tools/bundle/main.ts --all",
   "pnpm --dir packages/coterie run build",
   `pnpm exec node tools/release/assemble.ts "${join(root, "dist")}"`,
 ];

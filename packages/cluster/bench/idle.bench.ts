@@ -31,7 +31,7 @@ export async function run(bench: Bench): Promise<void> {
     args: [...bench.args],
     options: { "warm-up": { type: "string", default: "30" }, seconds: { type: "string", default: "60" } },
   });
-  execFileSync("tsc", ["-b", join(import.meta.dirname, "../tsconfig.lib.json")], { stdio: "inherit" });
+  execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle/main.ts"), "--all"]);
   const root = await mkdtemp(join(tmpdir(), "coterie-idle-"));
   const nodes = await start(root);
   const report = (name: string, unit: string, figures: readonly number[]): void =>

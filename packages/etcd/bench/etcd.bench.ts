@@ -17,7 +17,7 @@ export async function run(bench: Bench): Promise<void> {
   const isThere = hasEtcd();
   if (!isThere) bench.note("etcd is skipped: install Debian's package etcd-server");
   const root = join(import.meta.dirname, "..");
-  execFileSync(join(root, "../../node_modules/.bin/tsc"), ["-b", "tsconfig.lib.json"], { cwd: root });
+  execFileSync(process.execPath, [join(root, "../../tools/bundle/main.ts"), "--all"]);
 
   const startMs = (kind: "coterie" | "etcd") => async (): Promise<number> => {
     await using servers = await Servers.start(kind, client);

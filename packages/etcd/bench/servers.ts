@@ -14,7 +14,7 @@ export type Etcd3 = any;
 /** Both take the same flags. Our server is the built package that users install, not the sources. */
 const commands = {
   etcd: ["etcd", "--log-level", "error"],
-  coterie: [process.execPath, join(import.meta.dirname, "../dist/run/main.js")],
+  coterie: [process.execPath, join(import.meta.dirname, "../dist/run.main.bundle.js")],
 } as const;
 
 export function hasEtcd(): boolean {
