@@ -29,14 +29,16 @@ interface Case {
   readonly target?: number;
 }
 
+/** `--quick`: one round. `--summary`: only one client that locks and releases. */
 export async function run(bench: Bench): Promise<void> {
   const rounds = bench.args.includes("--quick") ? 1 : 5;
   await using group = await Members.start();
   await using etcd = await startEtcd(bench);
   await using zookeeper = await startZooKeeper(bench);
+  await compareLoneClient(bench, rounds, group, { etcd, zookeeper });
+  if (bench.args.includes("--summary")) return;
   await using redis = await startRedis(bench);
   for (const { name, kind, clients, others, target } of [
-    { name: "lock and release, 1 client", kind: "lock", clients: 1, others: { etcd, zookeeper } },
     { name: "lock and release, 16 clients", kind: "lock", clients: 16, others: { etcd, zookeeper } },
     {
       name: "lock and release, 64 clients",
@@ -104,8 +106,37 @@ export async function run(bench: Bench): Promise<void> {
   bench.report({ case: `${kept} lost`, unit: "sessions", better: "lower", ours: lost });
 }
 
+/** The peers' client uses the three servers in turn. */
+async function compareLoneClient(
+  bench: Bench,
+  rounds: number,
+  group: Members,
+  others: Case["others"],
+): Promise<void> {
+  const roundMs = 1_500;
+  // Java and Node.js are slow until they have compiled the code.
+  for (const other of Object.values(others)) await other?.locks(16, 2 * roundMs, false);
+  for (const role of ["leader", "follower"] as const) {
+    await group.loadIn(role, { kind: "lock", clients: 16, durationMs: roundMs });
+    const contenders = Object.entries(others).map(
+      ([name, other]) =>
+        [name, other && (async () => (await other.locks(1, roundMs, false)).perSecond)] as const,
+    );
+    await bench.compare({
+      case: `lock and release, 1 client in ${role === "leader" ? "the" : "a"} ${role}`,
+      unit: "locks/s",
+      better: "higher",
+      rounds,
+      ours: async () =>
+        (await group.loadIn(role, { kind: "lock", clients: 1, durationMs: roundMs })).perSecond,
+      peers: Object.fromEntries(contenders),
+    });
+  }
+}
+
 async function startEtcd(bench: Bench): Promise<EtcdGroup | undefined> {
   if (etcdVersion() === undefined) return void bench.note("etcd is not measured: install it");
+  bench.note(`etcd ${etcdVersion()}`);
   const etcd3 = await bench.peer("etcd3");
   return etcd3 && (await EtcdGroup.start(etcd3));
 }

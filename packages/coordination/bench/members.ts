@@ -70,6 +70,11 @@ export class Members implements AsyncDisposable {
     return ask(this.#processes[this.#next++ % this.#processes.length]!, order);
   }
 
+  async loadIn(role: "leader" | "follower", order: Order): Promise<Figures> {
+    const place = (await this.#findLeader()) + (role === "leader" ? 0 : 1);
+    return ask(this.#processes[place % this.#processes.length]!, order);
+  }
+
   async keepSessions(clients: number, durationMs: number): Promise<Keeping> {
     const place = await this.#findLeader();
     const leader = this.#processes[place]!;

@@ -6,8 +6,9 @@ import { freePort, listening, Servers } from "./servers.ts";
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Foreign = any;
 
-export function hasRedis(): boolean {
-  return spawnSync("redis-server", ["--version"]).status === 0;
+export function redisVersion(): string | undefined {
+  const { stdout } = spawnSync("redis-server", ["--version"], { encoding: "utf8" });
+  return /v=(\S+)/.exec(stdout ?? "")?.[1];
 }
 
 /** BullMQ on one Redis server, which syncs each write before it answers, or once a second. */

@@ -11,17 +11,16 @@ export interface Start {
   readonly peers: Readonly<Record<string, string>>;
 }
 
-export interface Order {
-  readonly inFlight: number;
-  readonly durationMs: number;
-}
+export type Order = { readonly inFlight: number; readonly durationMs: number } | { readonly ask: "isLeader" };
 
 const { id, directory, peers }: Start = JSON.parse(process.argv[2]!);
 const host = await createHost({ id, listen: peers[id]!, directory, peers });
 const queues = await createQueues(host, { log: createRaft, voters: Object.keys(peers) });
 const queue = await queues.open<Job>("jobs");
 
-serve<Order>(async ({ inFlight, durationMs }): Promise<Figures> => {
+serve<Order>(async (order): Promise<Figures | boolean> => {
+  if ("ask" in order) return queues.log.status().leader === id;
+  const { inFlight, durationMs } = order;
   const jobs = new Jobs();
   await using _ = queue.notify(({ body }) => jobs.had(body), {
     concurrency: inFlight,

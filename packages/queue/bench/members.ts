@@ -5,6 +5,9 @@ import type { Figures } from "@coterie/bench";
 import type { Order, Start } from "./member.ts";
 import { freePort, Servers } from "./servers.ts";
 
+/** The program of a member. That of the tasks is named by its path, because the tasks depend on this package. */
+const programs = { queue: "./member.ts", tasks: "../../tasks/bench/member.ts" };
+
 /** So many members of one group, each a process. */
 export class Members implements AsyncDisposable {
   readonly #servers: Servers;
@@ -15,13 +18,13 @@ export class Members implements AsyncDisposable {
     this.#members = members;
   }
 
-  static async start(count: number): Promise<Members> {
+  static async start(count: number, program: keyof typeof programs = "queue"): Promise<Members> {
     const servers = await Servers.open();
     const peers: Record<string, string> = {};
     for (const id of ["a", "b", "c"].slice(0, count)) peers[id] = `tcp://127.0.0.1:${await freePort()}`;
     const members = Object.keys(peers).map((id) => {
       const start: Start = { id, directory: join(servers.directory, id), peers };
-      return fork(new URL("./member.ts", import.meta.url), [JSON.stringify(start)], {
+      return fork(new URL(programs[program], import.meta.url), [JSON.stringify(start)], {
         execArgv: ["--conditions=@coterie/source"],
       });
     });
@@ -29,12 +32,12 @@ export class Members implements AsyncDisposable {
     return new Members(servers, members);
   }
 
-  /** Jobs that the first member puts and does, leader or not, as it comes. */
-  async load(inFlight: number, durationMs: number): Promise<Figures> {
-    const order: Order = { inFlight, durationMs };
-    this.#members[0]!.send(order);
-    const [figures] = (await once(this.#members[0]!, "message")) as [Figures];
-    return figures;
+  /** Jobs that one member puts and does. */
+  async load(inFlight: number, durationMs: number, role: "leader" | "follower" = "leader"): Promise<Figures> {
+    for (const member of this.#members)
+      if (this.#members.length === 1 || (await ask(member, { ask: "isLeader" })) === (role === "leader"))
+        return ask(member, { inFlight, durationMs });
+    throw new Error(`the group has no ${role}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -44,4 +47,9 @@ export class Members implements AsyncDisposable {
     }
     await this.#servers[Symbol.asyncDispose]();
   }
+}
+
+async function ask<Answer>(member: ChildProcess, order: Order): Promise<Answer> {
+  member.send(order);
+  return (await once(member, "message"))[0];
 }

@@ -1,8 +1,9 @@
+import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Figures } from "@coterie/bench";
+import { type Figures, freePorts } from "@coterie/bench";
 import { Jobs } from "./jobs.ts";
 import { freePort, listening, Servers } from "./servers.ts";
 
@@ -11,12 +12,14 @@ type Foreign = any;
 
 /** By default Debian's own script, because its script in the PATH changes the user. */
 const program = process.env.RABBITMQ_SERVER ?? "/usr/lib/rabbitmq/bin/rabbitmq-server";
+/** In an environment of conda-forge, Erlang's programs are next to the script. */
+const path = `${dirname(program)}${delimiter}${process.env.PATH}`;
 
 export function hasRabbitMq(): boolean {
   return existsSync(program);
 }
 
-/** One broker that listens on loopback alone, called by npm amqplib. */
+/** A broker that listens on loopback alone, called by npm amqplib. */
 export class AmqpBroker implements AsyncDisposable {
   readonly #servers: Servers;
   readonly #connection: Foreign;
@@ -26,24 +29,41 @@ export class AmqpBroker implements AsyncDisposable {
     this.#connection = connection;
   }
 
-  static async rabbitMq(amqplib: Foreign): Promise<AmqpBroker> {
+  /** A cluster of so many nodes. The client connects to the first node, which then leads the client's queues. */
+  static async rabbitMq(amqplib: Foreign, count = 1): Promise<AmqpBroker> {
     const servers = await Servers.open();
-    const [names, port, between] = [await freePort(), await freePort(), await freePort()];
-    const plugins = join(servers.directory, "enabled_plugins");
-    await writeFile(plugins, "[].\n");
-    servers.start("epmd", ["-address", "127.0.0.1", "-port", `${names}`], {});
-    servers.start(program, [], {
-      ERL_EPMD_PORT: `${names}`,
-      ERL_AFLAGS: "-kernel inet_dist_use_interface {127,0,0,1}",
-      RABBITMQ_NODENAME: "bench@localhost",
-      RABBITMQ_NODE_IP_ADDRESS: "127.0.0.1",
-      RABBITMQ_NODE_PORT: `${port}`,
-      RABBITMQ_DIST_PORT: `${between}`,
-      RABBITMQ_MNESIA_BASE: join(servers.directory, "data"),
-      RABBITMQ_LOG_BASE: join(servers.directory, "log"),
-      RABBITMQ_ENABLED_PLUGINS_FILE: plugins,
-    });
-    return AmqpBroker.#connect(servers, port, amqplib);
+    const [names, ...ports] = await freePorts(1 + 2 * count);
+    const nodes = Array.from({ length: count }, (_, i) => `bench${i}@localhost`);
+    const file = (name: string): string => join(servers.directory, name);
+    const settings = [
+      "cluster_formation.peer_discovery_backend = classic_config",
+      ...nodes.map((node, i) => `cluster_formation.classic_config.nodes.${i + 1} = ${node}`),
+    ];
+    await writeFile(file("enabled_plugins"), "[].\n");
+    await writeFile(file("rabbitmq.conf"), `${settings.join("\n")}\n`);
+    await writeFile(file(".erlang.cookie"), randomUUID(), { mode: 0o400 });
+    servers.start("epmd", ["-address", "127.0.0.1", "-port", `${names}`], { PATH: path });
+    for (const [i, node] of nodes.entries())
+      servers.start(program, [], {
+        PATH: path,
+        ERL_EPMD_PORT: `${names}`,
+        ERL_AFLAGS: "-kernel inet_dist_use_interface {127,0,0,1}",
+        RABBITMQ_NODENAME: node,
+        RABBITMQ_NODE_IP_ADDRESS: "127.0.0.1",
+        RABBITMQ_NODE_PORT: `${ports[i]}`,
+        RABBITMQ_DIST_PORT: `${ports[count + i]}`,
+        RABBITMQ_CONFIG_FILE: file("rabbitmq.conf"),
+        RABBITMQ_MNESIA_BASE: file(`data${i}`),
+        RABBITMQ_LOG_BASE: file("log"),
+        RABBITMQ_ENABLED_PLUGINS_FILE: file("enabled_plugins"),
+      });
+    try {
+      await demandCluster(amqplib, ports.slice(0, count));
+    } catch (error) {
+      await servers[Symbol.asyncDispose]();
+      throw error;
+    }
+    return AmqpBroker.#connect(servers, ports[0]!, amqplib);
   }
 
   /** That of @coterie/broker. */
@@ -101,5 +121,18 @@ export class AmqpBroker implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#connection.close().catch(() => {});
     await this.#servers[Symbol.asyncDispose]();
+  }
+}
+
+/** Throws unless all nodes know a queue that the first node has declared. Nodes that found no peers would not replicate. */
+async function demandCluster(amqplib: Foreign, ports: readonly number[]): Promise<void> {
+  await Promise.all(ports.map(listening));
+  for (const port of ports) {
+    const connection = await (amqplib.default ?? amqplib).connect(`amqp://127.0.0.1:${port}`);
+    const channel = await connection.createChannel();
+    // The call below rejects with the same error.
+    channel.on("error", () => {});
+    await (port === ports[0] ? channel.assertQueue("cluster") : channel.checkQueue("cluster"));
+    await connection.close();
   }
 }

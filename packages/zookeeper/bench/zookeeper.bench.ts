@@ -23,8 +23,10 @@ const otherFigures = { p50Ms: "p50", p99Ms: "p99", processorMs: "servers' proces
 const middle = (figures: readonly number[]): number =>
   figures.toSorted((a, b) => a - b)[figures.length >> 1]!;
 
+/** `--quick`: one round. `--summary`: only creates by 1 and by 64 clients. */
 export async function run(bench: Bench): Promise<void> {
-  const rounds = bench.args.includes("--quick") ? 1 : 3;
+  const isSummary = bench.args.includes("--summary");
+  const rounds = bench.args.includes("--quick") ? 1 : isSummary ? 5 : 3;
   const zookeeper = await bench.peer("node-zookeeper-client");
   if (zookeeper === undefined) return;
   const isThere = hasZooKeeper();
@@ -38,26 +40,27 @@ export async function run(bench: Bench): Promise<void> {
     startMs[contender].push(servers.startMs);
     return servers;
   };
-  for (let round = 1; round < rounds; round++)
+  for (let round = 1; round < rounds && !isSummary; round++)
     for (const contender of ["ours", "zookeeper"] as const)
       if (contender === "ours" || isThere) await (await start(contender))[Symbol.asyncDispose]();
   await using ours = await start("ours");
   await using theirs = isThere ? await start("zookeeper") : undefined;
-  bench.report({
-    case: "until all three servers open sessions",
-    unit: "ms",
-    better: "lower",
-    ours: middle(startMs.ours),
-    peers: { zookeeper: isThere ? middle(startMs.zookeeper) : undefined },
-    target: 10,
-  });
+  if (!isSummary)
+    bench.report({
+      case: "until all three servers open sessions",
+      unit: "ms",
+      better: "lower",
+      ours: middle(startMs.ours),
+      peers: { zookeeper: isThere ? middle(startMs.zookeeper) : undefined },
+      target: 10,
+    });
   using clients = await Clients.connect(zookeeper, ours.addresses, clientsMax);
   using others = theirs && (await Clients.connect(zookeeper, theirs.addresses, clientsMax));
   // Both kinds of servers are slow right after their start.
   for (const one of [clients, others]) await one?.load("create", clientsMax, 2 * durationMs);
 
-  for (const method of ["create", "getData"] as const)
-    for (const count of [1, 16, clientsMax]) {
+  for (const method of isSummary ? (["create"] as const) : (["create", "getData"] as const))
+    for (const count of isSummary ? [1, clientsMax] : [1, 16, clientsMax]) {
       const seen: Record<Contender, Seen[]> = { ours: [], zookeeper: [] };
       const measure = (contender: Contender, by: Clients, servers: Servers) => async (): Promise<number> => {
         const before = await servers.processorMs();
