@@ -94,7 +94,7 @@ export const planted: readonly PlantedBug[] = [
     "acknowledgement-forgotten",
     "A lost acknowledgement is not repeated: the message is neither processed nor redelivered.",
     "node/ack-batcher.ts",
-    { find: "this.#batcher.add(...batch);", replace: "void 0;" },
+    { find: "this.#waiting.push(...batch);", replace: "void 0;" },
     60,
   ),
   bug(

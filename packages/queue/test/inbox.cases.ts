@@ -64,7 +64,7 @@ test("thousands of calls that ended in any way leave nothing behind on the node 
     for (const { value } of await ends)
       if (value) {
         ids.push(value.id);
-        await (i % 4 === 1 ? value.requeue() : value.acknowledge());
+        await Promise.all([i % 4 === 1 ? value.requeue() : value.acknowledge(), clock.pass(0)]);
       }
   }
   t.true(ids.length >= 150, `${ids.length}`);
@@ -103,6 +103,7 @@ test("an acknowledgement whose outcome is unknown can be repeated, and only the 
   t.true((await first).mayCommit);
   const again = message.reject({ retryAfterMs: 0 });
   gate.resolve();
+  await clock.pass(0);
   await again;
   t.is(scene.machine.state.messages.size, 0);
   t.false(message.signal.aborted);

@@ -257,3 +257,22 @@ test("many calls that open a new queue share one command", (context) =>
     await Promise.all(Array.from({ length: 50 }, (_, i) => a.open("q", i % 2 ? {} : { timeoutMs: 5_000 })));
     t.is(a.log.status().lastIndex, before + 1);
   }));
+
+test("an acknowledgement shares its disk write with the next put or get", (context) =>
+  run(context, async ({ t, a }) => {
+    const queue = await a.open("q");
+    const syncsOf = async (act) => {
+      const before = a.metrics().disk_syncs_total;
+      await act();
+      return a.metrics().disk_syncs_total - before;
+    };
+    for (const body of [1, 2, 3]) await queue.put(body);
+    for (const next of [() => queue.put(4), () => queue.get()]) {
+      const acknowledged = (await queue.get()).acknowledge();
+      // The next call comes later in the same turn of the event loop.
+      for (let i = 0; i < 20; i++) await null;
+      const syncs = await syncsOf(() => Promise.all([acknowledged, next()]));
+      t.is(syncs, 1);
+    }
+    t.like(await queue.counts(), { acknowledged: 2 });
+  }));

@@ -1,5 +1,5 @@
-import { type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
-import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit";
+import { type Cancel, type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
+import { type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { DeliveryLostError } from "../errors.ts";
@@ -28,6 +28,9 @@ export const closingMs = 1_500;
 /**
  * Settles deliveries in batches. Retries as long as the session exists, even if no caller is waiting any more: otherwise the
  * messages would stay assigned to this node.
+ *
+ * One batch is in flight at a time. The next batch waits for the end of the event loop's turn, unless this node puts or asks
+ * for a message first. Both commands then share their messages and disk writes.
  */
 export class AckBatcher {
   readonly #log: QueuesLog;
@@ -35,7 +38,9 @@ export class AckBatcher {
   readonly #timeoutMs: number;
   readonly #sessions: Pick<Sessions, "session" | "end">;
   readonly #callers: Waiting<void>;
-  readonly #batcher: Batcher<Ack>;
+  readonly #waiting: Ack[] = [];
+  #inFlight: Promise<void> | undefined;
+  #cancelFlush: Cancel | undefined;
   #closed: (() => Error) | undefined;
   #last = 0;
   /** The maximum number of deliveries in the next command. Halved after a command that was too large for the log. */
@@ -47,10 +52,6 @@ export class AckBatcher {
     this.#timeoutMs = timeoutMs;
     this.#sessions = sessions;
     this.#callers = new Waiting(clock);
-    this.#batcher = new Batcher({
-      send: (batch) => this.#send(batch),
-      take: (waiting) => takeFitting(waiting, { count: this.#countMax, bytes: batchBytes }),
-    });
   }
 
   /** Resolves once the group has applied the ending. Throws `DeliveryLostError`, `TimeoutError`, or the signal's reason. */
@@ -63,7 +64,7 @@ export class AckBatcher {
         { mayCommit: true },
       );
     const settled = this.#callers.wait(number, wait, wait.timeoutMs ?? this.#timeoutMs, { timedOut });
-    this.#batcher.add({
+    this.#waiting.push({
       number,
       session,
       queue,
@@ -72,7 +73,28 @@ export class AckBatcher {
       count: 1,
       bytes: ending.result?.length ?? 0,
     });
+    this.#flushSoon();
     return settled;
+  }
+
+  get #canSend(): boolean {
+    return this.#waiting.length > 0 && this.#inFlight === undefined && this.#closed === undefined;
+  }
+
+  #flushSoon(): void {
+    if (this.#canSend) this.#cancelFlush ??= this.#clock.wake(this.#clock.now(), () => this.flush());
+  }
+
+  /** Proposes the next batch now, unless a batch is in flight. */
+  flush(): void {
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
+    if (!this.#canSend) return;
+    const batch = takeFitting(this.#waiting, { count: this.#countMax, bytes: batchBytes });
+    this.#inFlight = this.#send(batch).then(() => {
+      this.#inFlight = undefined;
+      this.#flushSoon();
+    });
   }
 
   #send(batch: readonly Ack[]): Promise<void> {
@@ -109,7 +131,7 @@ export class AckBatcher {
         for (const ack of batch) ack.wasSent = true;
         await new Promise<void>((resolve) => this.#clock.wake(this.#clock.now() + retryMs, resolve));
       }
-      this.#batcher.add(...batch);
+      this.#waiting.push(...batch);
     }
   }
 
@@ -133,13 +155,13 @@ export class AckBatcher {
   }
 
   /** Resolves once the group has confirmed all endings so far. */
-  sent(): Promise<void> {
-    return this.#batcher.sent();
+  async sent(): Promise<void> {
+    for (this.flush(); this.#inFlight !== undefined; this.flush()) await this.#inFlight;
   }
 
   close(error: () => Error): void {
     this.#closed = error;
-    this.#batcher.close();
+    this.#cancelFlush?.();
     this.#callers.refuseAll(error);
   }
 }

@@ -148,6 +148,7 @@ export class Inbox {
     if (this.#failure) return;
     const { queue, prefetch, wants, mayWait } = receiver;
     const command = { type: "consume", session, consumer, queue, prefetch, wants, mayWait } as const;
+    this.acks.flush();
     const result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
     if (result.refused === "session") this.#sessions.end(session);
     // A call that wants one message waits for its turn: it is announced again after the next renewal.

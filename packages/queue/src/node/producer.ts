@@ -47,6 +47,8 @@ export class Producer {
   #isOpening = false;
   /** Reports that an attempt to open the session has ended. */
   readonly #opened: ChangeWaiter;
+  /** Called just before a put is proposed. Commands that the callback proposes travel with the put. */
+  onPropose: () => void = () => {};
 
   constructor(
     log: QueuesLog,
@@ -158,6 +160,7 @@ export class Producer {
 
   async #propose(command: Command, left: () => LeftWait): Promise<Result> {
     const log = this.#log;
+    this.onPropose();
     // A node without a vote has no log sessions. If a response is lost, the put may have taken effect, and the error says so.
     if (!hasSessions(log)) return log.propose(command, left());
     for (;;) {

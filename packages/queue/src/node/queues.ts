@@ -126,6 +126,7 @@ export class QueuesNode implements Queues {
     const inbox = new Inbox(host, machine, log, options);
     const upgrade = new Upgrade(log, machine, clock, timeoutMs);
     const producer = new Producer(log, machine, clock, timeoutMs, upgrade);
+    producer.onPropose = () => inbox.acks.flush();
     const inspector = new Inspector(log, clock, machine.state.time);
     this.#parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
     this.#logClock = new LogClock(host, log, { type: "tick" }, () => machine.state);
