@@ -1,6 +1,7 @@
 import { BusyError, guarded, type Host, TimeoutError, Waiting } from "@coterie/host";
 import { type Consumer, type PutOptions, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
+import { values } from "@coterie/state-machine";
 import { TaskCancelledError, TaskFailedError } from "./errors.ts";
 import { ProgressReports } from "./progress.ts";
 import type { RemainingTime } from "./remaining-time.ts";
@@ -41,6 +42,11 @@ const sendMsMax = 60_000;
 /** The maximum time for retries while the process is closing. */
 const closingMsMax = 5_000;
 const retryMs = 100;
+/** A larger output may be too large for the log. Its caller must get that error from any worker. */
+const localBytesMax = 16_384;
+const outputs = values<unknown>();
+/** Calls are numbered per host. Otherwise, a call could get the output of a task from before `createTasks` was called again. */
+const lastCalls: WeakMap<Host, number> = new WeakMap();
 
 const lostReason = "it was dropped before it was done, or its output was lost.";
 
@@ -49,11 +55,10 @@ export class Replies {
   readonly #host: Host;
   readonly #queues: Queues;
   readonly #name: string;
-  /** Progress listeners by call number. */
-  readonly #listeners: Map<number, (progress: unknown) => void> = new Map();
+  /** The calls that wait, by their numbers, each with its progress listener. */
+  readonly #calls: Map<number, ((progress: unknown) => void) | undefined> = new Map();
   readonly #outputs: Waiting<unknown>;
   #consumer: Promise<Consumer> | undefined;
-  #last = 0;
   /** Sending an output is not retried after this time. */
   #giveUpAt = Number.POSITIVE_INFINITY;
   #closed: (() => Error) | undefined;
@@ -82,7 +87,8 @@ export class Replies {
       await time.wait(this.#consumer);
     }
     if (this.#closed) throw this.#closed();
-    const call = ++this.#last;
+    const call = (lastCalls.get(this.#host) ?? 0) + 1;
+    lastCalls.set(this.#host, call);
     const timedOut = (): Error =>
       new TimeoutError(`${task} was not done within ${time.timeoutMs} ms. The task continues.`, {
         mayCommit: true,
@@ -91,15 +97,15 @@ export class Replies {
     const { timeoutMs = Number.POSITIVE_INFINITY, signal } = time.left;
     const output = this.#outputs.wait(call, { signal }, timeoutMs, { timedOut });
     output.catch(() => {});
-    if (onProgress !== undefined) this.#listeners.set(call, onProgress);
-    const over = new AbortController();
+    this.#calls.set(call, onProgress);
+    const over = new ChangeWaiter(this.#host.clock);
     try {
       const id = await put({ queue: this.#name, epoch: this.#host.epoch, call });
-      void this.#watch(task, id, call, over.signal);
+      void this.#watch(task, id, call, over);
       return await output;
     } finally {
-      over.abort();
-      this.#listeners.delete(call);
+      over.onChange();
+      this.#calls.delete(call);
       this.#outputs.answer(call, undefined);
     }
   }
@@ -129,15 +135,18 @@ export class Replies {
     } else if ("unsent" in reply) {
       const { task, id, reason, attempts } = reply.unsent;
       this.#outputs.refuse(reply.call, new TaskFailedError(task, id, reason, attempts, "done"));
-    } else guarded("onProgress", () => this.#listeners.get(reply.call)?.(reply.progress));
+    } else guarded("onProgress", () => this.#calls.get(reply.call)?.(reply.progress));
   }
 
-  /** A task that fails permanently sends no reply, so this node looks for the task in its own copy of the queues. */
-  async #watch(task: string, id: number, call: number, over: AbortSignal): Promise<void> {
+  /**
+   * A task that fails permanently sends no reply, so this node looks for the task in its own copy of the queues. `over` reports
+   * the end of the call.
+   */
+  async #watch(task: string, id: number, call: number, over: ChangeWaiter): Promise<void> {
     const { clock } = this.#host;
     for (let missing = 0; missing <= checksMax; ) {
-      await new ChangeWaiter(clock).next([over], clock.now() + checkMs);
-      if (over.aborted) return;
+      await over.next([], clock.now() + checkMs, 0);
+      if (over.count > 0) return;
       const found = await this.#queues.find(id, { consistency: "stale" }).catch(() => undefined);
       if (found === null) missing++;
       if (!found?.death) continue;
@@ -152,6 +161,7 @@ export class Replies {
    * repeat finished work.
    */
   async sendOutput(to: ReplyTo, output: unknown, done: Done): Promise<void> {
+    if (this.#answerHere(to, output)) return;
     const { clock } = this.#host;
     const until = clock.now() + sendMsMax;
     // The queue accepts only one reply with this id, so a second attempt cannot contradict the first.
@@ -164,6 +174,23 @@ export class Replies {
           return this.#send(to, { unsent: { ...done, reason: reasonOf(error) } }, { id }).catch(() => {});
         await new Promise<void>((resolve) => clock.wake(clock.now() + retryMs, resolve));
       }
+  }
+
+  /**
+   * A caller in this process needs no stored reply: if the process dies, so does the caller. Returns false if the output must
+   * still go through the queue, which keeps it behind progress reports, and finds out whether it can be sent.
+   */
+  #answerHere({ queue, epoch, call }: ReplyTo, output: unknown): boolean {
+    const isHere = queue === this.#name && epoch === this.#host.epoch && this.#calls.has(call);
+    if (!isHere || this.#calls.get(call) !== undefined) return false;
+    try {
+      const bytes = outputs.encode(output);
+      if (bytes.length > localBytesMax) return false;
+      this.#outputs.answer(call, outputs.decode(bytes));
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   /** If this reply is lost, the caller notices later that its task is missing. */

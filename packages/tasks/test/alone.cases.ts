@@ -280,3 +280,31 @@ test("a function that creates no policy is refused when the first worker starts"
     { name: "OptionError", message: /It has returned 5/ },
   );
 });
+
+test("a caller in the worker's process gets a copy of a small output without a stored reply", async (t) => {
+  const { ask } = await start();
+  const outputs = { small: { bytes: new Uint8Array([1]) }, large: "x".repeat(20_000) };
+  await ask(({ tasks }) => tasks.work("job", ({ input }) => outputs[input]));
+  const stored = async () => (await ask(({ queues }) => queues.existing("replies.n1").counts())).put;
+  const small = await ask(({ tasks }) => tasks.run("job", "small"));
+  t.deepEqual(small, outputs.small);
+  t.not(small.bytes, outputs.small.bytes);
+  t.is(await stored(), 0);
+  t.is(await ask(({ tasks }) => tasks.run("job", "large")), outputs.large);
+  t.is(await stored(), 1);
+});
+
+test("after createTasks is called again, a call does not get the output of an earlier call", async (t) => {
+  const { ask, sleep } = await start();
+  const output = await ask(async ({ host, queues, tasks }) => {
+    await tasks.run("job", "earlier", { timeoutMs: 500 }).catch(() => {});
+    await tasks[Symbol.asyncDispose]();
+    const again = createTasks(host, queues);
+    const later = again.run("job", "later");
+    await sleep(host, 100);
+    // The worker belongs to another object, so it must not keep the outputs for itself.
+    await createTasks(host, queues).work("job", ({ input }) => input);
+    return later;
+  });
+  t.is(output, "later");
+});

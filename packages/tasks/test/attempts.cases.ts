@@ -191,7 +191,8 @@ for (const [isForEver, expected] of [
       };
       await tasks.work("job", () => ++count && "output");
     });
-    const ending = begin(({ tasks }) => tasks.run("job", 1));
+    // With `onProgress`, the output goes through the queue even within one process.
+    const ending = begin(({ tasks }) => tasks.run("job", 1, { onProgress() {} }));
     await world.until(() => ending.isOver, 62_000);
     t.regex(ending.value ?? ending.error.message, expected);
     t.is(count, 1);
