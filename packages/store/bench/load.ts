@@ -14,7 +14,7 @@ export const kinds = ["put", "get", "range of 100", "transaction", "watch"] as c
 export type Kind = (typeof kinds)[number] | "beneath";
 
 export type Order =
-  | { readonly do: "fill" | "sizes" }
+  | { readonly do: "fill" | "sizes" | "leader" }
   | { readonly do: "load"; readonly kind: Kind; readonly clients: number; readonly durationMs: number };
 
 export const value: string = "x".repeat(100);

@@ -51,14 +51,16 @@ async function watch(clients: number, durationMs: number): Promise<Figures> {
     for await (const _ of store.watch({ prefix: "key/" }, { signal: ended.signal })) told++;
   };
   for (let i = 0; i < watchersMax; i++) follow().catch(() => {});
+  const began = performance.now();
   const figures = await load(clients, durationMs, (n) =>
     store.txn({ do: batchOf(n).map((put) => ({ put, value })) }),
   );
   ended.abort();
-  return { ...figures, perSecond: (told / durationMs) * 1_000 };
+  return { ...figures, perSecond: (told / (performance.now() - began)) * 1_000 };
 }
 
 async function obey(order: Order): Promise<unknown> {
+  if (order.do === "leader") return store.status().leader;
   if (order.do !== "load") return order.do === "sizes" ? sizes() : fill().then(() => "filled");
   const { kind, clients, durationMs } = order;
   return kind === "watch" ? watch(clients, durationMs) : load(clients, durationMs, acts[kind]);
