@@ -1,5 +1,5 @@
 import type { Host, NodeId } from "@coterie/host";
-import { createRaft } from "@coterie/raft";
+import { createRaft, createRaftGroups } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
 import { Machine } from "../src/core/machine.ts";
 import { type State, type StateLimits, stateLimits } from "../src/core/state.ts";
@@ -52,7 +52,7 @@ const votersMax = 3;
 export async function startMember(
   host: Host,
   nodes: readonly NodeId[],
-  { groups = 1, replicas = 0, roams = 0 }: Settings = {},
+  { groups = 1, replicas = 0, roams = 0, sharesJournal = 0 }: Settings = {},
 ): Promise<Member> {
   const { clock } = host;
   const voters = replicas ? nodes : nodes.slice(0, votersMax);
@@ -61,9 +61,13 @@ export async function startMember(
     const absent = nodes[Math.floor(clock.now() / absentMs) % nodes.length];
     return nodes.flatMap((id) => (id === absent ? [] : [{ id }]));
   };
+  const { electionTimeoutMs, heartbeatIntervalMs, journalSegmentBytes, ...ofGroup } = small;
+  const ofHost = { electionTimeoutMs, heartbeatIntervalMs, journalSegmentBytes };
+  const shared = sharesJournal ? await createRaftGroups(host, ofHost) : undefined;
   const store = await openStore(
     host,
-    (on, options) => createRaft(on, { ...options, ...small }),
+    (on, { group, ...options }) =>
+      shared?.open(group, { ...options, ...ofGroup }) ?? createRaft(on, { group, ...options, ...small }),
     {
       group: "store",
       groups: Number(groups),

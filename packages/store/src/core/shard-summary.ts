@@ -34,6 +34,12 @@ export function sendable(history: History): History {
   };
 }
 
+/** The changes of a revision to these keys. Usually returns the revision's own array, so that watches can share their work. */
+export function changesIn(keys: KeyRange, { changes }: RevisionChanges): readonly Version[] {
+  const isIn = ({ key }: Version): boolean => contains(keys, key);
+  return changes.every(isIn) ? changes : changes.filter(isIn);
+}
+
 /** A query reads at most this many revisions at a time, so that other requests do not wait long. */
 const revisionsMax = 10_000;
 
@@ -46,8 +52,8 @@ export function historyOf(keyspace: Keyspace, keys: KeyRange, after: number, lim
     const done = keyspace.changesAfter(upTo);
     if (!done) return { done: found, upTo: Math.max(upTo, keyspace.revision) };
     upTo = done.revision;
-    const changes = done.isQuiet ? [] : done.changes.filter(({ key }) => contains(keys, key));
-    if (changes.length > 0) found.push({ ...done, changes });
+    const changes = done.isQuiet ? [] : changesIn(keys, done);
+    if (changes.length > 0) found.push({ revision: done.revision, changes, isQuiet: false });
   }
   return { done: found, upTo };
 }

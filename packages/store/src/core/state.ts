@@ -8,7 +8,6 @@ import {
   type Refusal,
   type Result,
   type ServerCommand,
-  type Step,
   type Transaction,
 } from "./commands.ts";
 import { allKeys, type Bytes, type KeyRange, oneKey, overlaps } from "./key-range.ts";
@@ -181,14 +180,12 @@ export class State implements ShardSummary {
     }
   }
 
-  #done(more: Partial<Done> = {}): Done {
-    return { revision: this.keyspace.revision, succeeded: true, answers: [], lease: 0, ...more };
+  #done({ succeeded = true, answers = [], lease = 0 }: Partial<Done> = {}): Done {
+    return { revision: this.keyspace.revision, succeeded, answers, lease };
   }
 
-  #transact(
-    { after = 0, ...transaction }: Transaction & { readonly after?: number },
-    changesMax: number,
-  ): Result {
+  #transact(transaction: Transaction & { readonly after?: number }, changesMax: number): Result {
+    const { after = 0 } = transaction;
     if (!this.#has(transaction)) return { refused: "elsewhere" };
     if (after > 0) this.#advance(after);
     const plan = planOf(this.keyspace, transaction);
@@ -407,11 +404,15 @@ export function mayLeave(entry: KeyValue, pieceBytes: number): boolean {
 
 /** All keys that a transaction reads or changes. */
 export function rangesOf(transaction: Transaction): KeyRange[] {
-  const steps = [...transaction.do, ...transaction.else];
-  return [...transaction.if.map(({ keys }) => keys), ...steps.flatMap(rangesOfStep)];
+  const ranges: KeyRange[] = [];
+  addRanges(transaction, ranges);
+  return ranges;
 }
 
-function rangesOfStep(step: Step): KeyRange[] {
-  if (step.type === "nested") return rangesOf(step);
-  return [step.type === "put" ? oneKey(step.key) : step.keys];
+function addRanges(transaction: Transaction, ranges: KeyRange[]): void {
+  for (const { keys } of transaction.if) ranges.push(keys);
+  for (const steps of [transaction.do, transaction.else])
+    for (const step of steps)
+      if (step.type === "nested") addRanges(step, ranges);
+      else ranges.push(step.type === "put" ? oneKey(step.key) : step.keys);
 }

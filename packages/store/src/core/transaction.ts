@@ -39,7 +39,9 @@ export function planOf(keyspace: Keyspace, transaction: Transaction, revision?: 
   };
 }
 
-export function operationsOf({ steps }: TransactionPlan): Operation[] {
+export function operationsOf({ steps }: TransactionPlan): readonly Operation[] {
+  // Few plans are nested, and `flatMap` is slow.
+  if (steps.every((step): step is Operation => !("steps" in step))) return steps;
   return steps.flatMap((step) => ("steps" in step ? operationsOf(step) : [step]));
 }
 

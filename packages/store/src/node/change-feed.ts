@@ -9,8 +9,19 @@ const cachedMax = 1_000;
 
 /** Wakes waiting watches when something has changed, and creates each change object once for all watches. */
 export class ChangeFeed extends ChangeWaiter {
+  readonly #revisions: Map<readonly Version[], readonly Change[]> = new Map();
   readonly #last: Map<Version, Change> = new Map();
   readonly #others: Map<Version, Change> = new Map();
+
+  /** The changes of one revision. All are created at once, because previous versions may be compacted later. */
+  changesOf(versions: readonly Version[]): readonly Change[] {
+    const cached = this.#revisions.get(versions);
+    if (cached) return cached;
+    if (this.#revisions.size >= cachedMax) this.#revisions.clear();
+    const changes = versions.map((version, i) => this.changeOf(version, i + 1 < versions.length));
+    this.#revisions.set(versions, changes);
+    return changes;
+  }
 
   /** `more`: whether another change of the same revision follows. */
   changeOf(version: Version, more: boolean): Change {
@@ -24,9 +35,10 @@ export class ChangeFeed extends ChangeWaiter {
   }
 
   override onChange(): void {
-    // Caching changes for longer would keep deleted keys in memory.
-    this.#last.clear();
-    this.#others.clear();
+    // Caching changes for longer would keep deleted keys in memory. Clearing even an empty map allocates memory.
+    if (this.#last.size > 0) this.#last.clear();
+    if (this.#others.size > 0) this.#others.clear();
+    if (this.#revisions.size > 0) this.#revisions.clear();
     super.onChange();
   }
 }

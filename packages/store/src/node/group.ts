@@ -6,6 +6,7 @@ import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
 import { plain } from "../core/keyspace.ts";
 import type { StoreMachine } from "../core/machine.ts";
+import { changesIn } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
 import { CompactedError } from "../errors.ts";
 import type { Base, Position, Step } from "./base.ts";
@@ -83,7 +84,7 @@ export class Group implements Base {
       const done = keyspace.changesAfter(revision);
       if (!done) return undefined;
       position.revision = done.revision;
-      return { revision: done.revision, changes: done.changes.filter(({ key }) => contains(keys, key)) };
+      return { revision: done.revision, changes: changesIn(keys, done) };
     };
     const position = { revision: after, next };
     return position;

@@ -38,6 +38,11 @@ export interface StoreOptions extends Partial<Omit<StoreLogOptions, "stateMachin
    */
   readonly members?: () => readonly Candidate[];
   /**
+   * Whether busy shards that have the same voters and share a journal get the same leader. Their writes then share messages and
+   * disk syncs. Use `false` if the network link of one leader is too slow for all writes. Default: true.
+   */
+  readonly colocatesLeaders?: boolean;
+  /**
    * The folder for the state. Use this option if the state is too large for memory. Requires Node.js 22.13. Set the option on
    * nodes without a vote too: these nodes then keep no copy of the store, and send their requests to members.
    */
@@ -64,6 +69,10 @@ export async function createStore(host: Host, options: StoreOptions): Promise<St
     throw new StoreOptionError(`folder must be the path of a folder, not ${String(rest.folder)}.`);
   if (rest.members !== undefined && typeof rest.members !== "function")
     throw new StoreOptionError("members must be a function that returns a list of nodes.");
+  if (rest.colocatesLeaders !== undefined && typeof rest.colocatesLeaders !== "boolean")
+    throw new StoreOptionError(
+      `colocatesLeaders must be true or false, not ${String(rest.colocatesLeaders)}.`,
+    );
   return openStore(host, log, { group: "store", ...rest });
 }
 
@@ -74,7 +83,7 @@ function demandCount(name: string, count: number, max: number): void {
 
 type GroupOptions = Omit<StoreLogOptions, "stateMachine">;
 type ShardsOptions = GroupOptions &
-  Pick<StoreOptions, "folder" | "groups" | "members" | "replicas" | "votes">;
+  Pick<StoreOptions, "colocatesLeaders" | "folder" | "groups" | "members" | "replicas" | "votes">;
 
 /**
  * Creates the `Machine` of a group; `group` is the index of a shard. The type omits `state`, whose members may change between
@@ -86,7 +95,7 @@ export type MakeMachine = (group?: number) => Omit<Machine, "state">;
 export async function openStore(
   host: Host,
   openLog: OpenLog,
-  { folder, groups = 1, members, replicas, votes = true, ...options }: ShardsOptions,
+  { colocatesLeaders = true, folder, groups = 1, members, replicas, votes = true, ...options }: ShardsOptions,
   machineOf: MakeMachine = (group) => new Machine(stateLimits, group),
   limits: StateLimits = stateLimits,
 ): Promise<StoreNode> {
@@ -120,7 +129,8 @@ export async function openStore(
   });
   const plan = members && { members, replicas: replicas ?? voters.length };
   const shards = await allOrNone(opening);
-  return new StoreNode(host, new Shards(host, shards, feed, { timeoutMs, commandBytesMax, plan }), feed);
+  const settings = { timeoutMs, commandBytesMax, plan, colocatesLeaders };
+  return new StoreNode(host, new Shards(host, shards, feed, settings), feed);
 }
 
 /** The first shard uses all voters, like a store without shards. Each other shard uses `replicas` of them, in rotation. */

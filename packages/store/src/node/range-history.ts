@@ -1,5 +1,5 @@
 import type { KeyRange } from "../core/key-range.ts";
-import type { RevisionChanges } from "../core/keyspace.ts";
+import type { Keyspace, RevisionChanges } from "../core/keyspace.ts";
 import { type History, historyOf } from "../core/shard-summary.ts";
 import { CompactedError } from "../errors.ts";
 import type { ShardMap } from "./shard-map.ts";
@@ -7,6 +7,11 @@ import type { ShardReplica } from "./shard-replica.ts";
 
 /** The result of a failed query. */
 const nothing: History = { done: [], upTo: 0 };
+
+interface NextChange {
+  readonly done: RevisionChanges | undefined;
+  readonly upTo: number;
+}
 
 /** Follows one shard's changes to some keys. Reads them from this node's replica, or requests them from members. */
 export class RangeHistory {
@@ -17,6 +22,7 @@ export class RangeHistory {
   #read: number;
   #answer: History = nothing;
   #isAsking = false;
+  #next: NextChange = { done: undefined, upTo: 0 };
 
   constructor(map: ShardMap, shard: ShardReplica, keys: KeyRange, after: number) {
     this.#map = map;
@@ -26,15 +32,24 @@ export class RangeHistory {
   }
 
   /** The first known change after a revision. All changes up to revision `upTo` are known. Throws `CompactedError`. */
-  next(after: number): { readonly done: RevisionChanges | undefined; readonly upTo: number } {
+  next(after: number): NextChange {
     this.#read = Math.max(this.#read, after);
     const { state } = this.#shard;
+    // A merge asks every shard for each step, but most answers stay the same.
+    if (state && this.#isStillValid(state.keyspace)) return this.#next;
     const { done, upTo, compacted } = state
       ? historyOf(state.keyspace, this.#keys, this.#read, 1)
       : this.#remote();
     if (compacted !== undefined) throw new CompactedError(this.#read + 1, compacted);
     if (done.length === 0) this.#read = Math.max(this.#read, upTo);
-    return { done: done[0], upTo: Math.max(this.#read, upTo) };
+    this.#next = { done: done[0], upTo: Math.max(this.#read, upTo) };
+    return this.#next;
+  }
+
+  #isStillValid({ revision, compacted }: Keyspace): boolean {
+    const { done, upTo } = this.#next;
+    if (this.#read < compacted) return false;
+    return done ? done.revision > this.#read : upTo >= revision && upTo >= this.#read;
   }
 
   #remote(): History {

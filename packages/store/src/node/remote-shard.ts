@@ -55,6 +55,9 @@ const pageBytesMax = 2 ** 22;
 /** A query without a response is repeated after this time, because messages may be lost. */
 const patienceMs = 2_000;
 
+/** Wakes the nodes that wait for an update, without the cost of creating one. */
+const noNews: Message = { type: "tick" };
+
 function named(group: string): string {
   return `${group}.outline`;
 }
@@ -133,6 +136,12 @@ export async function serveRemoteShards(
   const { log } = member;
   const isMember = (): boolean => votersOf(log)?.includes(host.id) ?? true;
   let known: OwnedRanges | undefined;
+  /** The feed keeps no updates until a node has copied the summary. */
+  let isCopied = false;
+  const read = (): News => {
+    isCopied = true;
+    return newsOf(member.state, membersOf(log));
+  };
   let feed: StateMachine<Message, Reply, never, never> | undefined;
   const asked = {
     // A node that has not joined yet, or has left, does not know the current state.
@@ -160,7 +169,7 @@ export async function serveRemoteShards(
     },
     {
       group: named(group),
-      stateMachine: new SummaryMachine({ read: () => newsOf(member.state, membersOf(log)) }),
+      stateMachine: new SummaryMachine({ read }),
     },
     undefined,
     links,
@@ -168,7 +177,7 @@ export async function serveRemoteShards(
   return {
     onChange: (at) => {
       const { state } = member;
-      if (at) feed!.apply(newsOf(state, membersOf(log), known), at);
+      if (at) feed!.apply(isCopied ? newsOf(state, membersOf(log), known) : noNews, at);
       else void feed!.restore((async function* () {})());
       known = state.owned;
     },

@@ -46,17 +46,26 @@ export class ShardMap {
   }
 
   get revision(): number {
-    return Math.max(...this.all.map(({ revision }) => revision));
+    let latest = 0;
+    for (const { revision } of this.all) latest = Math.max(latest, revision);
+    return latest;
   }
 
   /** The highest index of a shard that owns or has owned keys. This node may have opened fewer shards. */
   get reach(): number {
-    return Math.max(...this.all.map(({ summary }) => summary.reach));
+    let reach = 0;
+    for (const { summary } of this.all) reach = Math.max(reach, summary.reach);
+    return reach;
   }
 
   /** The shards that own or have owned keys. */
   get used(): readonly ShardReplica[] {
     return this.all.slice(0, this.reach + 1);
+  }
+
+  /** The shard that owns all these ranges, if there is one. The first shard if there are no ranges. */
+  ownerOf(ranges: readonly KeyRange[]): ShardReplica | undefined {
+    return this.all[this.owned.findIndex((owned) => ranges.every((keys) => owned.has(keys)))];
   }
 
   /** Resolves after the next change, after this time, or when the signal is aborted. */

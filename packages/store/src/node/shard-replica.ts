@@ -42,6 +42,8 @@ export class ShardReplica implements AsyncDisposable {
   #service: Service | undefined;
   #reconciling: Promise<void> | undefined;
   #isClosed = false;
+  /** The nodes that should hold the shard's replicas; undefined without a plan. */
+  planned: readonly NodeId[] | undefined;
 
   constructor(parts: ShardReplicaParts, opened: GroupParts | undefined, onChange: () => void) {
     this.#parts = parts;
@@ -70,6 +72,7 @@ export class ShardReplica implements AsyncDisposable {
     if (this.#isClosed) return;
     const { id } = this.#parts.host;
     const { log } = this;
+    this.planned = planned;
     // A member that is no longer planned keeps using its replica until it is the next member to be removed.
     const isStaying = log !== undefined && this.#isMember && nextToLeave(log, planned ?? []) !== id;
     this.#isWanted = !planned || planned.includes(id) || isStaying;
@@ -98,6 +101,8 @@ export class ShardReplica implements AsyncDisposable {
 
   /** Switches between the local replica and remote members, but never to an older state. */
   #chooseSource(): void {
+    // This runs after every command, and there is usually nothing to switch to.
+    if (this.#isLocal && !this.#remote) return;
     const [local, remote] = [this.#local, this.#remote?.summary];
     const shouldBeLocal = this.#isMember && this.#isWanted;
     if (shouldBeLocal === this.#isLocal || !local) return;

@@ -9,6 +9,11 @@ import type { ShardReplica } from "./shard-replica.ts";
 /** A shard that is more than this many revisions behind the others is advanced, even if the keys have not changed. */
 const lagMax = 100_000;
 
+interface Owners {
+  readonly shards: readonly ShardReplica[];
+  readonly until: number;
+}
+
 /**
  * Merges the histories of several shards. The next change is known only when all shards that own some of the keys have reached
  * its revision. So the revisions of idle shards are advanced.
@@ -23,6 +28,8 @@ export class ShardsPosition implements Position {
   /** The location of the keys, as long as none of them migrates. */
   #location: Location | undefined;
   #owned: readonly OwnedRanges[] | undefined;
+  /** The earlier owners of the keys, while this position is before their migration. */
+  #former: Owners | undefined;
   revision: number;
 
   constructor(map: ShardMap, keys: KeyRange, after: number | undefined) {
@@ -37,9 +44,13 @@ export class ShardsPosition implements Position {
     const known = this.#known();
     if (!known) return undefined;
     const { shards, until } = known;
-    const seen = shards.map((shard) => this.#historyOf(shard).next(this.revision));
-    const upTo = Math.min(until, ...seen.map((one) => one.upTo));
-    const [first] = seen.flatMap(({ done }) => done ?? []).sort((a, b) => a.revision - b.revision);
+    let upTo = until;
+    let first: Step | undefined;
+    for (const shard of shards) {
+      const next = this.#historyOf(shard).next(this.revision);
+      upTo = Math.min(upTo, next.upTo);
+      if (next.done && (!first || next.done.revision < first.revision)) first = next.done;
+    }
     if (first && first.revision <= upTo) {
       this.revision = first.revision;
       return first;
@@ -55,30 +66,37 @@ export class ShardsPosition implements Position {
   }
 
   #historyOf(shard: ShardReplica): RangeHistory {
-    const history =
-      this.#histories.get(shard) ?? new RangeHistory(this.#map, shard, this.#keys, this.#begin.get(shard)!);
+    const known = this.#histories.get(shard);
+    if (known) return known;
+    const history = new RangeHistory(this.#map, shard, this.#keys, this.#begin.get(shard)!);
     this.#histories.set(shard, history);
     return history;
   }
 
   /** The shards that made all changes to these keys after `revision`, up to the revision `until`. */
-  #known(): { readonly shards: readonly ShardReplica[]; readonly until: number } | undefined {
-    const { used, owned } = this.#map;
+  #known(): Owners | undefined {
+    const { owned } = this.#map;
     if (this.#start !== undefined) {
+      const { used } = this.#map;
       const start = this.#start;
       if (used.every(({ revision }) => revision >= start)) return { shards: used, until: start };
       this.#map.advance(used, start);
       return undefined;
     }
-    if (!this.#location || this.#owned !== owned) this.#location = this.#map.locationOf(this.#keys);
+    if (!this.#location || this.#owned !== owned) {
+      this.#location = this.#map.locationOf(this.#keys);
+      this.#former = undefined;
+    }
     this.#owned = owned;
     if (!this.#location) return undefined;
     const { since, shards } = this.#location;
     if (since <= this.revision) return { shards, until: Number.POSITIVE_INFINITY };
     // Some keys have migrated since `revision`. First reads the changes from the shards that owned the keys at that revision.
+    if (this.#former && this.revision < this.#former.until) return this.#former;
     const { parts, isWhole } = partsOf(owned, this.#keys, this.revision + 1);
     if (!isWhole) throw new CompactedError(this.revision + 1, since);
     const until = Math.min(...parts.map(({ held }) => held.until ?? Number.POSITIVE_INFINITY));
-    return { shards: this.#map.shardsOf(parts), until };
+    this.#former = { shards: this.#map.shardsOf(parts), until };
+    return this.#former;
   }
 }

@@ -17,6 +17,7 @@ import { Balancer } from "./balancer.ts";
 import type { Base, Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { Group, GroupParts } from "./group.ts";
+import { LeaderColocation } from "./leader-colocation.ts";
 import { Migrator } from "./migrator.ts";
 import { type PlacementPlan, ReplicaPlacement } from "./replica-placement.ts";
 import { ShardMap } from "./shard-map.ts";
@@ -28,6 +29,7 @@ export interface ShardsOptions {
   readonly commandBytesMax: number;
   /** Which nodes should hold replicas. By default, members change only through calls to the log. */
   readonly plan?: PlacementPlan | undefined;
+  readonly colocatesLeaders?: boolean;
 }
 
 /** A shard; `opened` is undefined if this node is not a member. */
@@ -51,6 +53,7 @@ export class Shards implements Base {
   readonly #migrators: readonly Migrator[];
   readonly #balancer: Balancer;
   readonly #placement: ReplicaPlacement;
+  readonly #colocation: LeaderColocation | undefined;
   readonly all: readonly ShardReplica[];
   readonly #map: ShardMap;
   /** The local replica, if the store has one shard whose replicas do not move. */
@@ -70,6 +73,8 @@ export class Shards implements Base {
     this.#balancer = new Balancer(host, this.all, this.#pieceBytes);
     const names = shards.map(({ replica }) => replica.name);
     this.#placement = new ReplicaPlacement(host, this.all, names, options.plan);
+    if (options.colocatesLeaders && shards.length > 1)
+      this.#colocation = new LeaderColocation(host, this.all);
   }
 
   #onChange(index: number): void {
@@ -82,28 +87,31 @@ export class Shards implements Base {
     return this.#map.revision;
   }
 
-  async propose(command: Command, wait: Wait = {}): Promise<Result> {
+  propose(command: Command, wait: Wait = {}): Promise<Result> {
     switch (command.type) {
       case "transaction":
         return this.#whereKeysAre(command, wait, (shard, left) =>
-          shard.propose({ ...command, ...this.#behindOthers(shard) }, left),
+          shard.propose(this.#behindOthers(command, shard), left),
         );
       case "grant":
         return this.#grant(command.ttlMs, wait);
       case "compact":
         return this.#compact(command.revision, wait);
-      default: {
-        // Each lease exists in all shards, because its keys may be in any shard.
-        const results = await Promise.all(this.all.map((shard) => shard.propose(command, wait)));
-        return results.find(({ refused }) => refused !== undefined) ?? results[0]!;
-      }
+      default:
+        return this.#proposeToAll(command, wait);
     }
   }
 
+  /** Each lease exists in all shards, because its keys may be in any shard. */
+  async #proposeToAll(command: Command, wait: Wait): Promise<Result> {
+    const results = await Promise.all(this.all.map((shard) => shard.propose(command, wait)));
+    return results.find(({ refused }) => refused !== undefined) ?? results[0]!;
+  }
+
   /** Ensures that consecutive changes by this node get increasing revisions, even in different shards. */
-  #behindOthers(shard: ShardReplica): { readonly after?: number } {
+  #behindOthers(command: Extract<Command, { type: "transaction" }>, shard: ShardReplica): Command {
     const { revision } = this;
-    return revision > shard.revision ? { after: revision } : {};
+    return revision > shard.revision ? { ...command, after: revision } : command;
   }
 
   async #grant(ttlMs: number, wait: Wait): Promise<Result> {
@@ -160,13 +168,16 @@ export class Shards implements Base {
   ): Promise<Result> {
     const ranges = rangesOf(transaction);
     return this.#retry("A transaction", wait, async (left) => {
+      const owner = this.#map.ownerOf(ranges);
+      if (owner) {
+        const result = await act(owner, left);
+        return result.refused === "elsewhere" ? undefined : result;
+      }
       const found = ranges.map((keys) => partsOf(this.#map.owned, keys));
       if (!found.every(({ isWhole }) => isWhole)) return undefined;
       const parts = found.flatMap((one) => one.parts);
       const shards = [...new Set(parts.map(({ shard }) => shard))].sort((a, b) => a - b);
-      if (shards.length > 1) return this.#gather(parts, shards, left);
-      const result = await act(this.all[shards[0] ?? 0]!, left);
-      return result.refused === "elsewhere" ? undefined : result;
+      return this.#gather(parts, shards, left);
     });
   }
 
@@ -315,6 +326,7 @@ export class Shards implements Base {
     this.#map.close();
     this.#balancer.close();
     this.#placement.close();
+    this.#colocation?.close();
     for (const migrator of this.#migrators) migrator.close();
     await Promise.all(this.all.map((shard) => shard[Symbol.asyncDispose]()));
   }

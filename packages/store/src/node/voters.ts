@@ -12,7 +12,7 @@ export type Changeable = Pick<
   AnyConsensus,
   "status" | "replace" | "addLearner" | "promote" | "remove" | "transferLeadership"
 > &
-  Partial<Pick<AnyConsensus, "inspect" | "destroy">>;
+  Partial<Pick<AnyConsensus, "inspect" | "destroy" | "metrics">>;
 
 /** The voters of a group; undefined if the log does not report them. */
 export function votersOf(log: Log): readonly NodeId[] | undefined {

@@ -38,8 +38,7 @@ export class Watcher implements Watch {
         this.revision = this.#position.revision;
         await this.#feed.next(signals);
       } else if (step.changes.length === 0) this.revision = step.revision;
-      // All change objects are created before the first is returned, because previous versions may be compacted later.
-      else yield step.changes.map((version, i, all) => this.#feed.changeOf(version, i + 1 < all.length));
+      else yield this.#feed.changesOf(step.changes);
     }
     return undefined;
   }
