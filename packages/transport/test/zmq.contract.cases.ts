@@ -6,7 +6,9 @@ import test from "ava";
 const keys = new Map(["a", "b"].map((id) => [id, generateKeys()]));
 const peers = new Map([...keys].map(([id, { publicKey }]) => [id, publicKey]));
 
-function zmqNetwork(secured: boolean): NetworkFactory {
+type Implementation = "net" | "libzmq";
+
+function zmqNetwork(secured: boolean, a: Implementation, others: Implementation): NetworkFactory {
   return async () => {
     const made: Transport[] = [];
     return {
@@ -15,6 +17,7 @@ function zmqNetwork(secured: boolean): NetworkFactory {
         const transport = await createZmqTransport({
           id,
           listen: "tcp://127.0.0.1:*",
+          sockets: id === "a" ? a : others,
           ...(secured && { security }),
         });
         made.push(transport);
@@ -28,13 +31,18 @@ function zmqNetwork(secured: boolean): NetworkFactory {
   };
 }
 
-for (const { name, run } of transportContract) {
-  test.serial(`zmq: ${name}`, async (t) => {
-    await run(zmqNetwork(false));
-    t.pass();
-  });
-  test.serial(`zmq with CURVE: ${name}`, async (t) => {
-    await run(zmqNetwork(true));
-    t.pass();
-  });
-}
+const pairs = [
+  ["net", "net"],
+  ["libzmq", "libzmq"],
+  ["net", "libzmq"],
+  ["libzmq", "net"],
+] as const;
+
+for (const { name, run } of transportContract)
+  for (const secured of [false, true])
+    test.serial(`zmq${secured ? " with CURVE" : ""}: ${name}`, async (t) => {
+      // At the same time, because the cases mostly wait.
+      await Promise.all(
+        pairs.map(([a, b]) => t.notThrowsAsync(run(zmqNetwork(secured, a, b)), `${a} and ${b}`)),
+      );
+    });

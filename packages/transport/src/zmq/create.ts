@@ -11,7 +11,7 @@ export function checkNode(version: string = process.versions.node): void {
 }
 
 /**
- * Creates a transport over ZeroMQ, and resolves when peers can connect. ZeroMQ is loaded with the first call.
+ * Creates a transport that speaks ZeroMQ's protocol, and resolves when peers can connect. Its sockets are loaded only now.
  *
  * Throws `AddressInUseError`, `InvalidAddressError`, `InvalidNodeIdError`, `InvalidOptionError`, `UnsupportedNodeError`.
  */

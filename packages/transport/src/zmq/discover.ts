@@ -1,19 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
-import type { Context } from "zeromq";
 import { NobodyAnsweredError, PeerRefusedError } from "../errors.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
-import { question, readLinkFrame } from "../wire/link-frame.ts";
-import { openDealer } from "./dealer.ts";
+import { question } from "../wire/link-frame.ts";
 import { anyNode } from "./keys.ts";
 import type { ZmqSettings } from "./options.ts";
+import type { Connection, Sockets } from "./sockets.ts";
 
 /** If the node does not respond, the socket is replaced this long after the connect timeout. */
 const answerMs = 1_000;
-const retryMs = 10;
 
 /** An empty Hello only asks for the id of the node. */
 const ask = [question, Buffer.alloc(0)];
@@ -24,7 +22,7 @@ const ask = [question, Buffer.alloc(0)];
  * `PeerRefusedError` if this node does not admit the peer.
  */
 export async function discover(
-  context: Context,
+  sockets: Sockets,
   address: string,
   settings: ZmqSettings,
   { signal, timeoutMs = 5_000 }: Wait,
@@ -39,7 +37,7 @@ export async function discover(
   try {
     for (const [owner, key] of settings.security?.peers ?? [[undefined, undefined] as const])
       void search(
-        context,
+        sockets,
         address,
         settings,
         { owner: owner === anyNode ? undefined : owner, key },
@@ -62,7 +60,7 @@ export async function discover(
 
 /** Asks with one socket after another until there is an answer: a peer that refuses now may answer later. */
 async function search(
-  context: Context,
+  sockets: Sockets,
   address: string,
   settings: ZmqSettings,
   { owner, key }: { readonly owner: NodeId | undefined; readonly key: string | undefined },
@@ -70,26 +68,48 @@ async function search(
   found: (answer: LinkMessage) => void,
 ): Promise<void> {
   while (!over.aborted) {
-    try {
-      const dealer = openDealer(context, settings, { serverKey: key, reconnectMs: settings.link.pauseMs });
-      const close = (): void => dealer.close();
-      over.addEventListener("abort", close, { once: true });
-      const timer = setTimeout(close, settings.connectTimeoutMs + answerMs);
-      try {
-        dealer.connect(address);
-        await dealer.send(ask);
-        const answer = readLinkFrame((await dealer.receive())[0]);
-        const isOne = answer?.kind === LinkKind.ANSWER && isNodeId(answer.node);
-        if (isOne && (owner === undefined || answer.node === owner)) return found(answer);
-      } finally {
-        clearTimeout(timer);
-        over.removeEventListener("abort", close);
-        dealer.close();
-      }
-    } catch {
-      // There was no answer, or the search has ended.
-    }
-    // Without a pause, a process that cannot open a socket would spin.
-    await sleep(retryMs, undefined, { ref: false });
+    const answer = await askOnce(sockets, address, key, settings.connectTimeoutMs + answerMs, over);
+    const isOne = answer?.kind === LinkKind.ANSWER && isNodeId(answer.node);
+    if (isOne && (owner === undefined || answer.node === owner)) return found(answer);
+    await sleep(Math.min(settings.link.pauseMs, answerMs), undefined, { ref: false });
+  }
+}
+
+/** Resolves with the first message of the peer; with undefined if the connection fails or the search ends first. */
+async function askOnce(
+  sockets: Sockets,
+  address: string,
+  serverKey: string | undefined,
+  timeoutMs: number,
+  over: AbortSignal,
+): Promise<LinkMessage | undefined> {
+  const { promise, resolve } = Promise.withResolvers<LinkMessage | undefined>();
+  const giveUp = (): void => resolve(undefined);
+  over.addEventListener("abort", giveUp, { once: true });
+  const timer = setTimeout(giveUp, timeoutMs);
+  let connection: Connection | undefined;
+  try {
+    connection = sockets.connect(
+      address,
+      { serverKey },
+      {
+        next: () => undefined,
+        sent() {},
+        returned() {},
+        idled: () => connection?.listen(),
+        listening: true,
+        received: resolve,
+        broken: giveUp,
+      },
+    );
+    connection.sendFirst(ask);
+    return await promise;
+  } catch {
+    // The process cannot open a socket now.
+    return undefined;
+  } finally {
+    clearTimeout(timer);
+    over.removeEventListener("abort", giveUp);
+    connection?.close(0);
   }
 }

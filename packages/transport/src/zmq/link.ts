@@ -1,6 +1,5 @@
 import { channel } from "node:diagnostics_channel";
 import type { Cancel, Clock, NodeId } from "@coterie/ports";
-import type { Context } from "zeromq";
 import type { FlushQueue } from "../flush-queue.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
@@ -11,17 +10,13 @@ import { frameBytes, Outbox, type SealedFrame } from "../outbox.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import { linkFrame, question } from "../wire/link-frame.ts";
 import type { Challenges } from "../wire-v1/challenges.ts";
-import { Connection, type ConnectionUser } from "./connection.ts";
-import { openDealer } from "./dealer.ts";
 import { createHello, type LocalNode } from "./hello.ts";
 import type { LinkWarnings } from "./link-warnings.ts";
 import type { ZmqSettings } from "./options.ts";
 import type { Proofs } from "./proof.ts";
+import { type Connection, type ConnectionUser, endingMax, type Sockets } from "./sockets.ts";
 
 const changes = channel("coterie:transport:link");
-
-/** How many closed connections may still hold sockets, in addition to the open connections. */
-export const endingMax = 1_024;
 
 /** A message on the diagnostics channel `coterie:transport:link`, published when a link connects or breaks. */
 export interface LinkChange {
@@ -41,7 +36,7 @@ export interface LinkTarget {
 /** The objects that all links of a transport share. */
 export interface LinkParts {
   readonly self: LocalNode;
-  readonly context: Context;
+  readonly sockets: Sockets;
   readonly settings: ZmqSettings;
   readonly clock: Clock;
   readonly flushQueue: FlushQueue;
@@ -52,7 +47,7 @@ export interface LinkParts {
   readonly proofs: Proofs | undefined;
   readonly challenges: Challenges | undefined;
   nextConnection(): number;
-  /** Closed connections whose sockets ZeroMQ has not released yet. */
+  /** Closed connections whose sockets have not been released yet. */
   readonly ending: Set<Connection>;
 }
 
@@ -144,7 +139,7 @@ export class ZmqLink implements ConnectionUser {
 
   idled(): void {
     this.#connection?.listen();
-    if (!this.idle) return;
+    if (this.#flushed.length === 0 || !this.idle) return;
     const flushed = this.#flushed;
     this.#flushed = [];
     for (const resolve of flushed) resolve();
@@ -238,14 +233,14 @@ export class ZmqLink implements ConnectionUser {
     this.#advance();
   }
 
-  /** Drops queued records and closes the socket. ZeroMQ keeps sending accepted messages for up to `lingerMs`. */
+  /** Drops queued records and closes the socket, which keeps sending accepted messages for up to `lingerMs`. */
   close(lingerMs: number): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#cancel();
     this.#parts.counters.droppedLinkClosed += this.outbox.clear();
     if (this.#state.phase === "up") this.#publish(false);
-    this.#disconnect(lingerMs);
+    this.#disconnect(this.#state.window.frames > 0 ? lingerMs : 0);
     for (const resolve of this.#flushed) resolve();
   }
 
@@ -265,13 +260,12 @@ export class ZmqLink implements ConnectionUser {
 
   #connect(): void {
     const { peer, location } = this.#target;
-    const { self, context, settings, proofs, challenges, ending, warnings, counters, clock } = this.#parts;
+    const { self, sockets, settings, proofs, challenges, ending, warnings, counters, clock } = this.#parts;
     this.#address = location.address;
     try {
       if (ending.size >= endingMax) throw new Error("too many connections are being closed");
       const outgoing = createHello(self, this.#target, this.#parts.nextConnection(), settings, proofs);
-      const dealer = openDealer(context, settings, outgoing);
-      this.#connection = new Connection(dealer, this.#address, this);
+      this.#connection = sockets.connect(this.#address, outgoing, this);
       this.#stopExpecting = challenges?.expect(outgoing.nonce, this) ?? this.#stopExpecting;
       this.#state.window.asked(clock.now());
       this.#connection.sendFirst(outgoing.hello);

@@ -1,5 +1,3 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Router } from "zeromq";
 import type { Channels } from "../channels.ts";
 import { Hello, LinkKind } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
@@ -12,14 +10,10 @@ import type { Challenges } from "../wire-v1/challenges.ts";
 import { beginsWithHello, parseIdentity } from "../wire-v1/routing-id.ts";
 import type { Admission } from "./admission.ts";
 import type { ZmqSettings } from "./options.ts";
-
-/** The time limit for reading in one turn of the event loop, so that timers and other sockets get their turn. */
-const turnMs = 5;
-
-const nothingLent: readonly Buffer[] = [];
+import type { Sockets } from "./sockets.ts";
 
 export interface ListenerParts {
-  readonly router: Router;
+  readonly sockets: Sockets;
   readonly frameBytesMax: number;
   readonly settings: ZmqSettings;
   readonly admission: Admission;
@@ -30,7 +24,7 @@ export interface ListenerParts {
   readonly challenges: Challenges | undefined;
 }
 
-/** Reads the messages of all peers from the ROUTER socket of this node. */
+/** Handles the messages that the ROUTER socket of this node receives from all peers. */
 export class Listener {
   readonly #parts: ListenerParts;
   /** The answer to every question except Hello: the id of this node. */
@@ -41,55 +35,34 @@ export class Listener {
     this.#answer = linkFrame({ kind: LinkKind.ANSWER, node: parts.settings.id, wire: 2 });
   }
 
-  /** Reads until the ROUTER is closed. No message can stop this loop. */
-  async read(): Promise<void> {
-    const { router, frameBytesMax, counters, admission, channels } = this.#parts;
-    let turnEnds = performance.now() + turnMs;
-    while (!router.closed) {
-      let parts: Buffer[];
-      try {
-        parts = await router.receive();
-      } catch {
-        // The pending receive fails when the socket is closed, which then ends the loop.
-        await nextTurn();
-        continue;
-      }
-      const [routingId, frame] = parts;
-      if (routingId === undefined || frame === undefined) {
-        counters.malformed++;
-        continue;
-      }
-      const lent = parts.length === 2 ? nothingLent : parts.slice(2);
-      if (sum(frame, lent) > frameBytesMax) {
-        counters.oversized++;
-        continue;
-      }
-      const route = routingId.toString("latin1");
-      if (frame[0] === linkMagic) await this.#onLinkMessage(route, frame, lent);
-      else {
-        const connection = admission.incoming.find(route) ?? (await this.#onUnknown(route));
-        if (connection !== undefined && connection.rejected === undefined) {
-          if (channels.deliver(connection.from, frame, lent)) release(frame);
-        } else {
-          if (connection !== undefined) await this.#reject(route, connection);
-          release(frame);
-        }
-      }
-      if (performance.now() >= turnEnds) {
-        await nextTurn();
-        turnEnds = performance.now() + turnMs;
-      }
+  /** Handles one message. Returns a promise only if the message is not a frame of an accepted connection. */
+  receive(route: string, frame: Buffer, lent: readonly Buffer[]): Promise<void> | undefined {
+    const { frameBytesMax, counters, admission, channels } = this.#parts;
+    if (sum(frame, lent) > frameBytesMax) {
+      counters.oversized++;
+      return undefined;
     }
+    if (frame[0] === linkMagic) return this.#onLinkMessage(route, frame, lent);
+    const connection = admission.incoming.find(route);
+    if (connection === undefined || connection.rejected !== undefined)
+      return this.#onUnaccepted(route, connection, frame, lent);
+    if (channels.deliver(connection.from, frame, lent)) release(frame);
+    return undefined;
   }
 
-  /** Sends over a connection that a peer has made. Resolves with false if the connection is gone. */
-  async reply(route: string, frame: Buffer): Promise<boolean> {
-    try {
-      await this.#parts.router.send([Buffer.from(route, "latin1"), frame]);
-      return true;
-    } catch (error) {
-      return (error as NodeJS.ErrnoException).code !== "EHOSTUNREACH";
+  async #onUnaccepted(
+    route: string,
+    known: IncomingConnection | undefined,
+    frame: Buffer,
+    lent: readonly Buffer[],
+  ): Promise<void> {
+    const connection = known ?? (await this.#onUnknown(route));
+    if (connection !== undefined && connection.rejected === undefined) {
+      if (this.#parts.channels.deliver(connection.from, frame, lent)) release(frame);
+      return;
     }
+    if (connection !== undefined) await this.#reject(route, connection);
+    release(frame);
   }
 
   async #onLinkMessage(route: string, frame: Buffer, rest: readonly Buffer[]): Promise<void> {
@@ -99,7 +72,7 @@ export class Listener {
       if (rest[0] !== undefined) await this.#onHello(route, rest[0], rest[1]);
       else if (connection?.rejected !== undefined && connection.wire === 2)
         await this.#reject(route, connection);
-      else await this.reply(route, this.#answer);
+      else await this.#parts.sockets.reply(route, this.#answer);
       return;
     }
     const message = readLinkFrame(frame);
@@ -131,7 +104,7 @@ export class Listener {
     // An empty Hello only asks for the id of this node.
     const rejection = hello.from === "" ? undefined : await admission.hello(route, hello, bytes, proof);
     const { id: node } = settings;
-    await this.reply(
+    await this.#parts.sockets.reply(
       route,
       rejection === undefined
         ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting })
@@ -143,7 +116,7 @@ export class Listener {
   async #onUnknown(route: string): Promise<IncomingConnection | undefined> {
     if (!beginsWithHello(route)) return this.#parts.admission.withoutHello(route);
     this.#parts.counters.unproven++;
-    await this.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
+    await this.#parts.sockets.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
     return undefined;
   }
 
@@ -152,7 +125,7 @@ export class Listener {
     const { admission } = this.#parts;
     admission.countRejected(connection);
     if (connection.wire === 1) await admission.reconsider(route, connection);
-    else await this.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
+    else await this.#parts.sockets.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
   }
 }
 

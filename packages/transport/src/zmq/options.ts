@@ -46,6 +46,12 @@ export interface ZmqTransportOptions extends OutboxOptions {
    * longest is closed and reopened later, so there may be many more peers than links. Default: 1,024.
    */
   readonly linksMax?: number;
+  /**
+   * What moves the bytes. Both implementations speak ZeroMQ's protocol, so nodes need not agree. `net` runs in the event loop
+   * and has the shorter round trip. `libzmq` has a thread of its own and encrypts faster. `auto` is `libzmq` with `security`
+   * or on Windows, and otherwise `net`. Default: the environment variable `COTERIE_SOCKETS`, or `auto`.
+   */
+  readonly sockets?: "auto" | "net" | "libzmq";
   /** Encrypts every link (CURVE), admits only the listed nodes, and verifies their ids by their keys. */
   readonly security?: SecurityOptions;
   /** Allows listening without `security` where other machines can connect. Default: false. */
@@ -68,6 +74,7 @@ export interface ZmqSettings extends ZmqTransportOptions {
   readonly connectTimeoutMs: number;
   readonly link: OutgoingSettings;
   readonly linksMax: number;
+  readonly sockets: "auto" | "net" | "libzmq";
 }
 
 const tcpPattern =
@@ -124,6 +131,13 @@ function integer(name: string, value: number, min: number, max: number): number 
   return value;
 }
 
+function socketsOf({ sockets }: ZmqTransportOptions): ZmqSettings["sockets"] {
+  const value = sockets ?? (process.env.COTERIE_SOCKETS || "auto");
+  if (value === "auto" || value === "net" || value === "libzmq") return value;
+  const name = sockets === undefined ? "COTERIE_SOCKETS" : "sockets";
+  throw new InvalidOptionError(`${name} is "${value}": use "auto", "net" or "libzmq"`);
+}
+
 const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   id: true,
   epoch: true,
@@ -138,6 +152,7 @@ const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   connectTimeoutMs: true,
   highWaterMarkFrames: true,
   linksMax: true,
+  sockets: true,
   security: true,
   insecure: true,
   onError: true,
@@ -173,6 +188,7 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
   return {
     ...options,
     limits,
+    sockets: socketsOf(options),
     epoch: integer("epoch", options.epoch ?? Date.now(), 1, Number.MAX_SAFE_INTEGER),
     peersMax: integer("peersMax", options.peersMax ?? 4_096, 1, 1_000_000),
     lingerMs: integer("lingerMs", options.lingerMs ?? 1_000, 0, dayMs),

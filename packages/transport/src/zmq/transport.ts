@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import { systemClock } from "@coterie/node-kit";
 import type { Channel, ChannelOptions, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
-import { Context, type Router } from "zeromq";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
 import { InvalidNodeIdError, TransportClosedError } from "../errors.ts";
 import { FlushQueue } from "../flush-queue.ts";
@@ -18,28 +17,15 @@ import type { Identity } from "../wire-v1/routing-id.ts";
 import { Admission } from "./admission.ts";
 import { discover } from "./discover.ts";
 import { keyOf } from "./keys.ts";
-import { endingMax, type LinkParts, ZmqLink } from "./link.ts";
+import { type LinkParts, ZmqLink } from "./link.ts";
 import { LinkWarnings } from "./link-warnings.ts";
 import { Listener } from "./listener.ts";
+import { openSockets } from "./open-sockets.ts";
 import { checkConnectable, type ZmqSettings } from "./options.ts";
 import { Proofs } from "./proof.ts";
 import { RefusalEvents } from "./refusal-events.ts";
-import { listen, type Reports, within } from "./router.ts";
-import { closeWithThread } from "./worker-thread.ts";
-
-/** A DEALER, and the two sockets that its events pass through. */
-const socketsPerLink = 3;
-/**
- * The maximum number of sockets in the ZeroMQ context. The context must never run out of sockets. If a DEALER got only one of
- * its two event sockets, closing the DEALER would block ZeroMQ's thread forever, because ZeroMQ waits until the last event is
- * read (measured). The limit therefore includes closing links that still hold an event socket, and the few sockets that do not
- * belong to links.
- */
-function socketsMax({ linksMax, security }: ZmqSettings): number {
-  // `discover` opens a socket for each known key.
-  const others = 256 + 4 * (security?.peers.size ?? 0);
-  return (socketsPerLink + 1) * (linksMax + endingMax) + others;
-}
+import type { Reports, Sockets } from "./sockets.ts";
+import { within } from "./within.ts";
 
 type Lane = "control" | "bulk";
 const lanes: readonly Lane[] = ["control", "bulk"];
@@ -59,13 +45,11 @@ interface Peer {
  * single ROUTER socket. Throws `AddressInUseError`, `InvalidAddressError` or `InvalidOptionError`.
  */
 export async function openZmqTransport(settings: ZmqSettings): Promise<Transport> {
-  const context = new Context({ maxSockets: socketsMax(settings), ioThreads: 1, blocky: true });
   const counters = new Counters();
   const refusals = new RefusalEvents(settings.id);
   const refused = new RefusedPeers(settings.onRefused);
   const reports = { counters, refusals, refused };
-  const { router, stop } = await listen(context, settings, reports);
-  return new ZmqTransport(settings, context, router, reports, stop);
+  return new ZmqTransport(settings, await openSockets(settings, reports), reports);
 }
 
 class ZmqTransport implements Transport, MessageSender {
@@ -74,34 +58,25 @@ class ZmqTransport implements Transport, MessageSender {
   readonly isSecured: boolean;
   readonly #settings: ZmqSettings;
   readonly #counters: Counters;
-  readonly #stopListening: () => Promise<void>;
   readonly #channels: Channels;
   readonly #flushQueue = new FlushQueue();
   readonly #self: MemoryLink;
   readonly #peers = new Map<NodeId, Peer>();
   readonly #links: LinkParts;
   readonly #ticking: NodeJS.Timeout;
-  readonly #endThread: (lingerMs: number) => Promise<void>;
   #linksOpen = 0;
   #connections = 0;
   #closed = false;
   readonly #closing = new AbortController();
 
-  constructor(
-    settings: ZmqSettings,
-    context: Context,
-    router: Router,
-    reports: Reports,
-    stopListening: () => Promise<void>,
-  ) {
+  constructor(settings: ZmqSettings, sockets: Sockets, reports: Reports) {
     const { id, security } = settings;
     const { counters, refused } = reports;
     this.id = id;
     this.isSecured = security !== undefined;
-    this.address = settings.advertise ?? router.lastEndpoint ?? settings.listen;
+    this.address = settings.advertise ?? sockets.address;
     this.#settings = settings;
     this.#counters = counters;
-    this.#stopListening = stopListening;
     this.#channels = new Channels(this, counters, settings.onError);
     this.#self = new MemoryLink(settings.limits, this.#flushQueue, counters, {
       admits: () => true,
@@ -116,12 +91,12 @@ class ZmqTransport implements Transport, MessageSender {
       ...reports,
       settings,
       proofs,
-      warnOfRival: (route, address) => listener.reply(route, linkFrame({ kind: LinkKind.RIVAL, address })),
+      warnOfRival: (route, address) => sockets.reply(route, linkFrame({ kind: LinkKind.RIVAL, address })),
       welcome: (peer, address) => this.#learn(peer, address),
     });
     const listener = new Listener({
       ...reports,
-      router,
+      sockets,
       settings,
       admission,
       challenges,
@@ -139,7 +114,7 @@ class ZmqTransport implements Transport, MessageSender {
         incarnation: randomBytes(12).toString("base64url"),
         address: this.address,
       },
-      context,
+      sockets,
       settings,
       clock: systemClock({ keepAlive: false }),
       flushQueue: this.#flushQueue,
@@ -151,11 +126,7 @@ class ZmqTransport implements Transport, MessageSender {
       nextConnection: () => ++this.#connections,
       ending: new Set(),
     };
-    void listener.read();
-    this.#endThread = closeWithThread(() => {
-      void this.#stopListening();
-      for (const link of this.#openLinks()) link.close(0);
-    });
+    sockets.read((route, frame, rest) => listener.receive(route, frame, rest));
   }
 
   connect(peer: NodeId, address: string): void {
@@ -170,8 +141,8 @@ class ZmqTransport implements Transport, MessageSender {
     checkConnectable(address);
     const { signal } = this.#closing;
     const either = wait.signal ? AbortSignal.any([wait.signal, signal]) : signal;
-    const { context, refused } = this.#links;
-    return discover(context, address, this.#settings, { ...wait, signal: either }, refused);
+    const { sockets, refused } = this.#links;
+    return discover(sockets, address, this.#settings, { ...wait, signal: either }, refused);
   }
 
   disconnect(peer: NodeId): void {
@@ -229,13 +200,10 @@ class ZmqTransport implements Transport, MessageSender {
     this.#self.close();
     if (lingerMs > 0) await within(lingerMs, Promise.all(links.map((link) => link.flushed())));
     const left = Math.max(0, Math.ceil(started + lingerMs - performance.now()));
-    const stopped = this.#stopListening();
     for (const link of links) link.close(left);
     this.#peers.clear();
     this.#linksOpen = 0;
-    // Once the listener has stopped, other sockets can use the address.
-    await stopped;
-    await this.#endThread(left);
+    await this.#links.sockets.close(left);
   }
 
   *#openLinks(): Iterable<ZmqLink> {
@@ -287,7 +255,7 @@ class ZmqTransport implements Transport, MessageSender {
     if (link === undefined) return;
     delete peer.links[lane];
     this.#linksOpen--;
-    // An idle link may still have messages in ZeroMQ.
+    // An idle link may still have messages in its socket.
     link.close(link.idle ? this.#settings.lingerMs : 0);
   }
 

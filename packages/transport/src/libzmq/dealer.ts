@@ -1,13 +1,6 @@
 import { type Context, Dealer } from "zeromq";
-import type { ZmqSettings } from "./options.ts";
-
-export interface DealerOptions {
-  readonly routingId?: string;
-  /** With security: the key that the peer must have. */
-  readonly serverKey: string | undefined;
-  /** The pause before ZeroMQ reconnects the socket. Default: it does not reconnect. */
-  readonly reconnectMs?: number;
-}
+import type { ZmqSettings } from "../zmq/options.ts";
+import { answerBytesMax, type DealerOptions } from "../zmq/sockets.ts";
 
 /**
  * A pause that never ends, because the link closes a broken socket at once. If reconnecting is turned off instead, libzmq 4.3.5
@@ -41,7 +34,7 @@ export function kernelTimers({ heartbeatTimeoutMs }: ZmqSettings): Partial<Deale
 export function openDealer(
   context: Context,
   settings: ZmqSettings,
-  { routingId, serverKey, reconnectMs = neverMs }: DealerOptions,
+  { routingId, serverKey }: DealerOptions,
 ): Dealer {
   const { security, connectTimeoutMs } = settings;
   return new Dealer({
@@ -55,8 +48,8 @@ export function openDealer(
     // Never reached, because the window of the link allows fewer messages in flight.
     sendHighWaterMark: 4_096,
     receiveHighWaterMark: 1_000,
-    maxMessageSize: 8_192,
-    reconnectInterval: reconnectMs,
+    maxMessageSize: answerBytesMax,
+    reconnectInterval: neverMs,
     connectTimeout: connectTimeoutMs,
     handshakeInterval: connectTimeoutMs,
     ...kernelTimers(settings),

@@ -1,6 +1,6 @@
 import { isMainThread } from "node:worker_threads";
+import { within } from "../zmq/within.ts";
 import { closeObservers, observersEnded } from "./observe.ts";
-import { within } from "./router.ts";
 
 let warned = false;
 /** The number of open transports in this thread. */

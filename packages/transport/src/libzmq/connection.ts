@@ -1,28 +1,10 @@
 import type { Dealer, Event } from "zeromq";
-import type { LinkMessage } from "../gen/link.ts";
-import type { SealedFrame } from "../outbox.ts";
 import { readLinkFrame } from "../wire/link-frame.ts";
+import { type Connection, type ConnectionUser, handshakeFailures } from "../zmq/sockets.ts";
 import { giveUpOn, observe } from "./observe.ts";
 
-/** The part of a link that its connections use. */
-export interface ConnectionUser {
-  /** Returns the next frame to send; undefined if there is none now. */
-  next(): SealedFrame | undefined;
-  /** ZeroMQ has accepted the frame. */
-  sent(frame: SealedFrame): void;
-  /** The frame was not sent, because the connection was closed first. */
-  returned(frame: SealedFrame): void;
-  /** There is nothing more to send now. */
-  idled(): void;
-  /** Whether to wait for messages from the peer. */
-  readonly listening: boolean;
-  received(message: LinkMessage): void;
-  /** The connection has ended. `reason` is the reason that the peer gave, if any. */
-  broken(reason?: string): void;
-}
-
 /** One DEALER socket that connects once. A ZeroMQ socket allows only one send and one receive at a time. */
-export class Connection {
+export class LibzmqConnection implements Connection {
   /** Resolves when ZeroMQ has released the socket. */
   readonly ended: Promise<void>;
   readonly #dealer: Dealer;
@@ -126,6 +108,6 @@ const ends: Partial<Record<Event["type"], [reason?: string]>> = {
   disconnect: [],
   close: [],
   "handshake:error:other": [],
-  "handshake:error:auth": ["it does not know this node's key"],
-  "handshake:error:protocol": ["it has no security, or not the key that security.peers has for it"],
+  "handshake:error:auth": [handshakeFailures.key],
+  "handshake:error:protocol": [handshakeFailures.mechanism],
 };

@@ -1,30 +1,22 @@
 import { errorText } from "@coterie/node-kit";
 import { type Context, Router } from "zeromq";
 import { AddressInUseError, InvalidAddressError, InvalidOptionError } from "../errors.ts";
-import type { Counters } from "../metrics.ts";
 import { frameBytesMax } from "../outbox.ts";
-import type { RefusedPeers } from "../refused-peers.ts";
+import type { ZmqSettings } from "../zmq/options.ts";
+import type { Reports } from "../zmq/sockets.ts";
+import { within } from "../zmq/within.ts";
 import { kernelTimers } from "./dealer.ts";
 import { giveUpOn, observe } from "./observe.ts";
-import type { ZmqSettings } from "./options.ts";
-import type { RefusalEvents } from "./refusal-events.ts";
 import { answerZap, zapDomain } from "./zap.ts";
 
 /** The time limit for ZeroMQ to close the listening socket in its own thread. */
 const releaseMsMax = 5_000;
 
-/** Where events of connections are counted and reported. */
-export interface Reports {
-  readonly counters: Counters;
-  readonly refusals: RefusalEvents;
-  readonly refused: RefusedPeers;
-}
-
 /** Opens the socket that all peers connect to. `stop` resolves when its address is free again. */
 export async function listen(
   context: Context,
   settings: ZmqSettings,
-  { counters, refusals, refused }: Reports,
+  reports: Reports,
 ): Promise<{ readonly router: Router; readonly stop: () => Promise<void> }> {
   const router = openRouter(context, settings);
   const { events } = router;
@@ -32,10 +24,11 @@ export async function listen(
   const released = observe(events, (event) => {
     const { type } = event;
     if (type === "bind:error") whyNotBound = event.error;
-    if (type === "handshake:error:protocol" || type === "handshake:error:other") counters.refusedHandshakes++;
+    if (type === "handshake:error:protocol" || type === "handshake:error:other")
+      reports.counters.refusedHandshakes++;
   });
   const { security } = settings;
-  const stopZap = security && (await answerZap(context, security, counters, refusals, refused));
+  const stopZap = security && (await answerZap(context, security, reports));
   const stop = async (): Promise<void> => {
     router.close();
     stopZap?.();
@@ -79,12 +72,4 @@ function openRouter(context: Context, settings: ZmqSettings): Router {
   } catch (error) {
     throw new InvalidOptionError(`ZeroMQ rejects the options: ${errorText(error)}`, { cause: error });
   }
-}
-
-/** Waits for `work`, but at most `ms`. */
-export async function within(ms: number, work: Promise<unknown>): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, ms);
-  await Promise.race([work, promise]);
-  clearTimeout(timer);
 }

@@ -1,0 +1,29 @@
+import { type Context, Router } from "zeromq";
+import { admitsKey, unknownKeyStatus } from "../zmq/key-check.ts";
+import type { SecurityOptions } from "../zmq/keys.ts";
+import type { Reports } from "../zmq/sockets.ts";
+
+export const zapDomain = "coterie";
+
+/** Tells ZeroMQ which keys may connect (ZAP, RFC 27), until the returned function is called. */
+export async function answerZap(
+  context: Context,
+  security: SecurityOptions,
+  reports: Reports,
+): Promise<() => void> {
+  const router = new Router({ context, linger: 0 });
+  await router.bind("inproc://zeromq.zap.01");
+  void (async () => {
+    for await (const [route, empty, version, request, , address, , mechanism, key] of router) {
+      const curveKey = mechanism?.toString() === "CURVE" ? key : undefined;
+      const admitted = admitsKey(security, reports, curveKey, address?.toString() ?? "");
+      const verdict = admitted ? ["200", "OK"] : [unknownKeyStatus, "unknown key"];
+      try {
+        await router.send([route!, empty!, version!, request!, ...verdict, "", ""]);
+      } catch {
+        // The connection is gone, or this socket was closed in the meantime. In the second case, the loop ends.
+      }
+    }
+  })();
+  return () => router.close();
+}

@@ -1,0 +1,24 @@
+import { networkInterfaces } from "node:os";
+
+/** An address in the form that node:net takes. */
+export type Endpoint = { readonly path: string } | { readonly host: string; readonly port: number };
+
+/** Converts an address that the transport's options have already checked. */
+export function endpointOf(address: string): Endpoint {
+  const rest = address.slice("tcp://".length);
+  // In ZeroMQ, an @ marks a name in Linux's abstract namespace.
+  if (address.startsWith("ipc:")) return { path: rest.replace(/^@/, "\0") };
+  const colon = rest.lastIndexOf(":");
+  const host = rest.slice(0, colon).replace(/^\[|\]$/g, "");
+  return {
+    host: host === "*" ? "0.0.0.0" : host.replace(/(?<=%)\d+$/, interfaceName),
+    port: Number(rest.slice(colon + 1)) || 0,
+  };
+}
+
+/** ZeroMQ takes the zone of an IPv6 address as a number or a name. Node.js takes only names, except on Windows. */
+function interfaceName(zone: string): string {
+  if (process.platform === "win32") return zone;
+  const all = Object.entries(networkInterfaces());
+  return all.find(([, addresses]) => addresses?.some(({ scopeid }) => scopeid === Number(zone)))?.[0] ?? zone;
+}

@@ -1,0 +1,189 @@
+import type { Socket } from "node:net";
+import {
+  command,
+  commandBody,
+  commandData,
+  FrameParser,
+  type FrameSink,
+  headerBytes,
+  more,
+  ProtocolError,
+  writeHeader,
+} from "./frames.ts";
+import {
+  type Cipher,
+  checkGreeting,
+  greetingBytes,
+  greetingOf,
+  greetingStartBytes,
+  type Mechanism,
+  readMetadata,
+  type SocketType,
+} from "./handshake.ts";
+
+export interface SessionSettings {
+  readonly type: SocketType;
+  /** The limits of a received message. A peer that exceeds them loses its connection. */
+  readonly messageBytesMax: number;
+  readonly partsMax: number;
+}
+
+export interface SessionUser {
+  /** The handshake is complete. The peer's routing id may be empty. */
+  ready(routingId: string): void;
+  message(frame: Buffer, rest: readonly Buffer[]): void;
+  /** The connection has ended, and not by `destroy`. `error` is set if the peer has broken the protocol. */
+  ended(error?: ProtocolError): void;
+}
+
+/** The maximum length of a command in the handshake. The longest that a node sends has less than 600 bytes. */
+const handshakeBytesMax = 4_096;
+/** Up to this length, copying a frame behind its header is cheaper than a write from two buffers. */
+const copiedBytesMax = 2_048;
+/** If a peer leaves this many bytes unread, it gets no more replies. */
+const unreadBytesMax = 64 * 1024;
+
+export const noParts: readonly Buffer[] = [];
+
+/** ZMTP 3.1 over one socket, for either end: greeting, handshake, messages and heartbeats. */
+export class Session implements FrameSink {
+  readonly #socket: Socket;
+  readonly #settings: SessionSettings;
+  readonly #user: SessionUser;
+  readonly #parser = new FrameParser(this);
+  readonly #greeting: Buffer;
+  #theirGreeting = Buffer.alloc(0);
+  /** Undefined after the handshake. */
+  #mechanism: Mechanism | undefined;
+  #cipher: Cipher | undefined;
+  /** The parts of a message that is not complete yet. */
+  #parts: Buffer[] = [];
+  #partsBytes = 0;
+  #ended = false;
+
+  /** The caller reads the socket, and passes its bytes to `receive`. */
+  constructor(socket: Socket, mechanism: Mechanism, settings: SessionSettings, user: SessionUser) {
+    this.#socket = socket;
+    this.#mechanism = mechanism;
+    this.#settings = settings;
+    this.#user = user;
+    this.#greeting = greetingOf(mechanism);
+    const end = (): void => this.#end();
+    socket.on("error", end).on("end", end).on("close", end);
+    // With the whole greeting at once, a libzmq that has another mechanism would close before it has named its own.
+    socket.write(this.#greeting.subarray(0, greetingStartBytes));
+  }
+
+  get frameBytesMax(): number {
+    if (this.#mechanism !== undefined) return handshakeBytesMax;
+    return this.#settings.messageBytesMax - this.#partsBytes + (this.#cipher?.overheadBytes ?? 0);
+  }
+
+  /** Whether the peer has stopped reading, so that replies would only pile up. */
+  get isCongested(): boolean {
+    return this.#socket.writableLength > unreadBytesMax;
+  }
+
+  /** Handles the first `length` bytes of `chunk`, and keeps no reference to it. */
+  receive(chunk: Buffer, length: number): void {
+    if (this.#ended) return;
+    try {
+      const at = this.#theirGreeting.length < greetingBytes ? this.#greet(chunk, length) : 0;
+      this.#parser.push(chunk, at, length);
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      this.#end(error);
+    }
+  }
+
+  /** Sends one message with one system call. The socket may read the parts until the peer has received them. */
+  send(frame: Uint8Array, rest: readonly Uint8Array[]): void {
+    if (rest.length === 0) return this.#write(0, frame);
+    this.#socket.cork();
+    this.#write(more, frame);
+    for (let i = 0; i < rest.length; i++) this.#write(i < rest.length - 1 ? more : 0, rest[i]!);
+    this.#socket.uncork();
+  }
+
+  destroy(): void {
+    this.#ended = true;
+    this.#socket.destroy();
+  }
+
+  frame(flags: number, body: Buffer): void {
+    if (this.#ended) return;
+    if (this.#mechanism !== undefined) return this.#shake(this.#mechanism, body);
+    if (this.#cipher === undefined) return this.#take(flags, body);
+    const opened = this.#cipher.open(body);
+    this.#take(opened.flags, opened.body);
+  }
+
+  #take(flags: number, body: Buffer): void {
+    if (flags & command) return this.#obey(body);
+    const parts = this.#parts;
+    if (flags === 0 && parts.length === 0) return this.#user.message(body, noParts);
+    if (parts.push(body) > this.#settings.partsMax) throw new ProtocolError("a message has too many parts");
+    this.#partsBytes += body.length;
+    if (flags & more) return;
+    this.#parts = [];
+    this.#partsBytes = 0;
+    this.#user.message(parts.shift()!, parts);
+  }
+
+  /** Answers the heartbeats of version-1 nodes, and ignores all other commands. */
+  #obey(body: Buffer): void {
+    const ping = commandData("PING", body);
+    // Two bytes with a time to live, and then a context of up to 16 bytes, which the answer repeats.
+    if (ping !== undefined && !this.isCongested)
+      this.#write(command, commandBody("PONG", ping.subarray(2, 18)));
+  }
+
+  /** Returns how many bytes belong to the greeting. */
+  #greet(chunk: Buffer, length: number): number {
+    const had = this.#theirGreeting.length;
+    const taken = Math.min(length, greetingBytes - had);
+    this.#theirGreeting = Buffer.concat([this.#theirGreeting, chunk.subarray(0, taken)]);
+    if (had < greetingStartBytes && had + taken >= greetingStartBytes)
+      this.#socket.write(this.#greeting.subarray(greetingStartBytes));
+    checkGreeting(this.#theirGreeting, this.#greeting);
+    const first = had + taken === greetingBytes ? this.#mechanism?.start() : undefined;
+    if (first !== undefined) this.#write(command, first);
+    return taken;
+  }
+
+  #shake(mechanism: Mechanism, body: Buffer): void {
+    const { reply, refused, metadata, cipher } = mechanism.step(body);
+    if (reply !== undefined) this.#write(command, reply);
+    if (refused) return this.#end();
+    if (metadata === undefined) return;
+    const routingId = readMetadata(metadata, this.#settings.type);
+    this.#mechanism = undefined;
+    this.#cipher = cipher;
+    this.#user.ready(routingId);
+  }
+
+  #write(flags: number, plain: Uint8Array): void {
+    const socket = this.#socket;
+    const cipher = this.#cipher;
+    const body = cipher === undefined ? plain : cipher.seal(flags, plain);
+    const size = body.length;
+    const isCopied = size <= copiedBytesMax;
+    const head = Buffer.allocUnsafe(headerBytes(size) + (isCopied ? size : 0));
+    const at = writeHeader(head, 0, cipher === undefined ? flags : 0, size);
+    if (isCopied) {
+      head.set(body, at);
+      socket.write(head);
+      return;
+    }
+    socket.cork();
+    socket.write(head);
+    socket.write(body);
+    socket.uncork();
+  }
+
+  #end(error?: ProtocolError): void {
+    if (this.#ended) return;
+    this.destroy();
+    this.#user.ended(error);
+  }
+}
