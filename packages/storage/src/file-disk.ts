@@ -20,16 +20,10 @@ const slowSyncMs = 1_000;
  * Starts a sync at the end of the turn of the event loop. Waking a pool thread may preempt this thread, and a protocol that
  * writes to disk usually also has messages to send in the same turn.
  */
-function dataSync(fd: number, took: (ms: number) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    setImmediate(() => {
-      const begun = performance.now();
-      fdatasync(fd, (error) => {
-        took(performance.now() - begun);
-        if (error) reject(error);
-        else resolve();
-      });
-    });
+function dataSync(fd: number, done: (error: Error | null, ms: number) => void): void {
+  setImmediate(() => {
+    const begun = performance.now();
+    fdatasync(fd, (error) => done(error, performance.now() - begun));
   });
 }
 
@@ -76,9 +70,9 @@ class RealFile implements DiskFile {
   readonly #at: string;
   readonly #handle: FileHandle;
   readonly #synced: (ms: number) => void;
-  /** Calls take effect in order: each waits for the previous call. */
-  #last: Promise<unknown> = Promise.resolve();
-  #busy = 0;
+  /** Calls take effect in order. Each of these functions starts a call that waits for the previous call. */
+  readonly #waiting: (() => void)[] = [];
+  #isBusy = false;
   #closed = false;
 
   constructor(path: string, at: string, handle: FileHandle, synced: (ms: number) => void) {
@@ -119,7 +113,7 @@ class RealFile implements DiskFile {
 
   write(position: number, chunks: readonly Uint8Array[]): Promise<void> {
     const chunk = chunks[0];
-    if (chunks.length !== 1 || !chunk || chunk.length > inlineBytesMax || this.#busy > 0 || this.#closed)
+    if (chunks.length !== 1 || !chunk || chunk.length > inlineBytesMax || this.#isBusy || this.#closed)
       return this.#inOrder("write", () => this.#writeAll(position, chunks));
     try {
       let written = 0;
@@ -136,7 +130,17 @@ class RealFile implements DiskFile {
   }
 
   sync(): Promise<void> {
-    return this.#inOrder("sync", () => dataSync(this.#handle.fd, this.#synced));
+    // Every durable write waits for a sync, so this call uses a single promise.
+    return new Promise((resolve, reject) =>
+      this.#enqueue("sync", () =>
+        dataSync(this.#handle.fd, (error, ms) => {
+          this.#synced(ms);
+          if (error) reject(failure(`sync of ${this.path}`, this.#at, error));
+          else resolve();
+          this.#startNext();
+        }),
+      ),
+    );
   }
 
   async close(): Promise<void> {
@@ -162,15 +166,28 @@ class RealFile implements DiskFile {
     }
   }
 
-  async #inOrder<T>(call: string, work: () => Promise<T>): Promise<T> {
+  #inOrder<T>(call: string, work: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) =>
+      this.#enqueue(call, () =>
+        attempt(`${call} of ${this.path}`, this.#at, work)
+          .finally(() => this.#startNext())
+          .then(resolve, reject),
+      ),
+    );
+  }
+
+  /** Calls `start` once all earlier calls have ended. The started call must end with `#startNext`. */
+  #enqueue(call: string, start: () => void): void {
     if (this.#closed) throw new DiskError(`${call} failed: ${this.path} is closed`);
-    this.#busy++;
-    const result = this.#busy === 1 ? work() : this.#last.then(work);
-    const settled = (): void => {
-      this.#busy--;
-    };
-    this.#last = result.then(settled, settled);
-    return attempt(`${call} of ${this.path}`, this.#at, () => result);
+    if (this.#isBusy) return void this.#waiting.push(start);
+    this.#isBusy = true;
+    start();
+  }
+
+  #startNext(): void {
+    const start = this.#waiting.shift();
+    this.#isBusy = start !== undefined;
+    start?.();
   }
 }
 

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import type { JournalCorruptError } from "../src/index.ts";
 import { CrashDisk, chance } from "./support/crash-disk.ts";
@@ -178,3 +179,31 @@ test("replaced bytes never cause a changed record or a hang", async (t) => {
     if (!(found instanceof Error)) t.deepEqual(found, [0, 1, 2].slice(0, found.length));
   }
 });
+
+for (const ending of ["a pause", "closing"])
+  test(`with a clock, quick appends share one mark, which is written after ${ending}`, async (t) => {
+    const wakes = new Map<() => void, number>();
+    const clock = {
+      now: () => 0,
+      wake(at: number, fn: () => void) {
+        wakes.set(fn, at);
+        return () => void wakes.delete(fn);
+      },
+    };
+    const disk = new CrashDisk(chance(1));
+    const { journal } = await openNumbered(disk, { clock });
+    const positions: number[] = [];
+    for (let i = 0; i < 4; i++) {
+      positions.push(await journal.append([record(i, 8)]));
+      await setImmediate();
+    }
+    // A record takes 20 bytes, and only the first is followed by a mark of 12.
+    t.deepEqual(positions, [4096, 4128, 4148, 4168]);
+    t.deepEqual([...wakes.values()], [10]);
+    if (ending === "closing") await journal[Symbol.asyncDispose]();
+    else for (const wake of wakes.keys()) wake();
+    await setImmediate();
+    if (ending === "closing") t.is(wakes.size, 0);
+    const damaged = changed(disk.files(), first, (bytes) => void bytes.fill(0xff, 4180, 4181));
+    t.like(await outcome(damaged), { code: "JOURNAL_CORRUPT" });
+  });

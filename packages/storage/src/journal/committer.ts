@@ -9,6 +9,7 @@ import {
 } from "../errors.ts";
 import { Batch } from "./batch.ts";
 import { encodeMark, frameBytes, identityHash, recordHeaderBytes, segmentHeaderBytes } from "./format.ts";
+import { MarkTimer } from "./mark-timer.ts";
 import type { JournalSettings } from "./options.ts";
 import { type Excerpt, readExcerpt } from "./read.ts";
 import type { Tail } from "./recovery.ts";
@@ -42,7 +43,9 @@ export class GroupCommitter implements FolderWriter {
   #durable: number;
   /** Whether the last record is a mark that says how far the journal is durable. */
   #marked: boolean;
-  #marking: Promise<void> = Promise.resolve();
+  /** The write of the last mark, until the next write has waited for it. */
+  #marking: Promise<void> | undefined;
+  readonly #markTimer: MarkTimer | undefined;
   #filling: Batch = new Batch();
   /** Batches that are being written, oldest first. */
   #writing: Batch[] = [];
@@ -74,6 +77,7 @@ export class GroupCommitter implements FolderWriter {
     this.#durable = tail.segment.base + tail.offset;
     this.#marked = tail.marked;
     this.#closed = closed;
+    this.#markTimer = settings.clock && new MarkTimer(settings.clock, () => this.#mark());
     this.#mark();
   }
 
@@ -86,7 +90,9 @@ export class GroupCommitter implements FolderWriter {
   }
 
   get pendingBytes(): number {
-    return this.#writing.reduce((sum, batch) => sum + batch.pendingBytes, this.#filling.pendingBytes);
+    let bytes = this.#filling.pendingBytes;
+    for (const batch of this.#writing) bytes += batch.pendingBytes;
+    return bytes;
   }
 
   append(records: readonly Uint8Array[]): Promise<number> {
@@ -100,8 +106,8 @@ export class GroupCommitter implements FolderWriter {
     this.#counts.appends++;
     this.#counts.records += records.length;
     const durable = this.#filling.add(records, bytes);
-    this.#running ??= this.#run();
-    if (this.#hasFreeFile) this.#wake();
+    if (this.#running === undefined) this.#running = this.#run();
+    else if (this.#hasFreeFile) this.#wake();
     return durable;
   }
 
@@ -154,7 +160,8 @@ export class GroupCommitter implements FolderWriter {
     if (!this.#closing)
       this.#fail(new Error("it was opened again in this process, and only the last one opened may write"));
     await this.#running;
-    await this.#marking.catch(() => {});
+    this.#markTimer?.stop();
+    await this.#marking?.catch(() => {});
     await this.#closing;
   }
 
@@ -166,6 +173,8 @@ export class GroupCommitter implements FolderWriter {
   async #close(): Promise<void> {
     await this.#running;
     await this.#answered;
+    this.#markTimer?.stop();
+    this.#mark();
     await this.#segments.settled();
     try {
       await this.#marking;
@@ -198,10 +207,11 @@ export class GroupCommitter implements FolderWriter {
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
-      else if (turns++ < idleTurns) await null;
+      else if (this.#markTimer === undefined && turns++ < idleTurns) await null;
       else break;
     this.#running = undefined;
-    this.#mark();
+    if (this.#markTimer === undefined) this.#mark();
+    else if (!this.#marked) this.#markTimer.request();
   }
 
   /** Starts writing all pending records, into several segments if necessary. */
@@ -211,7 +221,8 @@ export class GroupCommitter implements FolderWriter {
     this.#writing.push(batch);
     try {
       // Recovery would not find a record after a mark that was never written, so the mark must have been written first.
-      await this.#marking;
+      if (this.#marking !== undefined) await this.#marking;
+      this.#marking = undefined;
       for (let from = 0; ; await this.#advance()) {
         // There must always be room for a mark after the last record.
         const room = this.#segment.bytes - this.#offset - recordHeaderBytes;
@@ -236,15 +247,19 @@ export class GroupCommitter implements FolderWriter {
       this.#offset += to - from;
       this.#marked = false;
       const bytes = batch.bytes(from, to);
+      const begun = this.#syncs.begin();
+      let isSynced = false;
       try {
-        await this.#syncs.measure(() => Promise.all([file.write(offset, [bytes]), file.sync()]));
+        await Promise.all([file.write(offset, [bytes]), file.sync()]);
+        isSynced = true;
         this.#counts.bytes += bytes.length;
         if (this.#offset > this.#segment.bytes / 2 && !this.#isBroken) this.#segments.prepare();
       } catch (error) {
         this.#rejectAll(error as Error);
       }
+      this.#syncs.end(begun, isSynced);
     }
-    if (to > from || this.#unanswered > 1) await earlier;
+    if (this.#unanswered > 1) await earlier;
     this.#unanswered--;
     if (this.#isBroken) return;
     // If nothing was written, a mark before `end` may not be durable.
@@ -275,7 +290,7 @@ export class GroupCommitter implements FolderWriter {
    * durable. Only an idle journal needs marks: in a busy journal, the next record states the same.
    */
   #mark(): void {
-    if (this.#marked || this.#failure || this.#offset === segmentHeaderBytes) return;
+    if (this.#running || this.#marked || this.#failure || this.#offset === segmentHeaderBytes) return;
     const mark = encodeMark(this.#segment.base + this.#offset, this.#durable, this.#identity);
     this.#marking = this.#files[0]!.write(this.#offset, [mark]);
     this.#marking.catch((cause: unknown) => this.#fail(cause as Error));

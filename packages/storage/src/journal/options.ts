@@ -1,4 +1,5 @@
 import type { Chosen } from "@coterie/options";
+import type { Clock } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { identityBytesMax, recordHeaderBytes, segmentHeaderBytes } from "./format.ts";
 import type { Replay } from "./scan.ts";
@@ -35,10 +36,16 @@ export interface JournalOptions {
    * none, because a journal also runs in simulated time.
    */
   readonly now?: (() => number) | undefined;
+  /**
+   * A clock with timers, such as `host.clock`, in place of `now`. Appends that follow each other within 10 ms then need one
+   * system call less, because they share a mark (see INTERNALS.md). Default: none.
+   */
+  readonly clock?: Pick<Clock, "now" | "wake"> | undefined;
 }
 
 /** Options with every default filled in. */
-export type JournalSettings = Chosen<Omit<JournalOptions, "now">> & Pick<JournalOptions, "now">;
+export type JournalSettings = Chosen<Omit<JournalOptions, "now" | "clock">> &
+  Pick<JournalOptions, "now" | "clock">;
 
 export function journalSettings(options: JournalOptions): JournalSettings {
   const { folder, replay, identity = "", segmentBytes = 2 ** 24, pendingBytesMax = 2 ** 26 } = options;
@@ -52,10 +59,10 @@ export function journalSettings(options: JournalOptions): JournalSettings {
   demand("pendingBytesMax", pendingBytesMax, 1, 2 ** 31 - 1);
   const identityBytes = new TextEncoder().encode(identity).length;
   demand("identity's length in bytes", identityBytes, 0, identityBytesMax);
-  const { now, writesMax = 1 } = options;
+  const { clock, now = clock && (() => clock.now()), writesMax = 1 } = options;
   demand("writesMax", writesMax, 1, 4);
   const sizes = { segmentBytes, recordBytesMax, pendingBytesMax, writesMax };
-  return { folder, replay, replayReuses, identity, ...sizes, now };
+  return { folder, replay, replayReuses, identity, ...sizes, now, clock };
 }
 
 function demand(name: string, value: number, min: number, max: number): void {

@@ -12,18 +12,20 @@ export class SyncTimes {
     this.#now = now;
   }
 
-  async measure(work: () => Promise<unknown>): Promise<void> {
+  /** Returns the time to pass to `end`. */
+  begin(): number {
     const begun = this.#now?.() ?? 0;
     this.#begun.push(begun);
-    try {
-      await work();
-      this.#count++;
-    } finally {
-      this.#begun.splice(this.#begun.indexOf(begun), 1);
-      this.#lastMs = (this.#now?.() ?? 0) - begun;
-      this.#totalMs += this.#lastMs;
-      this.#longestMs = Math.max(this.#longestMs, this.#lastMs);
-    }
+    return begun;
+  }
+
+  end(begun: number, hasSucceeded: boolean): void {
+    if (hasSucceeded) this.#count++;
+    if (this.#begun.length === 1) this.#begun.pop();
+    else this.#begun.splice(this.#begun.indexOf(begun), 1);
+    this.#lastMs = (this.#now?.() ?? 0) - begun;
+    this.#totalMs += this.#lastMs;
+    this.#longestMs = Math.max(this.#longestMs, this.#lastMs);
   }
 
   metrics(): Readonly<Record<string, number>> {
