@@ -1,15 +1,14 @@
-import type { Cancel, Channel } from "@coterie/ports";
+import type { Channel } from "@coterie/ports";
+import { Alarm } from "./alarm.ts";
 import type { Core, Effect, Persist, Send } from "./core.ts";
 import { errorText, StoppedError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import type { MetricsSource } from "./metrics.ts";
 
-/**
- * A wake-up that is later than this, in milliseconds, shows that this process was stalled. The driver then lets the event loop
- * read its sockets before it advances the core. After a stall, timers run first, and the core would otherwise conclude that its
- * peers were silent.
- */
-const stallMs = 20;
+/** A deadline within this many milliseconds gets a timer of its own, which is cancelled when the deadline is postponed. */
+const soonMs = 1;
+
+const resolved: Promise<void> = Promise.resolve();
 
 /** The members of a host that a driver uses. */
 export type DrivingHost = Pick<Host, "clock" | "failed" | "fail" | "reach" | "measure">;
@@ -51,19 +50,29 @@ export function drive<Message, Record, Own extends { readonly type: string }>(
 class CoreDriver<Message, Record, Own extends { readonly type: string }> implements Driver {
   readonly #host: DrivingHost;
   readonly #parts: DriverParts<Message, Record, Own>;
-  readonly #point: (where: "before-send" | "after-send" | "before-persist" | "after-persist") => void;
+  readonly #points: Readonly<{
+    [Point in "beforeSend" | "afterSend" | "beforePersist" | "afterPersist"]: string;
+  }>;
   #touched = false;
   /** Whether effects are being carried out. Inputs that they give to the core are drained afterwards. */
   #pumping = false;
   #stopped = false;
-  #armedFor = Number.POSITIVE_INFINITY;
-  #disarm: Cancel = () => {};
+  readonly #alarm: Alarm;
+  readonly #soon: Alarm;
   readonly #unmeasure: (() => void) | undefined;
 
   constructor(host: DrivingHost, parts: DriverParts<Message, Record, Own>) {
     this.#host = host;
     this.#parts = parts;
-    this.#point = (where) => host.reach(`${parts.name}:${where}`);
+    const { name } = parts;
+    this.#points = {
+      beforeSend: `${name}:before-send`,
+      afterSend: `${name}:after-send`,
+      beforePersist: `${name}:before-persist`,
+      afterPersist: `${name}:after-persist`,
+    };
+    this.#alarm = new Alarm(host.clock, this.#wake);
+    this.#soon = new Alarm(host.clock, this.#wake);
     this.#unmeasure = parts.metrics && host.measure?.(parts.name, parts.metrics);
     host.failed.addEventListener("abort", this.#stop, { once: true });
     if (host.failed.aborted) this.#stop();
@@ -78,7 +87,8 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
   touch(): void {
     if (this.#touched || this.#stopped) return;
     this.#touched = true;
-    if (!this.#pumping) queueMicrotask(this.#pump);
+    // `queueMicrotask` would also create an async resource, which takes several times as long.
+    if (!this.#pumping) void resolved.then(this.#pump);
   }
 
   demandRunning(): void {
@@ -108,9 +118,9 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
       if (this.#stopped) return;
       if (effect.type === "send") {
         const { to, message } = effect as Send<Message>;
-        this.#point("before-send");
+        this.#host.reach(this.#points.beforeSend);
         this.#parts.channel.send(to, message);
-        this.#point("after-send");
+        this.#host.reach(this.#points.afterSend);
       } else if (effect.type === "persist") this.#persist(effect as Persist<Message, Record, Own>);
       else {
         this.#parts.perform(effect as Own);
@@ -120,12 +130,12 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
   }
 
   #persist({ records, whenDurable }: Persist<Message, Record, Own>): void {
-    this.#point("before-persist");
+    this.#host.reach(this.#points.beforePersist);
     this.#parts.persist(records).then(
       () => {
         if (this.#stopped) return;
         this.#guard(() => {
-          this.#point("after-persist");
+          this.#host.reach(this.#points.afterPersist);
           this.#carryOut(whenDurable);
         });
         this.touch();
@@ -136,28 +146,23 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
     );
   }
 
-  /** Resets the timer only for an earlier deadline. Deadlines are mostly postponed, and setting a timer is expensive. */
+  /**
+   * Resets the main timer only for an earlier deadline. Deadlines are mostly postponed, and setting a timer is expensive. But a
+   * core may set and drop a very near deadline for each write, and a needless wake-up for each would cost even more.
+   */
   #arm(): void {
     const { deadline } = this.#parts.core;
-    if (deadline >= this.#armedFor) return;
-    this.#disarm();
-    this.#armedFor = deadline;
-    this.#disarm = this.#host.clock.wake(deadline, () => this.#wake(false));
+    if (deadline > this.#soon.at) this.#soon.clear();
+    if (deadline >= this.#alarm.at || deadline === this.#soon.at) return;
+    const isSoon = deadline <= this.#host.clock.now() + soonMs;
+    (isSoon ? this.#soon : this.#alarm).set(deadline);
   }
 
-  #wake(polled: boolean): void {
+  readonly #wake = (now: number): void => {
     if (this.#stopped) return;
-    const { clock } = this.#host;
-    const now = clock.now();
-    const late = now - this.#armedFor > stallMs;
-    if (late && !polled) {
-      this.#disarm = clock.wake(now, () => this.#wake(true));
-      return;
-    }
-    this.#armedFor = Number.POSITIVE_INFINITY;
     if (now >= this.#parts.core.deadline) this.#guard(() => this.#parts.core.advance(now));
     this.touch();
-  }
+  };
 
   #guard(step: () => void): void {
     try {
@@ -176,7 +181,8 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
   readonly #stop = (): void => {
     if (this.#stopped) return;
     this.#stopped = true;
-    this.#disarm();
+    this.#alarm.clear();
+    this.#soon.clear();
     this.#parts.stopped?.(this.#stoppedError());
   };
 

@@ -292,3 +292,25 @@ test("a wake-up that is late by 20 ms is normal, and a later one shows a stall",
     t.deepEqual(core.inputs, [`advance ${100 + lateMs}`]);
   }
 });
+
+test("a very near deadline that is postponed causes no wake-up, and one that stays is met", async (t) => {
+  const { run, turn, wakes, pass, fire } = bench(t);
+  const core = new Recorder();
+  using driver = run(core);
+  const wakesFor = async (deadline: number) => {
+    core.deadline = deadline;
+    driver.touch();
+    await turn();
+    return wakes.map(({ at }) => at);
+  };
+  t.deepEqual(await wakesFor(100), [100]);
+  t.deepEqual(await wakesFor(1), [100, 1]);
+  t.deepEqual(await wakesFor(100), [100]);
+  await wakesFor(1);
+  pass(1);
+  fire();
+  t.deepEqual(core.inputs, ["advance 1"]);
+  await wakesFor(2);
+  driver[Symbol.dispose]();
+  t.deepEqual(wakes, []);
+});
