@@ -149,6 +149,7 @@ export class Feed<Command, Result, Query, Answer> {
 
   /** Called when the log has advanced, perhaps without a command for the state machine. */
   wake(): void {
+    if (this.#waiting.size === 0) return;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const act of waiting) act();

@@ -86,7 +86,7 @@ export class GroupJournal {
       recordBytesMax: sizes.commandBytesMax + recordOverheadBytes,
       replayReuses: true,
       writesMax: sizes.writesMax,
-      now: () => host.clock.now(),
+      clock: host.clock,
       replay: (bytes, position) => {
         const header = reader.header(bytes);
         if (header !== undefined) {

@@ -253,8 +253,12 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     if (isWitness) throw new protocol.errors.WitnessError(what, this.#ordering.core.inspection.leader);
   }
 
-  async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
-    return this.#propose(this.#opened.options.stateMachine.commands.encode(command), options);
+  propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
+    try {
+      return this.#propose(this.#opened.options.stateMachine.commands.encode(command), options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   async #propose(command: Uint8Array, given: ProposeOptions): Promise<Result> {

@@ -132,7 +132,7 @@ export abstract class LeaderCore<
       s.handover?.deadline ?? Number.POSITIVE_INFINITY,
       s.identity?.deadline ?? Number.POSITIVE_INFINITY,
     );
-    if (s.role === "leader") return own;
+    if (s.role === "leader") return Math.min(own, s.commitNotices.deadline);
     const reads = Math.min(own, s.reads.deadline);
     return s.leader === null ? reads : Math.min(reads, s.proposals.deadline(s.term));
   }

@@ -99,6 +99,7 @@ export function appendOwn(
   const time = s.logTimeBase + Math.max(0, Math.floor(s.now - s.leaderSince));
   const entry: Entry = { index: s.log.lastIndex + 1, term: s.term, kind, time, origin, id, data };
   s.log.append(entry);
+  s.commitNotices.appended(s.now);
   const proposer = s.progress.get(origin);
   if (proposer !== undefined) proposer.awaited = entry.index;
   s.uncommittedBytes += sizeOf(entry);

@@ -26,6 +26,7 @@ import {
   type TimeoutNow,
   type TransferRefused,
 } from "../gen/leader.ts";
+import { CommitNotices } from "./commit-notices.ts";
 import { DiskIdentity, type KnownIdentity, newIdentity } from "./disk-identity.ts";
 import { Freshness } from "./freshness.ts";
 import type { LeaderOptions } from "./leader-options.ts";
@@ -201,6 +202,7 @@ export abstract class ReplicationState {
   readonly probed: Map<NodeId, number> = new Map();
   /** The earliest time for the next leadership transfer to a preferred member. */
   preferAgainAt = 0;
+  readonly commitNotices: CommitNotices = new CommitNotices();
 
   readonly proposals: Proposals;
   readonly reads: Reads;

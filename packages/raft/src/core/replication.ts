@@ -35,6 +35,8 @@ function reachedBy(s: ReplicationState, voter: NodeId): number {
 
 /** Sends every follower its missing entries, as far as the follower's window allows. */
 export function replicate(s: ReplicationState): void {
+  const mayHoldBack = s.commitNotices.mayHoldBack(s.now);
+  let isHeldBack = false;
   for (const [peer, progress] of s.progress) {
     const last = lastIndexFor(s, peer);
     if (progress.state === "probe") {
@@ -43,14 +45,17 @@ export function replicate(s: ReplicationState): void {
       const { inFlightMessagesMax, inFlightBytesMax } = s.options;
       while (progress.next <= last && progress.hasRoom(inFlightMessagesMax, inFlightBytesMax))
         if (!sendEntries(s, peer, progress, last)) break;
-      if (progress.commitSent < commitToTell(s, progress)) sendHeartbeat(s, peer, progress);
+      if (progress.commitSent >= commitToTell(s, progress)) continue;
+      if (mayHoldBack && progress.commitSent >= progress.awaited) isHeldBack = true;
+      else sendHeartbeat(s, peer, progress);
     }
   }
+  s.commitNotices.drained(isHeldBack, s.now);
 }
 
 /**
- * The commit index that a follower should learn at once. With many groups, a separate message for each commit would cost as
- * much as the write itself. So a follower without pending proposals learns the commit index from the next request or heartbeat.
+ * The commit index that a follower should learn soon. With many groups, a separate message for each commit would cost as much
+ * as the write itself. So a follower without pending proposals learns the commit index from the next request or heartbeat.
  */
 function commitToTell({ commit, options }: ReplicationState, { match, awaited }: Progress): number {
   const isAnnounced = options.quiescence === null || options.quiescence.announcesCommits;
@@ -190,6 +195,7 @@ export function advanceCommit(s: ReplicationState): void {
   if (index <= s.commit || s.log.term(index) !== s.term) return;
   s.uncommittedBytes -= s.log.bytesBetween(Math.max(s.commit, s.termStart - 1), index);
   s.commitTo(index);
+  s.commitNotices.committed(s.now);
   afterCommit(s);
 }
 
