@@ -21,7 +21,7 @@ interface Contender extends AsyncDisposable {
 
 /** `--quick`: one round. `--summary`: only three nodes, and tasks. `--amqp`: only the broker and RabbitMQ. */
 export async function run(bench: Bench): Promise<void> {
-  const [rounds, durationMs] = bench.args.includes("--quick") ? [1, 1_000] : [5, 1_500];
+  const [rounds, durationMs] = bench.args.includes("--quick") ? [1, 1_000] : [5, 1_200];
   const isAmqp = bench.args.includes("--amqp");
   if (!isAmqp) {
     await compareReplicated(bench, { rounds, durationMs });
@@ -55,23 +55,34 @@ async function compareReplicated(bench: Bench, { rounds, durationMs }: Load): Pr
   await using nats = await startNats(bench);
   await using three = await Members.start(3);
   await warmUp([three, rabbitmq, nats], durationMs);
+  const rate = (contender: Contender | undefined, inFlight: number) =>
+    contender && (async () => (await contender.load(inFlight, durationMs)).perSecond);
   await three.load(64, durationMs, "follower");
   for (const [role, inFlight] of [
     ["leader", 1],
     ["follower", 1],
     ["leader", 64],
   ] as const) {
-    const rate = (peer: Contender | undefined) =>
-      peer && (async () => (await peer.load(inFlight, durationMs)).perSecond);
     await bench.compare({
       ...jobs,
       case: `three nodes, in ${role === "leader" ? "the" : "a"} ${role}, ${inFlight} in flight`,
       rounds,
       ours: async () => (await three.load(inFlight, durationMs, role)).perSecond,
-      peers: { "RabbitMQ quorum queue": rate(rabbitmq), "NATS JetStream": rate(nats) },
+      peers: { "RabbitMQ quorum queue": rate(rabbitmq, inFlight), "NATS JetStream": rate(nats, inFlight) },
       ...(role === "leader" && inFlight === 1 && { target: 2 }),
     });
   }
+  await using broker = await startBroker(bench, 3);
+  if (broker === undefined) return;
+  await warmUp([broker], durationMs);
+  for (const inFlight of [1, 64])
+    await bench.compare({
+      ...jobs,
+      case: `@coterie/broker, three nodes, ${inFlight} in flight`,
+      rounds,
+      ours: rate(broker, inFlight)!,
+      peers: { "RabbitMQ quorum queue": rate(rabbitmq, inFlight) },
+    });
 }
 
 /** One node of each, because Redis does not wait for its replicas. */
@@ -124,7 +135,7 @@ async function compareEmbedded(bench: Bench, { rounds, durationMs, rabbitmq }: L
 }
 
 async function compareBrokers(bench: Bench, { rounds, durationMs, rabbitmq }: Load): Promise<void> {
-  await using broker = await startBroker(bench);
+  await using broker = await startBroker(bench, 1);
   if (broker === undefined) return;
   for (const inFlight of inFlights) {
     const rate = (contender: AmqpBroker, type: "quorum" | "classic") => async (): Promise<number> =>
@@ -142,9 +153,9 @@ async function compareBrokers(bench: Bench, { rounds, durationMs, rabbitmq }: Lo
   }
 }
 
-async function startBroker(bench: Bench): Promise<AmqpBroker | undefined> {
+async function startBroker(bench: Bench, count: number): Promise<AmqpBroker | undefined> {
   const amqplib = await bench.peer("amqplib");
-  return amqplib && AmqpBroker.ours(amqplib);
+  return amqplib && AmqpBroker.ours(amqplib, count);
 }
 
 async function startRabbitMq(bench: Bench, count: number): Promise<AmqpBroker | undefined> {

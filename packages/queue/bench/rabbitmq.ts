@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Figures, freePorts } from "@coterie/bench";
 import { Jobs } from "./jobs.ts";
-import { freePort, listening, Servers } from "./servers.ts";
+import { listening, Servers } from "./servers.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Foreign = any;
@@ -66,21 +66,22 @@ export class AmqpBroker implements AsyncDisposable {
     return AmqpBroker.#connect(servers, ports[0]!, amqplib);
   }
 
-  /** That of @coterie/broker. */
-  static async ours(amqplib: Foreign): Promise<AmqpBroker> {
+  /** So many nodes of @coterie/broker. The client connects to the first node, which may or may not be the leader. */
+  static async ours(amqplib: Foreign, count = 1): Promise<AmqpBroker> {
     const servers = await Servers.open();
-    const port = await freePort();
+    const ports = await freePorts(2 * count);
+    const peers = ports.splice(count).map((port, i) => `n${i}=127.0.0.1:${port}`);
     // By its path, because the broker's tests depend on this package.
-    const program = fileURLToPath(new URL("../../broker/package.json", import.meta.url));
-    const args = ["--conditions=@coterie/source", join(program, "../src/run/main.ts")];
-    servers.start(process.execPath, [
-      ...args,
-      "--port",
-      `${port}`,
-      "--data",
-      join(servers.directory, "data"),
-    ]);
-    return AmqpBroker.#connect(servers, port, amqplib);
+    const program = fileURLToPath(new URL("../../broker/src/run/main.ts", import.meta.url));
+    for (const [i, port] of ports.entries())
+      servers.start(process.execPath, [
+        "--conditions=@coterie/source",
+        program,
+        ...["--port", `${port}`, "--management", "off", "--data", join(servers.directory, `data${i}`)],
+        ...(count > 1 ? ["--id", `n${i}`, "--peers", peers.join(), "--insecure"] : []),
+      ]);
+    await Promise.all(ports.map(listening));
+    return AmqpBroker.#connect(servers, ports[0]!, amqplib);
   }
 
   static async #connect(servers: Servers, port: number, amqplib: Foreign): Promise<AmqpBroker> {
