@@ -14,7 +14,7 @@ const bootstrap = { group: "g", configuration: members };
 function hostOn(disk: Host["disk"]): Host {
   return {
     epoch: 7,
-    clock: { now: () => 0 },
+    clock: { now: () => 0, wake: () => () => {} },
     disk,
     fail(error: Error) {
       throw error;
