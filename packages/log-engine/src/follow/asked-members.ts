@@ -124,6 +124,18 @@ export class AskedMembers implements Disposable {
     if (!this.closed.aborted) this.#left = new AbortController();
   }
 
+  has(member: NodeId): boolean {
+    return this.#members.includes(member);
+  }
+
+  /** Switches to a member that has just responded. The previous member may still complete pending requests. */
+  moveTo(member: NodeId): void {
+    if (member === this.current || !this.has(member)) return;
+    this.#asked = this.#members.indexOf(member);
+    this.#proved = member;
+    this.#moves++;
+  }
+
   /** If there is no other member, a short silence is tolerated. */
   #mayBeSlow(): boolean {
     const now = this.#host.clock.now();

@@ -117,7 +117,11 @@ export class Feed<Command, Result, Query, Answer> {
   after(index: number): News | undefined {
     const position = this.#position;
     if (position === undefined || position <= index) return undefined;
-    if (index < this.#keptFrom) return { commands: [], upTo: index, forgotten: true };
+    if (index < this.#keptFrom) {
+      // A follower that wants to move here asks again later, and then needs no copy.
+      this.#keptFrom = Math.min(this.#keptFrom, position);
+      return { commands: [], upTo: index, forgotten: true };
+    }
     const commands: FollowedCommand[] = [];
     let bytes = 0;
     for (let at = this.#firstAfter(index); at < this.#commands.length; at++) {

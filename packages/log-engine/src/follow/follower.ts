@@ -10,7 +10,7 @@ import {
 import type { StateMachine } from "@coterie/state-machine";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
-import type { FollowedCommand, ForwardResponse } from "../gen/follow.ts";
+import type { FollowedCommand, FollowResponse, ForwardResponse } from "../gen/follow.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
@@ -23,6 +23,7 @@ import {
   openFollowChannels,
   silenceMs,
 } from "./channels.ts";
+import { LeaderFinder } from "./leader-finder.ts";
 
 /** Options of `followLog`. */
 export interface FollowOptions<Command, Result, Query, Answer> {
@@ -90,6 +91,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   readonly #behind: Waiting<void>;
   readonly #wanted: Map<number, number> = new Map();
   #waits = 0;
+  readonly #leaderFinder: LeaderFinder = new LeaderFinder((leader) => this.#canFollow(leader));
 
   constructor(host: Host, options: FollowOptions<Command, Result, Query, Answer>, channels?: FollowChannels) {
     const { group, members, learnsMembers = true, stateMachine, timeoutMs = 10_000 } = options;
@@ -158,17 +160,37 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
 
   /** Applies the commands after this index. If the member no longer has them, requests a copy of the state instead. */
   async #resumeAt(member: NodeId, after: number): Promise<void> {
-    const news = await this.#channels.calls.call(
-      member,
-      methods.follow,
-      { after, membersVersion: this.#members.membersVersion, machineVersion: this.#machine.version ?? 0 },
-      { timeoutMs: silenceMs, signal: this.#members.closed },
-    );
+    const news = await this.#newsOf(member, after);
     this.#members.heardOf(news.leader, news.members);
     if (news.forgotten) this.#applied = undefined;
     else {
       for (const command of news.commands) this.#apply(command);
       this.#reach(Math.max(after, news.upTo));
+    }
+    // Moves between two requests, so that no command waits for news from the previous member.
+    const leader = this.#leaderFinder.take();
+    if (leader === news.leader) this.#members.moveTo(leader);
+  }
+
+  #newsOf(member: NodeId, after: number): Promise<FollowResponse> {
+    return this.#channels.calls.call(
+      member,
+      methods.follow,
+      { after, membersVersion: this.#members.membersVersion, machineVersion: this.#machine.version ?? 0 },
+      { timeoutMs: silenceMs, signal: this.#members.closed },
+    );
+  }
+
+  /** Whether a member responds, and has the commands that this node needs next. */
+  async #canFollow(member: NodeId): Promise<boolean> {
+    if (!this.#applied || !this.#members.has(member)) return false;
+    // One entry earlier, because a member without news does not say which commands it keeps.
+    const after = this.#applied - 1;
+    try {
+      const { forgotten, upTo } = await this.#newsOf(member, after);
+      return !forgotten && upTo > after;
+    } catch {
+      return false;
     }
   }
 
@@ -211,10 +233,9 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const { timeoutMs = this.#timeoutMs, signal } = options;
     const deadline = this.#host.clock.now() + timeoutMs;
     this.#counts.proposals++;
-    const { result, index } = await this.#forward("A proposal", this.#machine.commands.encode(command), {
-      signal,
-      timeoutMs,
-    });
+    const bytes = this.#machine.commands.encode(command);
+    const { result, index, leader } = await this.#forward("A proposal", bytes, { signal, timeoutMs });
+    this.#leaderFinder.answered(this.#members.current, leader);
     // The next read here must see this command, so wait for it. The command has taken effect, even if the wait is interrupted.
     const left = Math.max(0, deadline - this.#host.clock.now());
     await this.#applies(index, { signal }, left).catch(() => {});
