@@ -2,18 +2,22 @@ import { ValueFormatError } from "./errors.ts";
 import { kinds } from "./value-writer.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+/** A float and its bytes. */
+const float = new DataView(new ArrayBuffer(8));
+const shortTextMax = 24;
+const recentKeysMax = 512;
+/** Recent ASCII keys, by a hash of their bytes. Using a new string as a key takes much longer than comparing it. */
+const recentKeys: string[] = new Array(recentKeysMax).fill("");
 
 /** Decodes the output of a `ValueWriter`. Throws an error for other bytes. */
 export class ValueReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   #at = 0;
   /** Decoded objects, by their numbers. */
   readonly #seen: unknown[] = [];
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   get isAtEnd(): boolean {
@@ -58,7 +62,8 @@ export class ValueReader {
       case kinds.date:
         return this.#note(new Date(this.#float()));
       case kinds.bytes:
-        return this.#note(this.#take().slice());
+        // The input may be a `Buffer`, whose `slice` does not copy.
+        return this.#note(new Uint8Array(this.#take()));
       case kinds.buffer:
         return this.#note(typeof Buffer === "undefined" ? this.#take().slice() : Buffer.from(this.#take()));
       case kinds.array:
@@ -103,13 +108,35 @@ export class ValueReader {
   #properties(object: Record<string, unknown>): Record<string, unknown> {
     this.#note(object);
     for (let left = this.#count(); left > 0; left--) {
-      const key = this.read() as string;
+      const key = this.#key();
       const value = this.read();
       if (key !== "__proto__") object[key] = value;
       else
         Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true });
     }
     return object;
+  }
+
+  #key(): string {
+    const bytes = this.#bytes;
+    const start = this.#at + 2;
+    const length = bytes[start - 1]!;
+    const isShort =
+      bytes[this.#at] === kinds.text && length <= shortTextMax && start + length <= bytes.length;
+    if (!isShort) return this.read() as string;
+    let hash = 0;
+    for (let i = 0; i < length; i++) hash = (hash * 31 + bytes[start + i]!) % recentKeysMax;
+    const recent = recentKeys[hash]!;
+    let isSame = recent.length === length;
+    for (let i = 0; isSame && i < length; i++) isSame = recent.charCodeAt(i) === bytes[start + i];
+    if (isSame) {
+      this.#at = start + length;
+      return recent;
+    }
+    const key = this.read() as string;
+    // Only in ASCII does each byte stand for one character.
+    if (key.length === length) recentKeys[hash] = key;
+    return key;
   }
 
   #byte(): number {
@@ -136,9 +163,8 @@ export class ValueReader {
   }
 
   #float(): number {
-    if (this.#at + 8 > this.#bytes.length) throw new ValueFormatError();
-    this.#at += 8;
-    return this.#view.getFloat64(this.#at - 8, true);
+    for (let i = 0; i < 8; i++) float.setUint8(i, this.#byte());
+    return float.getFloat64(0, true);
   }
 
   #take(): Uint8Array {
@@ -148,14 +174,14 @@ export class ValueReader {
   }
 
   #text(): string {
-    const bytes = this.#take();
-    if (bytes.length > 24) return decoder.decode(bytes);
+    const length = this.#count();
+    const start = this.#at;
+    this.#at += length;
     let text = "";
-    for (const byte of bytes) {
-      if (byte >= 128) return decoder.decode(bytes);
-      text += String.fromCharCode(byte);
-    }
-    return text;
+    if (length <= shortTextMax)
+      for (let at = start; at < this.#at && this.#bytes[at]! < 128; at++)
+        text += String.fromCharCode(this.#bytes[at]!);
+    return text.length === length ? text : decoder.decode(this.#bytes.subarray(start, this.#at));
   }
 
   #units(): string {

@@ -34,19 +34,32 @@ export const kinds = {
 const pieceBytesMax = 262_144;
 const depthMax = 1_000;
 const encoder = new TextEncoder();
+/** A float and its bytes. */
+const float = new DataView(new ArrayBuffer(8));
+
+const firstPieceBytes = 8_192;
+/**
+ * Writers reuse their first piece, because allocating it takes longer than encoding a small value. Undefined while a writer has
+ * it: a getter of the value may encode another value.
+ */
+let sparePiece: Uint8Array | undefined;
 
 /** A step from a value to a value inside it. */
 type Step = string | number | { readonly key: unknown } | { readonly member: number };
 
 /** Encodes a value of any size in pieces. */
 export class ValueWriter {
-  #piece: Uint8Array = new Uint8Array(128);
-  #view: DataView = new DataView(this.#piece.buffer);
+  readonly #first: Uint8Array = sparePiece ?? new Uint8Array(firstPieceBytes);
+  #piece: Uint8Array = this.#first;
   #at = 0;
   readonly #pieces: Uint8Array[] = [];
   /** The numbers of the objects written so far. An object that occurs twice is decoded as a single object. */
   readonly #seen: Map<object, number> = new Map();
   readonly #path: Step[] = [];
+
+  constructor() {
+    sparePiece = undefined;
+  }
 
   /** Throws `NotKeptError`. */
   write(value: unknown): void {
@@ -163,12 +176,10 @@ export class ValueWriter {
       const larger = new Uint8Array(Math.min(pieceBytesMax, Math.max(length * 4, this.#at + bytes)));
       larger.set(this.#piece.subarray(0, this.#at));
       this.#piece = larger;
-      this.#view = new DataView(larger.buffer);
       return this.#room(bytes);
     }
     this.#pieces.push(this.#piece.subarray(0, this.#at));
     this.#piece = new Uint8Array(pieceBytesMax);
-    this.#view = new DataView(this.#piece.buffer);
     this.#at = 0;
   }
 
@@ -190,13 +201,13 @@ export class ValueWriter {
   #float(kind: number, value: number): void {
     this.#byte(kind);
     this.#room(8);
-    this.#view.setFloat64(this.#at, value, true);
-    this.#at += 8;
+    float.setFloat64(0, value, true);
+    for (let i = 0; i < 8; i++) this.#piece[this.#at++] = float.getUint8(i);
   }
 
   #text(value: string): void {
-    if (value.length > 40) return this.#bytes(encoder.encode(value));
-    // Short strings are nearly always ASCII.
+    if (value.length > 127) return this.#bytes(encoder.encode(value));
+    // Short strings are nearly always ASCII. Their length takes one byte.
     this.#room(1 + value.length);
     const start = this.#at;
     this.#piece[this.#at++] = value.length;
@@ -214,15 +225,18 @@ export class ValueWriter {
     this.#varint(bytes.length);
     for (let at = 0; at < bytes.length; ) {
       this.#room(Math.min(bytes.length - at, pieceBytesMax));
-      const part = bytes.subarray(at, at + this.#piece.length - this.#at);
+      const room = this.#piece.length - this.#at;
+      const part = at === 0 && bytes.length <= room ? bytes : bytes.subarray(at, at + room);
       this.#piece.set(part, this.#at);
       this.#at += part.length;
       at += part.length;
     }
   }
 
-  /** Returns the pieces, in order. */
+  /** Returns the pieces, in order. The writer must not be used afterwards. */
   finish(): Uint8Array[] {
+    sparePiece = this.#first;
+    if (this.#piece === this.#first) return [this.#first.slice(0, this.#at)];
     return [...this.#pieces, this.#piece.subarray(0, this.#at)];
   }
 }

@@ -135,3 +135,28 @@ test("bytes that are no encoded value are refused", (t) => {
   t.throws(() => codec.decode(Uint8Array.of(1, 1)), { instanceOf: ValueFormatError });
   t.throws(() => codec.decode(Uint8Array.of(0x22, 0xff, 0x22)), { instanceOf: ValueFormatError });
 });
+
+test("encoded values do not share memory, even if a getter encodes another value", (t) => {
+  const earlier = codec.encode("earlier");
+  const outer = {
+    first: "text",
+    get second() {
+      return kept({ other: "a longer text than the first" });
+    },
+  };
+  t.deepEqual(kept(outer), { ...outer });
+  t.is(codec.decode(earlier), "earlier");
+});
+
+test("bytes that are decoded from a Buffer are a copy, and not a Buffer", (t) => {
+  const input = Buffer.from(codec.encode(new Uint8Array([1, 2])));
+  const decoded = codec.decode(input);
+  input.fill(0);
+  t.true(isDeepStrictEqual(decoded, new Uint8Array([1, 2])));
+});
+
+test("thousands of similar keys are told apart", (t) => {
+  const keys = Array.from({ length: 3_000 }, (_, i) => [`k${i}`, `é${i}`, `Ã©${i}`]).flat();
+  const object = Object.fromEntries(keys.map((key, i) => [key, i]));
+  for (const round of [1, 2]) t.true(isDeepStrictEqual(kept(object), object), `round ${round}`);
+});
