@@ -225,10 +225,10 @@ export class CoordinationNode implements Coordination {
     work: Work<Result>,
     signal: AbortSignal | undefined,
   ): Promise<Result> {
-    using stop = anySignal(lost.signal, signal);
+    using stop = signal && anySignal(lost.signal, signal);
     const isLost = (): boolean => lost.signal.reason instanceof LockLostError || !this.#sessions.isAlive;
     try {
-      const result = await work({ name, token, signal: stop.signal });
+      const result = await work({ name, token, signal: (stop ?? lost).signal });
       if (!isLost()) return result;
     } catch (cause) {
       if (!isLost() || cause === lost.signal.reason) throw cause;

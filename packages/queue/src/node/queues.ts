@@ -154,6 +154,9 @@ export class QueuesNode implements Queues {
     const wait = { signal, timeoutMs };
     signal?.throwIfAborted();
     const name = this.#clusters.nameHere(given);
+    // Tasks open their queue for each call.
+    if (Object.keys(options).length === 0 && this.#has(name, options))
+      return new NamedQueue<Body>(name, this.#parts);
     const { settings, defaults } = chooseQueueOptions(name, options);
     // The dead-letter queue may belong to another cluster.
     if (settings.deadLetters && this.#clusters.isElsewhere(settings.deadLetters))
@@ -237,9 +240,9 @@ export class QueuesNode implements Queues {
     const current = this.#machine.state.queues.get(name)?.settings;
     if (current === undefined || (current.forwards === undefined && this.#clusters.isElsewhere(name)))
       return false;
-    const complete = { ...unlimited, ...current };
     return Object.entries(settings).every(
-      ([option, value]) => JSON.stringify(complete[option as keyof QueueOptions]) === JSON.stringify(value),
+      ([option, value]) =>
+        JSON.stringify({ ...unlimited, ...current }[option as keyof QueueOptions]) === JSON.stringify(value),
     );
   }
 
