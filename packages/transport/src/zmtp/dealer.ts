@@ -11,6 +11,8 @@ import { Watchdog } from "./watchdog.ts";
 const sessionSettings: SessionSettings = { type: "DEALER", messageBytesMax: answerBytesMax, partsMax: 16 };
 /** All DEALERs read into this buffer. A session copies what it keeps. */
 const readBuffer = Buffer.allocUnsafeSlow(4_096);
+/** Frames that are waiting share one system call, up to about this many bytes. */
+const writeBytesTarget = 512 * 1024;
 const nothing = Buffer.alloc(0);
 
 /** A DEALER over node:net. It writes in the caller's turn, and stops taking frames while the kernel's buffer is full. */
@@ -81,20 +83,17 @@ export class NetConnection implements Connection {
     if (this.sending || this.#phase !== "open") return;
     this.sending = true;
     const socket = this.#socket;
-    const user = this.#user;
-    while (socket.writable) {
-      if (socket.writableLength > 0) {
-        socket.write(nothing, this.#drained);
-        return;
-      }
-      if (this.#sendUrgent()) continue;
-      const frame = user.next();
-      if (frame === undefined) break;
-      this.#session.send(frame.bytes, frame.lent);
-      user.sent(frame);
+    for (let hasMore = true; hasMore && socket.writable; ) {
+      socket.cork();
+      do hasMore = this.#sendUrgent() || this.#sendFrame();
+      while (hasMore && socket.writableLength < writeBytesTarget);
+      socket.uncork();
+      if (socket.writableLength === 0) continue;
+      socket.write(nothing, this.#drained);
+      return;
     }
     this.sending = false;
-    user.idled();
+    this.#user.idled();
   }
 
   listen(): void {
@@ -117,6 +116,14 @@ export class NetConnection implements Connection {
     const parts = this.#urgent.shift();
     if (parts !== undefined) this.#session.send(parts[0]!, parts.length === 1 ? noParts : parts.slice(1));
     return parts !== undefined;
+  }
+
+  #sendFrame(): boolean {
+    const frame = this.#user.next();
+    if (frame === undefined) return false;
+    this.#session.send(frame.bytes, frame.lent);
+    this.#user.sent(frame);
+    return true;
   }
 
   readonly #drained = (): void => {
