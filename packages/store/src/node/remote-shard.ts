@@ -55,8 +55,8 @@ const pageBytesMax = 2 ** 22;
 /** A query without a response is repeated after this time, because messages may be lost. */
 const patienceMs = 2_000;
 
-/** Wakes the nodes that wait for an update, without the cost of creating one. */
-const noNews: Message = { type: "tick" };
+/** Stands in for the update after the current command. The update is created only if a follower needs it encoded. */
+const latestNews: Message = { type: "tick" };
 
 function named(group: string): string {
   return `${group}.outline`;
@@ -79,7 +79,7 @@ function membersOf(log: Group["log"]): ReportedMembers {
 
 /** The summary as a state machine, so that nodes can follow it with `followLog`. */
 class SummaryMachine implements StateMachine<Message, Reply, never, never>, ShardSummary {
-  readonly commands: ByteCodec<Message> = compact<Message>();
+  commands: ByteCodec<Message> = compact<Message>();
   readonly results: ByteCodec<Reply> = compact<Reply>();
   readonly #read: () => News;
   readonly #onChange: () => void;
@@ -136,11 +136,12 @@ export async function serveRemoteShards(
   const { log } = member;
   const isMember = (): boolean => votersOf(log)?.includes(host.id) ?? true;
   let known: OwnedRanges | undefined;
-  /** The feed keeps no updates until a node has copied the summary. */
-  let isCopied = false;
-  const read = (): News => {
-    isCopied = true;
-    return newsOf(member.state, membersOf(log));
+  const read = (before?: OwnedRanges): News => newsOf(member.state, membersOf(log), before);
+  const stateMachine = new SummaryMachine({ read });
+  const { encode, decode } = stateMachine.commands;
+  stateMachine.commands = {
+    encode: (message) => encode(message === latestNews ? read(known) : message),
+    decode,
   };
   let feed: StateMachine<Message, Reply, never, never> | undefined;
   const asked = {
@@ -169,17 +170,16 @@ export async function serveRemoteShards(
     },
     {
       group: named(group),
-      stateMachine: new SummaryMachine({ read }),
+      stateMachine,
     },
     undefined,
     links,
   );
   return {
     onChange: (at) => {
-      const { state } = member;
-      if (at) feed!.apply(isCopied ? newsOf(state, membersOf(log), known) : noNews, at);
+      if (at) feed!.apply(latestNews, at);
       else void feed!.restore((async function* () {})());
-      known = state.owned;
+      known = member.state.owned;
     },
     [Symbol.dispose]: () => followers[Symbol.dispose](),
   };
