@@ -452,3 +452,17 @@ test("no keys migrate while a member has been opened with one group", async (t) 
   await world.until(() => world.node("n3")?.status().leader != null, 10_000);
   t.is((await run(world, migrate)).refused, undefined);
 });
+
+test.serial("a watch over several shards needs few writes for many changes in one shard", async (t) => {
+  const world = await spreadStore();
+  const proposals = await run(world, async (store) => {
+    const count = (): number =>
+      ["", "_1", "_2"].reduce((sum, shard) => sum + store.metrics()[`proposals_total${shard}`]!, 0);
+    const from = await store.put("watched", "0");
+    for (let i = 1; i < 20; i++) await store.put("watched", String(i));
+    const before = count();
+    for await (const { entry } of store.watch({}, { from })) if (entry?.value === "19") break;
+    return count() - before;
+  });
+  t.true(proposals <= 4, `${proposals} writes`);
+});

@@ -60,8 +60,12 @@ export class ShardsPosition implements Position {
       this.revision = upTo;
       return { revision: upTo, changes: [] };
     }
-    if (first) this.#map.advance(shards, first.revision);
-    else if (this.#map.revision - upTo > lagMax) this.#map.advance(shards, this.#map.revision);
+    if (first) {
+      // Advancing only to this change would cost one write for each of the later changes, one after another.
+      const { revision } = first;
+      const behind = shards.filter((shard) => shard.revision < revision);
+      this.#map.advance(behind, this.#map.revision);
+    } else if (this.#map.revision - upTo > lagMax) this.#map.advance(shards, this.#map.revision);
     return undefined;
   }
 
