@@ -40,7 +40,7 @@ export function groupHost(shared: Shared, group: string): GroupHost {
     },
     async [Symbol.asyncDispose]() {},
   });
-  const host = withHost(shared.host, {
+  const wrapped = withHost(shared.host, {
     clock,
     disk,
     transport,
@@ -57,6 +57,13 @@ export function groupHost(shared: Shared, group: string): GroupHost {
     // `Groups` reports the metrics of all groups.
     measure: () => () => {},
     async [Symbol.asyncDispose]() {},
+  });
+  // A group reads these members for every entry and message, and the wrapper's lookup is slow.
+  const { id, reach } = wrapped;
+  const host: Host = Object.create(wrapped, {
+    id: { value: id },
+    clock: { value: clock },
+    reach: { value: reach },
   });
   return { host, abort };
 }

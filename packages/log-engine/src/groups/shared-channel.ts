@@ -6,6 +6,7 @@ import type { Batch } from "./batch.ts";
 const batchBytesMax = 262_144;
 /** The overhead of a message. */
 const overheadBytes = 64;
+const resolved: Promise<void> = Promise.resolve();
 
 export interface SharedChannelParts<Message> {
   readonly errors: LogErrors;
@@ -80,7 +81,8 @@ export class SharedChannel<Message> implements Disposable {
   }
 
   #batchFor(to: NodeId): { batch: Batch<Message>; bytes: number } {
-    if (this.#outgoing.size === 0) queueMicrotask(() => this.#flush());
+    // `queueMicrotask` would also create an async resource, which takes several times as long.
+    if (this.#outgoing.size === 0) void resolved.then(() => this.#flush());
     let waiting = this.#outgoing.get(to);
     if (waiting === undefined) {
       waiting = { batch: { epoch: this.#parts.epoch, messages: [] }, bytes: 0 };

@@ -24,7 +24,7 @@ export interface SharedJournalOptions {
 const openedIn: WeakMap<Disk, number> = new WeakMap();
 
 /** The part of a host that the journal needs. */
-export type JournalHost = Pick<Host, "disk" | "epoch" | "reach" | "fail">;
+export type JournalHost = Pick<Host, "disk" | "epoch" | "reach" | "fail"> & Partial<Pick<Host, "clock">>;
 
 /** How much of the journal is kept in memory between startup and the opening of its groups. The rest is read again. */
 const foundBytesMax = 268_435_456;
@@ -90,6 +90,7 @@ export class SharedJournal implements AsyncDisposable {
       recordBytesMax: options.recordBytesMax + recordOverheadBytes,
       // Every group limits its pending writes, so the journal needs no limit.
       pendingBytesMax: 2 ** 31 - 1,
+      clock: host.clock,
       replay: (bytes, position) => {
         held += bytes.length;
         const record = SharedRecord.decode(bytes.slice());
