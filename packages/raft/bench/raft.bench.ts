@@ -37,6 +37,13 @@ export async function run(bench: Bench): Promise<void> {
     rounds,
   });
 
+  // Without this, the first case would mostly measure code that is not compiled yet. etcd's client is JavaScript too.
+  for (const count of quick ? [1] : [16, 1]) {
+    await group.load("leader", "write", count, durationMs);
+    await group.load("remote", "write", count, durationMs);
+    await etcd?.load("write", count, durationMs);
+  }
+
   for (const { kind, from, count, target } of casesOf(quick)) {
     const name = `${kind}s, ${from === "remote" ? "remote" : `embedded in the ${from}`}, ${count} ${count === 1 ? "client" : "clients"}`;
     const ours: Figures[] = [];
@@ -72,6 +79,7 @@ export async function run(bench: Bench): Promise<void> {
       });
     }
   }
+  await measureProcessorTime(bench, group, quick ? 1 : rounds);
   await measureLongLog(bench, quick ? 100_000 : 1_000_000);
   await measureFailover(bench, group);
 }
@@ -86,18 +94,35 @@ interface Case {
 
 function casesOf(quick: boolean): readonly Case[] {
   return [
-    { kind: "write", from: "leader", count: 1, target: 2 },
+    { kind: "write", from: "leader", count: 1, target: 4 },
     { kind: "write", from: "leader", count: 16, target: 5 },
-    { kind: "write", from: "leader", count: 64, target: 10 },
+    { kind: "write", from: "leader", count: 64, target: 15 },
     ...(quick ? [] : [{ kind: "write", from: "leader", count: 1024 } as const]),
     { kind: "write", from: "follower", count: 64 },
-    { kind: "write", from: "remote", count: 1 },
+    { kind: "write", from: "remote", count: 1, target: 2 },
     { kind: "write", from: "remote", count: 16 },
     { kind: "write", from: "remote", count: 64, target: 5 },
     { kind: "read", from: "leader", count: 64, target: 10 },
     { kind: "read", from: "follower", count: 64, target: 10 },
     { kind: "read", from: "remote", count: 64, target: 10 },
   ];
+}
+
+/** Counts all threads of the three members, and of the remote client's process, which is idle. */
+async function measureProcessorTime(bench: Bench, group: Group, count: number): Promise<void> {
+  const times: number[] = [];
+  while (times.length < count) {
+    const before = await group.usage();
+    const { perSecond } = await group.load("leader", "write", 1, durationMs);
+    const after = await group.usage();
+    times.push((after.processorMs - before.processorMs) / ((perSecond * durationMs) / 1_000));
+  }
+  bench.report({
+    case: "processor time of a lone write, embedded in the leader, three members together",
+    unit: "ms",
+    better: "lower",
+    ours: median(times),
+  });
 }
 
 /** What a client sees when the leader is killed: `--kills N` for more than a few. */
