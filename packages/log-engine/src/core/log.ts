@@ -51,7 +51,12 @@ export class Log {
    * disk has lost data, and the member stops instead of guessing.
    */
   demand(holds: boolean, what: string): void {
-    if (!holds) throw new this.#errors.InvariantError(what);
+    if (!holds) this.violated(what);
+  }
+
+  /** Like `demand` with a false condition. Checks that run for every write use this, to build their text only if they fail. */
+  violated(what: string): never {
+    throw new this.#errors.InvariantError(what);
   }
 
   /** The position before the first entry that the log still has. */
@@ -138,8 +143,8 @@ export class Log {
   #extend(at: Position, bytes: number): void {
     const { index, term, time } = at;
     const last = this.#last;
-    this.demand(index === last.index + 1, `entry ${index} does not follow ${last.index}`);
-    this.demand(term >= last.term, `term falls from ${last.term} to ${term} at ${index}`);
+    if (index !== last.index + 1) this.violated(`entry ${index} does not follow ${last.index}`);
+    if (term < last.term) this.violated(`term falls from ${last.term} to ${term} at ${index}`);
     if (this.#runs.length === 0 || term !== last.term) this.#runs.push({ term, first: index });
     this.#ends.push(this.#end(last.index) + bytes);
     this.#times.push(time);
@@ -204,14 +209,14 @@ export class Log {
     const first = this.residentFrom;
     if (from < first) return undefined;
     if (to < from) return [];
-    this.demand(to <= this.#last.index, `entry ${to} is not in the log`);
+    if (to > this.#last.index) this.violated(`entry ${to} is not in the log`);
     return this.#resident.slice(from - first, this.#lastWithin(from, to, bytesMax) + 1 - first);
   }
 
   /** All entries from `from` on. They must be in memory. */
   from(from: number): Entry[] {
     const first = this.residentFrom;
-    this.demand(from >= first, `entry ${from} is not in memory`);
+    if (from < first) this.violated(`entry ${from} is not in memory`);
     return this.#resident.slice(from - first, this.#resident.length);
   }
 

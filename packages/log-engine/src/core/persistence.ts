@@ -74,14 +74,12 @@ export class Persistence<Message, Own> {
 
   /** Called when a write is durable. */
   completed(ticket: number, last: Position, log: Log): void {
-    log.demand(ticket === this.#stored + 1, `persist ${ticket} completed after ${this.#stored}`);
+    if (ticket !== this.#stored + 1) log.violated(`persist ${ticket} completed after ${this.#stored}`);
     this.#stored = ticket;
     if (ticket < this.#entriesFrom) return;
     if (last.index <= this.stable) return;
-    log.demand(
-      log.term(last.index) === last.term,
-      `entry ${last.index} of term ${last.term} was replaced unnoticed`,
-    );
+    if (log.term(last.index) !== last.term)
+      log.violated(`entry ${last.index} of term ${last.term} was replaced unnoticed`);
     this.stable = last.index;
   }
 }

@@ -107,7 +107,19 @@ function reachedBySome(
   reached: (voter: NodeId) => number,
 ): number {
   if (voters.length === 0) return 0;
-  const values = voters.map(reached).sort((a, b) => b - a);
+  const values = descending(voters, reached);
   if (weights) return values.find((value) => outweighs(weights, (voter) => reached(voter) >= value)) ?? 0;
   return values[(commitQuorum ?? majority(voters.length)) - 1]!;
+}
+
+/** An insertion sort. It runs for every response, and `Array.sort` takes several times as long for so few values. */
+function descending(voters: readonly NodeId[], reached: (voter: NodeId) => number): number[] {
+  const values: number[] = [];
+  for (const voter of voters) {
+    const value = reached(voter);
+    let at = values.length;
+    for (; at > 0 && values[at - 1]! < value; at--) values[at] = values[at - 1]!;
+    values[at] = value;
+  }
+  return values;
 }

@@ -106,7 +106,7 @@ export class Applier {
   }
 
   #sliceDone(): void {
-    for (const take of this.#whenStored.splice(0)) take();
+    if (this.#whenStored.length > 0) for (const take of this.#whenStored.splice(0)) take();
     this.#parts.done(this.#position.index);
   }
 
@@ -124,10 +124,10 @@ export class Applier {
 
   #one(entry: Entry): void {
     const { replica, applied } = this.#parts;
-    this.#demand(
-      entry.index === this.#position.index + 1,
-      `entry ${entry.index} is applied after ${this.#position.index}`,
-    );
+    if (entry.index !== this.#position.index + 1)
+      throw new this.#parts.errors.InvariantError(
+        `entry ${entry.index} is applied after ${this.#position.index}`,
+      );
     this.#position = entry;
     if (entry.kind !== EntryKind.COMMAND) return applied(entry);
     this.#applying = entry;
@@ -184,7 +184,7 @@ export class Applier {
   #answerReads(): void {
     let count = 0;
     while (count < this.#reads.length && this.#reads[count]!.index <= this.#position.index) count++;
-    for (const { answer } of this.#reads.splice(0, count)) answer();
+    if (count > 0) for (const { answer } of this.#reads.splice(0, count)) answer();
   }
 
   #dropSlice(): void {

@@ -271,10 +271,8 @@ export abstract class ReplicationState {
 
   commitTo(index: number): void {
     if (index <= this.commit) return;
-    this.log.demand(
-      index <= this.log.lastIndex,
-      `commit index ${index} is beyond the log's end, ${this.log.lastIndex}`,
-    );
+    if (index > this.log.lastIndex)
+      this.log.violated(`commit index ${index} is beyond the log's end, ${this.log.lastIndex}`);
     this.commit = index;
   }
 

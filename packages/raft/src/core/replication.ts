@@ -124,10 +124,8 @@ export function onAppendResponse(s: ReplicationState, from: NodeId, response: Ap
     return resetProgress(s, from);
   if (response.rejected) return onRejected(s, progress, response);
 
-  s.log.demand(
-    response.index <= s.log.lastIndex,
-    `${from} verified ${response.index}, beyond this leader's log`,
-  );
+  if (response.index > s.log.lastIndex)
+    s.log.violated(`${from} verified ${response.index}, beyond this leader's log`);
   const isNew = progress.accept(response.index);
   if (progress.state === "probe" && (isNew || response.index === progress.next - 1))
     progress.becomeReplicate();
