@@ -2,8 +2,8 @@ import { randomBytes } from "node:crypto";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Chosen, Host } from "@coterie/node-kit";
-import { type WebSocket, WebSocketServer } from "ws";
+import { type Chosen, errorText, type Host } from "@coterie/node-kit";
+import type { WebSocket, WebSocketServer } from "ws";
 import type { ServeOptions } from "../options.ts";
 import { CHECKED_PROTOCOL, ORIGIN_COOKIE, PROTOCOL, WRONG_ORIGIN } from "../wire/handshake.ts";
 import type { Socket } from "../wire/outbox.ts";
@@ -25,15 +25,8 @@ export class PageSockets {
   readonly #options: Chosen<ServeOptions>;
   readonly #isOpenToAll: boolean;
   readonly #settings: Omit<ConnectionSettings, "authorize">;
-  readonly #sockets = new WebSocketServer({
-    noServer: true,
-    // Longer messages are split into parts by the client.
-    maxPayload: 1 << 20,
-    perMessageDeflate: false,
-    clientTracking: false,
-    handleProtocols: (offered, request) =>
-      this.#cookies.has(request) ? CHECKED_PROTOCOL : offered.has(PROTOCOL) ? PROTOCOL : [...offered][0]!,
-  });
+  /** Created for the first page, because `ws` loads HTTP and TLS, and many nodes never serve a page. */
+  #sockets: Promise<WebSocketServer> | undefined;
   readonly #host: Host;
   /** The origin cookies of handshakes whose pages must prove their origin. */
   readonly #cookies = new WeakMap<IncomingMessage, string>();
@@ -57,13 +50,27 @@ export class PageSockets {
     this.#isOpenToAll = isOpenToAll;
     const later = (ms: number, run: () => void): (() => void) => clock.wake(clock.now() + ms, run);
     this.#settings = { ...options, later, documents, handlers, timeoutMs: TIMEOUT_MS };
-    this.#sockets.on("headers", (headers, request) => {
+    subscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+  }
+
+  async #createServer(): Promise<WebSocketServer> {
+    const { WebSocketServer } = await import("ws");
+    const sockets = new WebSocketServer({
+      noServer: true,
+      // Longer messages are split into parts by the client.
+      maxPayload: 1 << 20,
+      perMessageDeflate: false,
+      clientTracking: false,
+      handleProtocols: (offered, request) =>
+        this.#cookies.has(request) ? CHECKED_PROTOCOL : offered.has(PROTOCOL) ? PROTOCOL : [...offered][0]!,
+    });
+    sockets.on("headers", (headers, request) => {
       const cookie = this.#cookies.get(request);
       const secure = request.headers.origin?.startsWith("https:") ? "; Secure" : "";
       if (cookie)
         headers.push(`Set-Cookie: ${cookie}=1; Max-Age=${CHECK_SECONDS}; Path=/; SameSite=Strict${secure}`);
     });
-    subscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+    return sockets;
   }
 
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
@@ -75,12 +82,24 @@ export class PageSockets {
     }
     // The cookie is a secret, so it does not come from the host's generator, which may be seeded.
     if (verdict === "unknown") this.#cookies.set(request, ORIGIN_COOKIE + randomBytes(16).toString("hex"));
-    this.#sockets.handleUpgrade(request, socket, head, (opened) => {
+    const accept = (opened: WebSocket): void => {
       opened.on("error", () => {});
       if (verdict === "allowed") this.#open(opened, request);
       else if (verdict === "unknown") this.#checkOrigin(opened, request);
       else this.#rejectOrigin(opened, request);
-    });
+    };
+    // The page may disconnect while `ws` is loading.
+    socket.on("error", () => {});
+    this.#sockets ??= this.#createServer();
+    this.#sockets
+      .then((sockets) => {
+        if (this.#isStopped) refuse(socket, "503 Service Unavailable");
+        else sockets.handleUpgrade(request, socket, head, accept);
+      })
+      .catch((error: unknown) => {
+        this.#host.warn?.(`A page could not connect: ${errorText(error)}`);
+        socket.destroy();
+      });
   }
 
   close(): void {
@@ -88,7 +107,6 @@ export class PageSockets {
     unsubscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
     for (const socket of this.#unchecked) socket.terminate();
     for (const connection of this.connections) connection.restart();
-    this.#sockets.close();
   }
 
   /** The browser has stored the cookie for the host that it connected to. A page that can read it belongs to that host. */

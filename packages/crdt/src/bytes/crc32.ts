@@ -7,12 +7,15 @@ const [t0, t1, t2, t3] = tables as [Uint32Array, Uint32Array, Uint32Array, Uint3
 
 /** Minimum number of bytes for which the native implementation of Node.js is faster, despite the overhead of calling it. */
 const NATIVE_FROM = 256;
-const native: ((bytes: Uint8Array) => number) | undefined =
-  globalThis.process?.getBuiltinModule?.("node:zlib")?.crc32;
+/** Looked up at its first use, because `node:zlib` is slow to load. */
+let native: ((bytes: Uint8Array) => number) | undefined;
 
 /** Checksum of `bytes[from, to)`. O(n). */
 export function crc32(bytes: Uint8Array, from: number, to: number): number {
-  if (to - from >= NATIVE_FROM && native !== undefined) return native(bytes.subarray(from, to));
+  if (to - from >= NATIVE_FROM) {
+    native ??= globalThis.process?.getBuiltinModule?.("node:zlib")?.crc32;
+    if (native) return native(bytes.subarray(from, to));
+  }
   let crc = 0xffffffff;
   let at = from;
   for (; at + 4 <= to; at += 4) {
