@@ -99,3 +99,17 @@ test("a first node without seeds that has lost its disk waits for the calls of i
   t.true(await nodes.up("a"));
   t.is(await nodes.ask("a", greeting), "hello");
 });
+
+test("new groups elect the first founder without waiting for an election timeout", async (t) => {
+  const nodes = new Nodes("soon", founders);
+  for (const id of founders) {
+    await nodes.start(id, together);
+    await nodes.world.runFor(30);
+  }
+  await nodes.up(...founders);
+  const before = nodes.world.now;
+  await nodes.ask("b", async (cluster) => (await cluster.store()).put("greeting", "hello"));
+  t.true(nodes.world.now - before < 1_500);
+  const { groups } = nodes.world.node("b").status();
+  t.deepEqual([groups.cluster.leader, groups.store.leader], ["a", "a"]);
+});

@@ -17,6 +17,7 @@ export {
 } from "./core/quorum.ts";
 export { type RecoveredLog, Recovery } from "./core/recovery.ts";
 export * from "./errors.ts";
+export { hastenFirstElection } from "./first-election.ts";
 export {
   type FollowChannels,
   /** @deprecated Use `FollowChannels`. */

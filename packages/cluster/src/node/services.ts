@@ -1,7 +1,7 @@
 import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
 import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
 import { errorText, type Host, type NodeId, type Wait } from "@coterie/host";
-import type { Consensus } from "@coterie/log-engine";
+import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import type { GroupOptions } from "@coterie/service-kit";
@@ -39,6 +39,8 @@ export class Services implements AsyncDisposable {
   readonly #names: Set<ServiceName> = new Set();
   /** Services whose failure to open was reported. */
   readonly #failed: Set<string> = new Set();
+  /** Stops hastening the first election, for each group. */
+  readonly #stops: Map<string, () => void> = new Map();
 
   constructor(parts: ServicesParts) {
     this.#parts = parts;
@@ -75,6 +77,7 @@ export class Services implements AsyncDisposable {
     ): Promise<Consensus<Command, Result, Query, Answer>> => {
       const member = await raft.open(group, rest);
       addGroup(groups, group, member);
+      this.#stops.set(group, hastenFirstElection(host, member));
       return member;
     };
     try {
@@ -91,6 +94,7 @@ export class Services implements AsyncDisposable {
           throw new Error(`${String(name)} is unknown here: update this node`);
       }
     } catch (error) {
+      this.#stops.get(name)?.();
       groups.delete(name);
       await raft.close(name);
       throw error;
@@ -104,6 +108,7 @@ export class Services implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const services = await Promise.allSettled(this.#opening.values());
+    for (const stop of this.#stops.values()) stop();
     await Promise.all(
       services.map((service) => service.status === "fulfilled" && service.value[Symbol.asyncDispose]()),
     );

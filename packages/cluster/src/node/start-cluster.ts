@@ -1,5 +1,6 @@
 import type { Membership } from "@coterie/gossip";
 import { chooseOptions, type Host, type NodeId } from "@coterie/host";
+import { hastenFirstElection } from "@coterie/log-engine";
 import { createRaftGroups, type GroupCopies, type RaftGroups, type RaftGroupsOptions } from "@coterie/raft";
 import { createRpc } from "@coterie/transport";
 import { type BackupSource, restoreBackup } from "../backup/restore.ts";
@@ -78,7 +79,9 @@ export async function startCluster(
   const raft = await createRaftGroups(host, timing);
   const rpc = createRpc(host, { channel: "cluster/calls" });
   const log = new DecisionLog(host, membership, write);
+  let stopHastening = (): void => {};
   const release = async (): Promise<void> => {
+    stopHastening();
     await raft[Symbol.asyncDispose]();
     log[Symbol.dispose]();
     rpc[Symbol.dispose]();
@@ -96,6 +99,7 @@ export async function startCluster(
     else if (origin.firstVoters.length === 1) await host.beginCluster?.();
     const stateMachine = clusterRecord(() => node?.onRecord());
     const record = await raft.open(recordGroup, { voters: origin.firstVoters, stateMachine });
+    stopHastening = hastenFirstElection(host, record);
     // Before other nodes are added, because this node must be the only first voter of the restored groups.
     for (const service of origin.restored ?? [])
       await record.propose({ type: "found", service, voters: [host.id] }, { signal, timeoutMs: 2 ** 30 });
