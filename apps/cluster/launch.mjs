@@ -1,8 +1,8 @@
 // `npm start` and `npm run coterie`: installs missing packages, then runs the command line. This file is plain JavaScript, so
 // that it runs on Node 20. It writes only to standard error, because standard output belongs to the command.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -113,14 +113,31 @@ async function prepare() {
   return node;
 }
 
+/** Returns a bundle of today's sources, which starts faster than they do. If bundling fails, returns the sources. */
+function program(/** @type {string} */ node) {
+  const sources = join(here, "src/main.ts");
+  const bundler = join(root, "tools/bundle/demo.ts");
+  if (!existsSync(bundler)) return sources;
+  const hash = createHash("sha256").update(readFileSync(stamp)).update(readFileSync(bundler));
+  const packages = readdirSync(join(root, "packages")).map((name) => join(root, "packages", name, "src"));
+  for (const folder of [join(here, "src"), ...packages].filter((folder) => existsSync(folder)))
+    for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
+      const file = statSync(join(folder, name), { throwIfNoEntry: false });
+      hash.update(`${folder} ${name} ${file?.size} ${file?.mtimeMs}\n`);
+    }
+  const bundle = join(here, "dist", hash.digest("hex").slice(0, 16), "main.js");
+  if (!existsSync(bundle)) spawnSync(node, [bundler, dirname(bundle)], { stdio: "ignore" });
+  return existsSync(bundle) ? bundle : sources;
+}
+
 const node = await prepare();
 const args = [
   "--conditions=@coterie/source",
   "--disable-warning=ExperimentalWarning",
-  join(here, "src/main.ts"),
+  program(node),
   ...process.argv.slice(2),
 ];
-// All nodes and commands load the same sources. With a compile cache, they start in a third of the time.
+// All nodes and commands load the same code, so they share a compile cache.
 const cache = { NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled") };
 const child = spawn(node, args, { stdio: "inherit", env: { ...cache, ...process.env } });
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));

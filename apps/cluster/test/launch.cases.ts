@@ -96,3 +96,24 @@ test("on macOS a newer Node is installed from npm", async (t) => {
   t.deepEqual([code, out], [0, "get,a\n"], err);
   t.regex(err, /getting Node 24 from npm/);
 });
+
+test("the sources are bundled again after a change, and run unbundled if bundling fails", async (t) => {
+  const { root, launch } = await clone(t);
+  await mkdir(join(root, "tools/bundle"), { recursive: true });
+  await mkdir(join(root, "packages/raft/src"), { recursive: true });
+  const source = join(root, "packages/raft/src/index.ts");
+  const bundler = `import fs from "node:fs";
+    const text = fs.readFileSync(${JSON.stringify(source)}, "utf8");
+    if (text === "broken") process.exit(1);
+    fs.mkdirSync(process.argv[2], { recursive: true });
+    fs.writeFileSync(process.argv[2] + "/main.js", "console.log(" + JSON.stringify(text + " " + process.pid) + ")");`;
+  await writeFile(join(root, "tools/bundle/demo.ts"), bundler);
+  await writeFile(source, "one");
+  const { out } = await launch("get");
+  t.regex(out, /^one /);
+  t.is((await launch("get")).out, out);
+  await writeFile(source, "another");
+  t.regex((await launch("get")).out, /^another /);
+  await writeFile(source, "broken");
+  t.is((await launch("get")).out, "get\n");
+});

@@ -51,12 +51,18 @@ function answerClientError(error: Error & { code?: string }, socket: Socket): vo
   );
 }
 
+/** No route has a schema. Without compilers of its own, Fastify would load Ajv, which is larger than Fastify itself. */
+function noCompiler(): never {
+  throw new Error("The routes of this server cannot have schemas.");
+}
+
 /** A server without routes. Every response that is not a success is JSON: `{ error: { code, message, ... } }`. */
 export function createBareServer(logger?: FastifyBaseLogger): FastifyInstance {
   const server: FastifyInstance = Fastify({
     bodyLimit: valueBytesMax,
     // Keys that are too long must reach the handler, which reports them.
     routerOptions: { maxParamLength: 1 << 16 },
+    schemaController: { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } },
     forceCloseConnections: true,
     // The framework's own response would not have the format of our errors.
     return503OnClosing: false,

@@ -19,11 +19,24 @@ export interface Metrics {
   text(store: ReplicatedStore): Promise<string>;
 }
 
+/** Measuring the event loop's lag wakes the process 100 times a second, so this waits for the first request for metrics. */
+function addProcessMetrics(register: Registry): void {
+  const { user, system } = process.cpuUsage();
+  collectDefaultMetrics({ register });
+  // These counters would otherwise begin now, and not at the start of the process.
+  for (const [name, microseconds] of Object.entries({
+    cpu_user: user,
+    cpu_system: system,
+    cpu: user + system,
+  }))
+    (register.getSingleMetric(`process_${name}_seconds_total`) as Counter).inc(microseconds / 1e6);
+}
+
 /** Metrics of the process, of requests, of the disk and of the store's packages. */
 export function createMetrics(): Metrics {
   const registry = new Registry();
   const registers = [registry];
-  collectDefaultMetrics({ register: registry });
+  let isScraped = false;
   const requests = new Histogram({
     name: "coterie_http_request_seconds",
     help: "Time from a request's headers to the end of its response.",
@@ -60,6 +73,8 @@ export function createMetrics(): Metrics {
       syncs.observe(seconds);
     },
     async text(store) {
+      if (!isScraped) addProcessMetrics(registry);
+      isScraped = true;
       for (const [name, value] of Object.entries(store.metrics())) {
         set(name, value);
         // The counter is also set under its name without `_total`, because existing dashboards use this name.

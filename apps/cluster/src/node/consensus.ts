@@ -21,11 +21,14 @@ export const keyGroupIndex = (group: string): number =>
 /** The group that stores the locks. A node that was started with `--no-locks` does not have this group. */
 export const locksGroupName = "locks";
 
+/** Five heartbeats in an election timeout, not the default of ten: heartbeats are most of the work of an idle node. */
+export const heartbeatIntervalMs = 200;
+
 /** The log of the first group, with the commands that only this app has. */
 export type StoreLog = Consensus<Command, Outcome, Query, Result>;
 
 /** A replicated group with any state machine. */
-export type GroupLog = Pick<StoreLog, "status" | "inspect" | "changeMembers" | "on">;
+export type GroupLog = Pick<StoreLog, "status" | "inspect" | "changeMembers" | "campaign" | "on">;
 
 /** The functions of each consensus protocol. */
 export const protocols = {

@@ -1,12 +1,20 @@
 import type { Host } from "@coterie/host";
-import type { Consensus } from "@coterie/log-engine";
+import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
 import type { StateMachine } from "@coterie/state-machine";
 import type { OpenLog } from "@coterie/store";
 import { type Base, type Command, Machine, openStore, type Query, type Result } from "@coterie/store/face";
 import type { Logger } from "pino";
 import { keyBytesMax, valueBytesMax } from "../store/limits.ts";
 import { StoreMigration, storeLimits } from "../store/migration.ts";
-import { type GroupLog, groupName, keyGroup, keyGroupIndex, protocols, type StoreLog } from "./consensus.ts";
+import {
+  type GroupLog,
+  groupName,
+  heartbeatIntervalMs,
+  keyGroup,
+  keyGroupIndex,
+  protocols,
+  type StoreLog,
+} from "./consensus.ts";
 import { checkMs, followMembers, whileLeading } from "./leader-tasks.ts";
 import type { NodeSettings } from "./settings.ts";
 
@@ -68,7 +76,13 @@ export async function openKeys(
       migration = new StoreMigration(machines[0]!, stateMachine as DrivenStore);
       // `StoreMigration` accepts the store's commands as well as its own commands.
       const driven = migration as unknown as DrivenStore;
-      return protocols[consensus].open(on, { ...options, group, commandBytesMax, stateMachine: driven });
+      return protocols[consensus].open(on, {
+        ...options,
+        group,
+        commandBytesMax,
+        heartbeatIntervalMs,
+        stateMachine: driven,
+      });
     };
     const log = group === groupName ? await first() : await others!.open(group, { ...options, stateMachine });
     logs.set(group, log);
@@ -87,6 +101,8 @@ export async function openKeys(
   }));
   const log = groups[0]!.log as unknown as StoreLog;
   for (const group of groups.slice(1)) parts.defer(followMembers(host, group.name, group.log, log, logger));
+  // Only the first group: the leaders of the other groups should be spread over the nodes.
+  parts.defer(hastenFirstElection(host, log));
   const onRole = (listener: () => void): (() => void) => log.on("role", listener);
   parts.defer(whileLeading(host.clock, log, onRole, () => migrate(log, migration!, logger)));
   const opened = parts.move();

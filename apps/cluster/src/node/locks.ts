@@ -1,7 +1,8 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
 import type { Host } from "@coterie/host";
+import { hastenFirstElection } from "@coterie/log-engine";
 import type { Logger } from "pino";
-import { type GroupLog, locksGroupName, protocols } from "./consensus.ts";
+import { type GroupLog, heartbeatIntervalMs, locksGroupName, protocols } from "./consensus.ts";
 import { followMembers } from "./leader-tasks.ts";
 import type { NodeSettings } from "./settings.ts";
 
@@ -20,16 +21,18 @@ export async function openLocks(
     group: locksGroupName,
     voters,
     log: async (on, options) => {
-      const log = await open(on, options);
+      const log = await open(on, { ...options, heartbeatIntervalMs });
       group = log;
       return log;
     },
   });
+  const stopHastening = hastenFirstElection(host, group!);
   const stopFollowing = followMembers(host, locksGroupName, group!, keys, logger);
   return {
     withLock: (name, work, options) => coordination.withLock(name, work, options),
     // Closes the group first. If most nodes have already stopped, there is no leader that could end the session.
     [Symbol.asyncDispose]: async () => {
+      stopHastening();
       stopFollowing();
       await group![Symbol.asyncDispose]();
       await coordination[Symbol.asyncDispose]();
