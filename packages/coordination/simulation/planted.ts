@@ -153,8 +153,8 @@ export const planted: readonly PlantedBug[] = [
     "A node without a vote that was disconnected for long continues as if it had missed nothing.",
     "../../log-engine/src/follow/feed.ts",
     {
-      find: "if (index < this.#keptFrom) return { commands: [], upTo: index, forgotten: true };",
-      replace: "",
+      find: "if (index < this.#keptFrom) {",
+      replace: "if (false) {",
     },
     "coordination",
     60,
