@@ -225,6 +225,11 @@ export class ZmqLink implements ConnectionUser {
     this.#advance();
   }
 
+  failed(error: unknown): void {
+    this.#parts.counters.linkFailures++;
+    this.#parts.warnings.report(this.#target.peer, error);
+  }
+
   /** The peer's address may have changed. Closes a connection to the old address, and connects without a pause. */
   moved(): void {
     if (this.#connection !== undefined && this.#address === this.#target.location.address) return;
@@ -259,8 +264,8 @@ export class ZmqLink implements ConnectionUser {
   }
 
   #connect(): void {
-    const { peer, location } = this.#target;
-    const { self, sockets, settings, proofs, challenges, ending, warnings, counters, clock } = this.#parts;
+    const { location } = this.#target;
+    const { self, sockets, settings, proofs, challenges, ending, clock } = this.#parts;
     this.#address = location.address;
     try {
       if (ending.size >= endingMax) throw new Error("too many connections are being closed");
@@ -270,8 +275,7 @@ export class ZmqLink implements ConnectionUser {
       this.#state.window.asked(clock.now());
       this.#connection.sendFirst(outgoing.hello);
     } catch (error) {
-      counters.linkFailures++;
-      warnings.report(peer, error);
+      this.failed(error);
       this.#state.broken(clock.now(), Math.random());
     }
   }

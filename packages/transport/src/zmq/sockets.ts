@@ -66,6 +66,8 @@ export interface ConnectionUser {
   /** Whether to wait for messages from the peer. */
   readonly listening: boolean;
   received(message: LinkMessage): void;
+  /** This machine could not even attempt the connection. `broken` follows. */
+  failed?(error: unknown): void;
   /** The connection has ended. `reason` is the reason that the peer gave, if any. */
   broken(reason?: string): void;
 }

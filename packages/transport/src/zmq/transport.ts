@@ -116,7 +116,8 @@ class ZmqTransport implements Transport, MessageSender {
       },
       sockets,
       settings,
-      clock: systemClock({ keepAlive: false }),
+      // Without `keepAlive`, a wake-up of an idle process would wait for the next other event. Closing cancels all wake-ups.
+      clock: systemClock(),
       flushQueue: this.#flushQueue,
       counters,
       refused,

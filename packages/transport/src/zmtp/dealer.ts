@@ -6,7 +6,7 @@ import { answerBytesMax, type Connection, type ConnectionUser } from "../zmq/soc
 import { endpointOf } from "./endpoint.ts";
 import type { Mechanism } from "./handshake.ts";
 import { noParts, Session, type SessionSettings } from "./session.ts";
-import { Watchdog } from "./watchdog.ts";
+import { isLocalError, Watchdog } from "./watchdog.ts";
 
 const sessionSettings: SessionSettings = { type: "DEALER", messageBytesMax: answerBytesMax, partsMax: 16 };
 /** All DEALERs read into this buffer. A session copies what it keeps. */
@@ -49,6 +49,9 @@ export class NetConnection implements Connection {
       onread: { buffer: readBuffer, callback },
     });
     this.#socket = socket;
+    socket.on("error", (error) => {
+      if (this.#phase === "handshake" && isLocalError(error)) user.failed?.(error);
+    });
     // The handshake needs the peer's event loop, which may be busy. The user's limit for the first answer covers it.
     this.#cancel = clock.wake(clock.now() + settings.connectTimeoutMs, () => this.#break());
     socket.once("connect", this.#cancel);

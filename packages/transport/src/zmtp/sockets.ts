@@ -10,7 +10,7 @@ import { NetRouter } from "./router.ts";
 
 /** Opens the sockets of a transport over node:net. They speak ZeroMQ's protocol, and run in the event loop's own thread. */
 export async function openNetSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
-  const clock = systemClock({ keepAlive: false });
+  const clock = systemClock();
   const { client, server } = await mechanisms(settings, reports);
   const router = new NetRouter({ settings, clock, counters: reports.counters, mechanism: server });
   const open = new Set<Promise<void>>();

@@ -9,8 +9,12 @@ const probeShare = 0.5;
  */
 const connectShare = 0.3;
 
-/** These errors tell nothing about the peer. */
 const localErrors = new Set(["EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL"]);
+
+/** Whether this machine lacks the resources for a connection. Such an error tells nothing about the peer. */
+export function isLocalError({ code = "" }: NodeJS.ErrnoException): boolean {
+  return localErrors.has(code);
+}
 
 /**
  * Tells a dead machine or a cut network from a busy process, because node:net has no `TCP_USER_TIMEOUT`. If an answer is
@@ -48,8 +52,8 @@ export class Watchdog {
     // A Unix socket has no network that could fail.
     if (host === undefined || port === undefined) return;
     this.#probe = connect({ host, port }, () => this.stop()).unref();
-    this.#probe.on("error", ({ code = "" }: NodeJS.ErrnoException) => {
-      if (localErrors.has(code)) this.stop();
+    this.#probe.on("error", (error) => {
+      if (isLocalError(error)) this.stop();
     });
     this.#after(connectShare, () => {
       this.#endProbe();
