@@ -7,9 +7,13 @@ import { listenOnLoopback, until } from "./support/zmq.ts";
 const keys = new Map(["old", "new"].map((id) => [id, generateKeys()]));
 const peers = new Map([...keys].map(([id, { publicKey }]) => [id, publicKey]));
 
-for (const secured of [false, true]) {
-  const how = secured ? "with CURVE" : "without CURVE";
-  const today = secured ? { security: { ...keys.get("new")!, peers } } : {};
+for (const [secured, sockets] of [
+  [false, "net"],
+  [true, "net"],
+  [true, "libzmq"],
+] as const) {
+  const how = `${sockets} ${secured ? "with" : "without"} CURVE`;
+  const today = { sockets, ...(secured && { security: { ...keys.get("new")!, peers } }) };
   const first = secured ? { keys: { ...keys.get("old")!, peers } } : {};
 
   test.serial(

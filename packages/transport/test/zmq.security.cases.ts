@@ -89,27 +89,28 @@ test.serial("a restarted peer is verified again, and reached", async (t) => {
   await reachAfterRestart(t, keyring("a", "b").node, "tcp://127.0.0.4:*");
 });
 
-test.serial(
-  "an unknown key and a peer without encryption are refused, counted and reported once",
-  async (t) => {
-    const { keys, node } = keyring("a");
-    const a = await node(t, "a");
-    a.open("text", text).receive(() => t.fail());
-    const unknown = generateKeys();
-    const serverKey = keys.get("a")!.publicKey;
-    for (const id of ["b", "c"]) {
-      const intruder = hostile(t, `c${id}#1>a@tcp://127.0.0.1:9!${nonce}`, a.address, unknown, serverKey);
-      void intruder.send(record("let me in")).catch(() => undefined);
-    }
-    const plain = hostile(t, "cb#1>a@tcp://127.0.0.1:9", a.address);
-    void plain.send(record("in the clear")).catch(() => undefined);
-    // An intruder tries repeatedly.
-    await until(t, () => a.metrics().refusedKeys! >= 2, "the key is refused each time");
-    await until(t, () => a.metrics().refusedHandshakes! > 0, "the plaintext peer is refused");
-    t.is(refusals.filter(({ who }) => who === unknown.publicKey).length, 1);
-    t.is(a.metrics().framesReceived, 0);
-  },
-);
+for (const sockets of ["net", "libzmq"] as const)
+  test.serial(
+    `${sockets}: an unknown key and a peer without encryption are refused, counted and reported once`,
+    async (t) => {
+      const { keys, node } = keyring("a");
+      const a = await node(t, "a", { sockets });
+      a.open("text", text).receive(() => t.fail());
+      const unknown = generateKeys();
+      const serverKey = keys.get("a")!.publicKey;
+      for (const id of ["b", "c"]) {
+        const intruder = hostile(t, `c${id}#1>a@tcp://127.0.0.1:9!${nonce}`, a.address, unknown, serverKey);
+        void intruder.send(record("let me in")).catch(() => undefined);
+      }
+      const plain = hostile(t, "cb#1>a@tcp://127.0.0.1:9", a.address);
+      void plain.send(record("in the clear")).catch(() => undefined);
+      // An intruder tries repeatedly.
+      await until(t, () => a.metrics().refusedKeys! >= 2, "the key is refused each time");
+      await until(t, () => a.metrics().refusedHandshakes! > 0, "the plaintext peer is refused");
+      t.is(refusals.filter(({ who }) => who === unknown.publicKey).length, 1);
+      t.is(a.metrics().framesReceived, 0);
+    },
+  );
 
 test.serial("an admitted node cannot use another node's id, nor an invented token", async (t) => {
   const { keys, node } = keyring("a", "b", "mallory");

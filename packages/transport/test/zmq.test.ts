@@ -8,3 +8,5 @@ import "./wire-v1.cases.ts";
 import "./worker-thread.cases.ts";
 import "./zmq.contract.cases.ts";
 import "./zmq.security.cases.ts";
+import "./zmtp.cases.ts";
+import "./zmtp.sockets.cases.ts";
