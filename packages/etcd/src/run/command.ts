@@ -3,11 +3,13 @@ import { version } from "../version.ts";
 import { configurationOf } from "./flags.ts";
 import { startMember } from "./member.ts";
 import { usage } from "./usage.ts";
+import { limitYoungHeap } from "./young-heap.ts";
 
 async function serve(args: readonly string[]): Promise<void> {
   const configuration = configurationOf(args, process.env);
   if (configuration === null) return console.log(usage);
   for (const notice of configuration.notices) console.error(`coterie-etcd: ${notice}`);
+  limitYoungHeap();
   const member = await startMember(configuration);
   console.log(`etcd clients can connect to ${member.address}.`);
   console.log(`The data is in ${resolve(configuration.data)}`);
