@@ -36,7 +36,7 @@ export async function run(bench: Bench): Promise<void> {
   bench.note(etcd3 === undefined ? "etcd is not measured: install it" : `etcd ${version}`);
   await using etcd = etcd3 && (await EtcdGroup.start(etcd3 as never));
   if (etcd) await fillEtcd(etcd);
-  if (bench.args.includes("--main")) return runMain(bench, etcd);
+  if (bench.args.includes("--main")) return await runMain(bench, etcd);
   for (const groups of counts) {
     await using members = await Members.start(groups);
     bench.note(
