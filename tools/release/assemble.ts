@@ -32,10 +32,22 @@ export function byPath(code: string, file: string, places: ReadonlyMap<string, s
     (_, before: string, name: string) => {
       const place = places.get(name);
       if (place === undefined) throw new Error(`${file} imports ${name}, which no published package exports`);
-      const path = posix.relative(posix.dirname(file), place);
-      return `${before}"${path.startsWith(".") ? path : `./${path}`}"`;
+      return `${before}"${pathFrom(file, place)}"`;
     },
   );
+}
+
+function pathFrom(file: string, place: string): string {
+  const path = posix.relative(posix.dirname(file), place);
+  return path.startsWith(".") ? path : `./${path}`;
+}
+
+/** Lets `import.meta.resolve` find the project's packages. The command line serves some of them to its page. */
+function resolvingByPath(code: string, file: string, places: ReadonlyMap<string, string>): string {
+  const paths = JSON.stringify(
+    Object.fromEntries([...places].map(([name, place]) => [name, pathFrom(file, place)])),
+  );
+  return code.replaceAll("import.meta.resolve(", `((name) => import.meta.resolve(${paths}[name] ?? name))(`);
 }
 
 export async function assemble(into: string): Promise<void> {
@@ -60,13 +72,18 @@ export async function assemble(into: string): Promise<void> {
     const entry = join(into, name.slice("@coterie/".length));
     await cp(`${entry}.js`, `${entry}.bundle.js`);
   }
+  // A browser finds the packages by the page's import map, so the page stays as it is. Node imports its modules from a copy.
+  await cp(join(into, "cli/lab/page"), join(into, "cli/lab/page-for-node"), { recursive: true });
   for (const entry of await readdir(into, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
     const path = join(entry.parentPath, entry.name);
     const code = (await readFile(path, "utf8")).replace(/^\/\/# sourceMappingURL=.*\n?/m, "");
     const file = relative(into, path).replaceAll(sep, "/");
-    const isForNode = file.endsWith(".bundle.js") || file.startsWith("cli/");
-    await writeFile(path, byPath(code, file, isForNode ? bundles : files));
+    if (file.startsWith("cli/lab/page/")) continue;
+    const isCommandLine = file.startsWith("cli/");
+    const linked = byPath(code, file, isCommandLine || file.endsWith(".bundle.js") ? bundles : files);
+    const withCopy = (): string => linked.replaceAll(/(?<=from "[./]+(?:lab\/)?)page\//g, "page-for-node/");
+    await writeFile(path, isCommandLine ? resolvingByPath(withCopy(), file, bundles) : linked);
   }
 }
 
