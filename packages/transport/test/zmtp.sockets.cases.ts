@@ -108,7 +108,11 @@ test.serial(
   async (t) => {
     const b = await listenOnLoopback(t, "b", { sockets: "net" });
     let heard = 0;
-    b.open("text", text).receive(() => heard++);
+    b.open("text", text).receive(() => {
+      heard++;
+      // A slow reader, so that messages are still in the kernel's buffers when the sender closes.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+    });
     const script = `
     import { createZmqTransport } from "@coterie/transport";
     import { text } from ${JSON.stringify(import.meta.resolve("./support/text.ts"))};

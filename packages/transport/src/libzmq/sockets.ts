@@ -8,7 +8,6 @@ import {
   type Reports,
   type RouterReceiver,
   type Sockets,
-  turnMs,
 } from "../zmq/sockets.ts";
 import { LibzmqConnection } from "./connection.ts";
 import { openDealer } from "./dealer.ts";
@@ -62,6 +61,9 @@ export async function openLibzmqSockets(settings: ZmqSettings, reports: Reports)
     },
   };
 }
+
+/** The time limit for reading in one turn of the event loop, so that timers and other sockets get their turn. */
+const turnMs = 5;
 
 const noParts: readonly Buffer[] = [];
 

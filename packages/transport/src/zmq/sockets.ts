@@ -90,6 +90,3 @@ export const endingMax = 1_024;
 
 /** The maximum length of a message that a DEALER receives. */
 export const answerBytesMax = 8_192;
-
-/** The time limit for reading in one turn of the event loop, so that timers and other sockets get their turn. */
-export const turnMs = 5;

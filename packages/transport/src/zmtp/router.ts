@@ -8,7 +8,7 @@ import { frameBytesMax } from "../outbox.ts";
 import { lentBytesMin } from "../wire/lent.ts";
 import { release } from "../wire/release.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
-import { type RouterReceiver, turnMs } from "../zmq/sockets.ts";
+import type { RouterReceiver } from "../zmq/sockets.ts";
 import { endpointOf } from "./endpoint.ts";
 import type { Mechanism } from "./handshake.ts";
 import { noParts, Session, type SessionSettings } from "./session.ts";
@@ -25,6 +25,8 @@ export interface RouterParts {
 const backlog = 4_096;
 /** Node.js reads this many bytes at once. After a shorter chunk, it goes on to the next socket by itself. */
 const chunkBytes = 64 * 1024;
+/** The time limit for long reads in one turn of the event loop, so that the control lane does not wait for a large transfer. */
+const turnMs = 0.25;
 /** The longest keepalive time that the kernel accepts. */
 const keepaliveMsMax = 32_767_000;
 
