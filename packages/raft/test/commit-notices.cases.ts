@@ -2,8 +2,9 @@ import test from "ava";
 import { Cores, commands, isKind } from "./cores.ts";
 
 /** Commits a command, and returns the followers that got a heartbeat for it. */
-function write(cores: Cores, at = "a"): string[] {
+function write(cores: Cores, at = "a", takesMs = 0.25): string[] {
   cores.propose(at, "x");
+  cores.now += takesMs;
   cores.settle((envelope) => !isKind("heartbeat")(envelope));
   const told = cores.network.map(({ to }) => to);
   cores.settle();
@@ -24,6 +25,12 @@ test("followers learn of each commit at once while writes are 1 ms apart", (t) =
     cores.now += 1;
     t.deepEqual(write(cores), ["b", "c"]);
   }
+});
+
+test("followers learn of each commit at once while the clock stands still", (t) => {
+  const cores = new Cores(["a", "b", "c"]);
+  cores.elect("a");
+  for (let i = 0; i < 40; i++) t.deepEqual(write(cores, "a", 0), ["b", "c"]);
 });
 
 test("in a streak of quick writes, the next request carries the commit index", (t) => {

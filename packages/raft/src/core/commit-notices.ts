@@ -15,13 +15,16 @@ export class CommitNotices {
   deadline: number = Number.POSITIVE_INFINITY;
   /** The time of the last commit, until an entry follows it. */
   #committedAt: number | undefined;
+  #appendedAt = Number.NEGATIVE_INFINITY;
   #streak = 0;
 
   committed(now: number): void {
-    this.#committedAt = now;
+    // A test may run cores on a clock that stands still, where a wait would never end.
+    if (now > this.#appendedAt) this.#committedAt = now;
   }
 
   appended(now: number): void {
+    this.#appendedAt = now;
     if (this.#committedAt === undefined) return;
     this.#streak = now - this.#committedAt < waitMs ? this.#streak + 1 : 0;
     this.#committedAt = undefined;
