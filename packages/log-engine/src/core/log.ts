@@ -48,15 +48,11 @@ export class Log {
 
   /**
    * Checks a condition that must hold regardless of network and disk faults. If the condition is false, there is a bug or the
-   * disk has lost data, and the member stops instead of guessing.
+   * disk has lost data, and the member stops instead of guessing. Checks that run for every write test their condition first,
+   * so that they build their text only if they fail.
    */
   demand(holds: boolean, what: string): void {
-    if (!holds) this.violated(what);
-  }
-
-  /** Like `demand` with a false condition. Checks that run for every write use this, to build their text only if they fail. */
-  violated(what: string): never {
-    throw new this.#errors.InvariantError(what);
+    if (!holds) throw new this.#errors.InvariantError(what);
   }
 
   /** The position before the first entry that the log still has. */
@@ -143,8 +139,8 @@ export class Log {
   #extend(at: Position, bytes: number): void {
     const { index, term, time } = at;
     const last = this.#last;
-    if (index !== last.index + 1) this.violated(`entry ${index} does not follow ${last.index}`);
-    if (term < last.term) this.violated(`term falls from ${last.term} to ${term} at ${index}`);
+    if (index !== last.index + 1) this.demand(false, `entry ${index} does not follow ${last.index}`);
+    if (term < last.term) this.demand(false, `term falls from ${last.term} to ${term} at ${index}`);
     if (this.#runs.length === 0 || term !== last.term) this.#runs.push({ term, first: index });
     this.#ends.push(this.#end(last.index) + bytes);
     this.#times.push(time);
@@ -209,14 +205,14 @@ export class Log {
     const first = this.residentFrom;
     if (from < first) return undefined;
     if (to < from) return [];
-    if (to > this.#last.index) this.violated(`entry ${to} is not in the log`);
+    if (to > this.#last.index) this.demand(false, `entry ${to} is not in the log`);
     return this.#resident.slice(from - first, this.#lastWithin(from, to, bytesMax) + 1 - first);
   }
 
   /** All entries from `from` on. They must be in memory. */
   from(from: number): Entry[] {
     const first = this.residentFrom;
-    if (from < first) this.violated(`entry ${from} is not in memory`);
+    if (from < first) this.demand(false, `entry ${from} is not in memory`);
     return this.#resident.slice(from - first, this.#resident.length);
   }
 

@@ -74,12 +74,12 @@ export class Persistence<Message, Own> {
 
   /** Called when a write is durable. */
   completed(ticket: number, last: Position, log: Log): void {
-    if (ticket !== this.#stored + 1) log.violated(`persist ${ticket} completed after ${this.#stored}`);
+    if (ticket !== this.#stored + 1) log.demand(false, `persist ${ticket} completed after ${this.#stored}`);
     this.#stored = ticket;
     if (ticket < this.#entriesFrom) return;
     if (last.index <= this.stable) return;
     if (log.term(last.index) !== last.term)
-      log.violated(`entry ${last.index} of term ${last.term} was replaced unnoticed`);
+      log.demand(false, `entry ${last.index} of term ${last.term} was replaced unnoticed`);
     this.stable = last.index;
   }
 }

@@ -34,7 +34,7 @@ function endCandidacy(s: ReplicationState): void {
 
 /** Called when a message from the current leader arrives. */
 export function followLeader(s: ReplicationState, leader: NodeId): void {
-  if (s.role === "leader") s.log.violated(`${leader} leads term ${s.term} as well`);
+  if (s.role === "leader") s.log.demand(false, `${leader} leads term ${s.term} as well`);
   if (s.role !== "follower" || s.leader !== leader) becomeFollower(s, s.term, leader);
   s.leaderContact = s.now;
   s.quiescence.attempts = 0;

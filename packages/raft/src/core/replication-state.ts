@@ -272,7 +272,7 @@ export abstract class ReplicationState {
   commitTo(index: number): void {
     if (index <= this.commit) return;
     if (index > this.log.lastIndex)
-      this.log.violated(`commit index ${index} is beyond the log's end, ${this.log.lastIndex}`);
+      this.log.demand(false, `commit index ${index} is beyond the log's end, ${this.log.lastIndex}`);
     this.commit = index;
   }
 

@@ -125,7 +125,7 @@ export function onAppendResponse(s: ReplicationState, from: NodeId, response: Ap
   if (response.rejected) return onRejected(s, progress, response);
 
   if (response.index > s.log.lastIndex)
-    s.log.violated(`${from} verified ${response.index}, beyond this leader's log`);
+    s.log.demand(false, `${from} verified ${response.index}, beyond this leader's log`);
   const isNew = progress.accept(response.index);
   if (progress.state === "probe" && (isNew || response.index === progress.next - 1))
     progress.becomeReplicate();
