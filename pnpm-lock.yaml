@@ -1522,6 +1522,43 @@ importers:
         specifier: workspace:^
         version: link:../ports
 
+  packages/objects:
+    dependencies:
+      '@coterie/hashing':
+        specifier: workspace:^
+        version: link:../hashing
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../log-engine
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../service-kit
+      '@coterie/store':
+        specifier: workspace:^
+        version: link:../store
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../tools/bench
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../checker
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
   packages/options: {}
 
   packages/outbox:

@@ -1,0 +1,170 @@
+import type { Wait } from "@coterie/host";
+
+// biome-ignore lint/suspicious/noExplicitAny: definitions differ in their types, which are inferred where they are used.
+type Any = any;
+
+/** The part of the Standard Schema interface that this package uses. Zod, Valibot and ArkType implement it. */
+export interface StandardSchema<Output = unknown> {
+  readonly "~standard": {
+    readonly version: 1;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+  };
+}
+
+export type SchemaResult<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | {
+      readonly issues: readonly {
+        readonly message: string;
+        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+      }[];
+    };
+
+export interface Item<Value = unknown> {
+  /** The first item of an object has the number 1. */
+  readonly number: number;
+  readonly value: Value;
+}
+
+export interface ItemPageOptions {
+  /** Only items with a higher number. */
+  readonly after?: number | undefined;
+  /** Only items with a lower number. */
+  readonly before?: number | undefined;
+  /** At most 1,000. Default: 100. */
+  readonly limit?: number | undefined;
+  /** Returns the last items of the range, the newest first. Default: false. */
+  readonly newestFirst?: boolean | undefined;
+}
+
+/** An ordered list next to the state, for data that grows. Reads include the changes of the current call. */
+export interface Items<Value = unknown> {
+  /** The number of the latest item that was added; 0 before the first. */
+  readonly last: number;
+  /** Appends an item, and returns its number. */
+  add(value: Value): number;
+  /** Resolves with undefined if there is no such item. */
+  get(number: number): Promise<Value | undefined>;
+  page(options?: ItemPageOptions): Promise<Item<Value>[]>;
+  /** Deletes the items with a lower number. */
+  delete(range: { readonly before: number }): void;
+}
+
+export interface CallOptions extends Wait {
+  /** A call with the id of a recent successful call to the same object returns the first result. Default: a new id. */
+  readonly id?: string | undefined;
+  /** A JSON value that the method sees as `object.caller`. */
+  readonly caller?: unknown;
+}
+
+/** The first parameter of every method. It is valid until the method ends. */
+export interface ObjectContext<State = unknown, ItemValue = unknown, Message = unknown> {
+  readonly type: string;
+  readonly name: string;
+  /** Change it or assign it. It is stored when the method returns. */
+  state: State;
+  /** The wall clock, in milliseconds since the Unix epoch. */
+  readonly now: number;
+  /** Aborted when the method is abandoned: after `methodTimeoutMs`, or when the node stops. */
+  readonly signal: AbortSignal;
+  /** What the gateway's `authorize` granted to the calling page, or the call's option `caller`. Otherwise undefined. */
+  readonly caller: Any;
+  /** The time of the alarm, or null. It is null in `onAlarm` until the handler sets a new alarm. */
+  readonly alarm: number | null;
+  /** Replaces the object's alarm. */
+  setAlarm(when: { readonly afterMs: number } | { readonly at: number }): void;
+  clearAlarm(): void;
+  /** Sends a message to all subscribers, once the call is durable. */
+  broadcast(message: Message): void;
+  /** The sequence number of the object's latest broadcast; 0 before the first. */
+  readonly sequence: number;
+  readonly items: Items<ItemValue>;
+  /** Another object. Pass the type of its definition for typed calls: `object.get<typeof account>("account", "ada")`. */
+  get<Of extends AnyDefinition = AnyDefinition>(type: string, name: string, options?: Wait): Stub<Of>;
+  /** Calls another object. That call commits on its own, even if this method throws later. */
+  call(
+    type: string,
+    name: string,
+    method: string,
+    args?: readonly unknown[],
+    options?: CallOptions,
+  ): Promise<unknown>;
+  /** Deletes state, items and alarm. The object then has its initial state again. */
+  delete(): void;
+  /**
+   * Starts `work` after the commit, outside the object's turn. The object stays awake until the work ends. The signal is aborted
+   * when the object leaves this node or is deleted. The work is not durable, so set an alarm that starts it again.
+   */
+  background(work: (signal: AbortSignal, objects: ObjectCalls) => Promise<void>): void;
+}
+
+/** Calls to objects from background work. Unlike a method, background work may call its own object. */
+export interface ObjectCalls {
+  call(
+    type: string,
+    name: string,
+    method: string,
+    args?: readonly unknown[],
+    options?: CallOptions,
+  ): Promise<unknown>;
+}
+
+export type Methods<State, ItemValue = unknown, Message = unknown> = Readonly<
+  Record<string, (object: ObjectContext<State, ItemValue, Message>, ...args: Any[]) => unknown>
+>;
+
+export interface ObjectDefinition<
+  State,
+  Own,
+  ItemValue = unknown,
+  Message = unknown,
+  Browser = BrowserMethods,
+> {
+  /** The state of an object that has never been changed. */
+  readonly initial: State;
+  /** Only for TypeScript: `types: {} as { item: Line; message: Event }`. */
+  readonly types?: { readonly item?: ItemValue; readonly message?: Message };
+  /** The version of the state, a whole number. Default: 1. */
+  readonly version?: number;
+  /** Converts the state of the older version `from` to this version. Required if `version` is above 1. */
+  migrate?(state: Any, from: number): NoInfer<State>;
+  readonly methods: Own & Methods<State, ItemValue, Message>;
+  /** Runs at least once when the alarm is due. If it throws, it runs again after a delay. */
+  onAlarm?(object: ObjectContext<State, ItemValue, Message>): unknown;
+  /** The methods that pages may call: a Standard Schema for the only argument, or `true` for no argument. */
+  readonly browser?: Browser;
+}
+
+export type BrowserMethods = Readonly<Record<string, StandardSchema | true>>;
+export type AnyDefinition = ObjectDefinition<Any, Methods<Any, Any, Any>, Any, Any>;
+/** Definitions by the name of their type. */
+export type Definitions = Readonly<Record<string, AnyDefinition>>;
+
+type OwnMethods<Of> = Of extends ObjectDefinition<Any, infer Own, Any, Any, Any> ? Own : never;
+
+/** The methods of an object as its callers see them. */
+export type Stub<Of extends AnyDefinition> = {
+  readonly [Name in keyof OwnMethods<Of>]: OwnMethods<Of>[Name] extends (
+    object: Any,
+    ...args: infer Args
+  ) => infer Result
+    ? (...args: Args) => Promise<Awaited<Result>>
+    : never;
+};
+
+/** The type of a definition's broadcasts. */
+export type MessageOf<Of extends AnyDefinition> =
+  Of extends ObjectDefinition<Any, Any, Any, infer Message, Any> ? Message : never;
+
+/** Defines a type of object. TypeScript infers the state and the calls from the definition. */
+export function defineObject<
+  State,
+  Own extends Methods<State, ItemValue, Message>,
+  ItemValue = unknown,
+  Message = unknown,
+  const Browser extends BrowserMethods = Record<never, never>,
+>(
+  definition: ObjectDefinition<State, Own, ItemValue, Message, Browser>,
+): ObjectDefinition<State, Own, ItemValue, Message, Browser> {
+  return definition;
+}
