@@ -1,15 +1,8 @@
-import { spawnSync } from "node:child_process";
-import type { Figures } from "@coterie/bench";
+import { type Figures, Servers, startRedis } from "@coterie/bench";
 import { type Job, Jobs } from "./jobs.ts";
-import { freePort, listening, Servers } from "./servers.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Foreign = any;
-
-export function redisVersion(): string | undefined {
-  const { stdout } = spawnSync("redis-server", ["--version"], { encoding: "utf8" });
-  return /v=(\S+)/.exec(stdout ?? "")?.[1];
-}
 
 /** BullMQ on one Redis server, which syncs each write before it answers, or once a second. */
 export class BullMq implements AsyncDisposable {
@@ -25,12 +18,7 @@ export class BullMq implements AsyncDisposable {
 
   static async start(bullmq: Foreign, sync: "always" | "everysec"): Promise<BullMq> {
     const servers = await Servers.open();
-    const port = await freePort();
-    const options = { port, bind: "127.0.0.1", dir: servers.directory, appendonly: "yes", appendfsync: sync };
-    const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, `${value}`]);
-    servers.start("redis-server", [...args, "--save", "", "--maxmemory-policy", "noeviction"]);
-    await listening(port);
-    return new BullMq(servers, bullmq, { host: "127.0.0.1", port });
+    return new BullMq(servers, bullmq, await startRedis(servers, sync));
   }
 
   async load(inFlight: number, durationMs: number): Promise<Figures> {

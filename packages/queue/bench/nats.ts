@@ -2,9 +2,8 @@ import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Figures, freePorts } from "@coterie/bench";
+import { type Figures, freePorts, listening, Servers } from "@coterie/bench";
 import { Jobs } from "./jobs.ts";
-import { listening, Servers } from "./servers.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Foreign = any;

@@ -1,7 +1,7 @@
 // Jobs that are put, confirmed and done, with durable writes: on three nodes, on one node, as tasks, and by AMQP. And what it costs
 // that other messages wait.
-import { type Bench, type Figures, opsPerSecond } from "@coterie/bench";
-import { BullMq, redisVersion } from "./bullmq.ts";
+import { type Bench, type Figures, opsPerSecond, redisVersion } from "@coterie/bench";
+import { BullMq } from "./bullmq.ts";
 import { Members } from "./members.ts";
 import { JetStream, natsVersion } from "./nats.ts";
 import { AmqpBroker, hasRabbitMq } from "./rabbitmq.ts";

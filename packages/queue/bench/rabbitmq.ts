@@ -3,9 +3,8 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type Figures, freePorts } from "@coterie/bench";
+import { type Figures, freePorts, listening, Servers } from "@coterie/bench";
 import { Jobs } from "./jobs.ts";
-import { listening, Servers } from "./servers.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Foreign = any;

@@ -5,4 +5,6 @@ export { type Figures, load } from "./group/load.ts";
 export { type Answer, type Order, serve, type Usage } from "./group/orders.ts";
 export { opsPerSecond } from "./micro.ts";
 export { freePorts } from "./ports.ts";
+export { redisVersion, startRedis } from "./redis.ts";
+export { freePort, listening, Servers } from "./servers.ts";
 export { median } from "./statistics.ts";

@@ -43,7 +43,7 @@ export class Servers implements AsyncDisposable {
   }
 
   static async open(): Promise<Servers> {
-    return new Servers(await mkdtemp(join(tmpdir(), "coterie-bench-queue-")));
+    return new Servers(await mkdtemp(join(tmpdir(), "coterie-bench-")));
   }
 
   start(program: string, args: readonly string[], environment: Readonly<Record<string, string>> = {}): void {

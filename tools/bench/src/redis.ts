@@ -1,0 +1,21 @@
+import { spawnSync } from "node:child_process";
+import { freePort, listening, type Servers } from "./servers.ts";
+
+/** The version of `redis-server` on the path, if there is one. */
+export function redisVersion(): string | undefined {
+  const { stdout } = spawnSync("redis-server", ["--version"], { encoding: "utf8" });
+  return /v=(\S+)/.exec(stdout ?? "")?.[1];
+}
+
+/** Starts a Redis server that syncs each write before it answers, or once a second. Resolves with its address. */
+export async function startRedis(
+  servers: Servers,
+  sync: "always" | "everysec",
+): Promise<{ readonly host: string; readonly port: number }> {
+  const port = await freePort();
+  const options = { port, bind: "127.0.0.1", dir: servers.directory, appendonly: "yes", appendfsync: sync };
+  const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, `${value}`]);
+  servers.start("redis-server", [...args, "--save", "", "--maxmemory-policy", "noeviction"]);
+  await listening(port);
+  return { host: "127.0.0.1", port };
+}
