@@ -1155,6 +1155,9 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../service-kit
       '@coterie/storage':
         specifier: workspace:^
         version: link:../storage
@@ -1711,12 +1714,22 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
       '@coterie/transport':
         specifier: workspace:^
         version: link:../transport
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
+    devDependencies:
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.1
 
   packages/simulation:
     dependencies:

@@ -1,4 +1,3 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./client-parts.cases.ts";
-import "./origin.cases.ts";
 import "./server-parts.cases.ts";

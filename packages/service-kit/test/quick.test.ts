@@ -3,3 +3,4 @@ import "./admission.cases.ts";
 import "./keeper.cases.ts";
 import "./log.cases.ts";
 import "./sessions.cases.ts";
+import "./origin.cases.ts";

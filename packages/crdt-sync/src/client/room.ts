@@ -1,4 +1,5 @@
 import type { SyncSource } from "@coterie/crdt";
+import { addListener, reportListenerError } from "@coterie/service-kit/page-link";
 import { type Content, onOwnChange, sourceOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import type { ToPage, ToServer } from "../wire/messages.ts";
@@ -6,7 +7,6 @@ import type { User } from "./browser-store.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
-import { addListener, reportListenerError } from "./listeners.ts";
 import type { LocalCopy } from "./local-copy.ts";
 import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
 import { RemotePresences } from "./presences.ts";

@@ -1,5 +1,5 @@
+import { notify } from "@coterie/service-kit/page-link";
 import type { Status } from "./interface.ts";
-import { notify } from "./listeners.ts";
 
 /** Errors are compared by their messages, so that a repeated failure is reported once. */
 const comparable = (value: unknown): unknown => (value instanceof Error ? value.message : value);

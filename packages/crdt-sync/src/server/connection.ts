@@ -1,6 +1,6 @@
 import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
+import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/service-kit/page-server";
 import { DocumentDeletedError } from "../errors.ts";
-import { POLICY } from "../wire/handshake.ts";
 import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
 import type { Documents } from "./documents.ts";
@@ -31,12 +31,6 @@ export interface ConnectionSettings {
   readonly timeoutMs: number;
 }
 
-/** WebSocket close code: the server restarts. */
-const RESTART = 1012;
-/** Number of pings within `timeoutMs`. Proxies close connections on which the server is silent, nginx after 60 s. */
-const PINGS = 3;
-const AUTHORIZE_TIMEOUT_MS = 15_000;
-
 /** A document on this connection; `open` is undefined while it is being opened. */
 interface Room {
   readonly document: string;
@@ -58,9 +52,7 @@ export class Connection {
   readonly #behind = new Map<number, Uint8Array>();
   /** Rooms that were sent discarded history, and have not joined again since. */
   readonly #sentHistory = new Set<number>();
-  #cancelTimeout: (() => void) | undefined;
-  /** Number of pings since the page's last sign of life. */
-  #unanswered = 0;
+  readonly #heartbeat: Heartbeat;
   #isClosed = false;
 
   constructor(socket: Socket, settings: ConnectionSettings) {
@@ -68,7 +60,12 @@ export class Connection {
     this.#settings = settings;
     this.#inbox = new Inbox(settings.messageBytesMax, (start, bytes) => this.#tooLarge(start, bytes));
     this.#outbox = new Outbox(socket, settings.later);
-    this.#scheduleTimeout();
+    this.#heartbeat = new Heartbeat(
+      settings.later,
+      settings.timeoutMs,
+      () => socket.ping?.(),
+      () => this.close(),
+    );
   }
 
   /** Only for pages that have offered a subprotocol. */
@@ -78,7 +75,7 @@ export class Connection {
 
   /** Called when the browser has answered a ping frame. A hidden page may run no timers, and so send no pings of its own. */
   markAlive(): void {
-    this.#unanswered = 0;
+    this.#heartbeat.markAlive();
   }
 
   receive(bytes: Uint8Array): void {
@@ -97,7 +94,7 @@ export class Connection {
   close(code?: number, reason?: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#cancelTimeout?.();
+    this.#heartbeat.stop();
     this.#outbox.close();
     this.#requests?.close();
     for (const room of this.#rooms.keys()) this.#leave(room);
@@ -187,21 +184,9 @@ export class Connection {
     else this.#refuse(room, true, "too-large", reason);
   }
 
-  /** Rejects with a plain error if the program's `authorize` throws or hangs, so that the page tries again. */
   #authorize(document: string, token: string): Promise<AccessRights | undefined> {
     const { authorize, later } = this.#settings;
-    return new Promise((resolve, reject) => {
-      const cancel = later(AUTHORIZE_TIMEOUT_MS, () =>
-        reject(new Error(`authorize has not answered within ${AUTHORIZE_TIMEOUT_MS} ms.`)),
-      );
-      authorize(document, token)
-        .then(resolve, (cause) =>
-          reject(
-            new Error(`authorize has thrown ${cause instanceof Error ? cause : typeof cause}`, { cause }),
-          ),
-        )
-        .finally(cancel);
-    });
+    return callAuthorize(later, () => authorize(document, token));
   }
 
   async #join(message: ToServer & { readonly kind: "join" }): Promise<void> {
@@ -348,15 +333,6 @@ export class Connection {
 
   #send(message: ToPage): void {
     if (!this.#isClosed) this.#outbox.send(serverMessages.encode(message));
-  }
-
-  /** Pings the page, and closes the connection if the page has been silent for `timeoutMs`. */
-  #scheduleTimeout(): void {
-    this.#cancelTimeout = this.#settings.later(this.#settings.timeoutMs / PINGS, () => {
-      if (this.#unanswered++ === PINGS) return this.close();
-      this.#socket.ping?.();
-      this.#scheduleTimeout();
-    });
   }
 }
 

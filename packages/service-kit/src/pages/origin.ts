@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 export type OriginVerdict = "allowed" | "rejected" | "unknown";
 
 /**
- * Keeps out pages of other sites, which could otherwise open documents with their visitor's cookies or network. A page cannot
+ * Keeps out pages of other sites, which could otherwise connect with their visitor's cookies or network. A page cannot
  * set any header of a WebSocket handshake, so all headers that are read here come from the browser or from a proxy.
  */
 export function judgeOrigin(request: IncomingMessage, origins: readonly string[]): OriginVerdict {

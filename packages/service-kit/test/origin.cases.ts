@@ -1,6 +1,6 @@
 // @ts-nocheck
 import test from "ava";
-import { judgeOrigin } from "../src/server/origin.ts";
+import { judgeOrigin } from "../src/pages/origin.ts";
 
 test("an origin is compared with the address that the browser or a proxy reports", (t) => {
   const judge = (headers, origins = []) =>

@@ -1,0 +1,156 @@
+import { randomBytes } from "node:crypto";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import { errorText, type Host } from "@coterie/node-kit";
+import type { WebSocket, WebSocketServer } from "ws";
+import { ORIGIN_COOKIE, WRONG_ORIGIN } from "./handshake.ts";
+import { judgeOrigin } from "./origin.ts";
+
+/** How long a page has to name its origin cookie. */
+const CHECK_SECONDS = 15;
+/** Node publishes each plain HTTP request of this process here. */
+const HTTP_REQUESTS = "http.server.request.start";
+
+export interface PageAcceptorSettings {
+  /** Origins of other sites whose pages may connect. */
+  readonly origins: readonly string[];
+  readonly protocol: string;
+  /** Like `protocol`, but the page's first message is a text with the names of its origin cookies. */
+  readonly checkedProtocol: string;
+  /** A longer WebSocket message closes the connection. */
+  readonly messageBytesMax: number;
+  /** What warnings call the function that handles the HTTP server's event `upgrade`. */
+  readonly upgradeName: string;
+  /** Called for each WebSocket whose origin is allowed. */
+  readonly open: (socket: WebSocket, request: IncomingMessage) => void;
+}
+
+/** Accepts the WebSockets of pages, and checks their origin. */
+export class PageAcceptor {
+  readonly #settings: PageAcceptorSettings;
+  /** Created for the first page, because `ws` loads HTTP and TLS, and many nodes never serve a page. */
+  #sockets: Promise<WebSocketServer> | undefined;
+  readonly #host: Host;
+  /** The origin cookies of handshakes whose pages must prove their origin. */
+  readonly #cookies = new WeakMap<IncomingMessage, string>();
+  /** Sockets whose pages have not proved their origin yet. */
+  readonly #unchecked = new Set<WebSocket>();
+  #hasWarnedOfOrigin = false;
+  #isStopped = false;
+
+  constructor(host: Host, settings: PageAcceptorSettings) {
+    this.#host = host;
+    this.#settings = settings;
+    subscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+  }
+
+  offersProtocol({ headers }: IncomingMessage): boolean {
+    return headers["sec-websocket-protocol"]?.split(/, */).includes(this.#settings.checkedProtocol) === true;
+  }
+
+  async #createServer(): Promise<WebSocketServer> {
+    const { WebSocketServer } = await import("ws");
+    const { protocol, checkedProtocol, messageBytesMax } = this.#settings;
+    const sockets = new WebSocketServer({
+      noServer: true,
+      maxPayload: messageBytesMax,
+      perMessageDeflate: false,
+      clientTracking: false,
+      handleProtocols: (offered, request) =>
+        this.#cookies.has(request) ? checkedProtocol : offered.has(protocol) ? protocol : [...offered][0]!,
+    });
+    sockets.on("headers", (headers, request) => {
+      const cookie = this.#cookies.get(request);
+      const secure = request.headers.origin?.startsWith("https:") ? "; Secure" : "";
+      if (cookie)
+        headers.push(`Set-Cookie: ${cookie}=1; Max-Age=${CHECK_SECONDS}; Path=/; SameSite=Strict${secure}`);
+    });
+    return sockets;
+  }
+
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    if (this.#isStopped) return refuse(socket, "503 Service Unavailable");
+    const verdict = judgeOrigin(request, this.#settings.origins);
+    if (verdict !== "allowed" && !this.offersProtocol(request)) {
+      this.#warnOfOrigin(request);
+      return refuse(socket, "403 Forbidden");
+    }
+    // The cookie is a secret, so it does not come from the host's generator, which may be seeded.
+    if (verdict === "unknown") this.#cookies.set(request, ORIGIN_COOKIE + randomBytes(16).toString("hex"));
+    const accept = (opened: WebSocket): void => {
+      opened.on("error", () => {});
+      if (verdict === "allowed") this.#settings.open(opened, request);
+      else if (verdict === "unknown") this.#checkOrigin(opened, request);
+      else this.#rejectOrigin(opened, request);
+    };
+    // The page may disconnect while `ws` is loading.
+    socket.on("error", () => {});
+    this.#sockets ??= this.#createServer();
+    this.#sockets
+      .then((sockets) => {
+        if (this.#isStopped) refuse(socket, "503 Service Unavailable");
+        else sockets.handleUpgrade(request, socket, head, accept);
+      })
+      .catch((error: unknown) => {
+        this.#host.warn?.(`A page could not connect: ${errorText(error)}`);
+        socket.destroy();
+      });
+  }
+
+  close(): void {
+    this.#isStopped = true;
+    unsubscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+    for (const socket of this.#unchecked) socket.terminate();
+  }
+
+  /** The browser has stored the cookie for the host that it connected to. A page that can read it belongs to that host. */
+  #checkOrigin(socket: WebSocket, request: IncomingMessage): void {
+    this.#unchecked.add(socket);
+    const { clock } = this.#host;
+    const cancel = clock.wake(clock.now() + CHECK_SECONDS * 1_000, () => socket.terminate());
+    const finish = (): void => {
+      cancel();
+      this.#unchecked.delete(socket);
+    };
+    socket.once("close", finish).once("message", (names) => {
+      finish();
+      if (this.#isStopped) socket.terminate();
+      else if (String(names).split(" ").includes(this.#cookies.get(request)!))
+        this.#settings.open(socket, request);
+      else this.#rejectOrigin(socket, request);
+    });
+  }
+
+  /** A page cannot read the status of a failed handshake, but it can read a close code. No message of it is handled. */
+  #rejectOrigin(socket: WebSocket, request: IncomingMessage): void {
+    this.#warnOfOrigin(request);
+    socket.close(WRONG_ORIGIN, "This origin may not connect.");
+  }
+
+  #warnOfOrigin({ headers }: IncomingMessage): void {
+    if (this.#hasWarnedOfOrigin) return;
+    this.#hasWarnedOfOrigin = true;
+    const [origin, host] = [headers.origin, headers.host].map((text = "") =>
+      JSON.stringify(text.slice(0, 200)),
+    );
+    this.#host.warn?.(
+      `A page of the origin ${origin} was rejected, because it connected to ${host}. If the page is yours, add its origin to the option origins, or let the proxy send X-Forwarded-Host. Further rejections are not reported.`,
+    );
+  }
+
+  /** A handshake without the header Upgrade goes to the program's HTTP handler, and never reaches `upgrade`. */
+  readonly #noticePlainHandshake = (message: unknown): void => {
+    if (!this.offersProtocol((message as { readonly request: IncomingMessage }).request)) return;
+    unsubscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
+    this.#host.warn?.(
+      `A page's WebSocket arrived as a plain HTTP request. Let the proxy pass on the headers Upgrade and Connection over HTTP/1.1, and call ${this.#settings.upgradeName} for the HTTP server's event upgrade. This is reported once.`,
+    );
+  };
+}
+
+function refuse(socket: Duplex, status: string): void {
+  // Node has removed its own listener, so a reset by the page would end the process.
+  socket.on("error", () => {});
+  socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
+}
