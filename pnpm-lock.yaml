@@ -1539,6 +1539,9 @@ importers:
       '@coterie/service-kit':
         specifier: workspace:^
         version: link:../service-kit
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@coterie/store':
         specifier: workspace:^
         version: link:../store

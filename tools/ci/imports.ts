@@ -36,6 +36,7 @@ const clean: readonly string[] = [
   "packages/mpi",
   "packages/mutex",
   "packages/node-kit",
+  "packages/objects",
   "packages/options",
   "packages/outbox",
   "packages/paxos",

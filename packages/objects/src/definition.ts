@@ -1,4 +1,5 @@
 import type { Wait } from "@coterie/host";
+import type { Objects } from "./objects.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: definitions differ in their types, which are inferred where they are used.
 type Any = any;
@@ -55,6 +56,10 @@ export interface CallOptions extends Wait {
   readonly id?: string | undefined;
   /** A JSON value that the method sees as `object.caller`. */
   readonly caller?: unknown;
+  /** For a repetition with the same `id`: the time since the first call. If the id may have been evicted since, the call fails. */
+  readonly ageMs?: number | undefined;
+  /** Called before the call resolves, with the object's `sequence` at the end of the method. Subscribe after it to miss nothing. */
+  readonly onSequence?: ((sequence: number) => void) | undefined;
 }
 
 /** The first parameter of every method. It is valid until the method ends. */
@@ -95,18 +100,11 @@ export interface ObjectContext<State = unknown, ItemValue = unknown, Message = u
    * Starts `work` after the commit, outside the object's turn. The object stays awake until the work ends. The signal is aborted
    * when the object leaves this node or is deleted. The work is not durable, so set an alarm that starts it again.
    */
-  background(work: (signal: AbortSignal, objects: ObjectCalls) => Promise<void>): void;
-}
-
-/** Calls to objects from background work. Unlike a method, background work may call its own object. */
-export interface ObjectCalls {
-  call(
-    type: string,
-    name: string,
-    method: string,
-    args?: readonly unknown[],
-    options?: CallOptions,
-  ): Promise<unknown>;
+  background(work: (signal: AbortSignal, objects: Objects) => Promise<void>): void;
+  /** The objects of this node, for background work, which may also call its own object. In a method, use `get` and `call`. */
+  readonly objects: Objects;
+  /** A cache for this instance. It is not stored or rolled back, and is replaced when the object sleeps, moves or is deleted. */
+  readonly memory: Map<unknown, unknown>;
 }
 
 export type Methods<State, ItemValue = unknown, Message = unknown> = Readonly<
@@ -126,7 +124,7 @@ export interface ObjectDefinition<
   readonly types?: { readonly item?: ItemValue; readonly message?: Message };
   /** The version of the state, a whole number. Default: 1. */
   readonly version?: number;
-  /** Converts the state of the older version `from` to this version. Required if `version` is above 1. */
+  /** Converts the state of the older version `from` to this version. Default: the state stays as it is. */
   migrate?(state: Any, from: number): NoInfer<State>;
   readonly methods: Own & Methods<State, ItemValue, Message>;
   /** Runs at least once when the alarm is due. If it throws, it runs again after a delay. */

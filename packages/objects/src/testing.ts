@@ -1,1 +1,154 @@
-export {};
+import { type Clock, type Host, seededRandom, systemClock } from "@coterie/host";
+import { createFixedLeaderLog } from "@coterie/log-engine/testing";
+import { memoryDisk } from "@coterie/storage";
+import { createStore, type Store } from "@coterie/store";
+import { memoryNetwork } from "@coterie/transport";
+import { duePrefix, parseDue } from "./core/keys.ts";
+import type { Definitions } from "./definition.ts";
+import { ObjectLimitError, ObjectOptionError } from "./errors.ts";
+import { ObjectsNode } from "./node/objects-node.ts";
+import type { Objects } from "./objects.ts";
+import type { ObjectsOptions } from "./options.ts";
+
+export interface TestOptions extends ObjectsOptions {
+  /** The wall clock at the start, in milliseconds since the Unix epoch. Default: the current time. */
+  readonly now?: number | undefined;
+}
+
+/** Objects in memory, with a wall clock that only the test moves. Timeouts still use real time. */
+export interface TestObjects<Types extends Definitions = Definitions> extends Objects<Types> {
+  readonly now: number;
+  /** The warnings so far, for instance about alarms and background work that have failed. */
+  readonly warnings: readonly string[];
+  /** Moves the clock, and runs each alarm at its own time. Before each step, background work gets a moment to end. */
+  advance(ms: number): Promise<void>;
+  /** Drops everything that is not stored, like a crash. Pass new definitions to test an upgrade. */
+  restart(definitions?: Definitions): Promise<void>;
+}
+
+/** How long `advance` waits for background work, which may be waiting for the test itself. */
+const backgroundMs = 100;
+const alarmsAtOnceMax = 10_000;
+
+/** Starts objects on a store in memory. It opens no socket and no file. */
+export async function testObjects<Types extends Definitions>(
+  definitions: Types,
+  given: TestOptions = {},
+): Promise<TestObjects<Types>> {
+  const system = systemClock();
+  const { now: start = system.wall(), ...options } = given;
+  if (!Number.isSafeInteger(start) || start < 0)
+    throw new ObjectOptionError(`now must be a whole number of milliseconds, not ${String(start)}.`);
+  let wall = start;
+  const warnings: string[] = [];
+  const host = memoryHost({ ...system, wall: () => wall }, (text) => warnings.push(text));
+  const store = await createStore(host, { log: createFixedLeaderLog, voters: [host.id] });
+  const release = async (): Promise<void> => {
+    await store[Symbol.asyncDispose]();
+    await host[Symbol.asyncDispose]();
+  };
+  let node: ObjectsNode<Types>;
+
+  /** Waits until no method runs, and background work has ended or is waiting for something else. */
+  const settle = async (): Promise<void> => {
+    for (let until = system.now() + backgroundMs; node.activations.active > 0 && system.now() < until; ) {
+      if (node.activations.isBusy) until = system.now() + backgroundMs;
+      await new Promise<void>((resolve) =>
+        system.wake(system.now() + (node.activations.isBusy ? 0 : 1), resolve),
+      );
+    }
+  };
+
+  const objects: TestObjects<Types> = {
+    host,
+    store,
+    warnings,
+    get prefix() {
+      return node.prefix;
+    },
+    get definitions() {
+      return node.definitions;
+    },
+    get now() {
+      return wall;
+    },
+    get: (...args) => node.get(...args),
+    call: (...args) => node.call(...args),
+    subscribe: (...args) => node.subscribe(...args),
+    list: (...args) => node.list(...args),
+    metrics: () => node.metrics(),
+    async advance(ms) {
+      if (!(Number.isFinite(ms) && ms >= 0))
+        throw new ObjectOptionError(`advance takes a number of milliseconds from 0, not ${String(ms)}.`);
+      const end = wall + ms;
+      for (let atOnce = 0, last = ""; ; ) {
+        await settle();
+        const due = await firstDue(store, node.prefix, node.definitions);
+        if (due === undefined || due.at > end) break;
+        const object = `${due.type}/${due.name}`;
+        atOnce = due.at > wall || object !== last ? 0 : atOnce + 1;
+        last = object;
+        if (atOnce > alarmsAtOnceMax)
+          throw new ObjectLimitError(
+            `The alarm of ${object} is always due again at once, so the clock cannot advance.`,
+          );
+        wall = Math.max(wall, due.at);
+        await node.activations.runDue(due.type, due.name, due.version);
+      }
+      wall = Math.max(wall, end);
+    },
+    async restart(next = node.definitions) {
+      node.stop();
+      node = await ObjectsNode.start(host, store, next as Types, options, objects);
+    },
+    async [Symbol.asyncDispose]() {
+      node.stop();
+      await release();
+    },
+  };
+  try {
+    node = await ObjectsNode.start(host, store, definitions, options, objects);
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  return objects;
+}
+
+interface Due {
+  readonly at: number;
+  readonly type: string;
+  readonly name: string;
+  readonly version: number;
+}
+
+/** The earliest alarm that these definitions can run. */
+async function firstDue(store: Store, prefix: string, definitions: Definitions): Promise<Due | undefined> {
+  let first: Due | undefined;
+  for (const [type, { version = 1 }] of Object.entries(definitions))
+    for await (const { key, value } of store.entries({ prefix: duePrefix(prefix, type) }, { limit: 8 })) {
+      if (Number(value) > version) continue;
+      const due = { ...parseDue(prefix, type, key), type, version: Number(value) };
+      if (first === undefined || due.at < first.at) first = due;
+      break;
+    }
+  return first;
+}
+
+function memoryHost(clock: Clock, warn: (text: string) => void): Host {
+  const failure = new AbortController();
+  const transport = memoryNetwork().transport("test");
+  return {
+    id: "test",
+    epoch: 1,
+    clock,
+    transport,
+    warn,
+    random: seededRandom("test"),
+    disk: memoryDisk(),
+    failed: failure.signal,
+    fail: (error) => failure.abort(error),
+    reach: () => {},
+    [Symbol.asyncDispose]: async () => transport[Symbol.asyncDispose](),
+  };
+}

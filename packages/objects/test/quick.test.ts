@@ -1,1 +1,2 @@
+import "./calls.cases.ts";
 import "./types.cases.ts";

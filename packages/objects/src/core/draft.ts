@@ -1,0 +1,126 @@
+import type { Condition, Step } from "@coterie/store";
+import { idEntry } from "./ids.ts";
+import { byteLength } from "./json.ts";
+import type { List, ObjectKeys } from "./keys.ts";
+import { callEntriesMax, commitBytes } from "./limits.ts";
+import type { Outcome } from "./outcome.ts";
+import { dueAt, encodeRecord, type ObjectRecord, type Span } from "./record.ts";
+import { type CallId, remember } from "./sessions.ts";
+
+/** What one method has changed. */
+export interface Changes {
+  readonly version: number;
+  /** Null if the object is deleted. */
+  readonly state: string | null;
+  readonly alarm: number | null;
+  /** Whether the alarm was set, cleared or handled. */
+  readonly isAlarmNew: boolean;
+  readonly firstItem: number;
+  readonly items: readonly string[];
+  readonly broadcasts: readonly string[];
+}
+
+export interface Commit {
+  readonly txn: { readonly if: readonly Condition[]; readonly do: readonly Step[] };
+  /** The record that is stored if the transaction succeeds; null if it removes the record. */
+  readonly record: ObjectRecord | null;
+}
+
+/** A deleted object keeps its record for this long, so that retries of its last calls are recognized. */
+const purgeMs = 3_600_000;
+/** The entries of one list that a commit removes from the store. The store limits the changes of a transaction. */
+const sweepMax = 10_000;
+const lists: readonly List[] = ["i", "b", "r"];
+
+/** A stored record, and the changes of the calls that the next commit contains. */
+export class Draft {
+  readonly keys: ObjectKeys;
+  readonly stored: ObjectRecord;
+  /** The revision of the stored record; 0 if there is none. */
+  readonly revision: number;
+  record: ObjectRecord;
+  /** The new entries, which follow the stored ones. */
+  readonly added: Readonly<Record<List, string[]>> = { i: [], b: [], r: [] };
+  #bytes = 0;
+
+  constructor(keys: ObjectKeys, stored: ObjectRecord, revision: number) {
+    this.keys = keys;
+    this.stored = stored;
+    this.record = stored;
+    this.revision = revision;
+  }
+
+  get isFull(): boolean {
+    const { i, b, r } = this.added;
+    return this.#bytes >= commitBytes || i.length + b.length + r.length >= callEntriesMax;
+  }
+
+  apply(changes: Changes, broadcastsKept: number): void {
+    const { version, state, alarm, isAlarmNew, firstItem } = changes;
+    const [swept, , last] = this.#append("i", changes.items, Number.POSITIVE_INFINITY);
+    const b = this.#append("b", changes.broadcasts, broadcastsKept);
+    const retry = isAlarmNew ? null : this.record.retry;
+    this.record = { ...this.record, version, state, alarm, retry, i: [swept, firstItem, last], b };
+  }
+
+  /** Stores the outcome of a call for its retries. */
+  remember(call: CallId, outcome: Outcome, now: number): void {
+    this.#bytes += outcome.length + 16;
+    const { state, sessions } = this.record;
+    const purgeAt = state === null ? now + purgeMs : null;
+    this.record = { ...this.record, purgeAt, sessions: remember(sessions, call, outcome, now) };
+  }
+
+  /** Stores the outcome of a call under the id that its caller has chosen. */
+  rememberId(id: string, outcome: Outcome, now: number, idsKept: number): void {
+    this.record = { ...this.record, r: this.#append("r", [idEntry(id, outcome, now)], idsKept) };
+  }
+
+  #append(list: List, values: readonly string[], kept: number): Span {
+    const [swept, first, last] = this.record[list];
+    for (const value of values) {
+      this.added[list].push(value);
+      this.#bytes += entryBytes(this.keys, value);
+    }
+    return [swept, Math.max(first, last + values.length - kept + 1), last + values.length];
+  }
+
+  /**
+   * The transaction that stores the draft, if the stored record is still the one that the calls have seen. Without changes, it
+   * only checks this condition. Revisions never repeat, so a record that was deleted and created again does not pass.
+   */
+  commit(now: number): Commit {
+    const { keys, stored } = this;
+    const conditions: Condition[] = [[keys.record, "revision", "=", this.revision]];
+    if (this.record === stored) return { txn: { if: conditions, do: [] }, record: stored };
+    const steps: Step[] = [];
+    const record = { ...this.record };
+    for (const list of lists) record[list] = this.#write(list, steps);
+    if (record.state !== null) record.purgeAt = null;
+    else if (stored.state !== null) record.purgeAt = now + purgeMs;
+    const [before, after] = [dueAt(stored), dueAt(record)];
+    if (before !== null && before !== after) steps.push({ delete: keys.due(before) });
+    if (after !== null && (before !== after || stored.version !== record.version))
+      steps.push({ put: keys.due(after), value: String(record.version) });
+    const isRemoved = record.state === null && after === null && record.b[2] === 0;
+    steps.push(isRemoved ? { delete: keys.record } : { put: keys.record, value: encodeRecord(record) });
+    return { txn: { if: conditions, do: steps }, record: isRemoved ? null : record };
+  }
+
+  #write(list: List, steps: Step[]): Span {
+    const [swept, first, last] = this.record[list];
+    const storedLast = this.stored[list][2];
+    for (const [index, value] of this.added[list].entries())
+      if (storedLast + 1 + index >= first)
+        steps.push({ put: this.keys.entry(list, storedLast + 1 + index), value });
+    const deletedLast = Math.min(first - 1, storedLast);
+    const sweptLast = Math.min(deletedLast, swept + sweepMax - 1);
+    if (sweptLast >= swept) steps.push({ delete: this.keys.entries(list, swept, sweptLast) });
+    return [sweptLast === deletedLast ? first : sweptLast + 1, first, last];
+  }
+}
+
+/** The size of an entry in a transaction. */
+export function entryBytes(keys: ObjectKeys, value: string): number {
+  return byteLength(keys.record) + byteLength(value) + 64;
+}

@@ -1,0 +1,78 @@
+import { ObjectOptionError } from "../errors.ts";
+import { byteLength } from "./json.ts";
+import { nameBytesMax } from "./limits.ts";
+
+/** The numbered lists of an object: items, broadcasts, and the results of calls with an id. */
+export type List = "i" | "b" | "r";
+
+export interface KeyRange {
+  readonly from: string;
+  readonly to: string;
+}
+
+const digits = 16;
+const padded = (number: number): string => String(number).padStart(digits, "0");
+
+/** Throws `ObjectOptionError`. */
+export function demandName(name: unknown): asserts name is string {
+  if (typeof name !== "string")
+    throw new ObjectOptionError(`The name of an object must be a string, not ${typeof name}.`);
+  if (byteLength(name) > nameBytesMax || name.includes("\0") || !name.isWellFormed())
+    throw new ObjectOptionError(
+      `The name of an object must be valid Unicode of at most ${nameBytesMax} bytes, without the character NUL.`,
+    );
+}
+
+/** The keys of one object. NUL ends the name, so the keys of an object are adjacent, and objects are sorted by name. */
+export class ObjectKeys {
+  readonly record: string;
+  readonly prefix: string;
+  readonly type: string;
+  readonly name: string;
+
+  constructor(prefix: string, type: string, name: string) {
+    this.record = `${typePrefix(prefix, type)}${name}\0`;
+    this.prefix = prefix;
+    this.type = type;
+    this.name = name;
+  }
+
+  entry(list: List, number: number): string {
+    return `${this.record}${list}${padded(number)}`;
+  }
+
+  /** The entries from `first` to `last`, both included. */
+  entries(list: List, first: number, last: number): KeyRange {
+    return { from: this.entry(list, first), to: this.entry(list, last + 1) };
+  }
+
+  /** The object's key in the index of alarms. */
+  due(at: number): string {
+    return `${dueKey(this.prefix, this.type, at)}${this.name}`;
+  }
+
+  /** The first key after all keys of the object. */
+  get end(): string {
+    return `${this.record.slice(0, -1)}\x01`;
+  }
+}
+
+export const nodesPrefix = (prefix: string): string => `${prefix}nodes/`;
+export const dataPrefix = (prefix: string): string => `${prefix}data/`;
+export const typePrefix = (prefix: string, type: string): string => `${dataPrefix(prefix)}${type}/`;
+export const duePrefix = (prefix: string, type: string): string => `${prefix}due/${type}/`;
+const dueKey = (prefix: string, type: string, at: number): string =>
+  `${duePrefix(prefix, type)}${padded(at)}/`;
+
+export function parseDue(
+  prefix: string,
+  type: string,
+  key: string,
+): { readonly at: number; readonly name: string } {
+  const start = duePrefix(prefix, type).length;
+  return { at: Number(key.slice(start, start + digits)), name: key.slice(start + digits + 1) };
+}
+
+/** The key of the record to which any key of an object belongs. */
+export const recordKeyOf = (key: string): string => key.slice(0, key.lastIndexOf("\0") + 1);
+export const numberOf = (key: string): number => Number(key.slice(-digits));

@@ -1,0 +1,15 @@
+// The sizes are chosen so that one commit always fits into a transaction of 1 MiB.
+
+export const nameBytesMax = 512;
+export const idLengthMax = 128;
+export const stateBytesMax: number = 256 * 1024;
+/** One item, one broadcast, or the result of a call that changes the object. */
+export const valueBytesMax: number = 128 * 1024;
+/** The arguments of a call, and the result of a call that changes nothing. */
+export const messageBytesMax: number = 4 * 1024 * 1024;
+/** The items and broadcasts of one call, with their keys. */
+export const callBytesMax: number = 320 * 1024;
+export const callEntriesMax = 1_000;
+/** A commit takes no further calls once it has this many bytes of entries and results. */
+export const commitBytes: number = 64 * 1024;
+export const pageMax = 1_000;

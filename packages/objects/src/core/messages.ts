@@ -1,0 +1,84 @@
+import type { Outcome } from "./outcome.ts";
+import type { CallId } from "./sessions.ts";
+
+/** One attempt of a call. */
+export interface Request extends CallId {
+  readonly kind: "call";
+  /** Grows with every request of the session. */
+  readonly attempt: number;
+  /** The session of the node that should run the call. */
+  readonly to: string;
+  readonly type: string;
+  readonly name: string;
+  /** The lowest version of the type that may run the call. */
+  readonly version: number;
+  readonly method: string;
+  /** The caller and the arguments, each as JSON. */
+  readonly values: readonly string[];
+  readonly id: string | undefined;
+  /** How long ago a call with this id was first made, if this is a repetition. */
+  readonly ageMs: number | undefined;
+  /** The objects whose methods wait for this call. */
+  readonly chain: readonly string[];
+  /** Whether an earlier attempt may still run. The outcome must then be stored, even if the call changes nothing. */
+  readonly isRetry: boolean;
+  readonly timeoutMs: number;
+}
+
+/** Asks whether a node still has an attempt. If it does not, it responds with `unknown`. */
+export interface Probe {
+  readonly kind: "probe";
+  readonly session: string;
+  readonly attempt: number;
+}
+
+export type Verdict =
+  /** The call has ended. No attempt of it will have any further effect. */
+  | { readonly kind: "done"; readonly outcome: Outcome; readonly revision: number }
+  /** This attempt had no effect, and the caller gets the error. */
+  | { readonly kind: "rejected"; readonly outcome: Outcome }
+  /** This attempt had no effect. The caller tries again, on a node with at least this version. */
+  | { readonly kind: "redirected"; readonly version: number }
+  /** This attempt may have had an effect. The caller tries again. */
+  | { readonly kind: "unknown" };
+
+export type Response = Verdict & { readonly session: string; readonly attempt: number };
+export type Message = Request | Probe | Response;
+
+const isText = (value: unknown): boolean => typeof value === "string";
+const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
+
+export function isMessage(message: Message): boolean {
+  if (!isText(message?.session) || !Number.isSafeInteger(message.attempt)) return false;
+  switch (message.kind) {
+    case "call": {
+      const {
+        type,
+        name,
+        method,
+        id = "",
+        values,
+        chain,
+        number,
+        floor,
+        since,
+        version,
+        timeoutMs,
+      } = message;
+      return (
+        isTexts([type, name, method, id]) &&
+        isTexts(values) &&
+        isTexts(chain) &&
+        [number, floor, since, version, timeoutMs].every(Number.isFinite)
+      );
+    }
+    case "done":
+      return isText(message.outcome) && Number.isSafeInteger(message.revision);
+    case "rejected":
+      return isText(message.outcome);
+    case "redirected":
+      return Number.isSafeInteger(message.version);
+    default:
+      return message.kind === "probe" || message.kind === "unknown";
+  }
+}

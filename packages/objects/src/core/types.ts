@@ -1,0 +1,64 @@
+import { warnOfUnknown } from "@coterie/host";
+import type { AnyDefinition, Definitions } from "../definition.ts";
+import { ObjectOptionError } from "../errors.ts";
+import { encode } from "./json.ts";
+import { stateBytesMax } from "./limits.ts";
+
+/** A definition that was checked. */
+export interface ObjectType {
+  readonly definition: AnyDefinition;
+  readonly version: number;
+  /** The initial state as JSON. */
+  readonly initial: string;
+  readonly methods: ReadonlyMap<string, AnyDefinition["methods"][string]>;
+}
+
+const fields = ["initial", "types", "version", "migrate", "methods", "onAlarm", "browser"];
+const isObject = (value: unknown): boolean =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** Throws `ObjectOptionError` and `ObjectValueError`. */
+export function typesOf(definitions: Definitions): ReadonlyMap<string, ObjectType> {
+  if (!isObject(definitions))
+    throw new ObjectOptionError("Pass the definitions by the names of their types: { room }.");
+  return new Map(Object.entries(definitions).map(([type, definition]) => [type, typeOf(type, definition)]));
+}
+
+function typeOf(type: string, definition: AnyDefinition): ObjectType {
+  const demand = (holds: boolean, must: string): void => {
+    if (!holds) throw new ObjectOptionError(`The type ${JSON.stringify(type)} must ${must}.`);
+  };
+  demand(
+    /^[\w.-]{1,64}$/.test(type),
+    "have a name of 1 to 64 letters, digits, dots, hyphens and underscores",
+  );
+  demand(
+    isObject(definition) && isObject(definition.methods),
+    "be a definition: pass { name: defineObject({ initial, methods }) }",
+  );
+  warnOfUnknown("defineObject", definition, fields);
+  const { version = 1, initial, migrate, onAlarm, browser = {} } = definition;
+  const methods = new Map(Object.entries(definition.methods));
+  demand(initial !== undefined, "have an initial state, such as {}");
+  demand(Number.isSafeInteger(version) && version >= 1, "have a version that is a whole number from 1");
+  for (const [name, value] of [
+    ...methods,
+    ...Object.entries({ migrate, onAlarm }).filter(([, hook]) => hook !== undefined),
+  ])
+    demand(typeof value === "function", `have a function as ${name}`);
+  demand(!methods.has("then"), "not have a method named then, because await would call it");
+  demand(isObject(browser), "have an object as browser");
+  for (const [name, schema] of Object.entries(browser)) {
+    demand(methods.has(name), `have the method ${name}, which browser names`);
+    demand(
+      schema === true || typeof schema?.["~standard"]?.validate === "function",
+      `have a Standard Schema or true as browser.${name}`,
+    );
+  }
+  return {
+    definition,
+    version,
+    methods,
+    initial: encode(initial, `The initial state of ${type}`, stateBytesMax),
+  };
+}

@@ -1,0 +1,354 @@
+import {
+  BusyError,
+  type Cancel,
+  StoppedError,
+  TimeoutError,
+  type Wait,
+  Waiting,
+  warnOfUnknown,
+} from "@coterie/host";
+import { demandSize, encode } from "../core/json.ts";
+import { demandName } from "../core/keys.ts";
+import { idLengthMax, messageBytesMax } from "../core/limits.ts";
+import type { Probe, Request, Response } from "../core/messages.ts";
+import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../core/outcome.ts";
+import type { Member } from "../core/placement.ts";
+import type { CallOptions } from "../definition.ts";
+import {
+  CallCycleError,
+  ObjectOptionError,
+  ObjectVersionError,
+  OutcomeUnknownError,
+  UnknownMethodError,
+} from "../errors.ts";
+import { timeoutMsMax } from "../options.ts";
+import type { Parts } from "./parts.ts";
+import type { Registry } from "./registry.ts";
+
+/** The method from which a call is made. */
+export interface Origin {
+  readonly chain: readonly string[];
+  /** Returns an id that is the same if the method runs again and makes the same call. */
+  idOf(call: string): string | undefined;
+}
+
+interface Call
+  extends Pick<
+    Request,
+    "number" | "since" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain"
+  > {
+  readonly object: string;
+  readonly deadline: number;
+  version: number;
+  /** The node that has the current attempt; undefined between attempts. */
+  target: Member | undefined;
+  attempt: number;
+  tries: number;
+  /** Whether an earlier attempt may have had an effect, or may still have one. */
+  isRetry: boolean;
+  /** When the next probe or attempt is sent. */
+  dueAt: number;
+}
+
+const probeMs = 500;
+const tickMs = 10;
+const chainMax = 32;
+
+/** Sends the calls of this node to the nodes of their objects, and retries them until they have an outcome. */
+export class Caller {
+  readonly #parts: Parts;
+  readonly #registry: Registry;
+  readonly #send: (to: string, message: Request | Probe) => void;
+  readonly #waiting: Waiting<Outcome>;
+  readonly #calls: Map<number, Call> = new Map();
+  readonly #byAttempt: Map<number, Call> = new Map();
+  /** The numbers of the calls that wait for each object, lowest first. */
+  readonly #byObject: Map<string, Set<number>> = new Map();
+  readonly #failures = {
+    timedOut: (number: number, ms: number): Error => this.#timedOut(number, ms),
+    aborted: (number: number): void => this.#end(number),
+  };
+  #numbers = 0;
+  #attempts = 0;
+  #revision = 0;
+  #wakeAt = Number.POSITIVE_INFINITY;
+  #cancelWake: Cancel = () => {};
+
+  constructor(parts: Parts, registry: Registry, send: (to: string, message: Request | Probe) => void) {
+    this.#parts = parts;
+    this.#registry = registry;
+    this.#send = send;
+    this.#waiting = new Waiting(parts.host.clock);
+  }
+
+  get size(): number {
+    return this.#calls.size;
+  }
+
+  /** Returns the version of the type. Throws `UnknownMethodError` and `ObjectOptionError`. */
+  demandObject(type: string, name: string): number {
+    const { types } = this.#parts;
+    const known = types.get(type);
+    if (known === undefined)
+      throw new UnknownMethodError(
+        `There is no type ${String(type).slice(0, 100)}. The types are: ${[...types.keys()].join(", ")}.`,
+      );
+    demandName(name);
+    return known.version;
+  }
+
+  async call(
+    type: string,
+    name: string,
+    method: string,
+    args: readonly unknown[] = [],
+    options: CallOptions = {},
+    origin?: Origin,
+  ): Promise<unknown> {
+    const { host, store, stopped, counters, options: settings } = this.#parts;
+    const version = this.demandObject(type, name);
+    checkCall(method, args, options);
+    const values = [
+      encode(options.caller, "The caller"),
+      ...Array.from(args, (arg) => encode(arg, "An argument")),
+    ];
+    demandSize(values.join(), "The list of arguments", messageBytesMax);
+    options.signal?.throwIfAborted();
+    if (stopped.aborted) throw new StoppedError("The objects of this node were closed.");
+    const object = `${type}/${name}`;
+    const chain = origin?.chain ?? [];
+    if (chain.includes(object) || chain.length >= chainMax)
+      throw new CallCycleError(
+        `The calls ${[...chain, object].join(" -> ")} form a cycle, or a chain of more than ${chainMax}. Return the value instead, or make the call in background work.`,
+      );
+    const numbers = this.#byObject.get(object) ?? new Set();
+    if (numbers.size >= settings.queueMax) throw busy(object, settings.queueMax);
+    if (this.#calls.size >= settings.callsMax) throw busy("objects", settings.callsMax);
+    const timeoutMs = Math.min(options.timeoutMs ?? settings.timeoutMs, timeoutMsMax);
+    const number = ++this.#numbers;
+    const call: Call = {
+      number,
+      type,
+      name,
+      method,
+      values,
+      chain,
+      object,
+      version,
+      id: options.id ?? origin?.idOf(JSON.stringify([object, method, values])),
+      ageMs: options.ageMs,
+      since: Math.max(store.revision, this.#revision, this.#registry.revision),
+      deadline: host.clock.now() + timeoutMs,
+      target: undefined,
+      attempt: 0,
+      tries: 0,
+      isRetry: false,
+      dueAt: 0,
+    };
+    counters.calls++;
+    this.#calls.set(number, call);
+    this.#byObject.set(object, numbers.add(number));
+    const ended = this.#waiting.wait(number, options, timeoutMs, this.#failures);
+    this.#try(call);
+    const outcome = await ended;
+    if (isFailure(outcome)) throw errorOf(outcome);
+    options.onSequence?.(sequenceOf(outcome));
+    return resultOf(outcome);
+  }
+
+  #try(call: Call): void {
+    const { host, session, counters } = this.#parts;
+    const { number, since, type, name, method, values, id, ageMs, chain, version, isRetry } = call;
+    const now = host.clock.now();
+    call.target = this.#registry.placement.owner(type, name, version);
+    this.#checkAt(call, now + probeMs);
+    if (call.target === undefined) return;
+    if (call.tries++ > 0) counters.retries++;
+    const attempt = ++this.#attempts;
+    call.attempt = attempt;
+    this.#byAttempt.set(attempt, call);
+    const [floor = number] = this.#byObject.get(call.object)!;
+    const [to, timeoutMs] = [call.target.session, Math.ceil(call.deadline - now)];
+    this.#send(call.target.id, {
+      kind: "call",
+      session,
+      attempt,
+      number,
+      floor,
+      since,
+      to,
+      type,
+      name,
+      version,
+      method,
+      values,
+      id,
+      ageMs,
+      chain,
+      isRetry,
+      timeoutMs,
+    });
+  }
+
+  /** Only the response to the current attempt counts, because an earlier attempt does not know of the later ones. */
+  receive(response: Response): void {
+    const call = this.#byAttempt.get(response.attempt);
+    if (call === undefined || response.session !== this.#parts.session) return;
+    if (response.kind === "done") this.#revision = Math.max(this.#revision, response.revision);
+    if (response.kind === "done" || (response.kind === "rejected" && !call.isRetry)) {
+      this.#end(call.number);
+      this.#waiting.answer(call.number, response.outcome);
+      return;
+    }
+    const cause = response.kind === "rejected" ? errorOf(response.outcome) : undefined;
+    if (cause !== undefined && !(cause instanceof BusyError)) {
+      this.#end(call.number);
+      const text = `The retry of a call to ${call.object} failed, and an earlier attempt may have taken effect: ${cause.message}`;
+      this.#waiting.refuse(call.number, new OutcomeUnknownError(text, { cause }));
+      return;
+    }
+    this.#giveUpAttempt(call, response.kind === "unknown");
+    if (response.kind === "redirected" && response.version > call.version) {
+      call.version = response.version;
+      this.#try(call);
+    } else
+      this.#checkAt(call, this.#parts.host.clock.now() + Math.min(probeMs, tickMs * 2 ** (call.tries - 1)));
+  }
+
+  #giveUpAttempt(call: Call, mayCommit: boolean): void {
+    this.#byAttempt.delete(call.attempt);
+    call.target = undefined;
+    call.isRetry ||= mayCommit;
+  }
+
+  /** Called when the list of nodes has changed. A node that is still listed finishes or redirects its attempts itself. */
+  onPlacement(): void {
+    const { members } = this.#registry.placement;
+    for (const call of this.#calls.values()) {
+      if (call.target && members.get(call.target.id)?.session === call.target.session) continue;
+      this.#giveUpAttempt(call, call.target !== undefined);
+      this.#try(call);
+    }
+  }
+
+  #checkAt(call: Call, at: number): void {
+    call.dueAt = at;
+    this.#wakeBy(at);
+  }
+
+  #wakeBy(at: number): void {
+    if (at >= this.#wakeAt) return;
+    this.#cancelWake();
+    this.#wakeAt = at;
+    this.#cancelWake = this.#parts.host.clock.wake(at, () => this.#tick());
+  }
+
+  #tick(): void {
+    const { host, session } = this.#parts;
+    const now = host.clock.now();
+    let next = Number.POSITIVE_INFINITY;
+    for (const call of this.#calls.values()) {
+      if (call.dueAt <= now && call.target) {
+        call.dueAt = now + probeMs;
+        this.#send(call.target.id, { kind: "probe", session, attempt: call.attempt });
+        // A node that is listed but unreachable keeps the call only while it is the owner.
+        if (
+          call.target &&
+          this.#registry.placement.owner(call.type, call.name, call.version)?.id !== call.target.id
+        )
+          this.#giveUpAttempt(call, true);
+      }
+      if (call.dueAt <= now) this.#try(call);
+      next = Math.min(next, call.dueAt);
+    }
+    this.#wakeAt = Number.POSITIVE_INFINITY;
+    this.#wakeBy(Math.max(next, now + tickMs));
+  }
+
+  #timedOut(number: number, timeoutMs: number): Error {
+    const { object, type, name, method, version, target, isRetry } = this.#calls.get(number)!;
+    this.#end(number);
+    const mayCommit = isRetry || target !== undefined;
+    if (
+      !mayCommit &&
+      version > this.#parts.types.get(type)!.version &&
+      !this.#registry.placement.owner(type, name, version)
+    )
+      return new ObjectVersionError(
+        `The state of ${object} has version ${version}, and no running node has that version. Start a node with the newer code.`,
+      );
+    return new TimeoutError(
+      `The call of ${method} on ${object} had no result within ${timeoutMs} ms. Are most voters up?`,
+      { mayCommit },
+    );
+  }
+
+  #end(number: number): void {
+    const call = this.#calls.get(number)!;
+    const numbers = this.#byObject.get(call.object)!;
+    this.#calls.delete(number);
+    this.#byAttempt.delete(call.attempt);
+    numbers.delete(number);
+    if (numbers.size === 0) this.#byObject.delete(call.object);
+  }
+
+  close(cause: unknown): void {
+    this.#cancelWake();
+    for (const number of [...this.#calls.keys()]) this.#end(number);
+    this.#waiting.refuseAll(
+      () =>
+        new StoppedError("The objects of this node were closed before the call had a result.", {
+          mayCommit: true,
+          cause,
+        }),
+    );
+  }
+}
+
+export function busy(what: string, max: number): BusyError {
+  return new BusyError(`${max} calls are already waiting for ${what}. Wait for some of them, then retry.`);
+}
+
+/** Throws `ObjectOptionError`. */
+export function checkWait(call: string, options: Wait, others: readonly string[] = []): void {
+  if (typeof options !== "object" || options === null)
+    throw new ObjectOptionError(`The options of ${call} must be an object, not ${String(options)}.`);
+  warnOfUnknown(call, options, ["signal", "timeoutMs", ...others]);
+  const { signal, timeoutMs = 0 } = options;
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
+    throw new ObjectOptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);
+  if (signal !== undefined && typeof signal?.throwIfAborted !== "function")
+    throw new ObjectOptionError("signal must be an AbortSignal.");
+}
+
+function checkCall(method: string, args: readonly unknown[], options: CallOptions): void {
+  if (typeof method !== "string" || method.length > 256)
+    throw new ObjectOptionError("The name of a method must be a string of at most 256 characters.");
+  if (!Array.isArray(args)) throw new ObjectOptionError("The arguments of a call must be an array.");
+  checkWait("call", options, ["id", "caller", "ageMs", "onSequence"]);
+  const { id, ageMs = 0, onSequence } = options;
+  if (!Number.isFinite(ageMs) || ageMs < 0)
+    throw new ObjectOptionError(`ageMs must be a number of at least 0, not ${String(ageMs)}.`);
+  if (onSequence !== undefined && typeof onSequence !== "function")
+    throw new ObjectOptionError("onSequence must be a function.");
+  if (id !== undefined && (typeof id !== "string" || id === "" || id.length > idLengthMax))
+    throw new ObjectOptionError(`The id of a call must be a string of 1 to ${idLengthMax} characters.`);
+}
+
+/** An object whose properties call the methods of the same name. The owner decides which exist, as its code may be newer. */
+export function stubOf<Stub>(
+  call: (method: string, args: unknown[]) => Promise<unknown>,
+  known: ReadonlyMap<string, unknown>,
+): Stub {
+  const isMethod = (name: string): boolean =>
+    known.has(name) || !(name === "then" || name === "toJSON" || name in Object.prototype);
+  return new Proxy(
+    {},
+    {
+      get: (target, name) =>
+        typeof name === "string" && isMethod(name)
+          ? (...args: unknown[]) => call(name, args)
+          : Reflect.get(target, name),
+    },
+  ) as Stub;
+}

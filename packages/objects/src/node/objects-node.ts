@@ -1,0 +1,266 @@
+import { murmur3 } from "@coterie/hashing";
+import { type Channel, chooseOptions, type Host, jsonCodec, StoppedError, type Wait } from "@coterie/host";
+import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
+import type { Store } from "@coterie/store";
+import { ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
+import { isMessage, type Message } from "../core/messages.ts";
+import { hasState } from "../core/record.ts";
+import { typesOf } from "../core/types.ts";
+import type { CallOptions, Definitions, MessageOf, Stub } from "../definition.ts";
+import { ObjectOptionError } from "../errors.ts";
+import type { ListOptions, Objects, SubscribeOptions, Subscription } from "../objects.ts";
+import { type ObjectsOptions, objectsTable } from "../options.ts";
+import { Activations } from "./activations.ts";
+import { Alarms } from "./alarms.ts";
+import { Caller, checkWait, stubOf } from "./caller.ts";
+import type { Parts } from "./parts.ts";
+import { Registry } from "./registry.ts";
+import { Subscriptions } from "./subscriptions.ts";
+import { demandLimit, whole } from "./turn.ts";
+
+/** How long a node that closes waits for the store and for calls in progress. */
+const closeMs = 2_000;
+
+/**
+ * Starts the objects of this node. Resolves once the node is registered in the store, so a majority must be up: `signal` and
+ * `timeoutMs` limit that wait. Throws `ObjectOptionError`, `ObjectValueError` and the store's errors.
+ */
+export async function createObjects<Types extends Definitions>(
+  host: Host,
+  store: Store,
+  definitions: Types,
+  options: ObjectsOptions & Pick<Wait, "signal"> = {},
+): Promise<Objects<Types>> {
+  return ObjectsNode.start(host, store, definitions, options);
+}
+
+/** Counts the starts on each host, because a host's objects may be closed and created again. */
+const starts: WeakMap<Host, number> = new WeakMap();
+
+export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
+  readonly definitions: Types;
+  readonly host: Host;
+  readonly store: Store;
+  readonly prefix: string;
+  readonly activations: Activations;
+  readonly #parts: Parts;
+  readonly #stopped: AbortController = new AbortController();
+  readonly #channel: Channel<Message>;
+  readonly #registry: Registry;
+  readonly #caller: Caller;
+  readonly #alarms: Map<string, Alarms> = new Map();
+  readonly #subscriptions: Subscriptions;
+  readonly #onFailed = (): void => this.stop(this.host.failed.reason);
+  #unmeasure: (() => void) | undefined;
+  #closed: Promise<void> | undefined;
+
+  /** Methods see `wrapper` as `object.objects`, if there is one. */
+  static async start<Types extends Definitions>(
+    host: Host,
+    store: Store,
+    definitions: Types,
+    given: ObjectsOptions & Pick<Wait, "signal">,
+    wrapper?: Objects,
+  ): Promise<ObjectsNode<Types>> {
+    if (typeof host?.clock?.now !== "function" || typeof store?.txn !== "function")
+      throw new ObjectOptionError(
+        "createObjects needs a host and the store that createStore resolves with: is an await missing?",
+      );
+    checkWait("createObjects", given, Object.keys(objectsTable));
+    const { signal, ...options } = given;
+    const node = new ObjectsNode(host, store, definitions, options, wrapper);
+    try {
+      await node.#registry.start({ signal, timeoutMs: options.timeoutMs ?? objectsTable.timeoutMs.default });
+    } catch (error) {
+      node.stop(error);
+      throw error;
+    }
+    for (const alarms of node.#alarms.values()) void alarms.run();
+    return node;
+  }
+
+  private constructor(
+    host: Host,
+    store: Store,
+    definitions: Types,
+    given: ObjectsOptions,
+    wrapper: Objects | undefined,
+  ) {
+    const options = chooseOptions("createObjects", given, objectsTable, ObjectOptionError);
+    const types = typesOf(definitions);
+    const start = (starts.get(host) ?? 0) + 1;
+    starts.set(host, start);
+    // The epoch repeats after a lost disk, so the wall clock and randomness are part of the session too.
+    const random = host.random.fork(
+      `objects/${host.id}/${host.epoch}/${start}/${host.clock.wall()}/${host.clock.now()}`,
+    );
+    const session = `${random.uint32().toString(36)}-${random.uint32().toString(36)}`;
+    const counters = { calls: 0, retries: 0, commits: 0, conflicts: 0, alarms: 0, alarm_failures: 0 };
+    const parts: Parts = {
+      objects: wrapper ?? this,
+      host,
+      store,
+      types,
+      options,
+      session,
+      counters,
+      stopped: this.#stopped.signal,
+    };
+    this.definitions = definitions;
+    this.host = host;
+    this.store = store;
+    this.prefix = options.prefix;
+    this.#parts = parts;
+    this.#channel = host.transport.open(
+      `objects.${murmur3.string!(options.prefix, 0).toString(36)}`,
+      jsonCodec<Message>(),
+    );
+    const registry = new Registry(parts, () => this.#onPlacement());
+    const caller = new Caller(parts, registry, (to, message) => this.#send(to, message));
+    this.#registry = registry;
+    this.#caller = caller;
+    this.activations = new Activations({
+      ...parts,
+      registry,
+      caller,
+      onDue: (type, at) => this.#alarms.get(type)!.wakeBy(at),
+    });
+    this.#subscriptions = new Subscriptions(parts);
+    for (const type of types.keys())
+      this.#alarms.set(type, new Alarms(parts, registry, this.activations, type));
+    this.#channel.receive((from, message) => {
+      if (isMessage(message)) this.#receive(from, message);
+    });
+    host.failed.addEventListener("abort", this.#onFailed, { once: true });
+    if (options.prefix === objectsTable.prefix.default)
+      this.#unmeasure = host.measure?.("objects", () => this.#numbers());
+  }
+
+  #send(to: string, message: Message): void {
+    if (this.#stopped.signal.aborted) return;
+    if (to === this.host.id) this.#receive(to, message);
+    else this.#channel.send(to, message);
+  }
+
+  #receive(from: string, message: Message): void {
+    if (message.kind === "call" || message.kind === "probe")
+      this.activations.receive(message, (response) => this.#send(from, response));
+    else this.#caller.receive(message);
+  }
+
+  #onPlacement(): void {
+    this.activations.onPlacement();
+    this.#caller.onPlacement();
+    for (const alarms of this.#alarms.values()) alarms.wakeBy(0);
+  }
+
+  get<Type extends keyof Types & string>(type: Type, name: string, wait: Wait = {}): Stub<Types[Type]> {
+    this.#caller.demandObject(type, name);
+    checkWait("get", wait);
+    const options = { signal: wait.signal, timeoutMs: wait.timeoutMs };
+    return stubOf(
+      (method, args) => this.#parts.objects.call(type, name, method, args, options),
+      this.#parts.types.get(type)!.methods,
+    );
+  }
+
+  call(
+    type: string,
+    name: string,
+    method: string,
+    args?: readonly unknown[],
+    options?: CallOptions,
+  ): Promise<unknown> {
+    return this.#caller.call(type, name, method, args, options);
+  }
+
+  subscribe<Type extends keyof Types & string>(
+    type: Type,
+    name: string,
+    options: SubscribeOptions = {},
+  ): Subscription<MessageOf<Types[Type]>> {
+    this.#caller.demandObject(type, name);
+    checkWait("subscribe", options, ["after"]);
+    if (options.after !== undefined && whole("after", options.after) < 0)
+      throw new ObjectOptionError(`after must be at least 0, not ${options.after}.`);
+    return this.#subscriptions.subscribe(new ObjectKeys(this.prefix, type, name), options) as Subscription<
+      MessageOf<Types[Type]>
+    >;
+  }
+
+  async list(type: keyof Types & string, options: ListOptions = {}): Promise<string[]> {
+    checkWait("list", options, ["after", "limit"]);
+    const { after, limit = 100, signal, timeoutMs } = options;
+    this.#caller.demandObject(type, after ?? "");
+    demandLimit(limit);
+    const prefix = typePrefix(this.prefix, type);
+    const endOf = (name: string): string => new ObjectKeys(this.prefix, type, name).end;
+    const nameOf = (key: string): string => recordKeyOf(key).slice(prefix.length, -1);
+    const names: string[] = [];
+    let from = after === undefined ? prefix : endOf(after);
+    while (names.length < limit) {
+      const { entries, rest } = await this.store.range({ prefix, from }, { limit: 100, signal, timeoutMs });
+      for (const entry of entries)
+        if (entry.key.endsWith("\0") && hasState(entry.value)) names.push(nameOf(entry.key));
+      if (rest === null) break;
+      // The remaining entries of the last object are skipped, however many it has.
+      from = endOf(nameOf(entries.at(-1)!.key));
+    }
+    return names.slice(0, limit);
+  }
+
+  #numbers(): Record<string, number> {
+    return {
+      ...this.#parts.counters,
+      awake: this.activations.size,
+      calls_waiting: this.#caller.size,
+      subscriptions: this.#subscriptions.size,
+      nodes: this.#registry.placement.members.size,
+    };
+  }
+
+  metrics(): Readonly<Record<string, number>> {
+    return Object.fromEntries(
+      Object.entries(this.#numbers()).map(([name, value]) => [`objects_${name}`, value]),
+    );
+  }
+
+  /** Stops at once, without waiting for calls. */
+  stop(cause?: unknown): void {
+    if (this.#stopped.signal.aborted) return;
+    const reason = new StoppedError("The objects of this node were closed.", { cause });
+    void this.#registry.leave();
+    this.#stopped.abort(reason);
+    this.host.failed.removeEventListener("abort", this.#onFailed);
+    this.#caller.close(cause);
+    this.activations.close();
+    this.#subscriptions.close(reason);
+    this.#channel[Symbol.dispose]();
+    this.#unmeasure?.();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#closed ??= this.#close();
+    return this.#closed;
+  }
+
+  /** The node unregisters first, so its objects move at once and its own calls can still end on other nodes. */
+  async #close(): Promise<void> {
+    const { clock } = this.host;
+    const { signal } = this.#stopped;
+    const deadline = clock.now() + closeMs;
+    const left = this.#registry.leave();
+    this.activations.onPlacement();
+    await endsWithin(clock, left, { signal, timeoutMs: closeMs });
+    const hasOthers = (): boolean =>
+      [...this.#registry.placement.members.keys()].some((id) => id !== this.host.id);
+    const pause = new ChangeWaiter(clock);
+    while (
+      (this.activations.isBusy || (this.#caller.size > 0 && hasOthers())) &&
+      clock.now() < deadline &&
+      !signal.aborted
+    )
+      await pause.next([signal], clock.now() + 5);
+    this.stop();
+  }
+}

@@ -1,0 +1,194 @@
+import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
+import { ChangeWaiter } from "@coterie/service-kit";
+import type { Entry } from "@coterie/store";
+import { decode } from "../core/json.ts";
+import { dataPrefix, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
+import { decodeRecord, noRecord } from "../core/record.ts";
+import { BroadcastsLostError } from "../errors.ts";
+import type { Broadcast, SubscribeOptions, Subscription } from "../objects.ts";
+import type { Parts } from "./parts.ts";
+
+/** A subscriber that is further behind reads from the store instead. */
+const bufferMax = 256;
+const retryMs = 200;
+
+/** Passes new broadcasts to the subscriptions of this node. One watch serves all of them, and runs only while there are any. */
+export class Subscriptions {
+  readonly #parts: Parts;
+  readonly #byObject: Map<string, Set<Subscriber>> = new Map();
+  #watching: AbortController | undefined;
+  size = 0;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  subscribe(keys: ObjectKeys, options: SubscribeOptions): Subscription {
+    if (this.#parts.stopped.aborted) throw new StoppedError("The objects of this node were closed.");
+    options.signal?.throwIfAborted();
+    if (this.#watching === undefined) {
+      this.#watching = new AbortController();
+      void this.#watch(this.#watching.signal);
+    }
+    const subscribers = this.#byObject.get(keys.record) ?? new Set();
+    const subscriber: Subscriber = new Subscriber(this.#parts, keys, options, () => {
+      subscribers.delete(subscriber);
+      if (subscribers.size === 0) this.#byObject.delete(keys.record);
+      if (--this.size > 0) return;
+      this.#watching?.abort();
+      this.#watching = undefined;
+    });
+    this.#byObject.set(keys.record, subscribers.add(subscriber));
+    this.size++;
+    return subscriber;
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    const { host, store, options } = this.#parts;
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      try {
+        const changes = store.watch({ prefix: dataPrefix(options.prefix) }, { signal });
+        if (!isFirst) for (const subscriber of this.#all()) subscriber.onGap();
+        for await (const { key, entry } of changes) {
+          const record = recordKeyOf(key);
+          if (entry === null || key[record.length] !== "b") continue;
+          for (const subscriber of this.#byObject.get(record) ?? [])
+            subscriber.offer(numberOf(key), entry.value, entry.revision);
+        }
+      } catch (error) {
+        if (error instanceof StoppedError) return this.close(error);
+        await new ChangeWaiter(host.clock).next([signal], host.clock.now() + retryMs);
+      }
+    }
+  }
+
+  #all(): Subscriber[] {
+    return [...this.#byObject.values()].flatMap((subscribers) => [...subscribers]);
+  }
+
+  close(reason: Error): void {
+    for (const subscriber of this.#all()) subscriber.end({ reason });
+  }
+}
+
+class Subscriber implements Subscription {
+  readonly ready: Promise<number>;
+  readonly #parts: Parts;
+  readonly #keys: ObjectKeys;
+  readonly #changes: ChangeWaiter;
+  readonly #ended: AbortController = new AbortController();
+  readonly #release: () => void;
+  readonly #buffer: (readonly [sequence: number, message: string])[] = [];
+  /** The sequence number of the last broadcast in the buffer, or before it. */
+  #position: number | undefined;
+  /** Whether the store may have broadcasts after `#position` that the watch will not offer. */
+  #isBehind = true;
+  #isReading = false;
+  /** The revision of the latest reading, which has covered all earlier offers. */
+  #revision = 0;
+  #failure: { readonly reason: unknown } | undefined;
+  #last: Promise<unknown>;
+
+  constructor(parts: Parts, keys: ObjectKeys, { after, signal }: SubscribeOptions, onEnd: () => void) {
+    this.#parts = parts;
+    this.#keys = keys;
+    this.#changes = new ChangeWaiter(parts.host.clock);
+    this.#position = after;
+    const onAbort = (): void => this.end({ reason: signal!.reason });
+    signal?.addEventListener("abort", onAbort, { once: true });
+    this.#release = () => {
+      signal?.removeEventListener("abort", onAbort);
+      onEnd();
+    };
+    this.ready = this.#read().then(() => {
+      if (this.#ended.signal.aborted)
+        throw this.#failure?.reason ?? new StoppedError("The subscription has ended.");
+      return after ?? this.#position!;
+    });
+    this.#last = this.ready.catch(() => {});
+  }
+
+  offer(sequence: number, message: string, revision: number): void {
+    if (revision <= this.#revision) return;
+    if (this.#isReading || sequence - 1 !== this.#position || this.#buffer.length >= bufferMax)
+      return this.onGap();
+    this.#position = sequence;
+    this.#buffer.push([sequence, message]);
+    this.#changes.onChange();
+  }
+
+  onGap(): void {
+    this.#isBehind = true;
+    this.#changes.onChange();
+  }
+
+  /** Fills the buffer from the store, and waits while the store has no majority. Ends the subscription after any other error. */
+  async #read(): Promise<void> {
+    const { store, host } = this.#parts;
+    const { signal } = this.#ended;
+    this.#isReading = true;
+    while (!signal.aborted) {
+      this.#isBehind = false;
+      try {
+        const after = this.#position;
+        const range = this.#keys.entries("b", (after ?? 0) + 1, after === undefined ? 1 : after + bufferMax);
+        const { results } = await store.txn({ do: [{ get: this.#keys.record }, { range }] }, { signal });
+        const [entry, entries] = results as readonly [Entry | null, readonly Entry[]];
+        const [, first, last] = (entry ? decodeRecord(entry.value) : noRecord).b;
+        if (
+          after !== undefined &&
+          (after > last || after + 1 < first || (after < last && entries.length === 0))
+        )
+          throw new BroadcastsLostError(after);
+        if (after !== undefined)
+          for (const { key, value } of entries) this.#buffer.push([numberOf(key), value]);
+        this.#position = after === undefined ? last : after + entries.length;
+        this.#isBehind ||= this.#position < last;
+        this.#revision = entry?.revision ?? 0;
+        break;
+      } catch (reason) {
+        if (reason instanceof TimeoutError || reason instanceof BusyError)
+          await new ChangeWaiter(host.clock).next([signal], host.clock.now() + retryMs);
+        else this.end({ reason });
+      }
+    }
+    this.#isReading = false;
+  }
+
+  next(): Promise<IteratorResult<Broadcast, undefined>> {
+    const next = this.#last.then(() => this.#next());
+    this.#last = next.catch(() => {});
+    return next;
+  }
+
+  async #next(): Promise<IteratorResult<Broadcast, undefined>> {
+    while (!this.#ended.signal.aborted) {
+      const first = this.#buffer.shift();
+      if (first) return { done: false, value: { sequence: first[0], message: decode(first[1]) } };
+      await (this.#isBehind ? this.#read() : this.#changes.next());
+    }
+    if (this.#failure) throw this.#failure.reason;
+    return { done: true, value: undefined };
+  }
+
+  end(failure?: { readonly reason: unknown }): void {
+    if (this.#ended.signal.aborted) return;
+    this.#failure = failure;
+    this.#ended.abort();
+    this.#release();
+    this.#changes.onChange();
+  }
+
+  async return(): Promise<IteratorResult<Broadcast, undefined>> {
+    this.end();
+    return { done: true, value: undefined };
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.end();
+  }
+}

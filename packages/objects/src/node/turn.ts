@@ -1,0 +1,312 @@
+import { murmur3 } from "@coterie/hashing";
+import type { Wait } from "@coterie/host";
+import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
+import { decode, encode } from "../core/json.ts";
+import { numberOf } from "../core/keys.ts";
+import { callBytesMax, callEntriesMax, pageMax, stateBytesMax, valueBytesMax } from "../core/limits.ts";
+import type { Request } from "../core/messages.ts";
+import type { ObjectType } from "../core/types.ts";
+import type { Item, ItemPageOptions, Items, ObjectContext } from "../definition.ts";
+import { ObjectLimitError, ObjectOptionError, ObjectValueError } from "../errors.ts";
+import { type Caller, type Origin, stubOf } from "./caller.ts";
+import type { Parts } from "./parts.ts";
+
+export type Work = Parameters<ObjectContext["background"]>[0];
+
+/** The latest time that a `Date` can hold. */
+const timeMax = 8.64e15;
+
+/** One run of a method or of the alarm's handler. It collects the changes, and leaves the draft as it is. */
+export class Turn implements Origin {
+  readonly works: Work[] = [];
+  isDeleted = false;
+  /** Whether a read of the store has failed. The method's outcome then says nothing about the object. */
+  isDisturbed = false;
+  readonly #parts: Parts;
+  readonly #caller: Caller;
+  readonly #type: ObjectType;
+  readonly #draft: Draft;
+  readonly #request: Request | undefined;
+  readonly #before: Draft["record"];
+  readonly #items: string[] = [];
+  readonly #broadcasts: string[] = [];
+  #state: { value: unknown } | undefined;
+  #alarm: number | null;
+  #isAlarmNew: boolean;
+  #firstItem: number;
+  #bytes = 0;
+  #calls: Map<string, number> | undefined;
+  #abandoned: AbortController | undefined;
+  #isOver = false;
+
+  /** Without a request, the turn handles the alarm. */
+  constructor(parts: Parts, caller: Caller, type: ObjectType, draft: Draft, request: Request | undefined) {
+    this.#parts = parts;
+    this.#caller = caller;
+    this.#type = type;
+    this.#draft = draft;
+    this.#request = request;
+    this.#before = draft.record;
+    this.#alarm = request ? draft.record.alarm : null;
+    this.#isAlarmNew = request === undefined;
+    this.#firstItem = draft.record.i[1];
+  }
+
+  /** Runs the application's code, and returns or throws what that code does. */
+  run(memory: () => Map<unknown, unknown>): unknown {
+    const { definition, methods, version } = this.#type;
+    const { state, version: from } = this.#before;
+    if (state !== null && from < version && definition.migrate)
+      this.#state = { value: definition.migrate(decode(state), from) };
+    if (this.#state && this.#state.value === undefined)
+      throw new ObjectValueError("migrate must return the new state.");
+    if (this.#request === undefined) return definition.onAlarm?.(this.#context(undefined, memory));
+    const [caller, ...args] = this.#request.values.map(decode);
+    return methods
+      .get(this.#request.method)!
+      .call(definition.methods, this.#context(caller, memory), ...args);
+  }
+
+  /** Returns undefined if the turn has changed nothing. Throws `ObjectValueError` and `ObjectLimitError`. */
+  changes(): Changes | undefined {
+    const before = this.#before;
+    const { version, initial } = this.#type;
+    const state = this.#state
+      ? encode(this.#state.value, "The state", stateBytesMax)
+      : (before.state ?? initial);
+    if (state === "")
+      throw new ObjectValueError("The state must not be undefined. Use null, or object.delete().");
+    const [alarm, firstItem, items, broadcasts] = [
+      this.#alarm,
+      this.#firstItem,
+      this.#items,
+      this.#broadcasts,
+    ];
+    const hasData = state !== initial || alarm !== null || firstItem <= this.#lastItem;
+    const exists =
+      hasData || (!this.isDeleted && (before.state !== null || items.length + broadcasts.length > 0));
+    const isSame =
+      (exists ? state === before.state && version === before.version : before.state === null) &&
+      alarm === before.alarm &&
+      !(this.#isAlarmNew && (before.retry !== null || !this.#request)) &&
+      firstItem === before.i[1] &&
+      items.length + broadcasts.length === 0;
+    if (isSame) return undefined;
+    return {
+      version,
+      state: exists ? state : null,
+      alarm,
+      isAlarmNew: this.#isAlarmNew,
+      firstItem,
+      items,
+      broadcasts,
+    };
+  }
+
+  /** From now on, the context rejects changes. With a reason, the method is abandoned. */
+  end(reason?: Error): void {
+    this.#isOver = true;
+    if (reason === undefined) return;
+    this.#abandoned ??= new AbortController();
+    this.#abandoned.abort(reason);
+  }
+
+  get sequence(): number {
+    return this.#before.b[2] + this.#broadcasts.length;
+  }
+
+  get chain(): readonly string[] {
+    const { type, name } = this.#draft.keys;
+    return [...(this.#request?.chain ?? []), `${type}/${name}`];
+  }
+
+  idOf(call: string): string | undefined {
+    if (this.#request === undefined) return undefined;
+    this.#calls ??= new Map();
+    const hash = `${murmur3.string!(call, 1).toString(36)}.${murmur3.string!(call, 2).toString(36)}`;
+    const count = (this.#calls.get(hash) ?? 0) + 1;
+    this.#calls.set(hash, count);
+    return `${this.#request.session}.${this.#request.number}.${hash}.${count}`;
+  }
+
+  get #lastItem(): number {
+    return this.#before.i[2] + this.#items.length;
+  }
+
+  #demandRunning(): void {
+    this.#abandoned?.signal.throwIfAborted();
+    if (this.#isOver)
+      throw new ObjectOptionError(
+        "The method has ended, so it can no longer use its object. Is an await missing? For later work, use object.background.",
+      );
+  }
+
+  #context(caller: unknown, memory: () => Map<unknown, unknown>): ObjectContext {
+    const turn = this;
+    const { host, types } = this.#parts;
+    const call: ObjectContext["call"] = async (type, name, method, args, options) => {
+      this.#demandRunning();
+      return this.#caller.call(type, name, method, args, options, this);
+    };
+    let items: Items | undefined;
+    return {
+      type: this.#draft.keys.type,
+      name: this.#draft.keys.name,
+      caller,
+      objects: this.#parts.objects,
+      get memory() {
+        return memory();
+      },
+      get state() {
+        turn.#state ??= { value: decode(turn.#before.state ?? turn.#type.initial) };
+        return turn.#state.value;
+      },
+      set state(value) {
+        turn.#demandRunning();
+        turn.#state = { value };
+      },
+      get now() {
+        return Math.floor(host.clock.wall());
+      },
+      get signal() {
+        turn.#abandoned ??= new AbortController();
+        return turn.#abandoned.signal;
+      },
+      get alarm() {
+        return turn.#alarm;
+      },
+      get sequence() {
+        return turn.sequence;
+      },
+      get items() {
+        items ??= turn.#itemsOfContext();
+        return items;
+      },
+      setAlarm: (when) => this.#setAlarm(this.#timeOf(when)),
+      clearAlarm: () => this.#setAlarm(null),
+      broadcast: (message) => this.#add(this.#broadcasts, message, "A broadcast"),
+      call,
+      get: <Stub>(type: string, name: string, wait?: Wait): Stub => {
+        this.#caller.demandObject(type, name);
+        return stubOf((method, args) => call(type, name, method, args, wait), types.get(type)!.methods);
+      },
+      delete: () => {
+        this.#setAlarm(null);
+        this.isDeleted = true;
+        this.#state = { value: decode(this.#type.initial) };
+        this.#firstItem = this.#lastItem + 1;
+      },
+      background: (work) => {
+        this.#demandRunning();
+        if (typeof work !== "function")
+          throw new ObjectOptionError("background takes a function: (signal, objects) => ….");
+        this.works.push(work);
+      },
+    };
+  }
+
+  #timeOf(when: { readonly afterMs?: number; readonly at?: number }): number {
+    if (!this.#type.definition.onAlarm)
+      throw new ObjectOptionError(`The type ${this.#draft.keys.type} needs onAlarm to set an alarm.`);
+    const { afterMs, at } = when ?? {};
+    const time =
+      at === undefined && typeof afterMs === "number"
+        ? Math.floor(this.#parts.host.clock.wall()) + afterMs
+        : at;
+    if (
+      typeof time !== "number" ||
+      !(Math.abs(time) <= timeMax) ||
+      (at !== undefined && afterMs !== undefined)
+    )
+      throw new ObjectOptionError(
+        "setAlarm takes either { afterMs } or { at }, with a finite number of milliseconds.",
+      );
+    return Math.max(0, Math.ceil(time));
+  }
+
+  #setAlarm(at: number | null): void {
+    this.#demandRunning();
+    this.#alarm = at;
+    this.#isAlarmNew = true;
+  }
+
+  #add(list: string[], value: unknown, what: string): void {
+    this.#demandRunning();
+    if (value === undefined) throw new ObjectValueError(`${what} must not be undefined. Use null.`);
+    const text = encode(value, what, valueBytesMax);
+    const bytes = this.#bytes + entryBytes(this.#draft.keys, text);
+    if (bytes > callBytesMax || this.#items.length + this.#broadcasts.length >= callEntriesMax)
+      throw new ObjectLimitError(
+        `One call may add ${callEntriesMax} items and broadcasts, with ${callBytesMax} bytes together. Use several calls.`,
+      );
+    this.#bytes = bytes;
+    list.push(text);
+  }
+
+  #itemsOfContext(): Items {
+    const turn = this;
+    return {
+      get last() {
+        return turn.#lastItem;
+      },
+      add: (value) => {
+        this.#add(this.#items, value, "An item");
+        return this.#lastItem;
+      },
+      get: async (number) =>
+        (await this.#page({ after: whole("The number", number) - 1, before: number + 1 }))[0]?.value,
+      page: (options) => this.#page(options ?? {}),
+      delete: (range) => {
+        this.#demandRunning();
+        this.#firstItem = Math.max(
+          this.#firstItem,
+          Math.min(whole("before", range?.before), this.#lastItem + 1),
+        );
+      },
+    };
+  }
+
+  /** Items have consecutive numbers, so a page is a range of numbers. Its end may not be stored yet. */
+  async #page({
+    after = 0,
+    before = Number.MAX_SAFE_INTEGER,
+    limit = 100,
+    newestFirst,
+  }: ItemPageOptions): Promise<Item[]> {
+    this.#demandRunning();
+    demandLimit(limit);
+    let first = Math.max(whole("after", after) + 1, this.#firstItem);
+    let last = Math.min(whole("before", before) - 1, this.#lastItem);
+    if (newestFirst) first = Math.max(first, last - limit + 1);
+    else last = Math.min(last, first + limit - 1);
+    const { keys, stored, added } = this.#draft;
+    const storedLast = stored.i[2];
+    const unstored = [...added.i, ...this.#items];
+    const page: Item[] = [];
+    try {
+      if (first <= Math.min(last, storedLast))
+        for await (const { key, value } of this.#parts.store.entries(
+          keys.entries("i", first, Math.min(last, storedLast)),
+        ))
+          page.push({ number: numberOf(key), value: decode(value) });
+    } catch (error) {
+      this.isDisturbed = true;
+      throw error;
+    }
+    for (let number = Math.max(first, storedLast + 1); number <= last; number++)
+      page.push({ number, value: decode(unstored[number - storedLast - 1]!) });
+    return newestFirst ? page.reverse() : page;
+  }
+}
+
+/** Throws `ObjectOptionError`. */
+export function whole(name: string, value: number): number {
+  if (Number.isSafeInteger(value)) return value;
+  throw new ObjectOptionError(`${name} must be a whole number, not ${String(value)}.`);
+}
+
+/** Throws `ObjectOptionError`. */
+export function demandLimit(limit: number): void {
+  if (whole("limit", limit) < 1 || limit > pageMax)
+    throw new ObjectOptionError(`limit must be from 1 to ${pageMax}, not ${limit}.`);
+}
