@@ -1555,12 +1555,18 @@ importers:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../checker
+      '@coterie/queue':
+        specifier: workspace:^
+        version: link:../queue
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@coterie/tasks':
+        specifier: workspace:^
+        version: link:../tasks
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

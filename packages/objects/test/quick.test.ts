@@ -1,2 +1,5 @@
 import "./calls.cases.ts";
 import "./types.cases.ts";
+import "./workflows.cases.ts";
+import "./workflows.simulation.cases.ts";
+import "./workflows-docs.cases.ts";

@@ -1,0 +1,212 @@
+import { chooseOptions, OptionError } from "@coterie/host";
+import type { ObjectDefinition } from "../definition.ts";
+import { advance, type Workflow } from "./advance.ts";
+import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
+import { checkName, eventsMax, shortened, storable, workflowTable } from "./limits.ts";
+import {
+  type Address,
+  type HistoryItem,
+  hasEnded,
+  isTurn,
+  keyOf,
+  type Outcome,
+  type RunObject,
+  type RunState,
+  type StoredRun,
+} from "./state.ts";
+import { describeStep } from "./steps.ts";
+import type { RunFunction, RunInfo, RunStatus, RunSummary, WorkflowOptions } from "./types.ts";
+
+/** The methods of a run's object. */
+export type WorkflowMethods<Input, Result> = {
+  /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
+  start(
+    object: RunObject,
+    ...input: undefined extends Input ? [input?: Input] : [input: Input]
+  ): Promise<boolean>;
+  /** Stores an event until the run waits for it. Returns false if the run has ended. */
+  send(object: RunObject, name: string, value?: unknown): Promise<boolean>;
+  /** Returns false if the run has ended or is cancelled already. With `force`, the run ends at once, without compensation. */
+  cancel(object: RunObject, reason?: string, options?: { readonly force?: boolean }): Promise<boolean>;
+  /** Returns null if there is no run with this id. */
+  inspect(
+    object: RunObject,
+    options?: { readonly before?: number | undefined },
+  ): Promise<RunInfo<Result> | null>;
+};
+
+export type WorkflowDefinition<Input, Result> = ObjectDefinition<
+  StoredRun,
+  WorkflowMethods<Input, Result>,
+  HistoryItem,
+  RunStatus,
+  Record<never, never>
+>;
+
+const inspectedStepsMax = 50;
+
+/** Defines a workflow. Register it like a type of object: each run is an object, whose name is the id of the run. */
+export function defineWorkflow<Input = undefined, Result = unknown>(
+  definition: WorkflowOptions & { readonly run: RunFunction<Input, Result> },
+): WorkflowDefinition<Input, Result> {
+  const workflow = workflowOf(definition);
+  return {
+    initial: { run: null },
+    // Objects run on the nodes with the highest version, which have the functions of all runs.
+    version: workflow.version,
+    migrate: (state) => state,
+    methods: { ...publicMethods(workflow), ...internalMethods(workflow) } as never,
+    onAlarm: (object) => object.state.run && advance(object, workflow),
+  };
+}
+
+function workflowOf(definition: WorkflowOptions & { readonly run: RunFunction<never, unknown> }): Workflow {
+  if (typeof definition?.run !== "function")
+    throw new OptionError("defineWorkflow needs a function: defineWorkflow({ async run(run, input) {} }).");
+  const { run, ...given } = definition;
+  const { earlier, ...options } = chooseOptions("defineWorkflow", given, workflowTable);
+  const functions = new Map([[options.version, run]]);
+  for (const [version, old] of Object.entries(earlier)) {
+    if (!/^[1-9]\d*$/.test(version) || Number(version) >= options.version || typeof old !== "function")
+      throw new OptionError(
+        `earlier must map versions below ${options.version} to functions; "${version}" does not.`,
+      );
+    functions.set(Number(version), old);
+  }
+  return { ...options, functions };
+}
+
+function publicMethods(workflow: Workflow): WorkflowMethods<unknown, unknown> {
+  return {
+    start: (object, input) => start(object, workflow, input),
+    async send(object, name, value) {
+      checkName(name, "The name of an event");
+      const run = existing(object);
+      if (hasEnded(run)) return false;
+      const item = object.items.add({ value: storable(value, `The value of event "${name}"`) });
+      const isAwaited =
+        run.status === "running" && run.open.some((step) => step.kind === "event" && step.name === name);
+      if (run.events.length >= eventsMax && !isAwaited)
+        throw new WorkflowUsageError(
+          `The run has not taken its last ${eventsMax} events. Send "${name}" again later.`,
+        );
+      run.events.push({ name, item, at: object.now });
+      await advance(object, workflow);
+      return true;
+    },
+    async cancel(object, reason = "The run was cancelled.", options = {}) {
+      if (typeof reason !== "string") throw new OptionError("The reason of a cancellation must be a string.");
+      const { force } = chooseOptions("cancel", options, { force: { default: false } });
+      return cancel(object, workflow, shortened(reason, 500), force);
+    },
+    async inspect(object, { before } = {}) {
+      const { run } = object.state;
+      if (run === null) return null;
+      // The right code may be back. If it is not, the call changes nothing.
+      if (run.status === "blocked") {
+        const { alarm } = object;
+        await advance(object, workflow);
+        if (run.status === "blocked" && alarm !== null) object.setAlarm({ at: alarm });
+      }
+      const page = await object.items.page({ before, limit: inspectedStepsMax, newestFirst: true });
+      const first = page.at(-1)?.number ?? 0;
+      return {
+        ...summaryOf(object.name, run),
+        result: run.result,
+        steps: page
+          .toReversed()
+          .flatMap(({ value }) => (isTurn(value) && value.cause.type === "end" ? value.cause.step : [])),
+        before: first > run.inputItem + 1 ? first : undefined,
+        waitingFor: run.open
+          .slice(0, inspectedStepsMax)
+          .map((step) => ({ ...describeStep(run, step), until: step.until })),
+        events: run.events.map(({ name }) => name),
+      };
+    },
+  };
+}
+
+/** The methods that runs, tasks, `resultOf` and `listRuns` call. */
+function internalMethods(
+  workflow: Workflow,
+): Record<string, (object: RunObject, ...args: never[]) => unknown> {
+  return {
+    _resume: async (object) => void (object.state.run && (await advance(object, workflow))),
+    _summary: ({ name, state: { run } }, withResult: boolean) =>
+      run && { ...summaryOf(name, run), result: withResult ? run.result : undefined },
+    _startChild: async (object, parent: Address, { value }: Outcome) =>
+      void (await start(object, workflow, value, parent)),
+    async _cancelChild(object) {
+      // A cancellation can overtake the start. The child then exists as cancelled, and the start does nothing.
+      const isNew = object.state.run === null;
+      if (isNew) create(object, workflow, undefined);
+      await cancel(object, workflow, "The parent no longer waits for this run.", isNew);
+    },
+    async _report(object, { runKey, step: number }: Address, outcome: Outcome) {
+      const { run } = object.state;
+      const step = run?.key === runKey ? run.open.find((step) => step.number === number) : undefined;
+      if (step === undefined || step.report !== undefined) return;
+      step.report = { item: object.items.add(outcome), at: object.now };
+      await advance(object, workflow);
+    },
+  };
+}
+
+function create(object: RunObject, { version }: Workflow, input: unknown, parent?: Address): void {
+  const { type, name, now: startedAt, objects } = object;
+  const key = keyOf(objects.prefix, type, name, startedAt);
+  const inputItem = object.items.add({ value: storable(input, "The input of the run") });
+  object.state.run = {
+    key,
+    version,
+    startedAt,
+    parent,
+    inputItem,
+    status: "running",
+    turns: 0,
+    digest: key,
+    open: [],
+    events: [],
+    outbox: [],
+  };
+}
+
+async function start(
+  object: RunObject,
+  workflow: Workflow,
+  input: unknown,
+  parent?: Address,
+): Promise<boolean> {
+  if (object.state.run !== null) return false;
+  create(object, workflow, input, parent);
+  await advance(object, workflow);
+  return true;
+}
+
+async function cancel(
+  object: RunObject,
+  workflow: Workflow,
+  reason: string,
+  force: boolean,
+): Promise<boolean> {
+  const run = existing(object);
+  if (hasEnded(run) || (run.cancellation !== undefined && !force)) return false;
+  run.cancellation ??= { reason, isDelivered: false };
+  await advance(object, workflow, force ? reason : undefined);
+  return true;
+}
+
+function existing({ type, name, state }: RunObject): RunState {
+  if (state.run === null) throw notFound(type, name);
+  return state.run;
+}
+
+export function notFound(type: string, id: string): WorkflowNotFoundError {
+  return new WorkflowNotFoundError(
+    `${type} has no run "${id}". It was not started, or was deleted after keepMs.`,
+  );
+}
+
+function summaryOf(id: string, { status, version, startedAt, endedAt, error }: RunState): RunSummary {
+  return { id, status, version, startedAt, endedAt, error };
+}

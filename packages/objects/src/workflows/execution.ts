@@ -1,0 +1,194 @@
+import { type Chosen, type Clock, chooseOptions, OptionError } from "@coterie/host";
+import {
+  EventTimeoutError,
+  StepFailedError,
+  WorkflowCancelledError,
+  WorkflowChangedError,
+  WorkflowUsageError,
+} from "./errors.ts";
+import { checkName, durationMsMax, infoOf, openStepsMax, stepTable, storable, waitTable } from "./limits.ts";
+import type { Cause, Ending, Turn } from "./state.ts";
+import type { Run, RunFunction, StepContext, StepOptions, WaitOptions } from "./types.ts";
+
+type Request = { readonly name: string; readonly waitMs?: number } & (
+  | { readonly kind: "step"; readonly work: (step: StepContext) => unknown; options: Chosen<StepOptions> }
+  | { readonly kind: "sleep" | "event" }
+  | { readonly kind: "child"; readonly type: string; readonly input: unknown }
+  | { readonly kind: "task"; readonly input: unknown }
+);
+
+/** A step that the function has started. Its work and its input are not stored: a replay provides them again. */
+export type Command = Request & {
+  readonly number: number;
+  resolve(value: never): void;
+  reject(error: Error): void;
+};
+
+export interface ExecutionOptions {
+  readonly id: string;
+  readonly run: RunFunction<never, unknown>;
+  readonly input: unknown;
+  readonly stepsMax: number;
+  readonly clock: Clock;
+}
+
+/** How the history identifies a step. */
+export const labelOf = (command: Command): string =>
+  `${command.kind} "${command.name}"${command.kind === "child" ? ` of ${command.type}` : ""}`;
+
+/**
+ * One call of a workflow's function. It gets one cause at a time, and runs until it waits again. So the same causes in the same
+ * order always lead to the same steps, and to the same winner of a race.
+ */
+export class Execution {
+  readonly open: Map<number, Command> = new Map();
+  turns = 0;
+  ending: Ending | undefined;
+  readonly #options: ExecutionOptions;
+  /** The steps of the current turn. Undefined between turns. */
+  #started: Command[] | undefined;
+  #count = 0;
+  #now = 0;
+  #isCancelled = false;
+
+  constructor(options: ExecutionOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the steps that the function has started. */
+  async turn(cause: Cause, at: number): Promise<Command[]> {
+    const started: Command[] = [];
+    this.#started = started;
+    this.#now = at;
+    this.#deliver(cause);
+    await microtasksDone(this.#options.clock);
+    this.#started = undefined;
+    this.turns++;
+    return started;
+  }
+
+  /** Throws `WorkflowChangedError` if the function does not do what the history has. */
+  async replay({ cause, at, started: recorded }: Turn): Promise<void> {
+    const first = this.#count;
+    const started = (await this.turn(cause, at)).map(labelOf);
+    let same = 0;
+    while (same < recorded.length && recorded[same] === started[same]) same++;
+    if (same === recorded.length && same === started.length && this.ending === undefined) return;
+    let code = started[same] === undefined ? "starts no step" : `starts ${started[same]}`;
+    if (started[same] === undefined && this.ending !== undefined)
+      code = "value" in this.ending ? "returns" : `throws "${infoOf(this.ending.thrown, 200).message}"`;
+    const waiting = [...this.open.values()].find(({ number }) => number < first + same);
+    const history = recorded[same] ?? (waiting ? `a wait for ${labelOf(waiting)}` : "no further step");
+    const place = cause.type === "end" ? `After "${cause.step.name}"` : `At the ${cause.type}`;
+    throw new WorkflowChangedError(
+      `${place}, the history has ${history}, but the code ${code}. Restore the code of this run, and register changes as a new version.`,
+    );
+  }
+
+  #deliver(cause: Cause): void {
+    if (cause.type === "start") {
+      const { run, input } = this.#options;
+      (async () => run(this.#createRun(), structuredClone(input) as never))().then(
+        (value) => (this.ending = { value }),
+        (thrown) => (this.ending = { thrown }),
+      );
+    } else if (cause.type === "cancel") {
+      this.#isCancelled = true;
+      for (const command of this.open.values()) command.reject(new WorkflowCancelledError(cause.reason));
+      this.open.clear();
+    } else {
+      const command = this.open.get(cause.number)!;
+      const { status, kind, name, error } = cause.step;
+      this.open.delete(cause.number);
+      if (status === "completed") command.resolve(structuredClone(cause.value) as never);
+      else if (kind === "event") command.reject(new EventTimeoutError(error!.message));
+      else command.reject(new StepFailedError(name, { ...error! }));
+    }
+  }
+
+  #createRun(): Run {
+    const execution = this;
+    const waitMsOf = (call: string, options: WaitOptions): number =>
+      chooseOptions(call, options, waitTable).timeoutMs;
+    return {
+      id: this.#options.id,
+      get now() {
+        return execution.#now;
+      },
+      get isCancelled() {
+        return execution.#isCancelled;
+      },
+      step: (name, work, options = {}) => {
+        if (typeof work !== "function")
+          throw new OptionError('step takes a name and a function: step("charge", () => charge(order)).');
+        return this.#start({ kind: "step", name, work, options: chooseOptions("step", options, stepTable) });
+      },
+      sleep: (name, waitMs) => {
+        if (typeof waitMs !== "number" || !(waitMs <= durationMsMax))
+          throw new OptionError(
+            'sleep takes a name and milliseconds, at most 100 years: sleep("pause", 500).',
+          );
+        return this.#start({ kind: "sleep", name, waitMs: Math.max(0, waitMs) });
+      },
+      waitForEvent: (name, options = {}) =>
+        this.#start({ kind: "event", name, waitMs: waitMsOf("waitForEvent", options) }),
+      child: (name, type, given, options = {}) => {
+        checkName(type, "The type of a child");
+        checkName(name + type, "The name of a child, together with its type,");
+        const input = storable(given, `The input of child "${name}"`);
+        return this.#start({ kind: "child", name, type, input, waitMs: waitMsOf("child", options) });
+      },
+      task: (name, given, options = {}) => {
+        const input = storable(given, `The input of task "${name}"`);
+        return this.#start({ kind: "task", name, input, waitMs: waitMsOf("task", options) });
+      },
+    };
+  }
+
+  #start(request: Request): Promise<never> {
+    const { stepsMax } = this.#options;
+    const { name } = request;
+    checkName(name, "The name of a step");
+    if (this.#started === undefined)
+      throw new WorkflowUsageError(
+        `"${name}" was started inside a step, or after awaiting something that is not a step. Start steps only in the workflow's function, and move all other waiting into steps.`,
+      );
+    if (this.#count >= stepsMax)
+      throw new WorkflowUsageError(
+        `"${name}" exceeds the limit of ${stepsMax} steps in a run. Raise stepsMax, or use child workflows.`,
+      );
+    if (this.open.size >= openStepsMax)
+      throw new WorkflowUsageError(
+        `"${name}" exceeds the limit of ${openStepsMax} steps at a time. Start the steps in batches.`,
+      );
+    const { promise, resolve, reject } = withResolvers();
+    const command = { ...request, number: this.#count++, resolve, reject };
+    this.open.set(command.number, command);
+    this.#started.push(command);
+    // The function may await this promise only after other steps.
+    promise.catch(() => {});
+    return promise;
+  }
+}
+
+function withResolvers(): Pick<Command, "resolve" | "reject"> & { promise: Promise<never> } {
+  let settlers!: Pick<Command, "resolve" | "reject">;
+  const promise = new Promise<never>((resolve, reject) => (settlers = { resolve, reject }));
+  return { promise, ...settlers };
+}
+
+/**
+ * Node runs a tick that a microtask has requested once the microtask queue is empty. The timer keeps a virtual clock from
+ * moving on in the meantime.
+ */
+function microtasksDone(clock: Clock): Promise<void> {
+  return new Promise((resolve) => {
+    const cancel = clock.wake(clock.now(), resolve);
+    queueMicrotask(() =>
+      process.nextTick(() => {
+        cancel();
+        resolve();
+      }),
+    );
+  });
+}

@@ -1,0 +1,71 @@
+import { OptionError, type OptionTable } from "@coterie/host";
+import { encode } from "../core/json.ts";
+import { WorkflowUsageError } from "./errors.ts";
+import type { ErrorInfo, StepOptions, WaitOptions, WorkflowOptions } from "./types.ts";
+
+// Together, these limits keep the state of a run and each entry of its history within the limits of objects.
+export const valueBytesMax = 65_536;
+export const openStepsMax = 500;
+export const eventsMax = 200;
+const nameBytesMax = 100;
+
+/** A hundred years. Longer durations are mistakes, and JSON cannot store Infinity. */
+export const durationMsMax = 3_155_760_000_000;
+
+export const workflowTable: OptionTable<WorkflowOptions> = {
+  version: { default: 1, min: 1, whole: true },
+  earlier: { default: {} },
+  keepMs: { default: 604_800_000, min: 1_000, max: durationMsMax },
+  recoveryMs: { default: 2_000, min: 10, max: durationMsMax },
+  stepsMax: { default: 10_000, min: 1, max: 100_000, whole: true },
+};
+
+export const stepTable: OptionTable<StepOptions> = {
+  retries: { default: 3, min: 0, max: Number.POSITIVE_INFINITY, whole: true },
+  backoffMs: { default: 1_000, min: 0, max: durationMsMax },
+  backoffMsMax: { default: 3_600_000, min: 0, max: durationMsMax },
+  timeoutMs: { default: 600_000, max: Number.POSITIVE_INFINITY },
+};
+
+export const waitTable: OptionTable<WaitOptions> = {
+  timeoutMs: { default: Number.POSITIVE_INFINITY, min: 0, max: Number.POSITIVE_INFINITY },
+};
+
+const bytesOf = (text: string): number => Buffer.byteLength(JSON.stringify(text)) - 2;
+
+export function checkName(name: unknown, what: string): void {
+  if (typeof name !== "string" || name === "" || bytesOf(name) > nameBytesMax)
+    throw new OptionError(
+      `${what} must be a string of 1 to ${nameBytesMax} bytes, not ${shortened(String(name), 120)}.`,
+    );
+}
+
+/** Returns the value as a replay will see it. Throws if it is not JSON or is too large. */
+export function storable(value: unknown, what: string): unknown {
+  if (value === undefined) return undefined;
+  const text = encode(value, what);
+  const bytes = Buffer.byteLength(text);
+  if (bytes > valueBytesMax)
+    throw new WorkflowUsageError(
+      `${what} has ${bytes} bytes, and the limit is ${valueBytesMax}. Store the data elsewhere, and pass its location.`,
+    );
+  return JSON.parse(text);
+}
+
+export function shortened(text: string, bytesMax: number): string {
+  if (bytesOf(text) <= bytesMax) return text;
+  let start = text.slice(0, bytesMax);
+  while (bytesOf(start) > bytesMax - 3) start = start.slice(0, Math.floor(start.length * 0.95));
+  return `${start.toWellFormed()}...`;
+}
+
+/** The part of a thrown value that is stored. */
+export function infoOf(error: unknown, messageBytesMax = 700): ErrorInfo {
+  const { name, message, code } = Object(error) as Partial<Record<keyof ErrorInfo, unknown>>;
+  const text = typeof error === "object" && error !== null ? message : String(error);
+  return {
+    name: typeof name === "string" ? shortened(name, 40) : "Error",
+    message: typeof text === "string" ? shortened(text, messageBytesMax) : "An object without a message.",
+    ...((typeof code === "string" || typeof code === "number") && { code: shortened(String(code), 40) }),
+  };
+}

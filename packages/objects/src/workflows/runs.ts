@@ -1,0 +1,91 @@
+import { OptionError, TimeoutError, type Wait } from "@coterie/host";
+import type { Definitions, Stub } from "../definition.ts";
+import type { ListOptions, Objects } from "../objects.ts";
+import { notFound } from "./define.ts";
+import { WorkflowCancelledError, WorkflowFailedError } from "./errors.ts";
+import { hasEnded } from "./state.ts";
+import type { RunInfo, RunSummary } from "./types.ts";
+
+export type ResultOf<Of extends Definitions[string]> =
+  Stub<Of> extends { inspect(): Promise<RunInfo<infer Result> | null> } ? Result : never;
+
+/** How many runs `listRuns` asks at a time. */
+const batchSize = 50;
+
+/**
+ * Waits for the end of a run, on any node, and resolves with its result. By default, it waits without a time limit. Throws
+ * `WorkflowFailedError`, `WorkflowCancelledError`, `WorkflowNotFoundError` and `TimeoutError`.
+ */
+export async function resultOf<Types extends Definitions, Type extends keyof Types & string>(
+  objects: Objects<Types>,
+  type: Type,
+  id: string,
+  { signal: given, timeoutMs = Number.POSITIVE_INFINITY }: Wait = {},
+): Promise<ResultOf<Types[Type]>> {
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
+    throw new OptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);
+  const { clock } = objects.host;
+  const timeout = new AbortController();
+  const signal = given ? AbortSignal.any([given, timeout.signal]) : timeout.signal;
+  const expire = (): void =>
+    timeout.abort(
+      new TimeoutError(`Run "${id}" of ${type} has not ended within ${timeoutMs} ms. It continues.`),
+    );
+  const cancel = Number.isFinite(timeoutMs) ? clock.wake(clock.now() + timeoutMs, expire) : undefined;
+  try {
+    const { status, result, error } = await endOf(objects, type, id, signal);
+    if (status === "completed") return result as ResultOf<Types[Type]>;
+    if (status === "cancelled") throw new WorkflowCancelledError(error!.message);
+    throw new WorkflowFailedError(`Run "${id}" of ${type} has failed: ${error!.message}`, { cause: error });
+  } finally {
+    cancel?.();
+  }
+}
+
+async function endOf<Types extends Definitions>(
+  objects: Objects<Types>,
+  type: keyof Types & string,
+  id: string,
+  signal: AbortSignal,
+): Promise<RunSummary & { result?: unknown }> {
+  // The subscription starts before the first read, so the end cannot fall between them.
+  const ends = objects.subscribe(type, id, { signal });
+  try {
+    await ends.ready;
+    for (;;) {
+      const run = (await objects.call(type, id, "_summary", [true], { signal }).catch((error: unknown) => {
+        // The wait outlasts a failover, even if a single call does not.
+        if (signal.aborted || !(error instanceof TimeoutError)) throw error;
+      })) as RunSummary | null | undefined;
+      if (run === undefined) continue;
+      if (run === null) throw notFound(type, id);
+      if (hasEnded(run)) return run;
+      await ends.next();
+    }
+  } finally {
+    await ends[Symbol.asyncDispose]();
+  }
+}
+
+/** Lists the runs of a workflow in the order of their ids. The list is shorter than `limit` only at the end. */
+export async function listRuns<Types extends Definitions>(
+  objects: Objects<Types>,
+  type: keyof Types & string,
+  options: ListOptions = {},
+): Promise<RunSummary[]> {
+  const { signal, timeoutMs, limit = 100 } = options;
+  const runs: RunSummary[] = [];
+  for (let { after } = options; ; ) {
+    const wanted = runs.length === 0 ? limit : limit - runs.length;
+    const ids = await objects.list(type, { after, limit: wanted, signal, timeoutMs });
+    for (let i = 0; i < ids.length; i += batchSize) {
+      const calls = ids
+        .slice(i, i + batchSize)
+        .map((id) => objects.call(type, id, "_summary", [false], { signal, timeoutMs }));
+      // A run may have been deleted in the meantime.
+      for (const run of await Promise.all(calls)) if (run !== null) runs.push(run as RunSummary);
+    }
+    if (ids.length < wanted || runs.length === limit) return runs;
+    after = ids.at(-1);
+  }
+}

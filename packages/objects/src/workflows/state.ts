@@ -1,0 +1,101 @@
+// What a run stores. The state has only what is still open; each ended step is an item, which is written once.
+import { createHash } from "node:crypto";
+import type { ObjectContext } from "../definition.ts";
+import type { EndedStep, ErrorInfo, RunStatus, StepKind } from "./types.ts";
+
+/** How a function has ended. */
+export type Ending = { readonly value: unknown } | { readonly thrown: unknown };
+
+/** How a step has ended, in a form that can be stored. */
+export interface Outcome {
+  readonly value?: unknown;
+  readonly error?: ErrorInfo | undefined;
+}
+
+/** A step of a run, for a child or a task that reports its outcome. */
+export interface Address {
+  readonly type: string;
+  readonly id: string;
+  readonly runKey: string;
+  readonly step: number;
+}
+
+/** A step that the function has started, and that has not ended. */
+export interface OpenStep {
+  /** Steps are numbered from 0, in the order in which the function starts them. */
+  readonly number: number;
+  readonly kind: StepKind;
+  readonly name: string;
+  readonly childType?: string | undefined;
+  attempts: number;
+  /** Attempts that were lost with their node are not failures. */
+  failures?: number;
+  error?: ErrorInfo;
+  /** The end of a sleep, of a backoff, or of a time limit. */
+  until?: number | undefined;
+  isBackingOff?: boolean | undefined;
+  /** The child has started, or the task is stored. */
+  isSent?: boolean;
+  taskId?: number | undefined;
+  report?: Arrival;
+}
+
+/** An outcome that came from outside. It stays in an item until the function takes it. */
+export interface Arrival {
+  readonly item: number;
+  readonly at: number;
+}
+
+/** A message that the run repeats until it has arrived. */
+export type Notice =
+  | { readonly kind: "cancel-child"; readonly step: number; readonly type: string }
+  | { readonly kind: "cancel-task"; readonly step: number; readonly taskId: number }
+  | { readonly kind: "report" };
+
+export interface RunState {
+  /** Differs from the key of an earlier run with the same id. */
+  readonly key: string;
+  readonly version: number;
+  readonly startedAt: number;
+  readonly parent?: Address | undefined;
+  /** The number of the item with the input. The history follows it. */
+  readonly inputItem: number;
+  status: RunStatus;
+  endedAt?: number;
+  blockedAt?: number | undefined;
+  result?: unknown;
+  error?: ErrorInfo | undefined;
+  /** The number of turns in the history. */
+  turns: number;
+  /** A hash of the key and the history. It tells whether a function in memory has seen exactly this history. */
+  digest: string;
+  open: OpenStep[];
+  events: (Arrival & { readonly name: string })[];
+  outbox: Notice[];
+  cancellation?: { readonly reason: string; isDelivered: boolean };
+}
+
+/** What makes the function continue. */
+export type Cause =
+  | { readonly type: "start" }
+  | { readonly type: "cancel"; readonly reason: string }
+  | { readonly type: "end"; readonly number: number; readonly value?: unknown; readonly step: EndedStep };
+
+/** An entry of the history: a cause, and the steps that the function started in response. */
+export interface Turn {
+  readonly cause: Cause;
+  readonly at: number;
+  readonly started: readonly string[];
+}
+
+export type HistoryItem = Turn | Outcome;
+export type StoredRun = { run: RunState | null };
+export type RunObject = ObjectContext<StoredRun, HistoryItem, RunStatus>;
+
+export const isTurn = (item: HistoryItem): item is Turn => "cause" in item;
+export const hasEnded = ({ status }: { status: RunStatus }): boolean =>
+  status !== "running" && status !== "blocked";
+
+export function keyOf(...parts: readonly (string | number)[]): string {
+  return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 32);
+}

@@ -1,0 +1,95 @@
+import { OptionError } from "@coterie/host";
+import type { Objects } from "../objects.ts";
+import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
+import { infoOf, storable } from "./limits.ts";
+import { type Address, keyOf, type Outcome } from "./state.ts";
+
+interface EndedTask {
+  readonly isDone: boolean;
+  readonly output: unknown;
+  readonly error: string | undefined;
+}
+
+/** The part of `Tasks` of `@coterie/tasks` that workflows use. */
+export interface WorkflowTasks {
+  addFlow(task: {
+    name: string;
+    id: string;
+    input: unknown;
+    onChildFailure: "continue";
+    children: { name: string; input: unknown }[];
+  }): Promise<{ readonly children: readonly { readonly id: number }[] }>;
+  work(
+    name: string,
+    handler: (task: { readonly input: Address; readonly children: readonly EndedTask[] }) => Promise<void>,
+    options: { concurrency: number; retryAfterMs: () => number },
+  ): Promise<AsyncDisposable>;
+  configure(name: string, options: { attemptsMax: number }): Promise<void>;
+  cancel(id: number): Promise<boolean>;
+}
+
+type Connected = Pick<Objects, "call" | "prefix">;
+
+const connections: WeakMap<Connected, WorkflowTasks> = new WeakMap();
+
+const queueOf = ({ prefix }: Connected): string => `workflow-results-${keyOf(prefix).slice(0, 8)}`;
+
+/** Lets the workflows on this node call `run.task`, and passes the outputs of tasks to their runs. Call it on every node. */
+export async function connectTasks(objects: Connected, tasks: WorkflowTasks): Promise<AsyncDisposable> {
+  if (typeof objects?.call !== "function" || typeof tasks?.addFlow !== "function")
+    throw new OptionError("connectTasks takes the objects and the tasks of a node.");
+  const name = queueOf(objects);
+  await tasks.configure(name, { attemptsMax: 1_000_000 });
+  const worker = await tasks.work(
+    name,
+    async ({ input: address, children }) => {
+      await objects.call(address.type, address.id, "_report", [address, outcomeOf(children[0]!)]);
+    },
+    { concurrency: 16, retryAfterMs: () => 1_000 },
+  );
+  connections.set(objects, tasks);
+  return {
+    async [Symbol.asyncDispose]() {
+      if (connections.get(objects) === tasks) connections.delete(objects);
+      await worker[Symbol.asyncDispose]();
+    },
+  };
+}
+
+function outcomeOf({ isDone, output, error }: EndedTask): Outcome {
+  if (!isDone || error !== undefined) return { error: infoOf({ name: "TaskFailedError", message: error }) };
+  try {
+    return { value: storable(output, "The output of the task") };
+  } catch (thrown) {
+    return { error: infoOf(thrown) };
+  }
+}
+
+export function tasksOf(objects: Connected): WorkflowTasks {
+  const tasks = connections.get(objects);
+  if (tasks !== undefined) return tasks;
+  throw new WorkflowUsageError("This node has no tasks. Call connectTasks(objects, tasks) on every node.");
+}
+
+/**
+ * Adds the task as the child of a second task, which reports to the run. So the queue stores the output until the run has it,
+ * and no process has to wait for it. Returns the number of the task.
+ */
+export async function addTask(
+  objects: Connected,
+  to: Address,
+  { name, input }: { name: string; input: unknown },
+  signal: AbortSignal,
+): Promise<number> {
+  const { children } = await tasksOf(objects).addFlow({
+    name: queueOf(objects),
+    id: keyOf(to.runKey, to.step),
+    input: to,
+    onChildFailure: "continue",
+    children: [{ name, input }],
+  });
+  const { id } = children[0]!;
+  // The run has stopped waiting before it knew the number.
+  if (signal.reason instanceof WorkflowCancelledError) await tasksOf(objects).cancel(id);
+  return id;
+}

@@ -1,0 +1,123 @@
+import type { Objects } from "../objects.ts";
+
+/** What the work of a step gets. */
+export interface StepContext {
+  /** The same for all attempts of this step, and different for all other steps. Use it as an idempotency key. */
+  readonly key: string;
+  /** The number of the attempt, starting at 1. */
+  readonly attempt: number;
+  /** Aborted when the attempt times out, the run is cancelled or ends, or the run leaves this node. */
+  readonly signal: AbortSignal;
+  /** Calls objects and other runs. Pass `{ id: key }`, so that a repeated attempt does not repeat the call. */
+  readonly objects: Objects;
+}
+
+export interface StepOptions {
+  /** How often the work is repeated after it has thrown or timed out. Default: 3. */
+  readonly retries?: number;
+  /** The delay before the first retry. It doubles with each retry. Default: 1,000. */
+  readonly backoffMs?: number;
+  /** The longest delay before a retry. Default: an hour. */
+  readonly backoffMsMax?: number;
+  /** The time limit of one attempt. Default: ten minutes. */
+  readonly timeoutMs?: number;
+}
+
+export interface WaitOptions {
+  /** Default: no limit. */
+  readonly timeoutMs?: number;
+}
+
+/** The first parameter of a workflow's function. The function may await only the promises of these calls. */
+export interface Run {
+  readonly id: string;
+  /** The wall clock at the start of the run, or when its latest step ended. It is the same in every replay. */
+  readonly now: number;
+  readonly isCancelled: boolean;
+  /** Runs `work` at least once, and records one result. Throws `StepFailedError` after the last retry. */
+  step<Result>(
+    name: string,
+    work: (step: StepContext) => Result | Promise<Result>,
+    options?: StepOptions,
+  ): Promise<Result>;
+  sleep(name: string, durationMs: number): Promise<void>;
+  /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
+  waitForEvent<Value = unknown>(name: string, options?: WaitOptions): Promise<Value>;
+  /** Runs the workflow that is registered as `type`, and resolves with its result. Throws `StepFailedError`. */
+  child<Result = unknown>(
+    name: string,
+    type: string,
+    input?: unknown,
+    options?: WaitOptions,
+  ): Promise<Result>;
+  /** Adds a task of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
+  task<Result = unknown>(name: string, input?: unknown, options?: WaitOptions): Promise<Result>;
+}
+
+export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Result>;
+
+export interface WorkflowOptions {
+  /** The version of `run`, a whole number. New runs take it. Default: 1. */
+  readonly version?: number;
+  /** The functions of earlier versions, by version, for the runs that started with them. */
+  readonly earlier?: Readonly<Record<number, RunFunction<never, unknown>>>;
+  /** How long a run is kept after its end. Default: seven days. */
+  readonly keepMs?: number;
+  /** While a step runs, an alarm checks this often that the step's node is alive. Each check is a write. Default: 2,000. */
+  readonly recoveryMs?: number;
+  /** The most steps of one run, including sleeps, waits, children and tasks. Default: 10,000. */
+  readonly stepsMax?: number;
+}
+
+export type StepKind = "step" | "sleep" | "event" | "child" | "task";
+/** A run is `blocked` while the code does not match its history. */
+export type RunStatus = "running" | "blocked" | "completed" | "failed" | "cancelled";
+
+export interface ErrorInfo {
+  readonly name: string;
+  readonly message: string;
+  readonly code?: string | undefined;
+}
+
+export interface StepInfo {
+  readonly name: string;
+  readonly kind: StepKind;
+  /** How often the work was started. It is 0 for other kinds than `step`. */
+  readonly attempts: number;
+  /** The error of the latest attempt that has failed. */
+  readonly error?: ErrorInfo | undefined;
+  /** The run of a child. */
+  readonly child?: { readonly type: string; readonly id: string } | undefined;
+}
+
+export interface EndedStep extends StepInfo {
+  readonly status: "completed" | "failed";
+  readonly endedAt: number;
+}
+
+export interface WaitingStep extends StepInfo {
+  /** When the sleep ends, the next attempt starts, or the time limit is reached. */
+  readonly until?: number | undefined;
+}
+
+export interface RunSummary {
+  readonly id: string;
+  readonly status: RunStatus;
+  readonly version: number;
+  readonly startedAt: number;
+  readonly endedAt?: number | undefined;
+  /** Why the run is blocked, has failed or was cancelled. */
+  readonly error?: ErrorInfo | undefined;
+}
+
+export interface RunInfo<Result = unknown> extends RunSummary {
+  readonly result?: Result | undefined;
+  /** Up to 50 of the latest steps, in the order in which they ended. */
+  readonly steps: readonly EndedStep[];
+  /** Pass it as `before` to get earlier steps. Undefined at the start of the history. */
+  readonly before?: number | undefined;
+  /** The first 50 steps that have not ended. */
+  readonly waitingFor: readonly WaitingStep[];
+  /** The names of the events that the run has not taken yet. */
+  readonly events: readonly string[];
+}
