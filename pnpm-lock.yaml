@@ -234,6 +234,9 @@ catalogs:
     zeromq:
       specifier: 6.8.0
       version: 6.8.0
+    zod:
+      specifier: 4.6.7
+      version: 4.6.7
 
 overrides:
   ava>cbor2: 2.3.0
@@ -1567,9 +1570,21 @@ importers:
       '@coterie/tasks':
         specifier: workspace:^
         version: link:../tasks
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.1
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/options: {}
 

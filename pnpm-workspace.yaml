@@ -94,6 +94,7 @@ catalog:
   ws: ^8.18.0
   yaml: 2.9.1
   zeromq: 6.8.0
+  zod: 4.6.7
 overrides:
   "ava>cbor2": 2.3.0
   "verdaccio-audit>node-fetch": 2.7.0

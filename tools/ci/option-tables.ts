@@ -3,8 +3,10 @@
 //
 //   <!-- options: mapTable -->       a table of the package's src/options.ts
 //   <!-- /options -->
+//
+// `gateway/gatewayTable` is a table of src/gateway/options.ts.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 
 interface Rule {
@@ -15,7 +17,7 @@ interface Rule {
 }
 
 const packages = resolve(import.meta.dirname, "../../packages");
-const marked = /(<!-- options: (\w+) -->\n)([\s\S]*?)(<!-- \/options -->)/g;
+const marked = /(<!-- options: ([\w/]+) -->\n)([\s\S]*?)(<!-- \/options -->)/g;
 
 /** The comment above an option in an interface, or in an interface that it extends. */
 function commentOf(source: string, type: string, option: string): string | undefined {
@@ -73,13 +75,14 @@ for (const name of readdirSync(packages).sort()) {
   for (const page of [join(packages, name, "README.md"), ...pages.map((file) => join(docs, file))]) {
     const text = existsSync(page) ? readFileSync(page, "utf8") : "";
     if (!text.includes("<!-- options: ")) continue;
-    const file = join(packages, name, "src/options.ts");
-    const source = readFileSync(file, "utf8");
-    const tables = await import(pathToFileURL(file).href);
-    const renewed = text.replaceAll(marked, (whole, begin, table, body, end) => {
-      const rendered = render(source, table, tables[table]);
-      return plain(body) === plain(rendered) ? whole : begin + rendered + end;
-    });
+    let renewed = text;
+    for (const [whole, begin, path, body, end] of text.matchAll(marked)) {
+      const file = join(packages, name, "src", dirname(path!), "options.ts");
+      const table = basename(path!);
+      const tables = await import(pathToFileURL(file).href);
+      const rendered = render(readFileSync(file, "utf8"), table, tables[table]);
+      if (plain(body!) !== plain(rendered)) renewed = renewed.replace(whole, () => begin + rendered + end);
+    }
     if (renewed === text) continue;
     if (process.argv.includes("--write")) writeFileSync(page, renewed);
     else console.error(`options: ${page} is out of date: node tools/ci/option-tables.ts --write`);

@@ -1,0 +1,131 @@
+import { PageLink } from "@coterie/service-kit/page-link";
+import type { Definitions } from "../definition.ts";
+import { Calls } from "./calls.ts";
+import { GatewayError } from "./error.ts";
+import type { ConnectOptions, ObjectsClient } from "./interface.ts";
+import { type AnyOpenOptions, OpenObject, type Session } from "./open-object.ts";
+import {
+  CHECKED_PROTOCOL,
+  type Limits,
+  PROTOCOL,
+  type Problem,
+  type ToGateway,
+  type ToPage,
+} from "./wire.ts";
+
+const CLOSED: Problem = { code: "closed", message: "The client was closed." };
+
+/**
+ * Connects to `serveObjects`, and reconnects until it is closed. With several addresses, it tries them in turn. An address may
+ * be relative to the page, and may begin with `http` or `ws`.
+ */
+export function connectObjects<Types extends Definitions = Definitions>(
+  url: string | URL | readonly (string | URL)[],
+  options: ConnectOptions = {},
+): ObjectsClient<Types> {
+  const client = new Client([url].flat().map(socketUrl), options);
+  const close = (): void => client.close(CLOSED);
+  return {
+    open: (type, name, listeners = {}) => client.open(type, name, listeners as AnyOpenOptions) as never,
+    close,
+    // Some browsers do not have this symbol yet.
+    [Symbol.dispose ?? Symbol.for("Symbol.dispose")]: close,
+  } as Pick<ObjectsClient<Types>, "open" | "close"> as ObjectsClient<Types>;
+}
+
+function socketUrl(address: string | URL): string {
+  try {
+    const { href } = new URL(address, (globalThis as { location?: URL }).location?.href);
+    if (/^(ws|http)s?:/.test(href)) return href.replace(/^http/, "ws").replace(/#.*/, "");
+  } catch {}
+  throw new GatewayError({
+    code: "invalid",
+    message: `${address} is not an address like ws://host:port/path.`,
+  });
+}
+
+class Client implements Session {
+  readonly id = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) =>
+    byte.toString(16).padStart(2, "0"),
+  ).join("");
+  readonly objects = new Set<OpenObject>();
+  readonly channels = new Map<number, OpenObject>();
+  readonly calls: Calls;
+  readonly token: ConnectOptions["token"];
+  limits: Limits | undefined;
+  lastChannel = 0;
+  readonly #link: PageLink;
+  #socket: WebSocket | undefined;
+  #problem: Problem | undefined;
+  #end: Problem | undefined;
+
+  constructor(urls: readonly string[], { token, timeoutMs = 30_000 }: ConnectOptions) {
+    if (urls.length === 0) throw new GatewayError({ code: "invalid", message: "Pass at least one address." });
+    this.token = token;
+    this.calls = new Calls(this, timeoutMs);
+    this.#link = new PageLink({
+      urls,
+      protocols: [PROTOCOL, CHECKED_PROTOCOL],
+      checkedProtocol: CHECKED_PROTOCOL,
+      upgradeName: "gateway.upgrade",
+      progressBytes: 1_024,
+      unsentBytes: () => this.#socket?.bufferedAmount ?? 0,
+      sendPing: () => this.send({ kind: "ping" }),
+      opened: (socket) => {
+        this.#socket = socket;
+      },
+      received: (data) => this.#receive(String(data)),
+      dropped: () => {
+        this.#socket = this.limits = undefined;
+        for (const object of this.objects) object.disconnected(this.#problem);
+      },
+      rejected: (message) => this.close({ code: "invalid", message }),
+      diagnosed: (problem) => {
+        this.#problem = problem;
+        if (problem) for (const object of this.objects) object.disconnected(problem);
+      },
+    });
+  }
+
+  open(type: string, name: string, options: AnyOpenOptions): OpenObject {
+    if (this.#end) throw new GatewayError(this.#end);
+    const object = new OpenObject(this, type, name, options);
+    this.objects.add(object);
+    if (this.limits) void object.connect();
+    return object;
+  }
+
+  send(message: ToGateway): boolean {
+    const text = JSON.stringify(message);
+    // The server would close the whole connection.
+    if (new TextEncoder().encode(text).length > (this.limits?.messageBytesMax ?? Infinity)) return false;
+    if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send(text);
+    return true;
+  }
+
+  reconnect(): void {
+    this.#link.reconnect();
+  }
+
+  close(problem: Problem): void {
+    this.#end ??= problem;
+    for (const object of this.objects) object.end(problem);
+    this.#link.close();
+  }
+
+  #receive(text: string): void {
+    let message: ToPage;
+    try {
+      message = { ...JSON.parse(text) };
+    } catch {
+      return this.reconnect();
+    }
+    if (message.kind === "limits") {
+      this.limits = message;
+      for (const object of this.objects) void object.connect();
+    } else if (message.kind !== "pong") {
+      if (message.kind === "opened") this.#link.resetBackoff();
+      this.channels.get(message.channel)?.receive(message);
+    }
+  }
+}

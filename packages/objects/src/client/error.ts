@@ -1,0 +1,15 @@
+import type { Problem, ProblemCode } from "./wire.ts";
+
+/** A page's call has failed, or the page cannot use an object. */
+export class GatewayError extends Error {
+  override readonly name = "GatewayError";
+  readonly code: ProblemCode;
+  /** Whether the call may have taken effect, or may still take effect. */
+  readonly mayCommit: boolean;
+
+  constructor({ code, message, mayCommit = false }: Problem, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+    this.mayCommit = mayCommit;
+  }
+}

@@ -1,0 +1,66 @@
+import { GatewayError } from "../client/error.ts";
+import type { Invocation } from "../client/wire.ts";
+import { encode } from "../core/json.ts";
+import { demandName } from "../core/keys.ts";
+import type { BrowserMethods } from "../definition.ts";
+import type { Grant, PageCaller } from "./options.ts";
+
+const USER_LENGTH_MAX = 256;
+const ISSUES_MAX = 5;
+
+/** A grant that has been checked. */
+export interface Access {
+  readonly caller: PageCaller;
+  /** Undefined: all methods of `browser`. */
+  readonly methods: readonly string[] | undefined;
+  readonly expiresInMs: number | undefined;
+}
+
+/** Checks the result of `authorize`. Returns undefined if the page has no rights. Throws if the result is not a grant. */
+export function accessOf(result: Grant["rights"] | Grant | undefined): Access | undefined {
+  if (!result) return undefined;
+  const grant: Grant = typeof result === "string" ? { rights: result } : result;
+  const { rights, methods = rights === "write" ? undefined : [], data, expiresInMs } = grant;
+  if ((rights !== "write" && rights !== "read") || !(methods === undefined || Array.isArray(methods)))
+    throw new TypeError('authorize must return "write", "read", { rights, user, methods } or undefined.');
+  // Programs without types pass numeric ids.
+  const user = String(grant.user ?? "").toWellFormed();
+  // Rights that have expired, or whose time is NaN, are no rights.
+  if (!((expiresInMs ?? 1) > 0)) return undefined;
+  if (user.length > USER_LENGTH_MAX)
+    throw new TypeError(`authorize has returned a user with more than ${USER_LENGTH_MAX} characters.`);
+  const caller = JSON.parse(encode({ user, rights, data }, "The grant"));
+  return { caller, methods: methods && [...methods], expiresInMs };
+}
+
+/** Throws `GatewayError`. */
+export function demandValidName(name: string): void {
+  try {
+    demandName(name);
+  } catch (error) {
+    throw new GatewayError({ code: "invalid", message: (error as Error).message });
+  }
+}
+
+export function isSameAccess(a: Access, b: Access): boolean {
+  return JSON.stringify([a.caller, a.methods]) === JSON.stringify([b.caller, b.methods]);
+}
+
+/** Returns the arguments for the method. Throws `GatewayError` if the page may not call it, or if the schema rejects the argument. */
+export async function checkedArguments(
+  browser: BrowserMethods,
+  access: Access,
+  { method, argument }: Invocation,
+): Promise<unknown[]> {
+  const schema = Object.hasOwn(browser, method) ? browser[method] : undefined;
+  if (!schema || access.methods?.includes(method) === false)
+    throw new GatewayError({ code: "forbidden", message: `This page may not call ${method.slice(0, 100)}.` });
+  if (schema === true) return [];
+  const result = await schema["~standard"].validate(argument);
+  if (!result.issues) return [result.value];
+  const lines = result.issues.slice(0, ISSUES_MAX).map(({ message, path = [] }) => {
+    const place = Array.from(path, (part) => String(typeof part === "object" ? part.key : part)).join(".");
+    return (place ? `${place}: ${message}` : message).slice(0, 300);
+  });
+  throw new GatewayError({ code: "invalid", message: lines.join("\n") });
+}

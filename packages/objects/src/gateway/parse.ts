@@ -1,0 +1,25 @@
+import type { ToGateway } from "../client/wire.ts";
+
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
+const isText = (value: unknown): value is string => typeof value === "string";
+
+/** Reads a page's message; undefined if it is malformed. */
+export function parseMessage(text: string): ToGateway | undefined {
+  try {
+    const message = JSON.parse(text);
+    const { kind, channel, id, method, ageMs = 0, type, name, token, session, after = 0, load } = message;
+    if (kind === "ping") return message;
+    if (!isCount(channel)) return undefined;
+    if (kind === "close") return message;
+    if (kind === "call") return isCount(id) && isText(method) && isCount(ageMs) ? message : undefined;
+    const isOpen =
+      kind === "open" &&
+      [type, name, token, session].every(isText) &&
+      /^[0-9a-f]{32}$/.test(session) &&
+      isCount(after) &&
+      (load === undefined || isText(load.method));
+    return isOpen ? message : undefined;
+  } catch {
+    return undefined;
+  }
+}

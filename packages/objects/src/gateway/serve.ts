@@ -1,0 +1,97 @@
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import { chooseOptions, errorText } from "@coterie/host";
+import { type Later, PageAcceptor } from "@coterie/service-kit/page-server";
+import { CHECKED_PROTOCOL, PROTOCOL } from "../client/wire.ts";
+import type { Definitions } from "../definition.ts";
+import type { Objects } from "../objects.ts";
+import type { GatewayParts } from "./channel.ts";
+import { Connection } from "./connection.ts";
+import { type GatewayOptions, gatewayTable } from "./options.ts";
+import { PresenceLists } from "./presence-lists.ts";
+import { PresenceWriter } from "./presence-writer.ts";
+
+/** WebSocket close code: try again later. */
+const OVERLOADED = 1013;
+const WARN_EVERY_MS = 1_000;
+
+/** Serves objects to pages. */
+export interface Gateway extends AsyncDisposable {
+  /** Handles the event `upgrade` of an HTTP server. It needs no `this`. */
+  readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+  /**
+   * Calls `authorize` again for this gateway's pages that match all given fields. If a page's grant has changed, the page must
+   * open the object again, with a new token.
+   */
+  reauthorize(select?: {
+    readonly type?: string;
+    readonly name?: string;
+    readonly user?: string;
+  }): Promise<void>;
+  metrics(): { readonly connections: number; readonly openObjects: number; readonly bufferedBytes: number };
+}
+
+/** Lets pages call the methods that definitions list in `browser`, and follow broadcasts. Other types stay hidden. */
+export function serveObjects<Types extends Definitions>(
+  objects: Objects<Types>,
+  options: GatewayOptions = {},
+): Gateway {
+  const chosen = chooseOptions("serveObjects", options, gatewayTable);
+  const { host, store } = objects;
+  const { clock } = host;
+  const later: Later = (ms, run) => clock.wake(clock.now() + ms, run);
+  let warnedAt = Number.NEGATIVE_INFINITY;
+  const warn: GatewayParts["report"] = (error, { type, name }) => {
+    if (clock.now() < warnedAt + WARN_EVERY_MS) return;
+    warnedAt = clock.now();
+    host.warn?.(`A page could not use ${type} ${JSON.stringify(name)}: ${errorText(error, "stack")}`);
+  };
+  const parts: GatewayParts = {
+    objects: objects as unknown as Objects,
+    options: chosen,
+    later,
+    presenceWriter: new PresenceWriter(store, later, chosen.presenceTtlMs),
+    presenceLists: new PresenceLists(store, later, chosen.presenceMax),
+    report(error, { type, name }) {
+      // An `onError` that fails, also asynchronously, must not end the process.
+      (async () => (options.onError ?? warn)(error, { type, name }))().catch((thrown) =>
+        warn(thrown, { type, name }),
+      );
+    },
+  };
+  const connections = new Set<Connection>();
+  const acceptor = new PageAcceptor(host, {
+    origins: chosen.origins,
+    protocol: PROTOCOL,
+    checkedProtocol: CHECKED_PROTOCOL,
+    messageBytesMax: chosen.messageBytesMax,
+    upgradeName: "gateway.upgrade",
+    open(socket, request) {
+      if (connections.size >= chosen.connectionsMax) return socket.close(OVERLOADED, "Too many connections.");
+      const connection = new Connection(socket, request, parts);
+      connections.add(connection);
+      socket.once("close", () => connections.delete(connection));
+    },
+  });
+  const channels = () => [...connections].flatMap((connection) => [...connection.channels.values()]);
+  const stop = async (): Promise<void> => {
+    host.failed.removeEventListener("abort", stop);
+    acceptor.close();
+    const revoked = parts.presenceWriter.close();
+    for (const connection of connections) connection.restart();
+    await revoked;
+  };
+  host.failed.addEventListener("abort", stop);
+  return {
+    upgrade: (request, socket, head) => acceptor.upgrade(request, socket, head),
+    async reauthorize(select = {}) {
+      await Promise.all(channels().map((channel) => channel.reauthorize(select)));
+    },
+    metrics: () => ({
+      connections: connections.size,
+      openObjects: channels().length,
+      bufferedBytes: [...connections].reduce((sum, { bufferedBytes }) => sum + bufferedBytes, 0),
+    }),
+    [Symbol.asyncDispose]: stop,
+  };
+}
