@@ -258,8 +258,8 @@ for (const [change, steps, message] of [
     });
     code = steps;
     await objects.restart();
-    await flow.send("wait", "kept");
     const { status, error } = await inspect();
+    await flow.send("wait", "kept");
     t.deepEqual([status, error?.code], ["blocked", "WORKFLOW_CHANGED"]);
     t.regex(error!.message, message);
     code = ["a", "b", "wait"];
@@ -347,6 +347,20 @@ for (const [mistake, run, message] of [
     const { result } = await started(t, run, { stepsMax: 600 });
     await t.throwsAsync(result(), { instanceOf: WorkflowFailedError, message });
   });
+
+test("workflows: a branch that fails while the function awaits another one is no unhandled rejection", async (t) => {
+  const { objects, flow, result } = await started(t, async (run) => {
+    const branch = async (name: string) =>
+      void (await run.waitForEvent(name, { timeoutMs: name === "a" ? 1 : day }));
+    const branches = [branch("a"), branch("b")];
+    await run.waitForEvent("never");
+    await Promise.all(branches);
+  });
+  await objects.advance(10);
+  await objects.restart();
+  await flow.cancel();
+  await t.throwsAsync(result(), { instanceOf: WorkflowCancelledError });
+});
 
 test("workflows: a full inbox rejects events, except the one that the run waits for", async (t) => {
   const { flow, result } = await started(t, (run: Run) => run.waitForEvent("go"));

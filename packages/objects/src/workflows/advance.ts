@@ -35,6 +35,8 @@ export function advance(object: RunObject, workflow: Workflow, cancelNow?: strin
   return new Advance(object, workflow).run(cancelNow);
 }
 
+export const isReplayed = (object: RunObject): boolean => object.memory.has(Execution);
+
 class Advance {
   readonly #object: RunObject;
   readonly #workflow: Workflow;

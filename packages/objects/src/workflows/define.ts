@@ -1,6 +1,6 @@
 import { chooseOptions, OptionError } from "@coterie/host";
 import type { ObjectDefinition } from "../definition.ts";
-import { advance, type Workflow } from "./advance.ts";
+import { advance, isReplayed, type Workflow } from "./advance.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, shortened, storable, workflowTable } from "./limits.ts";
 import {
@@ -102,11 +102,12 @@ function publicMethods(workflow: Workflow): WorkflowMethods<unknown, unknown> {
     async inspect(object, { before } = {}) {
       const { run } = object.state;
       if (run === null) return null;
-      // The right code may be back. If it is not, the call changes nothing.
-      if (run.status === "blocked") {
+      // A replay shows whether this node's code matches the history.
+      if (!hasEnded(run) && !isReplayed(object)) {
         const { alarm } = object;
+        const wasBlocked = run.status === "blocked";
         await advance(object, workflow);
-        if (run.status === "blocked" && alarm !== null) object.setAlarm({ at: alarm });
+        if (wasBlocked && run.status === "blocked" && alarm !== null) object.setAlarm({ at: alarm });
       }
       const page = await object.items.page({ before, limit: inspectedStepsMax, newestFirst: true });
       const first = page.at(-1)?.number ?? 0;

@@ -7,6 +7,7 @@ import {
   WorkflowUsageError,
 } from "./errors.ts";
 import { checkName, durationMsMax, infoOf, openStepsMax, stepTable, storable, waitTable } from "./limits.ts";
+import { microtasksDone, rejectQuietly } from "./microtasks.ts";
 import type { Cause, Ending, Turn } from "./state.ts";
 import type { Run, RunFunction, StepContext, StepOptions, WaitOptions } from "./types.ts";
 
@@ -60,8 +61,13 @@ export class Execution {
     const started: Command[] = [];
     this.#started = started;
     this.#now = at;
-    this.#deliver(cause);
-    await microtasksDone(this.#options.clock);
+    const { clock } = this.#options;
+    if (cause.type === "cancel" || (cause.type === "end" && cause.step.status === "failed"))
+      await rejectQuietly(clock, () => this.#deliver(cause));
+    else {
+      this.#deliver(cause);
+      await microtasksDone(clock);
+    }
     this.#started = undefined;
     this.turns++;
     return started;
@@ -175,20 +181,4 @@ function withResolvers(): Pick<Command, "resolve" | "reject"> & { promise: Promi
   let settlers!: Pick<Command, "resolve" | "reject">;
   const promise = new Promise<never>((resolve, reject) => (settlers = { resolve, reject }));
   return { promise, ...settlers };
-}
-
-/**
- * Node runs a tick that a microtask has requested once the microtask queue is empty. The timer keeps a virtual clock from
- * moving on in the meantime.
- */
-function microtasksDone(clock: Clock): Promise<void> {
-  return new Promise((resolve) => {
-    const cancel = clock.wake(clock.now(), resolve);
-    queueMicrotask(() =>
-      process.nextTick(() => {
-        cancel();
-        resolve();
-      }),
-    );
-  });
 }
