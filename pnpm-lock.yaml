@@ -690,6 +690,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../log-engine
+      '@coterie/objects':
+        specifier: workspace:^
+        version: link:../objects
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
@@ -922,6 +925,9 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
+      '@coterie/objects':
+        specifier: workspace:^
+        version: link:../objects
       '@coterie/options':
         specifier: workspace:^
         version: link:../options

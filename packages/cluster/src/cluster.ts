@@ -3,6 +3,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import type { Host, NodeId, Wait } from "@coterie/host";
 import type { Role } from "@coterie/log-engine";
+import type { Definitions, Objects, ObjectsOptions } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
@@ -161,4 +162,19 @@ export interface Cluster extends AsyncDisposable {
    * least half. Then their signal is aborted, and other nodes run them again. Disposing of the node does the same.
    */
   close(wait?: Wait): Promise<void>;
+}
+
+/** Options of `objects`. `signal` and `timeoutMs` also limit the wait for the start. */
+export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signal"> {}
+
+/** What `openCluster` resolves with. `Cluster` is a separate type, because applications implement it in their tests. */
+export interface ClusterWithObjects extends Cluster {
+  /**
+   * Durable objects and workflows, in the cluster's store. This node runs its share of the objects of these types. A later call
+   * returns the same objects, and throws `ClusterOptionError` if its definitions differ.
+   */
+  objects<Types extends Definitions>(
+    definitions: Types,
+    options?: ClusterObjectsOptions,
+  ): Promise<Objects<Types>>;
 }

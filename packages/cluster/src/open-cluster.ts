@@ -6,7 +6,7 @@ import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, folderOwner, type Host, warnOfUnknown } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { keysFromSecret } from "@coterie/transport";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterWithObjects } from "./cluster.ts";
 import { ClusterBackupError } from "./errors.ts";
 import { inStep } from "./node/in-step.ts";
 import type { ServicesOptions } from "./node/services.ts";
@@ -52,7 +52,7 @@ const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
  *
  * Throws `ClusterOptionError`, `ClusterBackupError`, what `createHost` throws, or the signal's reason. If it throws, nothing stays open.
  */
-export async function openCluster(options: ClusterOptions = {}): Promise<Cluster> {
+export async function openCluster(options: ClusterOptions = {}): Promise<ClusterWithObjects> {
   warnOfUnknown("openCluster", options, optionNames);
   const settings = settingsOf(options);
   const { cluster, listen, advertise, secret, seeds, restore: backup } = settings;

@@ -7,6 +7,8 @@ import test from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 import { settingsOf } from "../src/settings.ts";
 
+const counter = { initial: 0, methods: { add: (object) => ++object.state } };
+
 test("without settings it is one process, whose data and id survive a restart", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   {
@@ -19,10 +21,17 @@ test("without settings it is one process, whose data and id survive a restart", 
     await tasks.work("double", ({ input }) => input * 2);
     t.is(await tasks.run("double", 21), 42);
     t.is(await coordination.withLock("x", () => "held"), "held");
+    const objects = await cluster.objects({ counter });
+    t.is(await objects.get("counter", "a").add(), 1);
+    t.is(await cluster.objects({ counter }), objects);
+    await t.throwsAsync(cluster.objects({ other: counter }), { code: "CLUSTER_OPTION" });
+    await objects[Symbol.asyncDispose]();
+    t.is(await (await cluster.objects({ counter })).get("counter", "a").add(), 2);
     await cluster.ready();
   }
   await using cluster = await openCluster({ directory });
   t.is(cluster.host.id, "first");
+  t.is(await (await cluster.objects({ counter })).get("counter", "a").add(), 3);
   t.is((await (await cluster.store()).get("greeting")).value, "hello");
   t.is((await (await (await cluster.queues()).open("mails")).get()).body, "x");
 });

@@ -51,6 +51,8 @@ export interface Objects<Types extends Definitions = Definitions> extends AsyncD
   /** Resolves with the names of stored objects, in order. The list is shorter than `limit` only at the end. */
   list(type: keyof Types & string, options?: ListOptions): Promise<string[]>;
   metrics(): Readonly<Record<string, number>>;
+  /** Aborted when these objects were closed, or their host has failed. */
+  readonly stopped: AbortSignal;
   readonly definitions: Types;
   readonly host: Host;
   readonly store: Store;

@@ -69,6 +69,9 @@ export async function testObjects<Types extends Definitions>(
     get definitions() {
       return node.definitions;
     },
+    get stopped() {
+      return node.stopped;
+    },
     get now() {
       return wall;
     },

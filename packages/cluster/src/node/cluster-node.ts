@@ -11,6 +11,7 @@ import {
   type Wait,
 } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
+import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { GroupCopies, RaftGroups } from "@coterie/raft";
 import type { Store } from "@coterie/store";
@@ -18,11 +19,12 @@ import { createTasks, type Tasks } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
 import { takeBackup } from "../backup/take-backup.ts";
 import type {
-  Cluster,
   ClusterEvents,
   ClusterMember,
+  ClusterObjectsOptions,
   ClusterServices,
   ClusterStatus,
+  ClusterWithObjects,
   NodeReport,
   ServiceName,
   TransferOptions,
@@ -30,6 +32,7 @@ import type {
 import type { ClusterRecord, RecordCommand } from "../core/record.ts";
 import { ClusterMemberError, ClusterOptionError } from "../errors.ts";
 import type { VotingOptions } from "../options.ts";
+import { ClusterObjects } from "./cluster-objects.ts";
 import { Deadline } from "./deadline.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfWait } from "./first-start.ts";
@@ -63,12 +66,13 @@ export interface ClusterNodeParts {
   readonly release: () => Promise<void>;
 }
 
-export class ClusterNode implements Cluster {
+export class ClusterNode implements ClusterWithObjects {
   readonly host: Host;
   readonly membership: Membership;
   readonly #parts: ClusterNodeParts;
   readonly #groups: Map<string, Group> = new Map();
   readonly #services: Services;
+  readonly #objects: ClusterObjects;
   readonly #keeper: MemberKeeper;
   readonly #events: Events<ClusterEvents> = new Events();
   /** The services with which this node has caught up once. */
@@ -92,6 +96,7 @@ export class ClusterNode implements Cluster {
     serveGroups(rpc, groups);
     const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
     this.#services = new Services({ host, raft, groups, options, peers });
+    this.#objects = new ClusterObjects(host);
     this.#keeper = new MemberKeeper({
       ...{ host, membership, groups, version, log },
       settings: { votersMax, steadyMs, replaceAfterMs, forgetAfterMs: 10 * replaceAfterMs },
@@ -228,6 +233,15 @@ export class ClusterNode implements Cluster {
     this.#demandOpen();
     this.#tasks ??= createTasks(this.host, queues, this.#parts.options.tasks);
     return this.#tasks;
+  }
+
+  async objects<Types extends Definitions>(
+    definitions: Types,
+    options: ClusterObjectsOptions = {},
+  ): Promise<Objects<Types>> {
+    const store = await this.store({ signal: options.signal, timeoutMs: options.timeoutMs });
+    this.#demandOpen();
+    return this.#objects.open(store, definitions, options);
   }
 
   async services<Name extends keyof ClusterServices>(
@@ -411,6 +425,7 @@ export class ClusterNode implements Cluster {
       // Tasks need the queues until they have ended.
       await this.#tasks?.close({ signal, timeoutMs: timeoutMs - reserveMs });
       await this.#services.closeQueues({ signal, timeoutMs: Math.max(0, until - clock.now()) });
+      await this.#objects[Symbol.asyncDispose]();
       await this.#services[Symbol.asyncDispose]();
     };
     try {

@@ -4,7 +4,7 @@ import { hastenFirstElection } from "@coterie/log-engine";
 import { createRaftGroups, type GroupCopies, type RaftGroups, type RaftGroupsOptions } from "@coterie/raft";
 import { createRpc } from "@coterie/transport";
 import { type BackupSource, restoreBackup } from "../backup/restore.ts";
-import type { Cluster } from "../cluster.ts";
+import type { ClusterWithObjects } from "../cluster.ts";
 import { clusterRecord } from "../core/record.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import {
@@ -62,7 +62,7 @@ export async function startCluster(
   membership: Membership,
   options: StartOptions,
   closed: () => Promise<void> = async () => {},
-): Promise<Cluster> {
+): Promise<ClusterWithObjects> {
   const { voters, steadyMs, replaceAfterMs } = options;
   const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
   const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);

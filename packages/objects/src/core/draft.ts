@@ -115,7 +115,8 @@ export class Draft {
         steps.push({ put: this.keys.entry(list, storedLast + 1 + index), value });
     const deletedLast = Math.min(first - 1, storedLast);
     const sweptLast = Math.min(deletedLast, swept + sweepMax - 1);
-    if (sweptLast >= swept) steps.push({ delete: this.keys.entries(list, swept, sweptLast) });
+    if (sweptLast === swept) steps.push({ delete: this.keys.entry(list, swept) });
+    else if (sweptLast > swept) steps.push({ delete: this.keys.entries(list, swept, sweptLast) });
     return [sweptLast === deletedLast ? first : sweptLast + 1, first, last];
   }
 }

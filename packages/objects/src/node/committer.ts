@@ -1,20 +1,66 @@
+import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { Commit } from "../core/draft.ts";
 import type { Parts } from "./parts.ts";
 
-/** Sends the transactions of this node's objects to the store. */
+type Txn = Commit["txn"];
+
+interface Waiting extends BatchSize {
+  readonly txn: Txn;
+  readonly resolve: (revision: number | undefined | Promise<number | undefined>) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** Steps, and UTF-16 code units of keys and values, which take up to three bytes each. */
+const mergedMax: BatchSize = { count: 512, bytes: 128 * 1024 };
+
+/** Sends the transactions of this node's objects to the store. Under load, several objects share one transaction. */
 export class Committer {
   readonly #parts: Parts;
+  /** Undefined for a store with shards, which would migrate all keys of a shared transaction to one shard. */
+  readonly #batcher: Batcher<Waiting> | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    if ("store_groups_held" in parts.store.metrics()) return;
+    const take = (waiting: Waiting[]): Waiting[] => takeFitting(waiting, mergedMax);
+    this.#batcher = new Batcher({ send: (batch) => this.#sendAll(batch), take, batchesMax: 2 });
   }
 
   /** Resolves with the revision, or with undefined if the condition did not hold. Throws the store's errors. */
-  async commit(txn: Commit["txn"]): Promise<number | undefined> {
+  commit(txn: Txn): Promise<number | undefined> {
+    const batcher = this.#batcher;
+    if (batcher === undefined || txn.do.length === 0) return this.#send(txn);
+    let bytes = 0;
+    for (const step of txn.do) bytes += "put" in step ? step.put.length + step.value.length : 1_024;
+    return new Promise((resolve, reject) =>
+      batcher.add({ txn, resolve, reject, count: txn.do.length, bytes }),
+    );
+  }
+
+  async #send(txn: Txn): Promise<number | undefined> {
     const { store, counters, stopped } = this.#parts;
     stopped.throwIfAborted();
     const { succeeded, revision } = await store.txn(txn);
     if (succeeded && txn.do.length > 0) counters.commits++;
     return succeeded ? revision : undefined;
+  }
+
+  /** If the shared transaction has no effect, each object tries alone, so one object's failure does not affect the others. */
+  async #sendAll(batch: readonly Waiting[]): Promise<void> {
+    let revision: number | undefined;
+    try {
+      revision = await this.#send({
+        if: batch.flatMap(({ txn }) => txn.if),
+        do: batch.flatMap(({ txn }) => txn.do),
+      });
+    } catch (error) {
+      const hadNoEffect = (error as { mayCommit?: boolean }).mayCommit === false;
+      if (batch.length === 1 || !hadNoEffect) {
+        for (const { reject } of batch) reject(error);
+        return;
+      }
+    }
+    for (const { txn, resolve } of batch)
+      resolve(revision ?? (batch.length > 1 ? this.#send(txn) : undefined));
   }
 }

@@ -45,6 +45,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   readonly activations: Activations;
   readonly #parts: Parts;
   readonly #stopped: AbortController = new AbortController();
+  readonly stopped: AbortSignal = this.#stopped.signal;
   readonly #channel: Channel<Message>;
   readonly #registry: Registry;
   readonly #caller: Caller;
