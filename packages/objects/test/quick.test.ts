@@ -1,3 +1,4 @@
+import "./sessions.cases.ts";
 import "./calls.cases.ts";
 import "./types.cases.ts";
 import "./workflows.cases.ts";

@@ -4,7 +4,7 @@ import { byteLength } from "./json.ts";
 import type { List, ObjectKeys } from "./keys.ts";
 import { callEntriesMax, commitBytes } from "./limits.ts";
 import type { Outcome } from "./outcome.ts";
-import { dueAt, encodeRecord, type ObjectRecord, type Span } from "./record.ts";
+import { dueAt, encodeRecord, type ObjectRecord, purged, type Span } from "./record.ts";
 import { type CallId, remember } from "./sessions.ts";
 
 /** What one method has changed. */
@@ -53,6 +53,15 @@ export class Draft {
   get isFull(): boolean {
     const { i, b, r } = this.added;
     return this.#bytes >= commitBytes || i.length + b.length + r.length >= callEntriesMax;
+  }
+
+  /** Lets the commit remove deleted entries, and after `purgeAt` the record. Numbers may then begin again, so no call can follow. */
+  cleanUp(now: number): void {
+    const { record } = this;
+    if (record.state === null && record.purgeAt !== null && record.purgeAt <= now)
+      this.record = purged(record);
+    else if (dueAt(record) === 0) this.record = { ...record };
+    this.#bytes = commitBytes;
   }
 
   apply(changes: Changes, broadcastsKept: number): void {

@@ -9,7 +9,7 @@ import type { ObjectKeys } from "../core/keys.ts";
 import { messageBytesMax, valueBytesMax } from "../core/limits.ts";
 import type { Request, Verdict } from "../core/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../core/outcome.ts";
-import { alarmDue, decodeRecord, dueAt, noRecord, postponed, purged } from "../core/record.ts";
+import { alarmDue, decodeRecord, dueAt, noRecord, postponed } from "../core/record.ts";
 import { recall } from "../core/sessions.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectLimitError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
@@ -216,13 +216,10 @@ export class Activation {
 
   /** Returns an outcome if the alarm is not due. The commit then only removes what was deleted. */
   #withoutAlarm(draft: Draft): Outcome | undefined {
-    const { record } = draft;
-    const isDue = (at: number | null): boolean => at !== null && at <= this.#now;
-    if (isDue(alarmDue(record))) return undefined;
-    if (record.state === null && isDue(record.purgeAt)) {
-      draft.record = purged(record);
-      this.#ids = new RecentIds();
-    } else if (dueAt(record) === 0) draft.record = { ...record };
+    const due = alarmDue(draft.record);
+    if (due !== null && due <= this.#now) return undefined;
+    draft.cleanUp(this.#now);
+    this.#ids = undefined;
     return returned(0, "");
   }
 
