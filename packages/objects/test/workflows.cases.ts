@@ -369,3 +369,36 @@ test("workflows: a full inbox rejects events, except the one that the run waits 
   await flow.send("go", 1);
   t.is(await result(), 1);
 });
+
+test("workflows: after a pause, timers end in the order of their times, and a late event does not count", async (t) => {
+  let first = "late";
+  const { objects, flow, result } = await started(t, (run) =>
+    Promise.all([
+      Promise.race([
+        run.sleep(first, 2_000).then(() => "late"),
+        run.sleep("early", 1_000).then(() => "early"),
+      ]),
+      run.waitForEvent("bid", { timeoutMs: 1_000 }).catch(() => "timed out"),
+    ]),
+  );
+  first = "renamed";
+  await objects.restart();
+  await objects.advance(5_000);
+  await flow.send("bid", "too late");
+  first = "late";
+  await objects.advance(5_000);
+  t.deepEqual(await result(), ["early", "timed out"]);
+});
+
+test("workflows: a turn whose write is rejected leaves no trace in the function", async (t) => {
+  const { objects, flow, result } = await started(t, async (run) => [
+    await run.waitForEvent("n"),
+    await run.waitForEvent("n"),
+  ]);
+  // New revisions make the next transaction fail, as if another node had written.
+  const { entries } = await objects.store.range({ prefix: `${objects.prefix}data/` });
+  for (const { key, value } of entries) await objects.store.put(key, value);
+  for (const n of [1, 2]) await flow.send("n", n);
+  t.deepEqual(await result(), [1, 2]);
+  t.is(objects.metrics().objects_conflicts, 1);
+});
