@@ -1,0 +1,121 @@
+import type { Random, Wait } from "@coterie/host";
+import { pick } from "@coterie/simulation";
+import { MethodError } from "../src/index.ts";
+import type { Order } from "./definitions.ts";
+import { followed, type Member } from "./member.ts";
+import type { Run } from "./observer.ts";
+
+/** A call to a cell. Its value is unique in the world. */
+export interface CellCall {
+  readonly op: "get" | "set" | "throw" | "delete";
+  readonly name: string;
+  readonly value: number;
+  readonly takesMs: number;
+}
+
+export type Call =
+  | CellCall
+  /** Calls at the same moment, which the object commits together. */
+  | { readonly op: "burst"; readonly calls: readonly CellCall[] }
+  /** The same call twice, with one id. */
+  | { readonly op: "repeat"; readonly call: CellCall }
+  | { readonly op: "remind"; readonly name: string; readonly args: readonly [number, number, number] }
+  | { readonly op: "workflow"; readonly name: string; readonly order: Order; readonly ending: Run["ending"] }
+  | { readonly op: "leave"; readonly forMs: number }
+  | { readonly op: "touch" };
+
+export const cells: readonly string[] = [...followed, "deleted"];
+
+const seldom = (random: Random, max: number): number => (random.float() < 0.7 ? 0 : random.between(1, max));
+
+function drawCellCall(random: Random, name: string, value: number): CellCall {
+  const last = followed.includes(name) ? "set" : "delete";
+  const op = pick(random, ["get", "get", "set", "set", "throw", last] as const);
+  return { op, name, value, takesMs: seldom(random, 200) };
+}
+
+export function draw(random: Random, { index }: { readonly index: number }): Call {
+  const form = random.float();
+  const name = pick(random, cells);
+  const value = 10 * (index + 1);
+  if (form < 0.66) return drawCellCall(random, name, value);
+  if (form < 0.78) return { op: "burst", calls: [1, 2, 3].map((i) => drawCellCall(random, name, value + i)) };
+  if (form < 0.82) return { op: "repeat", call: { ...drawCellCall(random, name, value), op: "set" } };
+  if (form < 0.86) return { op: "leave", forMs: seldom(random, 1_500) };
+  if (form < 0.94) {
+    const args = [value, random.between(0, 2_500), seldom(random, 2)] as const;
+    return { op: "remind", name: `reminders ${random.between(1, 4)}`, args };
+  }
+  const order: Order = {
+    takesMs: random.between(0, 400),
+    sleepMs: random.between(1, 1_000),
+    fails: seldom(random, 2),
+    hasChild: random.float() < 0.3,
+  };
+  return { op: "workflow", name: `run ${index}`, order, ending: random.float() < 0.8 ? "send" : "cancel" };
+}
+
+/** Resolves with the value that the method has found, even if the method throws. */
+async function callCell(
+  { objects }: Member,
+  call: CellCall,
+  options: Wait & { id?: string },
+): Promise<unknown> {
+  try {
+    return await objects.call("cell", call.name, call.op, [call.value, call.takesMs], options);
+  } catch (error) {
+    const found = error instanceof MethodError && /^found (\S+)$/.exec(error.message);
+    if (found) return JSON.parse(found[1]!);
+    throw error;
+  }
+}
+
+/** The error of one call says nothing about the effect of the other calls. */
+function unknownOutcome(error: unknown): never {
+  throw new Error(String(error));
+}
+
+export function endRun({ objects }: Member, name: string, { ending }: Run, wait: Wait): Promise<unknown> {
+  const run = objects.get("order", name, wait);
+  return ending === "send" ? run.send("event", `event for ${name}`) : run.cancel("no longer needed");
+}
+
+export async function perform(member: Member, call: Call, wait: Wait): Promise<unknown> {
+  const { observer } = member;
+  await member.joined;
+  switch (call.op) {
+    case "burst":
+      return Promise.all(call.calls.map((each) => callCell(member, each, wait))).catch(unknownOutcome);
+    case "repeat": {
+      const options = { ...wait, id: `call ${call.call.value}` };
+      const once = async (): Promise<unknown> => {
+        const found = await callCell(member, call.call, options);
+        observer.agree(`the result of ${options.id}`, found);
+        return found;
+      };
+      await Promise.all([once(), once()]).catch(unknownOutcome);
+      return once().catch(unknownOutcome);
+    }
+    case "remind":
+      await member.objects.get("reminders", call.name, wait).add(...call.args);
+      return void observer.reminders.set(call.args[0], call.name);
+    case "workflow": {
+      const run = observer.runs.get(call.name) ?? {
+        ending: call.ending,
+        isConfirmed: false,
+        hasRunLastStep: false,
+      };
+      observer.runs.set(call.name, run);
+      await member.objects.get("order", call.name, wait).start(call.order);
+      await endRun(member, call.name, run, wait);
+      run.isConfirmed = true;
+      return undefined;
+    }
+    case "leave":
+      return member.leave(call.forMs);
+    case "touch":
+      return void (await member.objects.get("cell", "a", wait).touch());
+    default:
+      return callCell(member, call, wait);
+  }
+}

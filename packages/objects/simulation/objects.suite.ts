@@ -1,0 +1,30 @@
+import type { Suite } from "@coterie/simulation";
+import { isAudited, patienceMs } from "./audit.ts";
+import { type Call, draw, perform } from "./calls.ts";
+import { judge } from "./judge.ts";
+import { durationMs, type Member, startMember } from "./member.ts";
+
+/** Objects, alarms, broadcasts and workflows under all faults, while nodes leave, join and upgrade. A fourth node has no vote. */
+export const suite: Suite<Member, Call> = {
+  name: "objects",
+  nodes: [3, 3, 4],
+  settings: { upgrades: [0, 1], idleMs: [60_000, 300] },
+  node: startMember,
+  workload: {
+    draw,
+    perform,
+    judge,
+    hadNoEffect: (error) => (error as { mayCommit?: boolean }).mayCommit === false,
+    // Values are unique, so a call that stores one is not made again. The probe and the audit show that changes succeed.
+    mayGoUnanswered: ({ op }) => ["set", "burst", "repeat", "remind"].includes(op),
+    probe: { op: "touch" },
+  },
+  invariants: () => [{ name: "the observer sees nothing wrong", check: ({ observer }) => observer.wrong }],
+  isChief: ({ store, host }) => store.status().leader === host.id,
+  converged: isAudited,
+  calls: 60,
+  durationMs,
+  intensity: 0.25,
+  callTimeoutMs: 3_000,
+  livenessMs: 2 * patienceMs,
+};

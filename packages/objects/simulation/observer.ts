@@ -1,0 +1,56 @@
+import type { NodeId } from "@coterie/host";
+
+/** What the callers of a run were told, and what its code has done. */
+export interface Run {
+  readonly ending: "send" | "cancel";
+  /** Whether the start and the ending were both confirmed. Such a run must end without another call. */
+  isConfirmed: boolean;
+  hasRunLastStep: boolean;
+}
+
+/** Stands outside the nodes of one world, and remembers through their crashes what they have done and seen. */
+export class Observer {
+  /** The first violation. */
+  wrong: string | undefined;
+  /** The nodes on which version 2 is installed. */
+  readonly upgraded = new Set<NodeId>();
+  /** The objects of the reminders that were confirmed, by the reminder's id. */
+  readonly reminders = new Map<number, string>();
+  /** The reminders for which `onAlarm` has returned, whether that was committed or not. */
+  readonly rung = new Set<number>();
+  readonly runs = new Map<string, Run>();
+  readonly #facts = new Map<string, unknown>();
+  readonly #counts = new Map<string, number>();
+
+  expect(isRight: boolean, wrong: string): void {
+    if (!isRight) this.wrong ??= wrong;
+  }
+
+  /** Every node must see the same value for `what`, at all times. */
+  agree(what: string, value: unknown): void {
+    if (!this.#facts.has(what)) this.#facts.set(what, value);
+    const first = this.#facts.get(what);
+    this.expect(first === value, `${what} was ${first}, and is now ${value}`);
+  }
+
+  /** Returns how often `what` has happened, this time included. */
+  count(what: string): number {
+    const count = (this.#counts.get(what) ?? 0) + 1;
+    this.#counts.set(what, count);
+    return count;
+  }
+
+  /** Each number has one message, and each message has one number. */
+  sawBroadcast(name: string, sequence: number, message: unknown): void {
+    this.agree(`broadcast ${sequence} of ${name}`, message);
+    this.agree(`the sequence number of message ${message}`, sequence);
+  }
+}
+
+const observers = new WeakMap<readonly NodeId[], Observer>();
+
+/** A world passes the same list of nodes to each of its processes. */
+export function observerOf(nodes: readonly NodeId[]): Observer {
+  if (!observers.has(nodes)) observers.set(nodes, new Observer());
+  return observers.get(nodes)!;
+}
