@@ -257,7 +257,12 @@ inBrowser("signing out warns of unsent changes in any list, and clears the brows
   for (const each of [page, tab]) await each.getByText("A shared to-do list").waitFor();
   t.deepEqual(await texts(tab), []);
   t.deepEqual(await kept(page), []);
-  t.deepEqual(await page.evaluate(() => Object.keys(localStorage)), []);
+  await page.waitForFunction(() => localStorage.length === 0);
+  // What a tab stores just after the sign-out is removed when that tab reloads.
+  await tab.evaluate(() => localStorage.setItem("notes lists", "[]"));
+  await tab.reload();
+  await page.waitForFunction(() => localStorage.length === 0);
+  t.deepEqual(await tab.evaluate(() => Object.keys(localStorage)), []);
 
   await tab.close();
   heal();

@@ -51,6 +51,13 @@ export function clearSession(): void {
   for (const item of Object.keys(localStorage)) if (item.startsWith("notes ")) localStorage.removeItem(item);
 }
 
+// A tab learns of a sign-out in another tab only after a moment, in which it may store something again.
+try {
+  if (session === undefined) clearSession();
+} catch {
+  // The browser forbids local storage, so nothing is stored.
+}
+
 /** The account's private lists as last seen, so that they can be found offline. */
 export const knownLists = (): readonly ListEntry[] => read(listsItem) ?? [];
 
