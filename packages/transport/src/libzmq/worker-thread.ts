@@ -22,7 +22,7 @@ export function closeWithThread(close: () => void): (lingerMs: number) => Promis
   if (!warned)
     process.emitWarning(
       "dispose of this thread's transports before worker.terminate() or process.exit() of the main thread ends it: " +
-        "ZeroMQ would abort the whole process",
+        "ZeroMQ would abort the whole process. COTERIE_SOCKETS=net avoids this",
       "CoterieWorkerWarning",
     );
   warned = true;

@@ -1,13 +1,22 @@
 import { isIP } from "node:net";
+import { errorText } from "@coterie/node-kit";
+import { InvalidOptionError } from "../errors.ts";
 import { endpointOf } from "../zmtp/endpoint.ts";
 import type { ZmqSettings } from "./options.ts";
 import type { Reports, Sockets } from "./sockets.ts";
 
-/** Loads the implementation that the settings select, and listens. Throws `AddressInUseError` or `InvalidAddressError`. */
+/** Loads the implementation that the settings select, and listens. Throws `AddressInUseError`, `InvalidAddressError`, `InvalidOptionError`. */
 export async function openSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
   if (implementationFor(settings) === "net")
     return (await import("../zmtp/sockets.ts")).openNetSockets(settings, reports);
-  return (await import("../libzmq/sockets.ts")).openLibzmqSockets(settings, reports);
+  const { openLibzmqSockets } = await import("../libzmq/sockets.ts").catch((cause: unknown) => {
+    throw new InvalidOptionError(
+      `This node uses the sockets of libzmq, but the package zeromq cannot be loaded: ${errorText(cause)}. ` +
+        'If you bundle your program, mark zeromq as external. Or set COTERIE_SOCKETS=net (the option sockets: "net").',
+      { cause },
+    );
+  });
+  return openLibzmqSockets(settings, reports);
 }
 
 export function implementationFor({ sockets, listen, security }: ZmqSettings): "net" | "libzmq" {
