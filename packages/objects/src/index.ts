@@ -1,5 +1,4 @@
 export * from "./definition.ts";
 export * from "./errors.ts";
 export { createObjects } from "./node/objects-node.ts";
-export type * from "./objects.ts";
 export type { ObjectsOptions } from "./options.ts";

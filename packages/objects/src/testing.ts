@@ -4,10 +4,9 @@ import { memoryDisk } from "@coterie/storage";
 import { createStore, type Store } from "@coterie/store";
 import { memoryNetwork } from "@coterie/transport";
 import { duePrefix, parseDue } from "./core/keys.ts";
-import type { Definitions } from "./definition.ts";
+import type { Definitions, Objects } from "./definition.ts";
 import { ObjectLimitError, ObjectOptionError } from "./errors.ts";
 import { ObjectsNode } from "./node/objects-node.ts";
-import type { Objects } from "./objects.ts";
 import type { ObjectsOptions } from "./options.ts";
 
 export interface TestOptions extends ObjectsOptions {

@@ -6,9 +6,17 @@ import { ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
 import { isMessage, type Message } from "../core/messages.ts";
 import { hasState } from "../core/record.ts";
 import { typesOf } from "../core/types.ts";
-import type { CallOptions, Definitions, MessageOf, Stub } from "../definition.ts";
+import type {
+  CallOptions,
+  Definitions,
+  ListOptions,
+  MessageOf,
+  Objects,
+  Stub,
+  SubscribeOptions,
+  Subscription,
+} from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
-import type { ListOptions, Objects, SubscribeOptions, Subscription } from "../objects.ts";
 import { type ObjectsOptions, objectsTable } from "../options.ts";
 import { Activations } from "./activations.ts";
 import { Alarms } from "./alarms.ts";

@@ -1,7 +1,7 @@
 import type { Chosen, Host } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import type { ObjectType } from "../core/types.ts";
-import type { Objects } from "../objects.ts";
+import type { Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";
 
 /** What all parts of a node share. */

@@ -4,8 +4,8 @@ import type { Entry } from "@coterie/store";
 import { decode } from "../core/json.ts";
 import { dataPrefix, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
 import { decodeRecord, noRecord } from "../core/record.ts";
+import type { Broadcast, SubscribeOptions, Subscription } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
-import type { Broadcast, SubscribeOptions, Subscription } from "../objects.ts";
 import type { Parts } from "./parts.ts";
 
 /** A subscriber that is further behind reads from the store instead. */

@@ -1,4 +1,4 @@
-import type { Objects } from "../objects.ts";
+import type { Objects } from "../definition.ts";
 import type { Ending, RunObject } from "./state.ts";
 
 export interface Job {

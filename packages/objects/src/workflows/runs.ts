@@ -1,6 +1,5 @@
 import { OptionError, TimeoutError, type Wait } from "@coterie/host";
-import type { Definitions, Stub } from "../definition.ts";
-import type { ListOptions, Objects } from "../objects.ts";
+import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
 import { notFound } from "./define.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "./errors.ts";
 import { hasEnded } from "./state.ts";

@@ -1,5 +1,5 @@
 import { TimeoutError } from "@coterie/host";
-import type { Objects } from "../objects.ts";
+import type { Objects } from "../definition.ts";
 import { EventTimeoutError, NonRetryableError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
 import type { Job, Jobs } from "./jobs.ts";

@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/host";
-import type { Objects } from "../objects.ts";
+import type { Objects } from "../definition.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import { infoOf, storable } from "./limits.ts";
 import { type Address, keyOf, type Outcome } from "./state.ts";

@@ -1,4 +1,4 @@
-import type { Objects } from "../objects.ts";
+import type { Objects } from "../definition.ts";
 
 /** What the work of a step gets. */
 export interface StepContext {
