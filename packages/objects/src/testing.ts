@@ -48,13 +48,17 @@ export async function testObjects<Types extends Definitions>(
   };
   let node: ObjectsNode<Types>;
 
+  /** The number of background works that had started when `settle` last looked. One `advance` waits only once for each. */
+  let works: number | undefined;
   /** Waits until no method runs, and background work has ended or is waiting for something else. */
   const settle = async (): Promise<void> => {
-    for (let until = system.now() + backgroundMs; node.activations.active > 0 && system.now() < until; ) {
-      if (node.activations.isBusy) until = system.now() + backgroundMs;
-      await new Promise<void>((resolve) =>
-        system.wake(system.now() + (node.activations.isBusy ? 0 : 1), resolve),
-      );
+    for (let until = 0; node.activations.active > 0; ) {
+      const { isBusy } = node.activations;
+      const started = node.metrics().objects_works;
+      if (started !== works || (isBusy && until > 0)) until = system.now() + backgroundMs;
+      works = started;
+      if (!isBusy && system.now() >= until) return;
+      await new Promise<void>((resolve) => system.wake(system.now() + (isBusy ? 0 : 1), resolve));
     }
   };
 
@@ -83,6 +87,7 @@ export async function testObjects<Types extends Definitions>(
       if (!(Number.isFinite(ms) && ms >= 0))
         throw new ObjectOptionError(`advance takes a number of milliseconds from 0, not ${String(ms)}.`);
       const end = wall + ms;
+      works = undefined;
       for (let atOnce = 0, last = ""; ; ) {
         await settle();
         const due = await firstDue(store, node.prefix, node.definitions);

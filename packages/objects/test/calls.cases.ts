@@ -1,4 +1,5 @@
 import { BusyError } from "@coterie/host";
+import { apiOf } from "@coterie/store/face";
 import test from "ava";
 import { defineObject, MethodError } from "../src/index.ts";
 import { testObjects } from "../src/testing.ts";
@@ -61,7 +62,7 @@ const box = defineObject({
 });
 
 const keysOf = async ({ store, prefix }: Awaited<ReturnType<typeof testObjects>>) =>
-  (await store.range({ prefix })).entries.filter(({ key }) => !key.includes("nodes/"));
+  (await store.range({ prefix })).entries.filter(({ key }) => /data\/|due\//.test(key));
 
 test("calls run one at a time, share commits, and survive a restart", async (t) => {
   await using objects = await testObjects({ box });
@@ -221,4 +222,22 @@ test("objects go on after the application has deleted all keys of the store", as
   await objects.get("box", "a").add();
   await objects.store.delete({});
   t.is(await objects.get("box", "a").add(), 1);
+});
+
+test("in a full store, a node can start, and objects can be read and deleted", async (t) => {
+  await using objects = await testObjects({ box });
+  const [a, b] = [objects.get("box", "a"), objects.get("box", "b")];
+  await Promise.all([a.fill(), b.fill()]);
+  const fillStore = () =>
+    apiOf(objects.store).propose({ type: "limit", bytesMax: objects.store.metrics().store_bytes! - 1_000 });
+  await fillStore();
+  await t.throwsAsync(a.say("x"), { code: "OBJECTS_LIMIT" });
+  await objects.restart();
+  t.like(await a.read(), { items: 1_000, sequence: 0 });
+  await a.trim(500);
+  await a.say("x");
+  await fillStore();
+  await b.remove();
+  await a.say("y");
+  t.is(await a.page({ after: 1_000 }), "1001x,1002y");
 });

@@ -24,6 +24,8 @@ export interface Commit {
   readonly txn: { readonly if: readonly Condition[]; readonly do: readonly Step[] };
   /** The record that is stored if the transaction succeeds; null if it removes the record. */
   readonly record: ObjectRecord | null;
+  /** Whether the commit deletes the object or items, and adds no items. A full store should accept it. */
+  readonly makesRoom: boolean;
 }
 
 /** A deleted object keeps its record for this long, so that retries of its last calls are recognized. */
@@ -101,7 +103,7 @@ export class Draft {
   commit(now: number): Commit {
     const { keys, stored } = this;
     const conditions: Condition[] = [[keys.record, "revision", "=", this.revision]];
-    if (this.record === stored) return { txn: { if: conditions, do: [] }, record: stored };
+    if (this.record === stored) return { txn: { if: conditions, do: [] }, record: stored, makesRoom: false };
     const steps: Step[] = [];
     const record = { ...this.record };
     for (const list of lists) record[list] = this.#write(list, steps);
@@ -113,7 +115,9 @@ export class Draft {
       steps.push({ put: keys.due(after), value: String(record.version) });
     const isRemoved = record.state === null && after === null && record.b[2] === 0;
     steps.push(isRemoved ? { delete: keys.record } : { put: keys.record, value: encodeRecord(record) });
-    return { txn: { if: conditions, do: steps }, record: isRemoved ? null : record };
+    const deletes = record.i[0] > stored.i[0] || (record.state === null && stored.state !== null);
+    const makesRoom = deletes && this.added.i.length === 0;
+    return { txn: { if: conditions, do: steps }, record: isRemoved ? null : record, makesRoom };
   }
 
   #write(list: List, steps: Step[]): Span {

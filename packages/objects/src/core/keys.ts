@@ -58,6 +58,7 @@ export class ObjectKeys {
 }
 
 export const nodesPrefix = (prefix: string): string => `${prefix}nodes/`;
+export const reserveKey = (prefix: string): string => `${prefix}reserve`;
 export const dataPrefix = (prefix: string): string => `${prefix}data/`;
 export const typePrefix = (prefix: string, type: string): string => `${dataPrefix(prefix)}${type}/`;
 export const duePrefix = (prefix: string, type: string): string => `${prefix}due/${type}/`;

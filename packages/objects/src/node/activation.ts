@@ -285,12 +285,12 @@ export class Activation {
     const finished = this.#finished;
     if (finished.length === 0) return true;
     this.#finished = [];
-    const { txn, record } = this.#draft!.commit(this.#now);
+    const { txn, record, makesRoom } = this.#draft!.commit(this.#now);
     const before = this.#draft!.revision;
     const again: Job[] = [];
     try {
       if (txn.do.length > 0) host.reach("objects:before-commit");
-      const committed = await committer.commit(txn);
+      const committed = await committer.commit(txn, makesRoom);
       if (committed !== undefined) {
         if (txn.do.length > 0) host.reach("objects:after-commit");
         const revision = txn.do.length > 0 ? committed : before;
@@ -320,6 +320,7 @@ export class Activation {
     const controller = new AbortController();
     const { signal } = controller;
     this.#works.add(controller);
+    this.#parts.counters.works++;
     const run = async (): Promise<void> => {
       try {
         await work(signal, objects);

@@ -1,6 +1,7 @@
 import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { Commit } from "../core/draft.ts";
 import type { Parts } from "./parts.ts";
+import { withReserve } from "./reserve.ts";
 
 type Txn = Commit["txn"];
 
@@ -27,9 +28,9 @@ export class Committer {
   }
 
   /** Resolves with the revision, or with undefined if the condition did not hold. Throws the store's errors. */
-  commit(txn: Txn): Promise<number | undefined> {
+  commit(txn: Txn, makesRoom: boolean): Promise<number | undefined> {
     const batcher = this.#batcher;
-    if (batcher === undefined || txn.do.length === 0) return this.#send(txn);
+    if (batcher === undefined || txn.do.length === 0 || makesRoom) return this.#send(txn, makesRoom);
     let bytes = 0;
     for (const step of txn.do) bytes += "put" in step ? step.put.length + step.value.length : 1_024;
     return new Promise((resolve, reject) =>
@@ -37,10 +38,10 @@ export class Committer {
     );
   }
 
-  async #send(txn: Txn): Promise<number | undefined> {
+  async #send(txn: Txn, makesRoom = false): Promise<number | undefined> {
     const { store, counters, stopped } = this.#parts;
     stopped.throwIfAborted();
-    const { succeeded, revision } = await store.txn(txn);
+    const { succeeded, revision } = await (makesRoom ? withReserve(this.#parts, txn, {}) : store.txn(txn));
     if (succeeded && txn.do.length > 0) counters.commits++;
     return succeeded ? revision : undefined;
   }

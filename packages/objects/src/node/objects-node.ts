@@ -104,7 +104,15 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       `objects/${host.id}/${host.epoch}/${start}/${host.clock.wall()}/${host.clock.now()}`,
     );
     const session = `${random.uint32().toString(36)}-${random.uint32().toString(36)}`;
-    const counters = { calls: 0, retries: 0, commits: 0, conflicts: 0, alarms: 0, alarm_failures: 0 };
+    const counters = {
+      calls: 0,
+      retries: 0,
+      commits: 0,
+      conflicts: 0,
+      works: 0,
+      alarms: 0,
+      alarm_failures: 0,
+    };
     const parts: Parts = {
       objects: wrapper ?? this,
       host,

@@ -17,7 +17,7 @@ export interface Parts {
   /** Aborted when the node has stopped. */
   readonly stopped: AbortSignal;
   readonly counters: Record<
-    "calls" | "retries" | "commits" | "conflicts" | "alarms" | "alarm_failures",
+    "calls" | "retries" | "commits" | "conflicts" | "works" | "alarms" | "alarm_failures",
     number
   >;
 }

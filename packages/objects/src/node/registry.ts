@@ -4,6 +4,7 @@ import { type Lease, StoreLimitError } from "@coterie/store";
 import { nodesPrefix } from "../core/keys.ts";
 import { decodeMember, encodeMember, type Member, Placement } from "../core/placement.ts";
 import type { Parts } from "./parts.ts";
+import { fillReserve, withReserve } from "./reserve.ts";
 
 const retryMs = 200;
 
@@ -32,6 +33,7 @@ export class Registry {
   /** Resolves once this node is registered and knows the other nodes. Throws the store's errors. */
   async start(wait: Wait): Promise<void> {
     await this.#register(wait);
+    await fillReserve(this.#parts, wait);
     await this.#read(wait);
     void this.#follow();
     void this.#stayRegistered();
@@ -52,7 +54,8 @@ export class Registry {
     if (this.#leaving.signal.aborted) return this.leave();
     const versions = new Map([...types].map(([type, { version }]) => [type, version]));
     const value = encodeMember({ id: host.id, session, versions });
-    this.revision = await store.put(this.#prefix + host.id, value, { ...wait, lease: this.#lease });
+    const put = { put: this.#prefix + host.id, value, lease: this.#lease };
+    this.revision = (await withReserve(this.#parts, { do: [put] }, wait)).revision;
   }
 
   async #stayRegistered(): Promise<void> {

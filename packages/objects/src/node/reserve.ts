@@ -1,0 +1,35 @@
+// A full store rejects a transaction whose puts make it larger, however much the transaction deletes. So the objects keep a
+// value in reserve. A transaction that must succeed shortens that value, and is then no larger on balance.
+import type { Wait } from "@coterie/host";
+import { type Step, StoreLimitError, type Txn, type TxnResult } from "@coterie/store";
+import { reserveKey } from "../core/keys.ts";
+import type { Parts } from "./parts.ts";
+
+type Steps = readonly Step[];
+
+const reserveBytes = 16_384;
+const shareBytes = 2_048;
+
+/** Restores the reserve, if the store has room for it. Never throws. */
+export async function fillReserve({ store, options }: Parts, wait: Wait): Promise<void> {
+  await store.put(reserveKey(options.prefix), " ".repeat(reserveBytes), wait).catch(() => {});
+}
+
+/** Executes a transaction, and uses the reserve if the store is full. Throws the store's errors. */
+export async function withReserve(
+  parts: Parts,
+  txn: Txn<Steps, Steps>,
+  wait: Wait,
+): Promise<TxnResult<Steps, Steps>> {
+  const { store, options } = parts;
+  try {
+    return await store.txn(txn, wait);
+  } catch (error) {
+    if (!(error instanceof StoreLimitError)) throw error;
+  }
+  const key = reserveKey(options.prefix);
+  const value = (await store.get(key, wait))?.value.slice(shareBytes) ?? "";
+  const result = await store.txn({ ...txn, do: [...(txn.do ?? []), { put: key, value }] }, wait);
+  await fillReserve(parts, wait);
+  return result;
+}
