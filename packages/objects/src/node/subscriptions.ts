@@ -9,7 +9,7 @@ import { BroadcastsLostError } from "../errors.ts";
 import type { Parts } from "./parts.ts";
 
 /** A subscriber that is further behind reads from the store instead. */
-const bufferMax = 256;
+const bufferMax = 32;
 const retryMs = 200;
 
 /** Passes new broadcasts to the subscriptions of this node. One watch serves all of them, and runs only while there are any. */
