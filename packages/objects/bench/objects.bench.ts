@@ -21,7 +21,10 @@ const parts = {
   sleeping: measureSleeping,
 };
 
-/** `--quick`: one short round, and few objects. `--calls`, `--workflows`, `--kill`, `--sleeping`: only these parts. */
+/**
+ * `--quick`: one short round, and few objects. `--calls`, `--workflows`, `--kill`, `--sleeping`: only these parts,
+ * with more rounds or more time.
+ */
 export async function run(bench: Bench): Promise<void> {
   const all = Object.entries(parts);
   const chosen = all.filter(([name]) => bench.args.includes(`--${name}`));
@@ -58,7 +61,8 @@ interface Case {
 
 async function warmUp({ members, work, others, durationMs }: Case): Promise<void> {
   await members.rate(work, 64, 2 * durationMs);
-  for (const other of Object.values(others)) if (other) await load(64, durationMs, other);
+  for (const other of Object.values(others))
+    if (other) await load(work === "workflow" ? 4 : 64, durationMs, other);
 }
 
 async function compareRate(bench: Bench, title: string, unit: string, of: Case): Promise<void> {
@@ -134,7 +138,13 @@ async function compareWorkflows(bench: Bench, isQuick: boolean): Promise<void> {
   const workflows: Case = { members, work: "workflow", others, rounds: isQuick ? 1 : 3, durationMs: 1_000 };
   await warmUp(workflows);
   await compareLatency(bench, "workflow of three steps, one at a time", workflows);
-  await compareRate(bench, "workflows of three steps, 64 at a time", "runs/s", workflows);
+  // Temporal needs many seconds for 64 runs, so the whole bench has time for only one round.
+  const rounds = bench.args.includes("--workflows") ? workflows.rounds : 1;
+  await compareRate(bench, "workflows of three steps, 64 at a time", "runs/s", {
+    ...workflows,
+    rounds,
+    durationMs: 2_000,
+  });
 }
 
 async function measurePause(bench: Bench, isQuick: boolean): Promise<void> {
@@ -185,7 +195,7 @@ async function measureSleeping(bench: Bench, isQuick: boolean): Promise<void> {
     "Sleeping objects are counted in the whole cluster. Each process has a replica of all of them in memory",
   );
   await measure(0);
-  const durationMs = bench.args.includes("--sleeping") ? 170_000 : 75_000;
+  const durationMs = bench.args.includes("--sleeping") ? 170_000 : 60_000;
   await measure(
     sum(await members.askAll<number>({ do: "fill", count: isQuick ? 1_000 : 100_000, durationMs })),
   );

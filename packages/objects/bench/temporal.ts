@@ -36,7 +36,7 @@ export async function startTemporal(
   await symlink(bench.peersFolder, join(directory, "node_modules"));
   await listening(port);
 
-  workers.Runtime.install({ logger: new workers.DefaultLogger("ERROR") });
+  workers.Runtime.install({ logger: new workers.DefaultLogger("ERROR"), shutdownSignals: [] });
   const address = `127.0.0.1:${port}`;
   const taskQueue = "bench";
   const connection = await clients.Connection.connect({ address });

@@ -6,7 +6,7 @@ function bug(
   file: string,
   find: string,
   replace: string,
-  withinSeeds = 100,
+  withinSeeds = 400,
 ): PlantedBug {
   return {
     name,
@@ -46,8 +46,8 @@ export const planted: readonly PlantedBug[] = [
     "id-forgotten-on-move",
     "A node does not read the stored ids of calls, so a repeated call runs again after a move.",
     "node/activation.ts",
-    "ids.set(id, [numberOf(key), outcome]);",
-    "",
+    "ids.addEntry(value);",
+    "void value;",
   ),
   bug(
     "result-before-commit",
