@@ -19,8 +19,6 @@ const small = {
   heartbeatIntervalMs: 200,
   snapshotEntries: 60,
   trailingEntries: 10,
-  // A narrow link rejects a message that is larger than its outbox.
-  messageBytesMax: 1_000,
 };
 
 /** One process: a member of the store, whose objects leave and join again, and a subscriber. */

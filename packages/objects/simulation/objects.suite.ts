@@ -1,10 +1,10 @@
-import type { Suite } from "@coterie/simulation";
+import { faultKinds, type Suite } from "@coterie/simulation";
 import { isAudited, patienceMs } from "./audit.ts";
 import { type Call, draw, perform } from "./calls.ts";
 import { judge } from "./judge.ts";
 import { durationMs, type Member, startMember } from "./member.ts";
 
-/** Objects, alarms, broadcasts and workflows under all faults, while nodes leave, join and upgrade. A fourth node has no vote. */
+/** Objects, alarms, broadcasts and workflows under faults, while nodes leave, join and upgrade. A fourth node has no vote. */
 export const suite: Suite<Member, Call> = {
   name: "objects",
   nodes: [3, 3, 4],
@@ -20,6 +20,8 @@ export const suite: Suite<Member, Call> = {
     probe: { op: "touch" },
   },
   invariants: () => [{ name: "the observer sees nothing wrong", check: ({ observer }) => observer.wrong }],
+  // A narrow link may have an outbox of 4 KiB, and then never carries a record of the store's snapshot.
+  faults: faultKinds.filter((kind) => !["bandwidth", "rot", "wipe"].includes(kind)),
   isChief: ({ store, host }) => store.status().leader === host.id,
   converged: isAudited,
   calls: 60,

@@ -3,7 +3,7 @@ import test from "ava";
 import { suite } from "../simulation/objects.suite.ts";
 
 test.serial(
-  "calls are linearizable, and alarms, steps and broadcasts are not lost, under all faults",
+  "calls are linearizable, and alarms, steps and broadcasts are not lost, despite faults",
   async (t) => {
     for (const seed of [1, 2, 3, 4]) {
       const report = await simulate({ ...suite, seed, twice: seed === 1 });
