@@ -1,5 +1,6 @@
 // Pages and gateways over real WebSockets.
 import { gzipSync } from "node:zlib";
+import { StoppedError } from "@coterie/host";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Grant } from "../src/gateway/index.ts";
@@ -244,4 +245,37 @@ test("the client needs no module of Node, and at most 6 KiB", async (t) => {
   });
   const { length } = gzipSync(outputFiles[0]!.contents);
   t.true(length <= 6 * 1_024, `${length} bytes`);
+});
+
+test("a page's calls keep their order when one of them is retried, and continue when one gives up", async (t) => {
+  const { objects } = await started(t);
+  const { url } = await served(t, objects, { onError: () => {} });
+  const page = client(t, url).open("counter", "a");
+  const { call } = objects;
+  let failures = 1;
+  objects.call = (...args) => (failures-- > 0 ? Promise.reject(new StoppedError("Closed.")) : call(...args));
+  t.deepEqual(await Promise.all([1, 2, 3].map((amount) => page.call("add", amount))), [1, 3, 6]);
+  failures = 1;
+  const timedOut = t.throwsAsync(page.call("count", undefined, { timeoutMs: 100 }), { code: "timeout" });
+  t.is(await page.call("add", 1), 7);
+  await timedOut;
+});
+
+test.serial("the pause between attempts to connect stops growing at three seconds", async (t) => {
+  const server = await served(t, (await started(t)).objects);
+  server.cut(true);
+  const real = globalThis.setTimeout;
+  const pauses: number[] = [];
+  t.teardown(() => {
+    globalThis.setTimeout = real;
+  });
+  globalThis.setTimeout = ((run: () => void, ms: number, ...args: []) => {
+    // Only the random pauses have fractions.
+    const isPause = ms % 1 > 0;
+    if (isPause) pauses.push(ms);
+    return real(run, isPause ? 0 : ms, ...args);
+  }) as never;
+  client(t, server.url);
+  await until(() => pauses.length >= 15);
+  t.true(Math.max(...pauses) <= 3_000);
 });

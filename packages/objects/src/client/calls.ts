@@ -30,7 +30,7 @@ interface Pending extends Invocation {
   cancelRetry?: (() => void) | undefined;
 }
 
-/** The pending calls of a client. They are sent in order, as many at a time as the server allows. */
+/** The pending calls of a client. Each object gets one call at a time, so a retry cannot be overtaken by a later call. */
 export class Calls {
   readonly #sender: Sender;
   readonly #timeoutMs: number;
@@ -56,14 +56,18 @@ export class Calls {
           message: `${PENDING_MAX} calls are pending. Wait for some of them.`,
         });
       const id = ++this.#lastId;
-      const abort = (): void => this.#take(id)?.reject(signal?.reason);
+      const abort = (): void => {
+        this.#take(id)?.reject(signal?.reason);
+        this.flush();
+      };
       // Timers with a longer delay fire at once.
-      const cancel = later(Math.min(timeoutMs, 2 ** 31 - 1), () =>
+      const cancel = later(Math.min(timeoutMs, 2 ** 31 - 1), () => {
         this.#fail(id, {
           code: "timeout",
           message: `${invocation.method} has no result after ${timeoutMs} ms.`,
-        }),
-      );
+        });
+        this.flush();
+      });
       signal?.addEventListener("abort", abort);
       const cleanUp = (): void => {
         cancel();
@@ -75,17 +79,20 @@ export class Calls {
   }
 
   flush(): void {
+    const occupied = new Set(this.#sent.values());
     for (const [id, call] of this.#pending) {
       if (this.#sent.size >= (this.#sender.limits?.callsMax ?? 0)) return;
       const { target, method, argument, firstSentAt } = call;
       const channel = target.callChannel;
-      if (channel === undefined || this.#sent.has(id) || call.cancelRetry) continue;
+      if (call.cancelRetry) occupied.add(target);
+      if (channel === undefined || occupied.has(target)) continue;
       // The wall clock also runs while the machine sleeps.
       const ageMs = call.isInDoubt ? Math.max(0, Date.now() - firstSentAt!) : undefined;
       call.firstSentAt ??= Date.now();
-      if (this.#sender.send({ kind: "call", channel, id, method, argument, ageMs }))
+      if (this.#sender.send({ kind: "call", channel, id, method, argument, ageMs })) {
         this.#sent.set(id, target);
-      else this.#fail(id, { code: "limit", message: "The call exceeds the server's messageBytesMax." });
+        occupied.add(target);
+      } else this.#fail(id, { code: "limit", message: "The call exceeds the server's messageBytesMax." });
     }
   }
 

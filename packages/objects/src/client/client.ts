@@ -3,7 +3,7 @@ import type { Definitions } from "../definition.ts";
 import { Calls } from "./calls.ts";
 import { GatewayError } from "./error.ts";
 import type { ConnectOptions, ObjectsClient } from "./interface.ts";
-import { type AnyOpenOptions, OpenObject, type Session } from "./open-object.ts";
+import { type AnyOpenOptions, OpenObject, RETRY_MS_MAX, type Session } from "./open-object.ts";
 import {
   CHECKED_PROTOCOL,
   type Limits,
@@ -69,6 +69,7 @@ class Client implements Session {
       checkedProtocol: CHECKED_PROTOCOL,
       upgradeName: "gateway.upgrade",
       progressBytes: 1_024,
+      retryMsMax: RETRY_MS_MAX,
       unsentBytes: () => this.#socket?.bufferedAmount ?? 0,
       sendPing: () => this.send({ kind: "ping" }),
       opened: (socket) => {

@@ -53,7 +53,7 @@ export interface OpenOptions<Of extends AnyDefinition, Load extends PageMethod<O
 
 /** An object that a page has open. */
 export interface RemoteObject<Of extends AnyDefinition = AnyDefinition> {
-  /** Calls a method. After a reconnect, the call is sent again and applied once. Rejects with `GatewayError`. */
+  /** Calls a method, after the earlier calls on this object. After a reconnect, the call is sent again and applied once. Rejects with `GatewayError`. */
   call<Method extends PageMethod<Of>>(
     method: Method,
     ...parameters: CallParameters<ArgumentOf<Schemas<Of>[Method]>>

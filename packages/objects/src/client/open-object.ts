@@ -7,7 +7,7 @@ import type { ConnectOptions, OpenOptions, PageCallOptions, Status } from "./int
 import type { ChannelEvent, Invocation, Problem } from "./wire.ts";
 
 const RETRY_MS = 250;
-const RETRY_MS_MAX = 15_000;
+export const RETRY_MS_MAX = 3_000;
 const TOKEN_TIMEOUT_MS = 15_000;
 /** After this many failed attempts to open an object, the client tries its next address. */
 const TRIES_PER_CONNECTION = 3;

@@ -35,6 +35,8 @@ export interface PageLinkSettings {
   readonly upgradeName: string;
   /** A connection counts as alive if more than this many unsent bytes leave while a ping waits for its answer. */
   readonly progressBytes: number;
+  /** The longest pause between two attempts to connect. Default: 30,000. */
+  readonly retryMsMax?: number;
   unsentBytes(): number;
   /** Sends a message that the server answers. */
   sendPing(): void;
@@ -210,11 +212,11 @@ export class PageLink {
     const wasOpen = this.isOpen;
     this.drop();
     if (this.#isClosed) return;
-    const { urls } = this.#settings;
+    const { urls, retryMsMax = RETRY_MS_MAX } = this.#settings;
     if (!wasOpen && ++this.#failures > urls.length) void this.#probe(this.#url);
     this.#turn++;
     // The pause grows only after all addresses have failed.
-    const delayMax = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** Math.floor(this.#tries++ / urls.length));
+    const delayMax = Math.min(retryMsMax, RETRY_MS * 2 ** Math.floor(this.#tries++ / urls.length));
     this.#cancelRetry = later(Math.random() * delayMax, () => this.#open());
   }
 
