@@ -155,6 +155,17 @@ export type Stub<Of extends AnyDefinition> = {
 export type MessageOf<Of extends AnyDefinition> =
   Of extends ObjectDefinition<Any, Any, Any, infer Message, Any> ? Message : never;
 
+type OutputOf<Schema> = Schema extends StandardSchema<infer Output> ? Output : undefined;
+
+/** Makes an entry of `browser` a type error unless its method exists and accepts the schema's output. */
+type CheckedBrowser<Own, Browser> = {
+  readonly [Name in keyof Browser]: Name extends keyof Own
+    ? Own[Name] extends (object: Any, argument: OutputOf<Browser[Name]>) => unknown
+      ? unknown
+      : { readonly error: "The schema's output does not fit the method's parameter." }
+    : { readonly error: "There is no method with this name." };
+};
+
 /** Defines a type of object. TypeScript infers the state and the calls from the definition. */
 export function defineObject<
   State,
@@ -163,7 +174,9 @@ export function defineObject<
   Message = unknown,
   const Browser extends BrowserMethods = Record<never, never>,
 >(
-  definition: ObjectDefinition<State, Own, ItemValue, Message, Browser>,
+  definition: ObjectDefinition<State, Own, ItemValue, Message, Browser> & {
+    readonly browser?: NoInfer<CheckedBrowser<Own, Browser>>;
+  },
 ): ObjectDefinition<State, Own, ItemValue, Message, Browser> {
   return definition;
 }

@@ -241,3 +241,14 @@ test("in a full store, a node can start, and objects can be read and deleted", a
   await a.say("y");
   t.is(await a.page({ after: 1_000 }), "1001x,1002y");
 });
+
+test("migrate needs a version, and a version without migrate keeps the state", async (t) => {
+  await t.throwsAsync(testObjects({ box: { ...box, migrate: (state) => state } }), {
+    code: "OBJECTS_OPTION",
+    message: /must have a version, because migrate/,
+  });
+  await using objects = await testObjects({ box });
+  await objects.get("box", "a").add();
+  await objects.restart({ box: { ...box, version: 2 } });
+  t.is(await objects.get("box", "a").add(), 2);
+});

@@ -1,4 +1,5 @@
 import test from "ava";
+import { z } from "zod";
 import { defineObject, type MessageOf, type Objects } from "../src/index.ts";
 
 const room = defineObject({
@@ -16,6 +17,25 @@ const room = defineObject({
     },
   },
   browser: { history: true },
+});
+
+defineObject({
+  initial: {},
+  methods: { say: (object, text: string) => object.name + text },
+  // @ts-expect-error: there is no such method
+  browser: { sya: z.string() },
+});
+defineObject({
+  initial: {},
+  methods: { say: (object, text: string) => object.name + text },
+  // @ts-expect-error: the text is a string
+  browser: { say: z.number() },
+});
+defineObject({
+  initial: {},
+  methods: { say: (object, text: string) => object.name + text },
+  // @ts-expect-error: the method needs an argument
+  browser: { say: true },
 });
 
 async function use(

@@ -41,6 +41,10 @@ function typeOf(type: string, definition: AnyDefinition): ObjectType {
   const methods = new Map(Object.entries(definition.methods));
   demand(initial !== undefined, "have an initial state, such as {}");
   demand(Number.isSafeInteger(version) && version >= 1, "have a version that is a whole number from 1");
+  demand(
+    migrate === undefined || definition.version !== undefined,
+    "have a version, because migrate runs only for the state of a lower version. Add version: 2",
+  );
   for (const [name, value] of [
     ...methods,
     ...Object.entries({ migrate, onAlarm }).filter(([, hook]) => hook !== undefined),
