@@ -12,6 +12,8 @@ import type { ObjectsOptions } from "./options.ts";
 export interface TestOptions extends ObjectsOptions {
   /** The wall clock at the start, in milliseconds since the Unix epoch. Default: the current time. */
   readonly now?: number | undefined;
+  /** How much real time `advance` gives background work, such as a step, before the clock moves on. Default: 5,000. */
+  readonly workWaitMs?: number | undefined;
 }
 
 /** Objects in memory, with a wall clock that only the test moves. Timeouts still use real time. */
@@ -19,14 +21,12 @@ export interface TestObjects<Types extends Definitions = Definitions> extends Ob
   readonly now: number;
   /** The warnings so far, for instance about alarms and background work that have failed. */
   readonly warnings: readonly string[];
-  /** Moves the clock, and runs each alarm at its own time. Before each step, background work gets a moment to end. */
+  /** Moves the clock, and runs each alarm at its own time. The clock waits for background work, up to `workWaitMs`. */
   advance(ms: number): Promise<void>;
   /** Drops everything that is not stored, like a crash. Pass new definitions to test an upgrade. */
   restart(definitions?: Definitions): Promise<void>;
 }
 
-/** How long `advance` waits for background work, which may be waiting for the test itself. */
-const backgroundMs = 100;
 const alarmsAtOnceMax = 10_000;
 
 /** Starts objects on a store in memory. It opens no socket and no file. */
@@ -35,9 +35,13 @@ export async function testObjects<Types extends Definitions>(
   given: TestOptions = {},
 ): Promise<TestObjects<Types>> {
   const system = systemClock();
-  const { now: start = system.wall(), ...options } = given;
+  const { now: start = system.wall(), workWaitMs = 5_000, ...options } = given;
   if (!Number.isSafeInteger(start) || start < 0)
     throw new ObjectOptionError(`now must be a whole number of milliseconds, not ${String(start)}.`);
+  if (!(Number.isFinite(workWaitMs) && workWaitMs >= 0))
+    throw new ObjectOptionError(
+      `workWaitMs must be a number of milliseconds from 0, not ${String(workWaitMs)}.`,
+    );
   let wall = start;
   const warnings: string[] = [];
   const host = memoryHost({ ...system, wall: () => wall }, (text) => warnings.push(text));
@@ -50,14 +54,20 @@ export async function testObjects<Types extends Definitions>(
 
   /** The number of background works that had started when `settle` last looked. One `advance` waits only once for each. */
   let works: number | undefined;
-  /** Waits until no method runs, and background work has ended or is waiting for something else. */
+  /** Waits until no method runs, and background work has ended or has had its time. It may be waiting for the test itself. */
   const settle = async (): Promise<void> => {
     for (let until = 0; node.activations.active > 0; ) {
       const { isBusy } = node.activations;
       const started = node.metrics().objects_works;
-      if (started !== works || (isBusy && until > 0)) until = system.now() + backgroundMs;
+      if (started !== works || (isBusy && until > 0)) until = system.now() + workWaitMs;
       works = started;
-      if (!isBusy && system.now() >= until) return;
+      if (!isBusy && system.now() >= until) {
+        if (until > 0 && given.workWaitMs === undefined)
+          warnings.push(
+            `Background work has not ended within ${workWaitMs} ms of real time, so the clock moves on. Set workWaitMs: higher for slow work, lower for work that hangs.`,
+          );
+        return;
+      }
       await new Promise<void>((resolve) => system.wake(system.now() + (isBusy ? 0 : 1), resolve));
     }
   };

@@ -25,7 +25,10 @@ type Body = (run: Run) => Promise<unknown>;
 
 /** Starts the run "1" of a workflow, and lets it go as far as it can. */
 async function started(t: ExecutionContext, run: Body, options = {}, others = {}) {
-  const objects = await testObjects({ flow: defineWorkflow({ run, ...options }), ...others });
+  const objects = await testObjects(
+    { flow: defineWorkflow({ run, ...options }), ...others },
+    { workWaitMs: 100 },
+  );
   t.teardown(() => objects[Symbol.asyncDispose]());
   const flow = objects.get("flow", "1");
   await flow.start();
@@ -401,4 +404,37 @@ test("workflows: a turn whose write is rejected leaves no trace in the function"
   for (const n of [1, 2]) await flow.send("n", n);
   t.deepEqual(await result(), [1, 2]);
   t.is(objects.metrics().objects_conflicts, 1);
+});
+
+test("workflows: the clock of a test waits for a step that takes real time", async (t) => {
+  const charge = () => new Promise<void>((resolve) => setTimeout(resolve, 500));
+  const flow = defineWorkflow({ run: (run) => run.step("charge", charge, { timeoutMs: 1_000 }) });
+  await using objects = await testObjects({ flow });
+  await objects.get("flow", "1").start();
+  await objects.advance(day);
+  t.like(await objects.get("flow", "1").inspect(), { status: "completed", steps: [{ attempts: 1 }] });
+  await t.throwsAsync(testObjects({ flow }, { workWaitMs: -1 }), { code: "OBJECTS_OPTION" });
+});
+
+test("workflows: a run that returns warns of steps that it never awaited, but not of the losers of a race", async (t) => {
+  const { objects, result } = await started(t, async (run) => {
+    void run.sleep("pause", day);
+    const branch = async () => void (await run.sleep("branch", day));
+    await Promise.race([run.sleep("loser", day), branch(), run.step("winner", () => 1)]);
+    void run.step("mail", () => 1);
+  });
+  await result();
+  t.is(objects.warnings.length, 1);
+  t.regex(objects.warnings[0]!, /without awaiting sleep "pause", step "mail"\./);
+});
+
+test("workflows: resultOf names the mismatch of a blocked run when it times out", async (t) => {
+  let name = "old";
+  const { objects } = await started(t, (run) => run.waitForEvent(name));
+  name = "new";
+  await objects.restart();
+  await t.throwsAsync(resultOf(objects, "flow", "1", { timeoutMs: 20 }), {
+    code: "COTERIE_TIMEOUT",
+    message: /is blocked.*has event "old", but the code starts event "new"/,
+  });
 });

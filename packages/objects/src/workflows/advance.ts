@@ -2,7 +2,7 @@ import type { Chosen } from "@coterie/host";
 import { WorkflowCancelledError, WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
 import { Execution, labelOf } from "./execution.ts";
 import { Jobs, resume } from "./jobs.ts";
-import { infoOf, storable } from "./limits.ts";
+import { infoOf, shortened, storable } from "./limits.ts";
 import {
   type Cause,
   type Ending,
@@ -130,7 +130,10 @@ class Advance {
         run.open.push({ number, kind, name, childType, attempts: 0, until: after(now, waitMs) });
       }
     }
-    if (execution.ending !== undefined) return this.#end(execution.ending);
+    if (execution.ending !== undefined) {
+      if ("value" in execution.ending) this.#warnOfForgotten(execution);
+      return this.#end(execution.ending);
+    }
     if (run.open.length === 0) {
       const message = "The workflow awaits something that is not a step. Move that call into run.step.";
       return this.#end({ thrown: new WorkflowUsageError(message) });
@@ -139,6 +142,15 @@ class Advance {
     this.#object.memory.set(Execution, { execution, digest: run.digest });
     const { type, name } = this.#object;
     if (this.#hasMore) this.#object.background((signal, objects) => resume(objects, type, name, signal));
+  }
+
+  #warnOfForgotten({ open }: Execution): void {
+    const labels = [...open.values()].filter(({ promise }) => !promise.isAwaited).map(labelOf);
+    if (labels.length === 0) return;
+    const { type, name, objects } = this.#object;
+    objects.host.warn?.(
+      `Run "${name}" of ${type} has returned without awaiting ${shortened(labels.join(", "), 500)}. Open steps are aborted or never start. Add the missing await.`,
+    );
   }
 
   /** If several steps can end, as after a downtime, the function gets them in the order of their times. */

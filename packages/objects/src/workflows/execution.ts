@@ -9,6 +9,7 @@ import {
 import { checkName, durationMsMax, infoOf, openStepsMax, stepTable, storable, waitTable } from "./limits.ts";
 import { microtasksDone, rejectQuietly } from "./microtasks.ts";
 import type { Cause, Ending, Turn } from "./state.ts";
+import { StepPromise } from "./step-promise.ts";
 import type { Run, RunFunction, StepContext, StepOptions, WaitOptions } from "./types.ts";
 
 type Request = { readonly name: string; readonly waitMs?: number } & (
@@ -21,6 +22,7 @@ type Request = { readonly name: string; readonly waitMs?: number } & (
 /** A step that the function has started. Its work and its input are not stored: a replay provides them again. */
 export type Command = Request & {
   readonly number: number;
+  readonly promise: StepPromise;
   resolve(value: never): void;
   reject(error: Error): void;
 };
@@ -168,17 +170,18 @@ export class Execution {
         `"${name}" exceeds the limit of ${openStepsMax} steps at a time. Start the steps in batches.`,
       );
     const { promise, resolve, reject } = withResolvers();
-    const command = { ...request, number: this.#count++, resolve, reject };
+    const command = { ...request, number: this.#count++, promise, resolve, reject };
     this.open.set(command.number, command);
     this.#started.push(command);
     // The function may await this promise only after other steps.
     promise.catch(() => {});
+    promise.isAwaited = false;
     return promise;
   }
 }
 
-function withResolvers(): Pick<Command, "resolve" | "reject"> & { promise: Promise<never> } {
+function withResolvers(): Pick<Command, "promise" | "resolve" | "reject"> {
   let settlers!: Pick<Command, "resolve" | "reject">;
-  const promise = new Promise<never>((resolve, reject) => (settlers = { resolve, reject }));
+  const promise = new StepPromise((resolve, reject) => (settlers = { resolve, reject }));
   return { promise, ...settlers };
 }

@@ -10,6 +10,8 @@ export type ResultOf<Of extends Definitions[string]> =
 
 /** How many runs `listRuns` asks at a time. */
 const batchSize = 50;
+/** How long `resultOf` looks for the cause of a timeout. */
+const diagnosisMs = 500;
 
 /**
  * Waits for the end of a run, on any node, and resolves with its result. By default, it waits without a time limit. Throws
@@ -36,6 +38,16 @@ export async function resultOf<Types extends Definitions, Type extends keyof Typ
     if (status === "completed") return result as ResultOf<Types[Type]>;
     if (status === "cancelled") throw new WorkflowCancelledError(error!.message);
     throw new WorkflowFailedError(`Run "${id}" of ${type} has failed: ${error!.message}`, { cause: error });
+  } catch (error) {
+    if (!timeout.signal.aborted || error !== timeout.signal.reason) throw error;
+    // Unlike a summary, `inspect` replays the run, so it also finds a mismatch that is not stored yet.
+    const wait = { signal: given, timeoutMs: diagnosisMs };
+    const run = (await objects.call(type, id, "inspect", [], wait).catch(() => null)) as RunInfo | null;
+    if (run?.status !== "blocked") throw error;
+    throw new TimeoutError(
+      `Run "${id}" of ${type} is blocked, and has not ended within ${timeoutMs} ms. ${run.error!.message}`,
+      { cause: run.error },
+    );
   } finally {
     cancel?.();
   }
