@@ -13,11 +13,11 @@ const nodes = ["a", "b"];
 await using transport = new LocalTransport({ nodes, rank, clock: systemClock() });
 process.send!({ listensAt: await transport.listen(process.env[environment.path]!) });
 const [{ addresses }] = await once(process, "message");
-transport.connect(addresses);
 
 let arrived = 0;
 let tell = (): void => {};
-transport.receive(() => {
+transport.receive((_, { kind }) => {
+  if (kind?.$case !== "envelope") return;
   arrived++;
   tell();
 });
@@ -34,6 +34,7 @@ function send(payload: Uint8Array): void {
   transport.send(nodes[1 - rank]!, frame);
 }
 
+await transport.connect(addresses);
 const figures: Record<string, number> = {};
 for (const bytes of sizes) {
   const data = new Uint8Array(bytes);
@@ -45,7 +46,7 @@ for (const bytes of sizes) {
     await receive();
     if (rank === 1) send(data);
   }
-  figures[`send ${bytes}`] = ((performance.now() - began) * 1_000) / turns;
+  figures[`round trip of ${bytes} bytes`] = ((performance.now() - began) * 1_000) / turns;
 }
 if (rank === 0) console.log(JSON.stringify(figures));
 process.disconnect();

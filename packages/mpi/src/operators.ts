@@ -1,3 +1,5 @@
+import { OptionError } from "@coterie/host";
+
 export type Numbers =
   | Int8Array
   | Uint8Array
@@ -9,20 +11,59 @@ export type Numbers =
   | Float32Array
   | Float64Array;
 
-/** Combines numbers, or typed arrays element by element. */
+/** Combines numbers, or typed arrays element by element. Throws `OptionError` if the types or lengths differ. */
 export type NumberOperator = <T extends number | Numbers>(lower: T, upper: T) => T;
 
-function elementwise(combine: (lower: number, upper: number) => number): NumberOperator {
-  const operator = (lower: number | Numbers, upper: number | Numbers): number | Numbers => {
-    if (typeof lower === "number") return combine(lower, upper as number);
-    const result = lower.slice();
-    for (let i = 0; i < result.length; i++) result[i] = combine(lower[i]!, (upper as Numbers)[i]!);
-    return result;
-  };
-  return operator as NumberOperator;
+/** The same for a `Buffer` and a `Uint8Array`. */
+function typeOf(value: unknown): string {
+  if (ArrayBuffer.isView(value)) return (value as Numbers)[Symbol.toStringTag];
+  return Array.isArray(value) ? "Array" : typeof value;
 }
 
-export const sum: NumberOperator = elementwise((lower, upper) => lower + upper);
-export const product: NumberOperator = elementwise((lower, upper) => lower * upper);
-export const min: NumberOperator = elementwise(Math.min);
-export const max: NumberOperator = elementwise(Math.max);
+function describe(value: number | Numbers): string {
+  return value instanceof Object && "length" in value ? `${typeOf(value)}(${value.length})` : typeOf(value);
+}
+
+const sliceTyped = Uint8Array.prototype.slice as (this: Numbers) => Numbers;
+
+/** Each operator has its own loop, because V8 does not inline the function in a loop that several operators share. */
+function operator(
+  name: string,
+  ofNumbers: (lower: number, upper: number) => number,
+  update: (result: Numbers, upper: Numbers) => void,
+): NumberOperator {
+  const combine = (lower: number | Numbers, upper: number | Numbers): number | Numbers => {
+    if (typeof lower === "number" && typeof upper === "number") return ofNumbers(lower, upper);
+    const [a, b] = [lower as Numbers, upper as Numbers];
+    if (typeOf(a) !== typeOf(b) || typeof a !== "object" || a?.length === undefined || a.length !== b.length)
+      throw new OptionError(
+        `${name} cannot combine ${describe(a)} and ${describe(b)}. Pass numbers, or arrays of the same type and length, in all processes.`,
+      );
+    // The `slice` of a Buffer would share the caller's memory.
+    const result = a instanceof Uint8Array ? sliceTyped.call(a) : a.slice();
+    update(result, b);
+    return result;
+  };
+  return combine as NumberOperator;
+}
+
+export const sum: NumberOperator = operator(
+  "sum",
+  (lower, upper) => lower + upper,
+  (result, upper) => {
+    for (let i = 0, { length } = result; i < length; i++) result[i]! += upper[i]!;
+  },
+);
+export const product: NumberOperator = operator(
+  "product",
+  (lower, upper) => lower * upper,
+  (result, upper) => {
+    for (let i = 0, { length } = result; i < length; i++) result[i]! *= upper[i]!;
+  },
+);
+export const min: NumberOperator = operator("min", Math.min, (result, upper) => {
+  for (let i = 0, { length } = result; i < length; i++) result[i] = Math.min(result[i]!, upper[i]!);
+});
+export const max: NumberOperator = operator("max", Math.max, (result, upper) => {
+  for (let i = 0, { length } = result; i < length; i++) result[i] = Math.max(result[i]!, upper[i]!);
+});

@@ -20,7 +20,10 @@ export interface CommunicatorOptions {
    * also make the program send messages. Default: 1,000.
    */
   readonly deadlockAfterMs?: number;
-  /** How long a process may leave deadlock inquiries unanswered before it is considered lost. Default: 10,000. */
+  /**
+   * How long a process may leave inquiries and messages unanswered before it is considered lost. `world` has no limit by
+   * default, because it knows which processes run. Default: 10,000.
+   */
   readonly silenceMs?: number;
 }
 

@@ -71,3 +71,23 @@ test("a process that has ended is not waited for", async (t) => {
   });
   t.regex(String(ends[0]![1]), /0 waits for 1 .*, which has ended/);
 });
+
+test("a process that ends waits until its long buffered message is received, unless that is a deadlock", async (t) => {
+  const lengths = await results({ size: 2 }, async (comm, { sleep }) => {
+    await using _ = comm;
+    if (comm.rank === 1) return comm.bsend(long, 0);
+    await sleep(30_000);
+    return (await comm.recv<Uint8Array>()).data.length;
+  });
+  t.deepEqual(lengths, [long.length, undefined]);
+  const neverReceived = async (comm: Communicator) => {
+    comm.bsend(long, other(comm));
+    await comm[Symbol.asyncDispose]();
+  };
+  t.deepEqual(await deadlock(2, neverReceived), ["returned", "returned"]);
+});
+
+test("a process that has ended does not hide a deadlock of the others", async (t) => {
+  const messages = await deadlock(3, (comm) => (comm.rank === 2 ? comm[Symbol.asyncDispose]() : comm.recv()));
+  t.regex(messages[0]!, /0 waits for 1 .*, 1 waits for 0/);
+});

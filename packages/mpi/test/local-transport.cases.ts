@@ -25,7 +25,7 @@ async function onOneMachine<T>(
       transports.map((transport, rank) => transport.listen(join(folder, `${rank}`))),
     );
     const comms = transports.map((channel, rank) => {
-      channel.connect(addresses);
+      void channel.connect(addresses);
       const failure = new AbortController();
       const machine = {
         clock,

@@ -6,6 +6,7 @@ import "./deadlocks.cases.ts";
 import "./hosts.cases.ts";
 import "./local-transport.cases.ts";
 import "./operations.cases.ts";
+import "./operators.cases.ts";
 import "./peer-link.cases.ts";
 import "./random-programs.cases.ts";
 import "./records.cases.ts";

@@ -20,6 +20,7 @@ test("without shared memory, frames arrive complete and in order, however the so
   const arrived: Frame[] = [];
   const reader = new RecordReader({
     arrived: (one) => arrived.push(one),
+    released: () => t.fail("nothing is shared"),
     readShared: () => t.fail("nothing is shared"),
   });
   const socket = new PassThrough();

@@ -49,6 +49,62 @@ test("when one process fails, the other one is killed, and its exit code is retu
   }
 });
 
+/** Runs the body of a program that has imported `world`, and `until(name)`, which blocks until `signal(name)` is called. */
+async function runProgram(size: number, body: string): ReturnType<typeof mpirun> {
+  const folder = await mkdtemp(join(tmpdir(), "coterie-program-"));
+  try {
+    const file = join(folder, "program.mjs");
+    await writeFile(
+      file,
+      `import { existsSync, writeFileSync } from "node:fs";
+      import { libraryVersion, world } from ${JSON.stringify(import.meta.resolve("../src/index.ts"))};
+      const signal = (name) => writeFileSync(new URL(name, import.meta.url), "");
+      const until = (name) => {
+        while (!existsSync(new URL(name, import.meta.url))) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+      };
+      ${body}`,
+    );
+    return await mpirun("-n", `${size}`, file);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+test("completed sends arrive although their senders end while the receiver computes", async (t) => {
+  const result = await runProgram(
+    3,
+    `await using comm = await world();
+    // More than the shared memory and the socket hold.
+    const lengths = [...Array(600).fill(1_000), ...Array(30).fill(65_536), 0, 5];
+    if (comm.rank > 0) {
+      process.on("exit", () => signal("ended" + comm.rank));
+      comm.bsend(new Uint8Array(3 << 20).fill(7), 0, 1);
+      for (const [i, length] of lengths.entries()) await comm.send(new Uint8Array(length).fill(i), 0);
+      if (comm.rank === 2) process.exit(0);
+    } else {
+      until("ended1");
+      until("ended2");
+      for (const source of [1, 2]) {
+        const has = async (tag, length, byte) => Buffer.alloc(length, byte).equals((await comm.recv({ source, tag })).data);
+        let right = Number(await has(1, 3 << 20, 7));
+        for (const [i, length] of lengths.entries()) right += await has(0, length, i);
+        console.log(right, await comm.recv({ source }).catch((error) => error.code));
+      }
+    }`,
+  );
+  t.deepEqual(result, { code: 0, errors: "", out: "633 MPI_DEADLOCK\n".repeat(2) });
+});
+
+test("a process that ends before it calls world is not waited for", async (t) => {
+  const { out } = await runProgram(
+    2,
+    `if (process.env.COTERIE_MPI_RANK === "1") process.exit(0);
+    await using comm = await world();
+    console.log(libraryVersion(), await comm.barrier().catch((error) => error.message));`,
+  );
+  t.regex(out, /^@coterie\/mpi \d.*which has ended/);
+});
+
 test("invalid arguments print the usage", async (t) => {
   const { code, errors } = await mpirun("-n", "many", words);
   t.is(code, 2);

@@ -67,24 +67,24 @@ export class DeadlockDetector {
     return {
       inquiry: this.#inquiry,
       activity: this.#activity,
-      ranks: [...new Set(operations.flatMap(({ ranks }) => ranks))],
+      ranks: [...new Set(operations.flatMap(({ ranks }) => ranks))].filter((rank) => !this.#ended.has(rank)),
       what: operations.map(({ what }) => what()).join(" or "),
     };
   }
 
   advance(now: number): void {
     this.deadline = now + this.#options.afterMs;
-    for (const rank of this.#asked) if (!this.#answers.has(rank)) this.#onSilence(rank, now);
+    const lost = [...this.#asked].filter((rank) => !this.#answers.has(rank) && this.#isLost(rank, now));
+    if (lost.length > 0) this.#giveUp(new Set([...lost, ...this.#ended]), "does not answer");
     this.#activityBefore = undefined;
     if (this.#operations.size > 0) this.#ask();
   }
 
   /** Called when a process does not reply. It may be busy or have failed. */
-  #onSilence(rank: number, now: number): void {
+  #isLost(rank: number, now: number): boolean {
     const since = this.#silentSince.get(rank) ?? now;
     this.#silentSince.set(rank, since);
-    if (now - since < this.#options.silenceMs) return;
-    this.#giveUp(new Set([rank]), "does not answer");
+    return now - since >= this.#options.silenceMs;
   }
 
   hasEnded(rank: number): void {

@@ -27,6 +27,8 @@ export interface Sending {
   readonly format: number;
   /** Whether the message is complete only once there is a receive for it. */
   readonly synchronous: boolean;
+  /** Whether the program already counts the message as sent, as with BSEND. */
+  readonly isBuffered?: boolean;
 }
 
 export interface Receiving extends Wanted {
@@ -85,7 +87,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   readonly #matching: Matching<Posted, Arrived> = new Matching();
   /** Tracks which processes the operations of this process wait for. */
   readonly waits: DeadlockDetector;
-  readonly #sending: Map<number, Sending & { readonly isEarly: boolean }> = new Map();
+  readonly #sending: Map<number, { readonly sending: Sending; readonly isEarly: boolean }> = new Map();
   readonly #assemblies: Map<string, Assembly> = new Map();
   /** By rank: bytes of short messages sent, and how many of these bytes have been received. */
   readonly #shortSent: number[];
@@ -95,6 +97,8 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   /** By rank: bytes of short messages received from that process, and the last total that was reported to it. */
   readonly #taken: number[];
   readonly #takenTold: number[];
+  /** By rank: when its last frame arrived. */
+  readonly #heardAt: number[];
   #numbered = 0;
   #now = 0;
   #effects: MpiEffect[] = [];
@@ -107,6 +111,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     this.#shortSent = zeros();
     this.#shortTaken = zeros();
     this.#longSent = zeros();
+    this.#heardAt = zeros();
     this.#taken = zeros();
     this.#takenTold = zeros();
     this.waits = new DeadlockDetector({
@@ -130,6 +135,22 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     return !this.#links.some((link) => link.isBusy);
   }
 
+  /** The buffered messages whose payload is still in this process, because it has no receive yet. */
+  get buffered(): readonly { readonly number: number; readonly to: number }[] {
+    return [...this.#sending]
+      .filter(([, { sending, isEarly }]) => sending.isBuffered && !isEarly)
+      .map(([number, { sending }]) => ({ number, to: sending.to }));
+  }
+
+  /** Whether frames may have to be repeated for a process that has not been silent for `silenceMs` since `since`. */
+  mayRepeat(since: number, now: number): boolean {
+    const { isReliable, silenceMs } = this.#options;
+    return (
+      !isReliable &&
+      this.#links.some((link, rank) => link.isBusy && now - Math.max(since, this.#heardAt[rank]!) < silenceMs)
+    );
+  }
+
   /** Tells the other processes that this process has ended. */
   leave(): void {
     for (const [rank, link] of this.#links.entries())
@@ -147,7 +168,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     const goesAtOnce = to === rank || this.#hasRoomFor(to, payload.length);
     const isLong = to !== rank && payload.length > shortBytesMax;
     const synchronous = sending.synchronous || isLong;
-    this.#sending.set(number, { ...sending, isEarly: goesAtOnce && isLong });
+    this.#sending.set(number, { sending, isEarly: goesAtOnce && isLong });
     this.#tell(to, {
       $case: "envelope",
       value: {
@@ -179,15 +200,16 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   }
 
   #sent(number: number): void {
-    const sending = this.#sending.get(number);
-    if (sending === undefined) return;
+    const pending = this.#sending.get(number);
+    if (pending === undefined) return;
+    const { sending, isEarly } = pending;
     this.#sending.delete(number);
-    if (sending.isEarly) this.#longSent[sending.to]! -= sending.payload.length;
+    if (isEarly) this.#longSent[sending.to]! -= sending.payload.length;
     this.#effects.push({ type: "sent", number });
   }
 
   #onWanted(by: number, message: number): void {
-    const payload = this.#sending.get(message)?.payload;
+    const payload = this.#sending.get(message)?.sending.payload;
     if (payload === undefined) return;
     const length = this.#options.isReliable ? payload.length : pieceBytes;
     for (let offset = 0; offset < payload.length; offset += length) {
@@ -201,7 +223,8 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   /** Posts a receive. The `received` effect has the message. */
   post(receiving: Receiving, now: number): number {
     this.#now = now;
-    const posted = { ...receiving, number: ++this.#numbered };
+    const { context, source, tag, bytesMax } = receiving;
+    const posted = { context, source, tag, bytesMax, number: ++this.#numbered };
     const arrived = this.#matching.post(posted);
     if (arrived) this.#match(posted, arrived);
     return posted.number;
@@ -259,7 +282,8 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     const { source, envelope } = arrived;
     if (envelope.synchronous || envelope.comesInPieces)
       this.#tell(source, { $case: "complete", value: envelope.message });
-    this.#effects.push({ type: "received", number, message: { ...aboutOf(arrived), payload } });
+    const { tag, format, length } = envelope;
+    this.#effects.push({ type: "received", number, message: { source, tag, format, length, payload } });
   }
 
   #countTaken(source: number, length: number): void {
@@ -280,6 +304,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     this.#now = now;
     const source = this.#options.nodes.indexOf(from);
     if (source < 0 || source === this.#options.rank) return;
+    this.#heardAt[source] = now;
     this.#shortTaken[source] = Math.max(this.#shortTaken[source]!, frame.taken);
     const kind = this.#links[source]!.arrive(frame, payloadBytes(frame), now);
     if (kind) this.#hear(source, kind);

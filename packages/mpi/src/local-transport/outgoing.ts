@@ -1,12 +1,15 @@
 import type { Socket } from "node:net";
 import type { Frame } from "../gen/mpi.ts";
 import { type Parcel, pack, recordBytes } from "./records.ts";
+import { writeRemainder } from "./remainder.ts";
 import { type SharedMemory, slotBytes, slotsMax } from "./shared-memory.ts";
 
 /** Bodies up to this length are sent with their frame. */
 const shortBytes = 1 << 13;
 /** Length of the parts in which a long body is sent if there is no shared memory. */
 const partLength = 1 << 16;
+/** Emptied slots are reported with the next frame, or on their own at this number. Each report wakes the other process. */
+const releaseAfter: number = slotsMax / 2;
 
 /** The queue of frames to one process. */
 export class Outgoing {
@@ -20,6 +23,12 @@ export class Outgoing {
   #slot = 0;
   #free: number = slotsMax;
   #hasLeft = false;
+  /** Number of the other process's slots that were emptied and not reported yet. */
+  #emptied = 0;
+  /** The latest writes, which the operating system may not have accepted yet, and their position in the stream. */
+  readonly #writes: Buffer[] = [];
+  #writesFrom = 0;
+  #writesUntil = 0;
 
   constructor(reader: number, memory: SharedMemory | undefined) {
     this.#reader = reader;
@@ -32,6 +41,45 @@ export class Outgoing {
     this.#isShared = isShared;
     socket.on("drain", () => this.#proceed());
     this.#proceed();
+    this.#reportEmptied();
+  }
+
+  /** Whether all frames have left this process. */
+  get isFlushed(): boolean {
+    return this.#hasLeft || (this.#queue.length === 0 && !this.#socket?.writableLength);
+  }
+
+  /** Called when this process has emptied a slot of the other process. */
+  emptied(): void {
+    this.#emptied++;
+    this.#reportEmptied();
+  }
+
+  #reportEmptied(): void {
+    if (this.#emptied >= releaseAfter && this.#socket && !this.#hasLeft)
+      this.#write(this.#socket, undefined, undefined);
+  }
+
+  /** Writes the frames that have not left this process to a file, and stops sending. Does nothing if that fails. */
+  handOver(path: string): void {
+    if (this.isFlushed) return;
+    const queued = this.#queue.map((parcel, at) => {
+      const sent = at === 0 ? this.#sent : 0;
+      const part = parcel.body.length > 0 ? parcel.body.subarray(sent) : undefined;
+      return recordBytes(sent === 0 ? parcel : undefined, part, 0);
+    });
+    if (writeRemainder(path, this.#writesFrom, [...this.#writes, ...queued])) this.leave();
+  }
+
+  #write(socket: Socket, frame: Parcel | undefined, part: Uint8Array | number | undefined): void {
+    const bytes = recordBytes(frame, part, this.#emptied);
+    this.#emptied = 0;
+    socket.write(bytes);
+    this.#writes.push(bytes);
+    this.#writesUntil += bytes.length;
+    const accepted = this.#writesUntil - socket.writableLength;
+    while (this.#writes.length > 0 && this.#writesFrom + this.#writes[0]!.length <= accepted)
+      this.#writesFrom += this.#writes.shift()!.length;
   }
 
   /** Called when the reader has emptied this number of slots. */
@@ -44,6 +92,7 @@ export class Outgoing {
   leave(): void {
     this.#hasLeft = true;
     this.#queue.length = 0;
+    this.#writes.length = 0;
   }
 
   /** Returns `false` if the process has ended. */
@@ -70,13 +119,13 @@ export class Outgoing {
     const parcel = this.#queue[0]!;
     const { body } = parcel;
     if (body.length <= shortBytes) {
-      socket.write(recordBytes(parcel, body.length > 0 ? body : undefined));
+      this.#write(socket, parcel, body.length > 0 ? body : undefined);
       return true;
     }
     while (this.#sent < body.length) {
       if (this.#isShared ? this.#free === 0 : socket.writableNeedDrain) return false;
       const part = this.#takePart(body);
-      socket.write(recordBytes(this.#sent === 0 ? parcel : undefined, part));
+      this.#write(socket, this.#sent === 0 ? parcel : undefined, part);
       this.#sent += typeof part === "number" ? part : part.length;
     }
     return true;

@@ -10,11 +10,14 @@ const frameRecord = 1;
 const bytesRecord = 2;
 /** The bytes are in the next slot of the shared memory. */
 const sharedRecord = 3;
+/** In place of a length: the number of slots that the writer of this record has emptied. */
+const releaseRecord = 4;
 
 const prefixBytes = 5;
 const lengthBytes = 8;
 
 const none: Uint8Array = new Uint8Array(0);
+const noRest: Buffer = Buffer.alloc(0);
 const writer: FastWriter = new FastWriter();
 
 export interface Parcel {
@@ -26,26 +29,35 @@ export interface Parcel {
 
 export function pack(message: Frame): Parcel {
   const { kind } = message;
-  if (kind?.$case !== "envelope" && kind?.$case !== "piece") return { ...encode(message), isLent: true };
-  const { payload } = kind.value;
-  const value = { ...kind.value, payload: none };
-  const isLent = kind.$case === "piece" || kind.value.synchronous;
-  return { ...encode({ ...message, kind: { ...kind, value } as Frame["kind"] }), body: payload, isLent };
+  if (kind?.$case !== "envelope" && kind?.$case !== "piece")
+    return { frame: encode(message), body: none, isLent: true };
+  const { value } = kind;
+  const body = value.payload;
+  // Replacing the payload for a moment is several times as fast as copying the frame.
+  value.payload = none;
+  const frame = encode(message);
+  value.payload = body;
+  return { frame, body, isLent: kind.$case === "piece" || kind.value.synchronous };
 }
 
-function encode(frame: Frame): { frame: Uint8Array; body: Uint8Array } {
+function encode(frame: Frame): Uint8Array {
   Frame.encode(frame, writer);
-  return { frame: writer.cut(), body: none };
+  return writer.cut();
 }
 
 /**
  * Returns the bytes of one write: the frame, unless it was already sent, and the next part of its body. If `part` is a number,
- * it is the length of a part in shared memory.
+ * it is the length of a part in shared memory. `emptied` is the number of the other process's slots to release.
  */
-export function recordBytes(frame: Parcel | undefined, part: Uint8Array | number | undefined): Buffer {
+export function recordBytes(
+  frame: Parcel | undefined,
+  part: Uint8Array | number | undefined,
+  emptied: number,
+): Buffer {
   const frameLength = frame ? prefixBytes + lengthBytes + frame.frame.length : 0;
   const partLength = part === undefined ? 0 : prefixBytes + (typeof part === "number" ? 0 : part.length);
-  const bytes = Buffer.allocUnsafe(frameLength + partLength);
+  const bytes = Buffer.allocUnsafe(frameLength + partLength + (emptied > 0 ? prefixBytes : 0));
+  if (emptied > 0) writePrefix(bytes, frameLength + partLength, releaseRecord, emptied);
   if (frame) {
     writePrefix(bytes, 0, frameRecord, frameLength - prefixBytes);
     bytes.writeDoubleLE(frame.body.length, prefixBytes);
@@ -92,6 +104,8 @@ function newBody(length: number): Uint8Array {
 export interface RecordReaderParts {
   /** Reads the next slot of the shared memory. */
   readonly readShared: (into: Uint8Array) => void;
+  /** Called when the other process has emptied this number of slots. */
+  readonly released: (slots: number) => void;
   /** Called with each frame. The receiver owns its payload. */
   readonly arrived: (frame: Frame) => void;
 }
@@ -100,7 +114,7 @@ export interface RecordReaderParts {
 export class RecordReader {
   readonly #parts: RecordReaderParts;
   /** The beginning of an incomplete record. */
-  #rest: Buffer = Buffer.alloc(0);
+  #rest: Buffer = noRest;
   #frame: Frame | undefined;
   #body: Uint8Array = none;
   #filled = 0;
@@ -120,7 +134,7 @@ export class RecordReader {
       if (taken === 0) break;
       at += taken;
     }
-    this.#rest = at < all.length ? Buffer.from(all.subarray(at)) : Buffer.alloc(0);
+    this.#rest = at < all.length ? Buffer.from(all.subarray(at)) : noRest;
   }
 
   #takeInline(all: Buffer, at: number): number {
@@ -139,6 +153,7 @@ export class RecordReader {
       this.#parts.readShared(this.#body.subarray(this.#filled, this.#filled + length));
       this.#fill(length);
     } else if (record === bytesRecord) this.#inline = length;
+    else if (record === releaseRecord) this.#parts.released(length);
     else {
       if (all.length - at < prefixBytes + length) return 0;
       const begin = at + prefixBytes;

@@ -74,7 +74,8 @@ class CommunicatorNode implements Communicator {
       ranks: [ranks[to]!],
       what: () => `to receive ${nameOf(tag, context)}`,
     });
-    const sending = { to: ranks[to]!, context, tag, ...pack(data), synchronous };
+    const { payload, format } = pack(data);
+    const sending = { to: ranks[to]!, context, tag, payload, format, synchronous };
     request.number = process.send(sending, request.completed);
     return request;
   }
@@ -87,7 +88,10 @@ class CommunicatorNode implements Communicator {
     const wanted = this.#wanted({ source, tag } as Match, context);
     const awaited = { ranks: this.#from(source), what: () => `for ${nameOf(tag, context)}` };
     const pending = new PendingReceive<T>(process, awaited, bytesMax, (rank) => ranks.indexOf(rank));
-    pending.number = process.post({ ...wanted, bytesMax }, pending.completed);
+    pending.number = process.post(
+      { context, source: wanted.source, tag: wanted.tag, bytesMax },
+      pending.completed,
+    );
     return pending;
   }
 
@@ -132,9 +136,12 @@ class CommunicatorNode implements Communicator {
     if (length > buffer.freeBytes) throw new BufferFullError(length, buffer.freeBytes);
     buffer.freeBytes -= length;
     const payload = new Uint8Array(original);
-    process.send({ to: ranks[to]!, context, tag, payload, format, synchronous: false }, () => {
-      buffer.freeBytes += length;
-    });
+    process.send(
+      { to: ranks[to]!, context, tag, payload, format, synchronous: false, isBuffered: true },
+      () => {
+        buffer.freeBytes += length;
+      },
+    );
   }
 
   irecv<T = Data>(options: ReceiveOptions = {}): ReceiveRequest<T> {

@@ -31,7 +31,8 @@ interface Prober {
   readonly number: number;
 }
 
-const leaveAfterMs = 5_000;
+/** Limit of the interval at which a process that ends checks for confirmations. */
+const checkEveryMsMax = 50;
 
 /** This process, shared by all its communicators: drives the core and tracks pending operations. */
 export class Process implements AsyncDisposable {
@@ -43,6 +44,7 @@ export class Process implements AsyncDisposable {
   readonly #waiting: Waiting<void>;
   readonly #probers: Set<Prober> = new Set();
   #looks = 0;
+  #leaving: Promise<void> | undefined;
   readonly #without: Without = {
     timedOut: (number, timeoutMs) => {
       this.#core.waits.end(number);
@@ -142,12 +144,24 @@ export class Process implements AsyncDisposable {
     for (const { wanted, number } of this.#probers) if (this.#core.look(wanted)) this.#end(number);
   }
 
-  /** Resolves when all sent messages have arrived, or after a timeout. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    const { clock } = this.#host;
-    const until = clock.now() + leaveAfterMs;
-    while (!this.#core.isQuiet && !this.#host.failed.aborted && clock.now() < until)
-      await new Promise<void>((resolve) => void clock.wake(clock.now() + 1, resolve));
+  /** FINALIZE: resolves when the completed sends no longer need this process, or their receivers have ended or are lost. */
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#leaving ??= this.#leave();
+    return this.#leaving;
+  }
+
+  async #leave(): Promise<void> {
+    const { clock, failed } = this.#host;
+    const what = (): string => "to receive a buffered message";
+    const buffered = this.#core.buffered.filter(({ to }) => to !== this.rank);
+    await Promise.allSettled(buffered.map(({ number, to }) => this.wait(number, { ranks: [to], what })));
+    const since = clock.now();
+    for (
+      let ms = 1;
+      !failed.aborted && this.#core.mayRepeat(since, clock.now());
+      ms = Math.min(2 * ms, checkEveryMsMax)
+    )
+      await new Promise<void>((resolve) => void clock.wake(clock.now() + ms, resolve));
     this.#core.leave();
     this.#driver.touch();
     await undefined;

@@ -2,6 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { type Cancel, systemClock } from "@coterie/host";
 
 export interface Program {
   readonly size: number;
@@ -27,11 +28,15 @@ const memory = {
   MALLOC_TOP_PAD_: String(2 ** 26),
 };
 
+/** How long a process may take to handle SIGTERM. A process that computes does not run its handler. */
+const killAfterMs = 3_000;
+
 /** The message with which a process reports its address. The process then receives the addresses of all processes. */
 export interface Listening {
   readonly listensAt: string;
 }
 export interface Addresses {
+  /** Empty for a process that has ended without listening. */
   readonly addresses: readonly string[];
 }
 
@@ -52,8 +57,13 @@ export async function launch({ size, file, args }: Program, signal?: AbortSignal
       },
     }),
   );
+  let cancelKill: Cancel | undefined;
   const endAll = (): void => {
     for (const child of children) child.kill();
+    const clock = systemClock();
+    cancelKill ??= clock.wake(clock.now() + killAfterMs, () => {
+      for (const child of children) child.kill("SIGKILL");
+    });
   };
   signal?.addEventListener("abort", endAll, { once: true });
   introduce(children);
@@ -74,6 +84,7 @@ export async function launch({ size, file, args }: Program, signal?: AbortSignal
   try {
     await Promise.all(ends);
   } finally {
+    cancelKill?.();
     signal?.removeEventListener("abort", endAll);
     await rm(directory, { recursive: true, force: true });
   }
@@ -91,16 +102,20 @@ function socketPath(directory: string, rank: number): string {
   return process.platform === "win32" ? `\\\\.\\pipe\\${basename(directory)}-${rank}` : inFolder;
 }
 
-/** Sends all addresses to each process once all are listening. */
+/** Sends all addresses to each process once all are listening or have ended. */
 function introduce(children: readonly ChildProcess[]): void {
   const addresses: string[] = [];
   let known = 0;
-  for (const [rank, child] of children.entries())
-    child.on("message", (message) => {
-      const { listensAt } = message as Partial<Listening>;
-      if (typeof listensAt !== "string" || addresses[rank] !== undefined) return;
-      addresses[rank] = listensAt;
-      if (++known === children.length)
-        for (const other of children) if (other.connected) other.send({ addresses } satisfies Addresses);
-    });
+  const learn = (rank: number, address: unknown): void => {
+    if (typeof address !== "string" || addresses[rank] !== undefined) return;
+    addresses[rank] = address;
+    if (++known < children.length) return;
+    // The callback ignores the error for a process that has just ended.
+    for (const child of children)
+      if (child.connected) child.send({ addresses } satisfies Addresses, () => {});
+  };
+  for (const [rank, child] of children.entries()) {
+    child.on("message", (message) => learn(rank, (message as Partial<Listening>).listensAt));
+    child.once("exit", () => learn(rank, ""));
+  }
 }

@@ -17,7 +17,9 @@ export async function world(options: Omit<CommunicatorOptions, "nodes"> = {}): P
   const size = Number(env[environment.size] ?? 1);
   const rank = Number(env[environment.rank] ?? 0);
   const nodes = Array.from({ length: size }, (_, other) => nameOf(other));
-  const settings = settingsOf(nameOf(rank), { ...options, nodes });
+  // A process that ends closes its sockets, so a silent process is only busy.
+  const silenceMs = options.silenceMs ?? Number.POSITIVE_INFINITY;
+  const settings = settingsOf(nameOf(rank), { ...options, silenceMs, nodes });
   const failure = new AbortController();
   const machine: DrivingHost = {
     clock: systemClock(),
@@ -27,17 +29,20 @@ export async function world(options: Omit<CommunicatorOptions, "nodes"> = {}): P
   };
   const transport = new LocalTransport({ nodes, rank, clock: machine.clock });
   const comm = communicatorOver({ channel: transport, isReliable: true }, machine, rank, settings);
+  const onExit = (): void => transport.handOver();
   if (size > 1) {
     const listensAt = await transport.listen(env[environment.path]!);
     process.send!({ listensAt } satisfies Listening);
     const [{ addresses }] = (await once(process, "message")) as [Addresses];
-    transport.connect(addresses);
+    process.once("exit", onExit);
+    await transport.connect(addresses);
   }
   const leave = comm[Symbol.asyncDispose].bind(comm);
   return Object.assign(comm, {
     async [Symbol.asyncDispose](): Promise<void> {
       await leave();
       await transport[Symbol.asyncDispose]();
+      process.off("exit", onExit);
       if (process.connected) process.disconnect();
     },
   });
