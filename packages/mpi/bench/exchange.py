@@ -1,28 +1,33 @@
 # The same as exchange.ts, on Open MPI.
-import json, sys, time
-import numpy
+import json, math, sys, time
+from array import array
 from mpi4py import MPI
 
-sizes, repeats = json.loads(sys.argv[1])
+sizes, seconds = json.loads(sys.argv[1])
 comm = MPI.COMM_WORLD
 rank, size = comm.Get_rank(), comm.Get_size()
 figures = {}
 
 
-def timed(name, turns, turn):
-    for _ in range(min(turns, 200)):
-        turn()
-    comm.Barrier()
-    began = time.perf_counter()
-    for _ in range(turns):
-        turn()
-    figures[name] = (time.perf_counter() - began) * 1e6 / turns
+def timed(name, length, turn):
+    turns = math.ceil(5e6 / (length + 1e5))
+    batches = []
+    until = time.perf_counter() + seconds
+    while True:
+        began = time.perf_counter()
+        for _ in range(turns):
+            turn()
+        comm.Barrier()
+        batches.append((time.perf_counter() - began) * 1e6 / turns)
+        if not comm.bcast(time.perf_counter() < until):
+            break
+    warm = sorted(batches[len(batches) // 2 :])
+    figures[name] = warm[len(warm) // 2]
 
 
 for length in sizes:
-    turns = max(3, min(2000, round(repeats * 1e8 / (length + 1e5))))
-    data = numpy.zeros(length, dtype=numpy.uint8)
-    into = numpy.zeros(length, dtype=numpy.uint8)
+    data = array("B", [1]) * length
+    into = array("B", [1]) * length
 
     def exchange():
         if rank == 0:
@@ -32,10 +37,14 @@ for length in sizes:
             comm.Send(data, 0)
 
     if size == 2:
-        timed(f"send {length}", turns, exchange)
+        timed(f"round trip of {length} bytes", length, exchange)
     if length >= 8:
-        numbers = numpy.zeros(length // 8)
-        result = numpy.zeros(length // 8)
-        timed(f"allreduce {length}", turns, lambda: comm.Allreduce(numbers, result, op=MPI.SUM))
+        numbers = array("d", [1]) * (length // 8)
+        result = numbers * 1
+        parts = numbers * size
+        timed(f"allreduce of {length} bytes", length, lambda: comm.Allreduce(numbers, result, op=MPI.SUM))
+        timed(f"broadcast of {length} bytes", length, lambda: comm.Bcast(numbers))
+        timed(f"allgather of {length} bytes", length * size, lambda: comm.Allgather(numbers, parts))
+timed("barrier", 0, comm.Barrier)
 if rank == 0:
     print(json.dumps(figures))
