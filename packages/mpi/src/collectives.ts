@@ -1,12 +1,6 @@
 import type { Combine } from "./communicator.ts";
-
-/** The processes of one collective operation, with a channel that no other operation uses. */
-export interface Members {
-  readonly rank: number;
-  readonly size: number;
-  send(data: unknown, to: number): Promise<void>;
-  recv<T>(source: number): Promise<T>;
-}
+import { isNumbers, type Members, recvList, sendList } from "./lists.ts";
+import type { Numbers } from "./operators.ts";
 
 /** A position in a binomial tree with root 0. A child's position has one more bit set, below its parent's lowest set bit. */
 interface Place {
@@ -33,19 +27,21 @@ function turned(root: number, size: number) {
   };
 }
 
+const nothing: Uint8Array = new Uint8Array(0);
+
 /** Dissemination: in round k, each process sends to rank + 2^k. After the last round, each knows that all have arrived. */
 export async function barrier({ rank, size, send, recv }: Members): Promise<void> {
   for (let distance = 1; distance < size; distance *= 2) {
-    const told = recv<null>((rank - distance + size) % size);
-    await Promise.all([send(null, (rank + distance) % size), told]);
+    const told = recv((rank - distance + size) % size);
+    await Promise.all([send(nothing, (rank + distance) % size), told]);
   }
 }
 
 /** Byte arrays of at least this length are split, so that the root sends them once instead of once per child. */
 const longBytes = 1 << 19;
 
-/** The message that is sent down the tree: the data, or the length of a long byte array that is sent in parts. */
-type Announced<T> = { readonly data: T } | { readonly length: number };
+/** The message that is sent down the tree: a typed array, other data, or the length of a long byte array that is sent in parts. */
+type Announced<T> = Numbers | { readonly data: T } | { readonly length: number };
 
 /** Broadcasts along a binomial tree. Long byte arrays are split into parts, which are passed round a ring. */
 export async function broadcast<T>(members: Members, data: T | undefined, root: number): Promise<T> {
@@ -53,9 +49,10 @@ export async function broadcast<T>(members: Members, data: T | undefined, root: 
   const { place, rank: rankAt } = turned(root, size);
   const { parent, children } = placeOf(place(rank), size);
   const isLong = data instanceof Uint8Array && data.length >= longBytes && size > 2;
-  const own: Announced<T> = isLong ? { length: data.length } : { data: data as T };
+  const own: Announced<T> = isLong ? { length: data.length } : isNumbers(data) ? data : { data: data as T };
   const announced = parent === undefined ? own : await recv<Announced<T>>(rankAt(parent));
   await Promise.all(children.map(({ at }) => send(announced, rankAt(at))));
+  if (isNumbers(announced)) return announced as T;
   if ("data" in announced) return announced.data;
   return (await aroundTheRing(members, data as Uint8Array | undefined, announced.length, root)) as T;
 }
@@ -88,34 +85,42 @@ async function aroundTheRing(
 
 /** Distributes the parts along a binomial tree: each child receives the parts of its subtree. */
 export async function scatter<T>(
-  { rank, size, send, recv }: Members,
+  members: Members,
   parts: readonly T[] | undefined,
   root: number,
 ): Promise<T> {
+  const { rank, size } = members;
   const { place, rank: rankAt } = turned(root, size);
   const mine = place(rank);
   const { parent, children } = placeOf(mine, size);
   const below =
     parent === undefined
       ? Array.from({ length: size }, (_, at) => parts![rankAt(at)]!)
-      : await recv<readonly T[]>(rankAt(parent));
-  await Promise.all(children.map(({ at, until }) => send(below.slice(at - mine, until - mine), rankAt(at))));
+      : await recvList<T>(members, rankAt(parent));
+  await Promise.all(
+    children.map(({ at, until }) => sendList(members, below.slice(at - mine, until - mine), rankAt(at))),
+  );
   return below[0]!;
 }
 
 /** Collects the parts along a binomial tree: each process adds the parts of its subtree to its own part. */
-export async function gather<T>(
-  { rank, size, send, recv }: Members,
-  part: T,
-  root: number,
-): Promise<readonly T[] | undefined> {
+export async function gather<T>(members: Members, part: T, root: number): Promise<readonly T[] | undefined> {
+  const { rank, size } = members;
   const { place, rank: rankAt } = turned(root, size);
   const { parent, children } = placeOf(place(rank), size);
-  const below = await Promise.all(children.map(({ at }) => recv<readonly T[]>(rankAt(at))));
+  const below = await Promise.all(children.map(({ at }) => recvList<T>(members, rankAt(at))));
   // Reversed, because the smallest subtree has the positions after this process's position.
   const parts = [part, ...below.reverse().flat()];
-  if (parent !== undefined) return void (await send(parts, rankAt(parent)));
+  if (parent !== undefined) return void (await sendList(members, parts, rankAt(parent)));
   return Array.from({ length: size }, (_, other) => parts[place(other)]!);
+}
+
+/** Gathers the parts at rank 0, and sends them back down the same tree. */
+export async function allgather<T>(members: Members, part: T): Promise<readonly T[]> {
+  const { parent, children } = placeOf(members.rank, members.size);
+  const parts = (await gather(members, part, 0)) ?? (await recvList<T>(members, parent!));
+  await Promise.all(children.map(({ at }) => sendList(members, parts, at)));
+  return parts;
 }
 
 /** Combines values along a binomial tree with root 0, to keep the order of ranks. The requested root then gets the result. */

@@ -93,3 +93,23 @@ test("typed arrays keep their type, have their own buffer, and are combined elem
   });
   t.deepEqual(ends[2], [6, 6, -3, 6, -0, 1, -2, 3, -0, 3, -2]);
 });
+
+test("typed arrays arrive in buffers of their own", async (t) => {
+  const lengths = [3, 2_000, 0, 10_000, 1_024];
+  const parts = () => lengths.map((length, rank) => new Float64Array(length).fill(rank));
+  const ends = await results({ size: lengths.length }, async (comm) => {
+    const mine = parts()[comm.rank]!;
+    const arrays = [
+      await comm.broadcast(mine, 3),
+      await comm.scatter(parts(), 2),
+      ...(await comm.allgather(mine)),
+      ...((await comm.gather(mine, 1)) ?? parts()),
+    ];
+    return arrays.map(({ buffer }) => new Float64Array(buffer).join());
+  });
+  const all = parts().map((part) => part.join());
+  t.deepEqual(
+    ends,
+    all.map((own) => [all[3], own, ...all, ...all]),
+  );
+});

@@ -12,6 +12,7 @@ import type {
 } from "../communicator.ts";
 import { BufferFullError } from "../errors.ts";
 import { Frame } from "../gen/mpi.ts";
+import type { Members } from "../lists.ts";
 import { type CommunicatorOptions, settingsOf } from "../options.ts";
 import { pack } from "./format.ts";
 import { Process, type ProcessTransport } from "./process.ts";
@@ -188,7 +189,7 @@ class CommunicatorNode implements Communicator {
   // --- Collective operations -----------------------------------------------------------------------------------------------
 
   /** A separate channel for one collective operation. */
-  #members(name: string): collectives.Members {
+  #members(name: string): Members {
     const context = `${this.#parts.context}!${name}`;
     const tag = this.#collectives++ % tagMax;
     return {
@@ -221,7 +222,7 @@ class CommunicatorNode implements Communicator {
   }
 
   async allgather<T>(part: T): Promise<readonly T[]> {
-    return this.broadcast(await this.gather(part));
+    return collectives.allgather(this.#members("allgather"), part);
   }
 
   async reduce<T>(value: T, combine: Combine<T>, root = 0): Promise<T | undefined> {
@@ -267,6 +268,6 @@ function checkTag(tag: number): void {
 
 function nameOf(tag: number | undefined, context: string): string {
   const collective = /!(\w+)$/.exec(context)?.[1];
-  if (collective) return `its part of a ${collective}`;
+  if (collective) return `its part of ${collective.startsWith("a") ? "an" : "a"} ${collective}`;
   return tag === undefined ? "any message" : `a message with tag ${tag}`;
 }
