@@ -256,11 +256,12 @@ test("token ring: an idle node passes the token on after hopIntervalMs, and each
   net.run(10_000);
   const before = net.sent;
   net.run(1_000);
-  t.is(net.sent - before, 2 * (1_000 / 5));
+  t.is(net.sent - before, 2 * (1_000 / 5) + 3 * (1_000 / 500), "hops and heartbeats");
 });
 
 test("token ring: a node can hold the lock for much longer than lostAfterMs", (t) => {
   const net = network(TokenRingCore, 3, 1);
+  net.run(1_000);
   net.enter("n2");
   t.true(net.run(10_000, () => net.inside.has("n2")));
   net.enter("n1");

@@ -1,6 +1,7 @@
 import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite as mutex } from "../simulation/mutex.suite.ts";
+import { suite as healthy } from "../simulation/mutex-healthy.suite.ts";
 import { suite as tokenRing } from "../simulation/token-ring.suite.ts";
 import { createMutex, type Held, type Mutex, type MutexOptions } from "../src/index.ts";
 
@@ -68,6 +69,20 @@ for (const { name, ...suite } of [mutex, tokenRing])
       t.true(report.ok, report.story);
     }
   });
+
+for (const algorithm of algorithms)
+  test(`${algorithm}: nine healthy nodes never stand still, even if a round takes longer than lostAfterMs`, async (t) => {
+    const settings = { algorithm: [algorithm], lostAfterMs: [1_000] };
+    for (let seed = 1; seed <= 3; seed++) {
+      const report = await simulate({ ...healthy, nodes: 9, settings, seed });
+      t.true(report.ok, report.story);
+    }
+  });
+
+test("token ring: two nodes that propose the first token at the same time do not wait for each other", async (t) => {
+  const report = await simulate({ ...tokenRing, seed: 2_251 });
+  t.true(report.ok, report.story);
+});
 
 test("while a node is down, Ricart and Agrawala stop all nodes, and Maekawa those that ask it", async (t) => {
   for (const algorithm of ["ricart-agrawala", "maekawa"] as const) {

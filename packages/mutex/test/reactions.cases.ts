@@ -10,7 +10,7 @@ function create(joined = 0) {
 
 const token = (generation, hop, ring = ["a", "b", "c"]) => ({
   $case: "token",
-  value: { turn: { generation, hop }, ring },
+  value: { turn: { generation, hop }, ring, quietMs: 0 },
 });
 const text = ({ $case, value }) =>
   $case === "token"
@@ -178,7 +178,7 @@ test("token ring: of two nodes that propose the same generation, the lower id co
   const core = situations["a node that looks for the token"]();
   t.deepEqual(effectsOf(core, 2_305).slice(-2), ["a seek 4", "c seek 4"]);
   core.receive("c", { kind: { $case: "seek", value: 4 } }, 2_310);
-  t.deepEqual(effectsOf(core, 2_310), ["c seen 3"]);
+  t.deepEqual(effectsOf(core, 2_310), ["c seek 4"]);
   core.receive("a", { kind: { $case: "seek", value: 4 } }, 2_310);
   t.deepEqual(effectsOf(core, 2_310), ["persist", "a join 4"]);
 });

@@ -40,7 +40,7 @@ export class TokenRingCore implements MutexCore {
   #wantsLock = false;
   /** The token sent to the next node, until the next node has confirmed it. */
   #inTransit: { readonly token: HeldToken; readonly to: NodeId; readonly resendAt: number } | undefined;
-  /** Nodes that look for the token and are not in its ring. */
+  /** Nodes that have asked for the token, and may not be in its ring. */
   readonly #newcomers: Set<NodeId> = new Set();
   /** The generation that this node proposes, and the nodes that join it; 0 if this node is not looking for the token. */
   #proposed = 0;
@@ -51,6 +51,10 @@ export class TokenRingCore implements MutexCore {
   #seenAt = Number.NEGATIVE_INFINITY;
   /** When this node passes the token on or starts to look for it. */
   #wakeAt = Number.NEGATIVE_INFINITY;
+  /** When a holder last sent a heartbeat. The token carries this from node to node, as a duration. */
+  #heartbeatAt = 0;
+  /** When this node next asks to be added to the ring. */
+  #askAt = Number.POSITIVE_INFINITY;
   #effects: MutexEffect[] = [];
   sent = 0;
 
@@ -65,12 +69,14 @@ export class TokenRingCore implements MutexCore {
   }
 
   get deadline(): number {
-    return Math.min(this.#wakeAt, this.#inTransit?.resendAt ?? Number.POSITIVE_INFINITY);
+    return Math.min(this.#wakeAt, this.#askAt, this.#inTransit?.resendAt ?? Number.POSITIVE_INFINITY);
   }
 
   enter(now: number): void {
     this.#wantsLock = true;
     if (this.#token) this.#use(now);
+    // A node that has just started may have missed the creation of the token.
+    else if (this.#lastTurn.generation === 0) this.#askSoon(now);
   }
 
   leave(now: number): void {
@@ -82,6 +88,7 @@ export class TokenRingCore implements MutexCore {
   advance(now: number): void {
     if (this.#inTransit && now >= this.#inTransit.resendAt)
       this.#sendToken(this.#inTransit.token, this.#inTransit.to, now);
+    if (now >= this.#askAt) this.#askForAdmission(now);
     if (now < this.#wakeAt) return;
     if (this.#isInside) this.#sendHeartbeat(now);
     else if (this.#token) this.#pass(now);
@@ -95,15 +102,18 @@ export class TokenRingCore implements MutexCore {
     else if (kind.$case === "seek") this.#onSeek(from, kind.value, now);
     else if (kind.$case === "join") this.#onJoin(from, kind.value, now);
     else if (kind.$case === "seen") this.#onSeen(from, kind.value, now);
+    else if (kind.$case === "admit") this.#newcomers.add(from);
+    if (this.#lastTurn.generation < this.#latest) this.#askSoon(now);
   }
 
   // --- The token goes round ---------------------------------------------------------------------------------------------
 
-  #onToken(from: NodeId, { turn, ring }: Token, now: number): void {
+  #onToken(from: NodeId, { turn, ring, quietMs }: Token, now: number): void {
     if (turn === undefined) return;
     // Confirms the token even if it is void, so that the sender stops repeating it.
     this.#send(from, { $case: "taken", value: turn });
     if (turn.generation <= this.#void || !isLater(turn, this.#lastTurn)) return;
+    this.#heartbeatAt = now - quietMs;
     this.#take({ turn, ring }, now);
   }
 
@@ -112,6 +122,7 @@ export class TokenRingCore implements MutexCore {
     this.#lastTurn = token.turn;
     this.#token = token;
     this.#inTransit = undefined;
+    this.#askAt = Number.POSITIVE_INFINITY;
     this.#noteSeen(now);
     if (token.turn.generation <= this.#stored) return this.#arrive(now);
     // Until the new generation is on disk, the node could accept the same turn again after a restart.
@@ -145,8 +156,19 @@ export class TokenRingCore implements MutexCore {
 
   /** Tells the others that this node still has the token, so that they do not consider it lost. */
   #sendHeartbeat(now: number): void {
+    this.#heartbeatAt = now;
     this.#wakeAt = now + this.#options.lostAfterMs / 4;
     for (const to of this.#others) this.#send(to, { $case: "seen", value: this.#token!.turn.generation });
+  }
+
+  #askSoon(now: number): void {
+    this.#askAt = Math.min(this.#askAt, now + this.#options.resendIntervalMs);
+  }
+
+  /** A new token's ring has only the first majority that joined. The other nodes ask until the token reaches them. */
+  #askForAdmission(now: number): void {
+    this.#askAt = now + this.#options.resendIntervalMs;
+    for (const to of this.#others) this.#send(to, { $case: "admit", value: true });
   }
 
   #expel(): void {
@@ -156,7 +178,9 @@ export class TokenRingCore implements MutexCore {
   }
 
   #pass(now: number): void {
-    const { id, hopIntervalMs } = this.#options;
+    const { id, hopIntervalMs, lostAfterMs } = this.#options;
+    // Many short holds can make a round longer than `lostAfterMs`.
+    if (now >= this.#heartbeatAt + lostAfterMs / 4) this.#sendHeartbeat(now);
     const { turn, ring: known } = this.#token!;
     const ring = [...new Set([...known, ...this.#newcomers])].sort();
     const to = ring.find((node) => node > id) ?? ring[0]!;
@@ -174,7 +198,8 @@ export class TokenRingCore implements MutexCore {
 
   #sendToken(token: HeldToken, to: NodeId, now: number): void {
     this.#inTransit = { token, to, resendAt: now + this.#options.resendIntervalMs };
-    this.#send(to, { $case: "token", value: { turn: token.turn, ring: [...token.ring] } });
+    const quietMs = Math.ceil(now - this.#heartbeatAt);
+    this.#send(to, { $case: "token", value: { turn: token.turn, ring: [...token.ring], quietMs } });
   }
 
   #onTaken(turn: Turn): void {
@@ -217,17 +242,18 @@ export class TokenRingCore implements MutexCore {
     const isRepeated = generation === this.#joined && from === this.#joinedFor;
     if (isRepeated && this.#token === undefined) {
       if (this.#stored >= generation) this.#send(from, { $case: "join", value: generation });
-    } else if (
-      this.#token ||
-      this.#isAhead(from, generation) ||
-      now < this.#seenAt + this.#options.lostAfterMs / 2
-    ) {
+    } else if (this.#isAhead(from, generation)) {
+      // After a `seen`, the sender would reject this node's proposal, and both would wait for `lostAfterMs`.
+      this.#send(from, { $case: "seek", value: generation });
+    } else if (this.#token || now < this.#seenAt + this.#options.lostAfterMs / 2) {
       this.#newcomers.add(from);
       this.#send(from, { $case: "seen", value: this.#latest });
     } else if (generation > this.#joined) {
       this.#void = generation - 1;
       this.#inTransit = undefined;
       this.#joinedFor = from;
+      // These nodes may have failed since they asked, and the new token would be lost with them.
+      this.#newcomers.clear();
       this.#noteSeen(now);
       this.#join(generation, [this.#sending(from, { $case: "join", value: generation })]);
     } else this.#send(from, { $case: "seen", value: this.#latest });
@@ -251,10 +277,12 @@ export class TokenRingCore implements MutexCore {
 
   #onJoin(from: NodeId, generation: number, now: number): void {
     const { nodes } = this.#options;
+    if (generation === this.#lastTurn.generation) this.#newcomers.add(from);
     if (generation !== this.#proposed || generation <= this.#joined) return;
     this.#joining.add(from);
     if (this.#joining.size * 2 <= nodes.length) return;
     this.#void = generation - 1;
+    this.#heartbeatAt = now;
     this.#take({ turn: { generation, hop: 1 }, ring: [...this.#joining].sort() }, now);
   }
 
