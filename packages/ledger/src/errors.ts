@@ -1,15 +1,25 @@
 import { BusyError, type FailureOptions, OptionError, StoppedError, TimeoutError } from "@coterie/node-kit";
 
+/** Errors quote invalid values, and a secret key that was passed in the wrong place must not reach a log file. */
+const withoutSecrets = (message: string): string =>
+  message.replace(/PRIVATE\+KEY\+[^\s"]*/g, "(a secret key)");
+
 /** An option or argument is invalid. The call had no effect. */
 export class LedgerOptionError extends OptionError {
   override readonly code = "LEDGER_OPTION";
   override readonly name = "LedgerOptionError";
+  constructor(message: string = "", options?: ErrorOptions) {
+    super(withoutSecrets(message), options);
+  }
 }
 
 /** The text is not a valid key, signed note, checkpoint or receipt. */
 export class NoteFormatError extends Error {
   readonly code = "LEDGER_NOTE_FORMAT";
   override readonly name = "NoteFormatError";
+  constructor(message: string = "", options?: ErrorOptions) {
+    super(withoutSecrets(message), options);
+  }
 }
 
 /** The note or receipt does not prove its content. The message says what is missing. */

@@ -6,7 +6,7 @@ export { drawReceipt } from "./core/draw-receipt.ts";
 export type { Entry } from "./core/entry.ts";
 export { type Hash, leafHash } from "./core/hashes.ts";
 export { type KeyPeriod, verifyKeys } from "./core/key-history.ts";
-export { createKey, type KeyKind, verifierOf } from "./core/keys.ts";
+export { createKey, type KeyKind, type SecretKey, type VerifierKey, verifierOf } from "./core/keys.ts";
 export { MerkleTree } from "./core/merkle-tree.ts";
 export * from "./core/proofs.ts";
 export { type Proven, type Trust, type VerifiedReceipt, verifyReceipt } from "./core/receipt.ts";

@@ -2,7 +2,7 @@
 /** @ts-ignore: the ledger does not install this package. It comes with the log of a shared ledger. */
 import type { LogOptions, ReplicatedLog } from "@coterie/log-engine";
 import type { Host, NodeId, OptionTable } from "@coterie/node-kit";
-import { isKeyName } from "./core/keys.ts";
+import { isKeyName, type SecretKey, type VerifierKey } from "./core/keys.ts";
 
 /** A witness's reply: the status and body of the HTTP response that C2SP's `tlog-witness` defines. */
 export interface WitnessAnswer {
@@ -18,7 +18,7 @@ export interface LedgerOptions {
   /** The log's name, as a URL without its scheme: `example.com/audit`. It is part of every receipt and cannot be changed. */
   readonly name: string;
   /** The log's secret key, from `createKey`. Default: a key that the ledger creates and stores in the folder. */
-  readonly key?: string | null;
+  readonly key?: SecretKey | null;
   /**
    * The keys that may have signed the folder before `key`: verifier keys, or secret keys, which then sign in addition to `key`.
    * A folder that another key has signed is rejected. Default: none.
@@ -66,10 +66,10 @@ export const ledgerTable: OptionTable<LedgerOptions> = {
 };
 
 export interface WitnessOptions {
-  /** The witness's secret key, from `createKey(name, "cosignature")`. */
-  readonly key: string;
+  /** The witness's secret key, from `createKey(name, "cosignature")` or `createKey(name, "ml-dsa-44")`. */
+  readonly key: SecretKey;
   /** The verifier keys of the logs whose checkpoints the witness signs. A log that changes its key can have several. */
-  readonly logs: readonly string[];
+  readonly logs: readonly VerifierKey[];
 }
 
 export const witnessTable: OptionTable<WitnessOptions> = {
@@ -94,7 +94,7 @@ export interface SharedLedgerOptions
   /** The initial members of the group, including this node. */
   readonly voters: readonly NodeId[];
   /** This member's secret key, from `createKey(name)`. Members of one organization can share a key to act as one log. */
-  readonly key: string;
+  readonly key: SecretKey;
   /** The group's name. Default: `ledger`. */
   readonly group?: string;
   /** Default time limit of appends. Default: 10,000. */

@@ -60,9 +60,9 @@ export const planted = [
   {
     name: "any-cosignature",
     what: "accepts any signature as that of a witness",
-    file: "src/core/cosignature.ts",
-    find: " || !witness.verify(messageOf(note.text, time), signature)",
-    replace: "",
+    file: "src/core/cosigned-message.ts",
+    find: " ? time : undefined",
+    replace: " ? time : time",
     test: "test/quick.test.ts",
   },
 ];

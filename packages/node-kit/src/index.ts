@@ -6,6 +6,7 @@ export { type Driver, type DriverParts, type DrivingHost, drive } from "./driver
 export * from "./errors.ts";
 export { Events, guarded, ListenerError } from "./events.ts";
 export type { Host } from "./host.ts";
+export { findJsonLoss, type JsonLossOptions } from "./json-loss.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";
 export { type Random, seededRandom } from "./random.ts";
 export { type SystemClockOptions, systemClock } from "./system-clock.ts";

@@ -5,7 +5,7 @@ import { type Disk, warnOfUnknown } from "@coterie/node-kit";
 import { type Checkpoint, readCheckpoint } from "../core/checkpoint.ts";
 import { isSame, leafHash } from "../core/hashes.ts";
 import { readKeyHistory } from "../core/key-history.ts";
-import { readVerifier, type Verifier, verifierOf } from "../core/keys.ts";
+import { readVerifier, type Verifier, type VerifierKey, verifierOf } from "../core/keys.ts";
 import { openNote, readNote } from "../core/note.ts";
 import { readReceipt, receiptMark } from "../core/receipt.ts";
 import { LedgerOptionError } from "../errors.ts";
@@ -20,7 +20,7 @@ import { readOnlyDisk } from "./read-only-disk.ts";
 
 export interface AuditOptions {
   /** The log's verifier key, obtained from its owner. Default: derived from the key in the folder. */
-  readonly log?: string;
+  readonly log?: VerifierKey;
   /** Receipts or checkpoints stored elsewhere, needed to detect that the log was truncated or completely rewritten. */
   readonly receipts?: readonly string[];
 }

@@ -1,6 +1,6 @@
 import { NoteFormatError } from "../errors.ts";
 import { readCount } from "./checkpoint.ts";
-import { readVerifier } from "./keys.ts";
+import { readVerifier, type VerifierKey } from "./keys.ts";
 import { openNote, readNote } from "./note.ts";
 
 /** One of the keys that a log has had. */
@@ -39,7 +39,7 @@ export function readKeyHistory(note: string): readonly KeyPeriod[] {
  * Returns the keys in a ledger's file `public/keys`, the current key last, if the trusted verifier key has signed the file.
  * Throws `NotProvenError`, or `NoteFormatError`.
  */
-export function verifyKeys(note: string, trusted: string): readonly KeyPeriod[] {
+export function verifyKeys(note: string, trusted: VerifierKey): readonly KeyPeriod[] {
   openNote(note, readVerifier(trusted));
   return readKeyHistory(note);
 }

@@ -1,11 +1,18 @@
-import { createPrivateKey, createPublicKey, randomBytes, sign, verify } from "node:crypto";
+import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, sign, verify } from "node:crypto";
 import { LedgerOptionError, NoteFormatError } from "../errors.ts";
 import { isSame, sha256 } from "./hashes.ts";
 
 /** The first byte of an encoded key specifies what the key signs (C2SP signed-note). */
-const kinds = { note: 1, cosignature: 4 } as const;
+const kinds = { note: 1, cosignature: 4, "ml-dsa-44": 6 } as const;
 
+/** `note` is a log's Ed25519 key. `cosignature` (Ed25519) and `ml-dsa-44` are keys of witnesses. */
 export type KeyKind = keyof typeof kinds;
+
+/** A secret key: `PRIVATE+KEY+example.com/log+...`. It is not assignable to `VerifierKey`; a plain string is assignable to both. */
+export type SecretKey = string & { readonly keyRole?: "secret" };
+
+/** A public key as an argument: `example.com/log+530d903a+AekyeRrm...`. */
+export type VerifierKey = string & { readonly keyRole?: "public" };
 
 /** Verifies signatures of one key. */
 export interface Verifier {
@@ -24,9 +31,18 @@ export interface Signer {
 }
 
 const seedBytes = 32;
-// DER prefixes of ed25519 keys (RFC 8410).
-const privatePrefix = Buffer.from("302e020100300506032b657004220420", "hex");
-const publicPrefix = Buffer.from("302a300506032b6570032100", "hex");
+// The DER prefixes of a seed and of a public key.
+const ed25519 = {
+  privatePrefix: Buffer.from("302e020100300506032b657004220420", "hex"),
+  publicPrefix: Buffer.from("302a300506032b6570032100", "hex"),
+  publicBytes: 32,
+};
+const mlDsa44 = {
+  privatePrefix: Buffer.from("3034020100300b060960864801650304031104228020", "hex"),
+  publicPrefix: Buffer.from("30820532300b06096086480165030403110382052100", "hex"),
+  publicBytes: 1_312,
+};
+const algorithmOf = (kind: KeyKind): typeof ed25519 => (kind === "ml-dsa-44" ? mlDsa44 : ed25519);
 const secretPrefix = "PRIVATE+KEY+";
 
 /** Returns whether a value is a valid key or log name. Spaces and plus signs are separators in the text formats. */
@@ -37,7 +53,9 @@ export function isKeyName(name: unknown): name is string {
 }
 
 /** Creates a key in the format of Go's `sumdb/note`. Returns the secret key as text; `verifierOf` returns the public key. */
-export function createKey(name: string, kind: KeyKind = "note"): string {
+export function createKey(name: string, kind: KeyKind = "note"): SecretKey {
+  if (!Object.hasOwn(kinds, kind))
+    throw new LedgerOptionError(`A key's kind must be one of ${Object.keys(kinds).join(", ")}.`);
   if (!isKeyName(name))
     throw new LedgerOptionError(
       `A key's name must be 1 to 200 characters without spaces and "+", such as "example.com/audit", not ${JSON.stringify(name)}.`,
@@ -51,7 +69,7 @@ function secretText(name: string, kind: KeyKind, seed: Uint8Array): string {
 }
 
 /** Returns the public key as text, which others need to verify signatures. Send it to them through a trusted channel. */
-export function verifierOf(secret: string): string {
+export function verifierOf(secret: SecretKey): string {
   return readSigner(secret).verifier.text;
 }
 
@@ -69,6 +87,10 @@ export function readSigner(secret: string): Signer {
 
 /** Throws `NoteFormatError` if the text is not a verifier key. */
 export function readVerifier(text: string): Verifier {
+  if (typeof text === "string" && isSecretKey(text.trimStart()))
+    throw new NoteFormatError(
+      "Expected a verifier key, but this is a secret key. Keep it private, and pass `verifierOf(key)`.",
+    );
   const { name, id, kind, bytes } = readKey(text, "");
   const verifier = verifierFrom(name, kind, bytes);
   if (!isSame(verifier.id, id)) throw new NoteFormatError(`The verifier key of ${name} is damaged.`);
@@ -84,26 +106,41 @@ function readKey(
   const [, name, id, data] = /^([^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/]+=*)$/.exec(rest) ?? [];
   const bytes = fromBase64(data ?? "") ?? new Uint8Array();
   const kind = (Object.keys(kinds) as KeyKind[]).find((kind) => kinds[kind] === bytes[0]);
-  if (!isKeyName(name) || kind === undefined || bytes.length !== 1 + seedBytes)
+  const length = kind && prefix === "" ? algorithmOf(kind).publicBytes : seedBytes;
+  if (!isKeyName(name) || kind === undefined || bytes.length !== 1 + length)
     // The text may be a secret key, so the message does not include it.
     throw new NoteFormatError(
-      `Invalid ${what} key: expected an ed25519 key such as ${prefix}example.com/audit+530d903a+Ae...`,
+      `Invalid ${what} key: expected an Ed25519 or ML-DSA-44 key such as ${prefix}example.com/audit+530d903a+Ae...`,
     );
   return { name, id: Buffer.from(id!, "hex"), kind, bytes: bytes.subarray(1) };
 }
 
 function signerOf(name: string, kind: KeyKind, seed: Uint8Array): Signer {
-  const key = createPrivateKey({ key: Buffer.concat([privatePrefix, seed]), format: "der", type: "pkcs8" });
+  const { privatePrefix, publicPrefix } = algorithmOf(kind);
+  const der = Buffer.concat([privatePrefix, seed]);
+  const key = importKey(kind, () => createPrivateKey({ key: der, format: "der", type: "pkcs8" }));
   const spki = createPublicKey(key).export({ format: "der", type: "spki" });
   const verifier = verifierFrom(name, kind, spki.subarray(publicPrefix.length));
   return { verifier, sign: (message) => sign(null, message, key) };
 }
 
 function verifierFrom(name: string, kind: KeyKind, bytes: Uint8Array): Verifier {
-  const key = createPublicKey({ key: Buffer.concat([publicPrefix, bytes]), format: "der", type: "spki" });
+  const der = Buffer.concat([algorithmOf(kind).publicPrefix, bytes]);
+  const key = importKey(kind, () => createPublicKey({ key: der, format: "der", type: "spki" }));
   const id = sha256(Buffer.concat([Buffer.from(`${name}\n`), Buffer.of(kinds[kind]), bytes])).slice(0, 4);
   const text = `${name}+${hex(id)}+${base64([kinds[kind]], bytes)}`;
   return { name, kind, id, text, verify: (message, signature) => verify(null, message, key, signature) };
+}
+
+function importKey(kind: KeyKind, create: () => KeyObject): KeyObject {
+  try {
+    return create();
+  } catch (cause) {
+    if (kind !== "ml-dsa-44") throw cause;
+    throw new LedgerOptionError("This version of Node has no ML-DSA-44. Use the latest Node 24, or later.", {
+      cause,
+    });
+  }
 }
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");

@@ -1,4 +1,5 @@
 import { NoteFormatError, NotProvenError } from "../errors.ts";
+import { verifyCosignature } from "./cosigned-message.ts";
 import { isSame } from "./hashes.ts";
 import { base64, fromBase64, type Signer, type Verifier } from "./keys.ts";
 
@@ -59,6 +60,12 @@ export function signaturesOf(note: Note, { name, id }: Verifier): Signature[] {
   return note.signatures.filter((signature) => signature.name === name && isSame(signature.id, id));
 }
 
+/** Other logs may sign their checkpoints with ML-DSA-44, which has only the format of a cosignature. */
+function isValid(verifier: Verifier, text: string, bytes: Uint8Array): boolean {
+  if (verifier.kind === "ml-dsa-44") return verifyCosignature(verifier, text, bytes) !== undefined;
+  return verifier.verify(utf8(text), bytes);
+}
+
 /**
  * Returns a note's text if one of the keys has signed it. Signatures of other keys are ignored, but an invalid signature of one
  * of these keys is an error. Throws `NoteFormatError`, or `NotProvenError`.
@@ -69,7 +76,7 @@ export function openNote(note: string, trusted: Verifier | readonly Verifier[]):
   if (verifiers.every((verifier) => signaturesOf(read, verifier).length === 0))
     throw new NotProvenError(`${verifiers[0]?.name} has not signed this note.`);
   for (const verifier of verifiers)
-    if (!signaturesOf(read, verifier).every(({ bytes }) => verifier.verify(utf8(read.text), bytes)))
+    if (!signaturesOf(read, verifier).every(({ bytes }) => isValid(verifier, read.text, bytes)))
       throw new NotProvenError(
         `The signature of ${verifier.name} is not valid for this note: the text or the signature was changed.`,
       );

@@ -4,7 +4,7 @@ import { type Checkpoint, readCheckpoint, readCount } from "./checkpoint.ts";
 import { type Cosigned, cosignedBy } from "./cosignature.ts";
 import { type Entry, entryBytes } from "./entry.ts";
 import { hashBytes, leafHash } from "./hashes.ts";
-import { base64, fromBase64, readVerifier } from "./keys.ts";
+import { base64, fromBase64, readVerifier, type VerifierKey } from "./keys.ts";
 import { openNote, readNote } from "./note.ts";
 import { type InclusionProof, verifyInclusion } from "./proofs.ts";
 
@@ -15,11 +15,11 @@ const hashesMax = 64;
 /** The keys that `verifyReceipt` trusts. */
 export interface Trust {
   /** The log's verifier key. */
-  readonly log: string;
+  readonly log: VerifierKey;
   /** Earlier verifier keys of the log, for receipts from before a change of its key. Default: none. */
-  readonly previousKeys?: readonly string[];
+  readonly previousKeys?: readonly VerifierKey[];
   /** The verifier keys of witnesses. Default: none. */
-  readonly witnesses?: readonly string[];
+  readonly witnesses?: readonly VerifierKey[];
   /** Minimum number of witnesses that must have signed. Default: all. */
   readonly quorum?: number;
 }

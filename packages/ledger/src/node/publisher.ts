@@ -33,6 +33,8 @@ export class Publisher {
   readonly #witnesses: WitnessClients;
   #signed: SignedCheckpoint | undefined;
   #published: SignedCheckpoint;
+  /** The sizes of the checkpoints that were signed since the last publication. */
+  #signedSizes: number[] = [];
   /** The last checkpoint that all witnesses have signed, and the witness errors for the latest checkpoint. */
   #cosigned: SignedCheckpoint | undefined;
   #missing: readonly Error[] = [];
@@ -72,6 +74,7 @@ export class Publisher {
     if (this.#signed?.size !== size) {
       const text = checkpointText({ origin: settings.name, size, root: merkleLog.tree.root(size) });
       this.#signed = { size, note: signNote(text, signer, ...previousSigners) };
+      this.#signedSizes.push(size);
     }
     return this.#signed;
   }
@@ -154,11 +157,18 @@ export class Publisher {
     const tiles = hashes.full.map(
       ({ level, index, tile }): PublicFile => ({ path: tilePath(level, index), bytes: () => tile.encode() }),
     );
-    await files.write([...tiles, ...bundles.full, ...hashes.partial, ...bundles.partial]);
+    await files.write([
+      ...tiles,
+      ...bundles.full,
+      ...hashes.partial,
+      ...bundles.partial,
+      ...this.#earlierPartials(signed.size),
+    ]);
     const { lines, missing } = await this.#witnesses.sign(signed);
     const note = signed.note + lines;
     await files.writeCheckpoint(note);
     this.#published = { size: signed.size, note };
+    this.#signedSizes = this.#signedSizes.filter((size) => size > signed.size);
     this.#missing = missing;
     if (missing.length === 0) this.#cosigned = this.#published;
     this.#unpublishedBytes -= bytes;
@@ -166,6 +176,23 @@ export class Publisher {
     entries.written(signed.size - (signed.size % tileWidth));
     await trimJournal();
     await this.#removeOutdated(signed.size);
+  }
+
+  /** Receipts have checkpoints between two publications. Returns their partial tiles, unless the tile is full at `size`. */
+  #earlierPartials(size: number): PublicFile[] {
+    const { tree, entries } = this.#parts.merkleLog;
+    const folders = new Set(partialPaths(size).map(parentOf));
+    const known = new Set([...partialPaths(this.#published.size), ...partialPaths(size)]);
+    const isNeeded = (path: string): boolean => folders.has(parentOf(path)) && !known.has(path);
+    const files: PublicFile[] = [];
+    for (const earlier of this.#signedSizes) {
+      if (!partialPaths(earlier).some(isNeeded)) continue;
+      for (const file of [...tree.unwritten(earlier).partial, ...entries.unwritten(earlier).partial]) {
+        if (isNeeded(file.path)) files.push(file);
+        known.add(file.path);
+      }
+    }
+    return files;
   }
 
   /** Removes the partial versions of full tiles. Keeps those of the previous checkpoint, because clients may still read them. */

@@ -26,8 +26,10 @@ export interface Witness extends AsyncDisposable {
 export async function createWitness(folder: string, options: WitnessOptions): Promise<Witness> {
   const { key, logs } = chooseOptions("createWitness", options, witnessTable, LedgerOptionError);
   const signer = readSigner(key);
-  if (signer.verifier.kind !== "cosignature")
-    throw new LedgerOptionError('Create the witness\'s key with `createKey(name, "cosignature")`.');
+  if (signer.verifier.kind === "note")
+    throw new LedgerOptionError(
+      'Create the witness\'s key with `createKey(name, "cosignature")` or `createKey(name, "ml-dsa-44")`.',
+    );
   const known = Map.groupBy(logs.map(readVerifier), ({ name }) => name);
   const disk = fileDisk(folder);
   await disk.createFolder("");

@@ -1,0 +1,93 @@
+import { existsSync } from "node:fs";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test, { type ExecutionContext } from "ava";
+import {
+  auditLedger,
+  createKey,
+  createLedger,
+  createWitness,
+  verifierOf,
+  verifyKeys,
+  verifyReceipt,
+} from "../src/index.ts";
+
+const name = "example.com/audit";
+
+async function folderFor(t: ExecutionContext) {
+  const folder = await mkdtemp(join(tmpdir(), "coterie-refused-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+test("values that JSON would lose are refused, and their JSON text stays verifiable", async (t) => {
+  await using ledger = await createLedger(await folderFor(t), { name });
+  const trust = { log: ledger.verifier };
+  const values = [
+    ...[
+      new Map([["ann", 5]]),
+      new Set([1]),
+      new Error("lost"),
+      /x/,
+      new ArrayBuffer(1),
+      new (class Paid {})(),
+    ],
+    ...[Number.NaN, Number.POSITIVE_INFINITY, new Date(Number.NaN), [undefined], () => 1, Symbol("lost")],
+    ...[{ [Symbol("key")]: 1 }, Object.assign([1], { more: 2 }), { toJSON: () => new Map() }],
+  ];
+  const refused = { code: "LEDGER_OPTION", message: / at paid/ };
+  for (const entry of values.map((paid) => ({ paid }))) {
+    await t.throwsAsync(async () => ledger.append(entry), refused);
+    await t.throwsAsync(ledger.personal.add(entry), refused);
+    const receipt = await ledger.receipt(await ledger.append(JSON.stringify(entry)));
+    t.throws(() => verifyReceipt(receipt, entry, trust), refused);
+    t.notThrows(() => verifyReceipt(receipt, JSON.stringify(entry), trust));
+  }
+  await t.throwsAsync(async () => ledger.append("\ud83d"), { code: "LEDGER_OPTION" });
+  const index = await ledger.append({ at: new Date(0), note: undefined });
+  t.is(index, values.length);
+  t.is(Buffer.from((await ledger.read(index))!).toString(), '{"at":"1970-01-01T00:00:00.000Z"}');
+});
+
+test("a secret key in the wrong place is refused, and the error does not contain it", async (t) => {
+  const folder = await folderFor(t);
+  const secret: string = createKey(name);
+  const key = createKey("witness.example", "cosignature");
+  const calls = [
+    () => verifyReceipt("", "", { log: secret }),
+    () => verifyReceipt("", "", { log: verifierOf(secret), previousKeys: [secret] }),
+    () => verifyKeys("", secret),
+    // @ts-expect-error: the types differ too.
+    () => verifyKeys("", createKey(name)),
+    () => auditLedger(folder, { log: secret }),
+    () => createWitness(folder, { key, logs: [secret] }),
+    () => createWitness(folder, { key, logs: secret as never }),
+    () => createLedger(folder, { name, previousKeys: secret as never }),
+    () => createLedger(folder, { name, key: Buffer.from(secret) as never }),
+    () => createLedger(folder, { name: secret }),
+    () => createKey(secret),
+  ];
+  for (const call of calls) {
+    const { stack } = await t.throwsAsync(async () => call(), { message: /a secret key/ });
+    t.false(stack!.includes(secret.slice(-20)));
+  }
+});
+
+test("the checkpoint of each receipt has its partial tiles until the tile is full", async (t) => {
+  const folder = await folderFor(t);
+  await using ledger = await createLedger(folder, { name, publishMs: 60_000 });
+  for (const count of [3, 254, 2, 300, 2, 1])
+    await ledger.receipt(await ledger.appendAll(Array(count).fill("x")));
+  await ledger.publish();
+  const tile = (path: string) => join(folder, "public/tile", path);
+  for (const [path, bytes] of [
+    ["0/002.p/47", 47 * 32],
+    ["0/002.p/49", 49 * 32],
+    ["entries/002.p/47", 47 * 3],
+    ["1/000.p/1", 32],
+  ] as const)
+    t.is((await readFile(tile(path))).length, bytes);
+  t.false(existsSync(tile("0/000.p/3")));
+  t.deepEqual((await auditLedger(folder)).findings, []);
+});

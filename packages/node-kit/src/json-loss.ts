@@ -1,0 +1,59 @@
+const depthMax = 200;
+
+export interface JsonLossOptions {
+  /** Accepts an object with `toJSON`, such as a `Date`, if JSON keeps what this method returns. Default: false. */
+  readonly allowsToJson?: boolean;
+  /** Also looks for symbol keys and for named properties of arrays, which is slower. Default: false. */
+  readonly checksKeys?: boolean;
+}
+
+/** Describes the first value that JSON would lose or change, such as `NaN at items.0.price`. Undefined if there is none. */
+export function findJsonLoss(value: unknown, options: JsonLossOptions = {}): string | undefined {
+  const loss = lossOf(value, 0, options);
+  if (loss === undefined) return undefined;
+  return loss.path.length > 0 ? `${loss.found} at ${loss.path.slice(0, 8).join(".")}` : loss.found;
+}
+
+interface Loss {
+  readonly found: string;
+  readonly path: (string | number)[];
+}
+
+function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss | undefined {
+  if (value === null || typeof value === "string" || typeof value === "boolean") return undefined;
+  if (typeof value === "number")
+    return Number.isFinite(value) ? undefined : { found: String(value), path: [] };
+  if (typeof value !== "object")
+    return { found: value === undefined ? "undefined" : `a ${typeof value}`, path: [] };
+  if (depth >= depthMax) return { found: `a cycle or more than ${depthMax} levels`, path: [] };
+  if (options.allowsToJson && "toJSON" in value && typeof value.toJSON === "function") {
+    const converted: unknown = value.toJSON();
+    if (converted === null)
+      return { found: "an invalid Date, or another toJSON that returns null", path: [] };
+    if (converted !== value) return lossOf(converted, depth + 1, options);
+  }
+  const prototype = Object.getPrototypeOf(value);
+  const isArray = Array.isArray(value);
+  // The prototypes are recognized by their depth, because test runners create values in other realms.
+  const base = isArray && prototype !== null ? Object.getPrototypeOf(prototype) : prototype;
+  if (base !== null && Object.getPrototypeOf(base) !== null)
+    return { found: `an instance of ${prototype.constructor?.name ?? "a class"}`, path: [] };
+  for (const key of isArray ? value.keys() : Object.keys(value)) {
+    const member = (value as Record<string | number, unknown>)[key];
+    // A property that is undefined reads the same after JSON has left it out.
+    const loss = member === undefined && !isArray ? undefined : lossOf(member, depth + 1, options);
+    if (loss === undefined) continue;
+    loss.path.unshift(key);
+    return loss;
+  }
+  return options.checksKeys ? lostKeyOf(value) : undefined;
+}
+
+function lostKeyOf(value: object): Loss | undefined {
+  if (Array.isArray(value) && Object.keys(value).length > value.length)
+    return { found: "an array with named properties", path: [] };
+  const isEnumerable = (key: symbol): boolean => Object.prototype.propertyIsEnumerable.call(value, key);
+  return Object.getOwnPropertySymbols(value).some(isEnumerable)
+    ? { found: "a symbol key", path: [] }
+    : undefined;
+}
