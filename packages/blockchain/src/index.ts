@@ -25,7 +25,7 @@ export { chanceOfReversal, confirmations, type PaymentProof, reversalProbability
 export { ProofError, type Reason, RefusedError } from "./errors.ts";
 export type * from "./node/blockchain.ts";
 export { chainRules, createBlockchain } from "./node/blockchain-node.ts";
-export { createKey, type Key } from "./node/keys.ts";
+export { createKey, type Key, type PublicOwner, type Secret } from "./node/keys.ts";
 export { type Miner, type Mining, simulatedMiner } from "./node/miner.ts";
 export { threadMiner } from "./node/thread-miner.ts";
 export type { BlockchainOptions, Checkpoint, HeaderChainOptions } from "./options.ts";

@@ -12,6 +12,7 @@ import "./headers/target.cases.ts";
 import "./ledger/block-chain.cases.ts";
 import "./ledger/mempool.cases.ts";
 import "./ledger/miners.cases.ts";
+import "./lost-values.cases.ts";
 import "./merkle.cases.ts";
 import "./planted.cases.ts";
 import "./reversal.cases.ts";

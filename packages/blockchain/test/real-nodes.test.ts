@@ -74,6 +74,16 @@ test("a second node of the same chain on a host is rejected, and the first conti
     await using chain = await createBlockchain(host, options);
     await t.throwsAsync(createBlockchain(host, options), { code: "ERR_CHANNEL_IN_USE" });
     await chain.reached(chain.best.height + 2, wait);
+    for (const secret of [createKey().secret, createKey("5".repeat(64)).secret] as string[])
+      for (const call of [
+        () => chain.pay(ann, secret, 1),
+        () => chain.balance(secret),
+        () => threadMiner(secret),
+        () => createBlockchain(host, { peers: [], miner: secret as never }),
+      ]) {
+        const { message } = await t.throwsAsync(async () => call(), { message: /this is its `secret`/ });
+        t.false(message.includes(secret.slice(-20)));
+      }
     for (const from of [undefined, ann.secret, { owner: ann.owner }])
       await t.throwsAsync(chain.pay(from as never, ann.owner, 1), { code: "COTERIE_OPTION" });
   }
@@ -89,4 +99,6 @@ test("invalid miners are rejected", (t) => {
   t.throws(() => createKey("secret"), { code: "COTERIE_OPTION" });
   const key = createKey();
   t.is(createKey(key.secret).owner, key.owner);
+  t.regex(key.secret, /^secret-[0-9a-f]{64}$/);
+  t.is(createKey(key.secret.slice("secret-".length)).owner, key.owner);
 });

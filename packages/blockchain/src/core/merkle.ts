@@ -18,6 +18,12 @@ function isSame(one: Uint8Array, other: Uint8Array): boolean {
   return one.every((byte, i) => byte === other[i]);
 }
 
+/** Throws `ProofError` for other text, which would get the bytes of some hash. */
+function leavesOf(hashes: readonly Hash[]): Uint8Array[] {
+  if (!hashes.every(isHash)) throw new ProofError("A hash must have 64 lower-case hexadecimal digits.");
+  return hashes.map(hashBytes);
+}
+
 /** Returns the next higher level. A last hash without a sibling is paired with itself. */
 function levelAbove(level: readonly Uint8Array[]): Uint8Array[] {
   const above: Uint8Array[] = [];
@@ -33,7 +39,7 @@ function levelAbove(level: readonly Uint8Array[]): Uint8Array[] {
  */
 export function merkleRoot(hashes: readonly Hash[]): Hash | undefined {
   if (hashes.length === 0) return undefined;
-  let level = hashes.map(hashBytes);
+  let level = leavesOf(hashes);
   while (level.length > 1) {
     for (let i = 1; i < level.length; i += 2) if (isSame(level[i - 1]!, level[i]!)) return undefined;
     level = levelAbove(level);
@@ -44,7 +50,7 @@ export function merkleRoot(hashes: readonly Hash[]): Hash | undefined {
 /** Creates the inclusion proof of the transaction at a position. */
 export function merkleProof(hashes: readonly Hash[], pos: number): MerkleProof {
   const merkle: Hash[] = [];
-  let level = hashes.map(hashBytes);
+  let level = leavesOf(hashes);
   for (let at = pos; level.length > 1; at >>>= 1) {
     merkle.push(hashFromBytes(level[at ^ 1] ?? level[at]!));
     level = levelAbove(level);

@@ -30,7 +30,7 @@ import type {
   PayOptions,
   Receipt,
 } from "./blockchain.ts";
-import { isSignedBy, type Key } from "./keys.ts";
+import { isSignedBy, type Key, refuseSecret } from "./keys.ts";
 import type { Mining } from "./miner.ts";
 
 /** Maximum size of a stored record without its block. */
@@ -49,6 +49,7 @@ export function chainRules(options: Omit<BlockchainOptions, "peers"> = {}): Head
  * `JournalMismatchError` if the folder contains a chain with other rules.
  */
 export async function createBlockchain(host: Host, options: BlockchainOptions): Promise<Blockchain> {
+  refuseSecret(options?.miner?.owner ?? options?.miner);
   const settings = settingsOf(options);
   // Opens the channel first, so that a second node of the same chain fails before it opens the first node's journal.
   const lane = { lane: "bulk", droppable: true } as const;
@@ -154,6 +155,7 @@ class BlockchainNode implements Blockchain {
   }
 
   balance(owner: Owner): number {
+    refuseSecret(owner);
     const { coins } = this.#core.chain;
     let sum = 0;
     for (const input of coins.ownedBy(owner)) sum += coins.find(input)!.amount;
@@ -163,6 +165,8 @@ class BlockchainNode implements Blockchain {
   async pay(from: Key, to: Owner, amount: number, { fee = 0, ...wait }: PayOptions = {}): Promise<Hash> {
     if (!isHash(from?.owner) || typeof from.sign !== "function")
       throw new OptionError("`from` must be a key from `createKey()` or `createKey(secret)`.");
+    refuseSecret(to);
+    refuseSecret(amount);
     if (!isHash(to))
       throw new OptionError("`to` must be the `owner` of a key, which has 64 hexadecimal digits.");
     if (!Number.isSafeInteger(fee) || fee < 0)

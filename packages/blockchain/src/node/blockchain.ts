@@ -2,9 +2,9 @@ import type { Wait } from "@coterie/node-kit";
 import type { ChainHeader, Change } from "../core/headers/chain-header.ts";
 import type { Hash } from "../core/headers/hash.ts";
 import type { HeaderChain } from "../core/headers/header-chain.ts";
-import type { Input, Output, Owner } from "../core/ledger/transaction.ts";
+import type { Input, Output } from "../core/ledger/transaction.ts";
 import type { PaymentProof } from "../core/payment.ts";
-import type { Key } from "./keys.ts";
+import type { Key, PublicOwner } from "./keys.ts";
 
 /** Proves to a light client that a payment is in the chain: `confirmations(headers, receipt.leaf, receipt)`. */
 export interface Receipt extends PaymentProof {
@@ -43,13 +43,13 @@ export interface Blockchain extends AsyncDisposable {
   /** Returns a block's transactions, the miner's reward first. Undefined for the genesis block and unknown blocks. */
   transactions(block: Hash): readonly BlockTransaction[] | undefined;
   /** Returns an owner's balance according to the best branch, without pending payments. */
-  balance(owner: Owner): number;
+  balance(owner: PublicOwner): number;
   /**
    * Creates a payment and sends it to the other nodes. Resolves with its id once it is on this node's disk; it is then
    * pending until a block contains it. Throws `RefusedError` if the balance is too low or the mempool is full, `OptionError`,
    * `StoppedError`, `TimeoutError`, or the signal's reason.
    */
-  pay(from: Key, to: Owner, amount: number, options?: PayOptions): Promise<Hash>;
+  pay(from: Key, to: PublicOwner, amount: number, options?: PayOptions): Promise<Hash>;
   /** Returns a payment's number of confirmations. 0 if it is pending or unknown. May decrease when branches change. */
   confirmations(payment: Hash): number;
   /**

@@ -3,6 +3,7 @@ import type { Header } from "../core/headers/header.ts";
 import { workOf } from "../core/headers/target.ts";
 import type { Owner } from "../core/ledger/transaction.ts";
 import { NonceSearch } from "../core/nonce-search.ts";
+import { type PublicOwner, refuseSecret } from "./keys.ts";
 
 export interface Mining extends AsyncDisposable {
   /** Starts to search for this header's nonce, and stops the previous search. */
@@ -18,7 +19,11 @@ export interface Miner {
  * A miner for simulations with virtual time. It finds blocks as often as a real miner with this hash rate, but needs little
  * computing power. Suitable for difficulties of up to a few thousand hashes, because it still searches for each block's nonce.
  */
-export function simulatedMiner(owner: Owner, { triesPerSecond }: { readonly triesPerSecond: number }): Miner {
+export function simulatedMiner(
+  owner: PublicOwner,
+  { triesPerSecond }: { readonly triesPerSecond: number },
+): Miner {
+  refuseSecret(owner);
   return {
     owner,
     open({ clock, random }) {

@@ -2,7 +2,7 @@ import { Worker } from "node:worker_threads";
 import { OptionError } from "@coterie/node-kit";
 import { isHash } from "../core/headers/hash.ts";
 import type { Header } from "../core/headers/header.ts";
-import type { Owner } from "../core/ledger/transaction.ts";
+import { type PublicOwner, refuseSecret } from "./keys.ts";
 import type { Miner } from "./miner.ts";
 
 /** A message to a mining thread. */
@@ -25,7 +25,8 @@ const nonces: number = 2 ** 32;
 const code: URL = new URL(import.meta.url.replace(/thread-miner(?=\.\w+$)/, "mining-thread"));
 
 /** Mines on worker threads. Each thread keeps one core busy. Throws `OptionError`. */
-export function threadMiner(owner: Owner, { threads = 1 }: { readonly threads?: number } = {}): Miner {
+export function threadMiner(owner: PublicOwner, { threads = 1 }: { readonly threads?: number } = {}): Miner {
+  refuseSecret(owner);
   if (!isHash(owner))
     throw new OptionError("The first argument must be the `owner` of a key, with 64 hexadecimal digits.");
   if (!Number.isSafeInteger(threads) || threads < 1 || threads > threadsMax)

@@ -1,5 +1,5 @@
 import { RefusedError } from "../../errors.ts";
-import { type Hash, hashBytes, hashFromBytes, hashOf } from "./hash.ts";
+import { type Hash, hashBytes, hashFromBytes, hashOf, isHash } from "./hash.ts";
 
 /** A block header, which has 80 bytes. */
 export interface Header {
@@ -30,7 +30,15 @@ export function parseHeader(bytes: Uint8Array): Header {
   };
 }
 
+/** Throws `RefusedError` for a field that does not fit, because the bytes would then be those of another header. */
 export function serializeHeader(header: Header): Uint8Array {
+  for (const name of ["version", "time", "bits", "nonce"] as const) {
+    const value = header[name];
+    if (!Number.isInteger(value) || value < (name === "version" ? -(2 ** 31) : 0) || value >= 2 ** 32)
+      throw new RefusedError("malformed", `A header's ${name} must be a 32-bit integer, not ${value}.`);
+  }
+  if (!isHash(header.previous) || !isHash(header.merkleRoot))
+    throw new RefusedError("malformed", "A header's hashes must have 64 lower-case hexadecimal digits.");
   const bytes = new Uint8Array(headerBytes);
   const view = new DataView(bytes.buffer);
   view.setInt32(0, header.version, true);
