@@ -1,6 +1,6 @@
 // Compares BFT with Raft: the same number of members, each a process on loopback with its own folder (more than four share
 // four processes), and clients in the members' processes; durable commands of 1 KB. `--quick`: only four members;
-// `--members=31`: only this size.
+// `--members=31`: only this size; `--clients=64`: only this number of clients, in three rounds.
 import type { Bench } from "@coterie/bench";
 import { Members } from "./groups.ts";
 
@@ -21,14 +21,26 @@ const plans: readonly Plan[] = [
 
 export async function run(bench: Bench): Promise<void> {
   const quick = bench.args.includes("--quick");
-  const only = bench.args.find((arg) => arg.startsWith("--members="))?.slice("--members=".length);
-  const chosen = plans.filter(({ count }) => only === undefined || count === Number(only));
+  const members = numberOf(bench, "--members");
+  const only = numberOf(bench, "--clients");
+  const chosen = plans.filter(({ count }) => members === undefined || count === members);
   for (const plan of quick ? [{ ...plans[0]!, rounds: 1 }] : chosen) {
     await using ours = await Members.start(plan.count, "bft");
     await using theirs = await Members.start(plan.count, "raft");
+    if (only !== undefined) {
+      await compare(bench, ours, theirs, only, { ...plan, rounds: 3, durationMs: 4_000 });
+      continue;
+    }
     for (const clients of plan.clients) await compare(bench, ours, theirs, clients, plan);
     await reportBreakdown(bench, ours, plan);
   }
+}
+
+function numberOf({ args }: Bench, flag: string): number | undefined {
+  const text = args.find((arg) => arg.startsWith(`${flag}=`))?.slice(flag.length + 1);
+  if (text === undefined) return undefined;
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${flag} must be a positive whole number.`);
+  return Number(text);
 }
 
 async function compare(

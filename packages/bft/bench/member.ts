@@ -1,6 +1,7 @@
 // A process with some members of a measured group. Follows its parent's instructions: opens hosts, connects them, joins the
 // group, and makes calls.
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createHost, type Host } from "@coterie/host";
 import type { ReplicatedLog } from "@coterie/log-engine";
 import { createRaft } from "@coterie/raft";
@@ -61,7 +62,8 @@ async function load(clients: number, durationMs: number): Promise<Load> {
     }
   };
   const { user, system } = process.cpuUsage();
-  await Promise.all(Array.from({ length: clients }, client));
+  // A process without clients waits too, so that the work of its members is counted.
+  await Promise.all([sleep(durationMs), ...Array.from({ length: clients }, client)]);
   const used = process.cpuUsage({ user, system });
   return { done, waits, processorMs: (used.user + used.system) / 1_000 };
 }
