@@ -2,6 +2,7 @@
 import "./blocks.cases.ts";
 import "./cometbft.cases.ts";
 import "./draw.cases.ts";
+import "./economy.cases.ts";
 import "./elections.cases.ts";
 import "./evidence.cases.ts";
 import "./members.cases.ts";

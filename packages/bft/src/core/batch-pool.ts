@@ -19,6 +19,17 @@ export class BatchPool {
     return this.#waiting.size === 0;
   }
 
+  /** The total of all waiting batches. */
+  get size(): { readonly commands: number; readonly bytes: number } {
+    const size = { commands: 0, bytes: 0 };
+    for (const waiting of this.#waiting.values())
+      for (const { batch, bytes } of waiting.values()) {
+        size.commands += batch.commands.length;
+        size.bytes += bytes;
+      }
+    return size;
+  }
+
   get(origin: NodeId, sequence: number): VerifiedBatch | undefined {
     return this.#waiting.get(origin)?.get(sequence);
   }

@@ -28,6 +28,7 @@ import { Batches } from "./batches.ts";
 import { CatchUp } from "./catch-up.ts";
 import { Chain } from "./chain.ts";
 import type { BftEffect, Evidence } from "./evidence.ts";
+import { Gathering } from "./gathering.ts";
 import { hasShortSignature, NextBlock, type NextBlockOptions } from "./next-block.ts";
 import { Outbox } from "./outbox.ts";
 import { Requests } from "./requests.ts";
@@ -83,6 +84,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
   readonly #voteLog: VoteLog;
   readonly #outbox: Outbox;
   readonly #pool: BatchPool = new BatchPool();
+  readonly #gathering: Gathering;
   readonly #requests: Requests;
   readonly #next: NextBlock;
   readonly #batches: Batches;
@@ -107,6 +109,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
     this.#voteLog = new VoteLog(signatures, chain);
     this.#outbox = new Outbox(this.#chain.log.lastIndex);
     this.#requests = new Requests({ ids: options.ids, after: incarnation * 2 ** 32 }, blockBytesMax / 8);
+    this.#gathering = new Gathering(this.#pool, options);
     this.#next = new NextBlock(options, signatures, this.#chain, this.#pool);
     const asked = { pool: this.#pool, requests: this.#requests, next: this.#next };
     this.#batches = new Batches({ id, name: chain, signatures, chain: this.#chain, ...asked });
@@ -134,7 +137,10 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
       hashOf: (block) => this.#next.hashOf(block),
       validate: (block, isFresh) =>
         this.#next.validate(block, isFresh, this.#now, this.#applier.hasAppliedAll),
-      create: () => this.#next.create(this.#now, this.#applier.hasAppliedAll),
+      create: () =>
+        this.#gathering.shouldWait(this.#now)
+          ? undefined
+          : this.#next.create(this.#now, this.#applier.hasAppliedAll),
       vote: (vote, proposed) => this.#vote(vote, proposed),
     });
   }
@@ -166,11 +172,12 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
 
   get deadline(): number {
     const { mayVote, deadline } = this.#statusExchange;
-    return mayVote ? Math.min(this.#height.deadline, deadline) : deadline;
+    return mayVote ? Math.min(this.#height.deadline, this.#gathering.deadline, deadline) : deadline;
   }
 
   advance(now: number): void {
     this.#now = now;
+    this.#gathering.advance(now);
     if (this.#statusExchange.mayVote) this.#height.advance(now);
     if (now >= this.#statusExchange.deadline) {
       this.#statusExchange.ask(this.#height, now);
@@ -274,16 +281,20 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
     this.#height.addProposal({ block, vote, proof, references: [] });
   }
 
-  /** Handles a vote. Returns whether it is valid at the current height. */
+  /** Handles a vote. Returns whether it counts at the current height. */
   #onVote(vote: Vote): boolean {
     if (vote.height === this.#previousHeight?.height) {
+      if (this.#voteLog.defer(vote, this.#previousHeight, true)) return false;
       if (this.#voteLog.isValid(vote, this.#previousHeight))
         this.#reportEvidence(this.#voteLog.add(vote, true));
       return false;
     }
+    const { height, validators } = this.#chain;
+    const isOwn = vote.validator === this.#options.id;
+    if (!isOwn && this.#height.isSettled(vote) && this.#voteLog.defer(vote, { height, validators }, false))
+      return false;
     if (!this.#voteLog.isValid(vote, this.#chain)) return false;
-    if (vote.validator === this.#options.id && this.#signer.isNext(vote))
-      throw new OlderFolderError(vote.height);
+    if (isOwn && this.#signer.isNext(vote)) throw new OlderFolderError(vote.height);
     this.#reportEvidence(this.#voteLog.add(vote));
     this.#wake();
     if (vote.kind !== VoteKind.PROPOSAL) this.#height.addVote(vote);
@@ -322,6 +333,8 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
     if (vote === undefined) return undefined;
     this.#outbox.isDirty = true;
     this.#voteLog.add(vote);
+    this.#gathering.voted(this.#now);
+    if (vote.round === 0) this.#statusExchange.postpone(this.#now);
     if (proposed === undefined) this.#broadcast({ $case: "votes", value: { votes: [vote] } });
     else {
       const block = { ...proposed.block!, batches: [] };
@@ -351,6 +364,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
     const { lastIndex: index } = this.#chain.log;
     for (const ticket of this.#batches.decided(decided.block.batches))
       this.#outbox.push({ type: "read-ready", ticket, index });
+    this.#gathering.decided(this.#now);
     this.#height = this.#begin();
     this.#statusExchange.askLater(this.#now);
     if (!this.#pool.isEmpty) this.#wake();
@@ -403,7 +417,9 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
   drain(): readonly LogCoreEffect<Message, BftEffect>[] {
     // Until it may vote, this member signs nothing: its disk may have lost votes that it signed before a restart.
     for (const batch of this.#statusExchange.mayVote ? this.#batches.signNew() : []) {
-      this.#broadcast({ $case: "batch", value: batch });
+      // A batch says nothing about this member's votes, so it need not wait for the disk.
+      const message: Message = { body: { $case: "batch", value: batch } };
+      for (const to of this.#statusExchange.others) this.#effects.push({ type: "send", to, message });
       this.#wake();
     }
     this.#step();

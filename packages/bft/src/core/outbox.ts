@@ -6,7 +6,7 @@ import type { BftEffect } from "./evidence.ts";
 type Effect = LogCoreEffect<Message, BftEffect>;
 
 /**
- * Holds back all messages until the votes and decisions that precede them are on disk. After a crash at any point, a member
+ * Holds back messages until the votes and decisions that precede them are on disk. After a crash at any point, a member
  * therefore still knows everything that it has sent.
  */
 export class Outbox {

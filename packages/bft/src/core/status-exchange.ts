@@ -11,7 +11,7 @@ export interface StatusExchangeParts {
   readonly id: NodeId;
   /** A number that increases with each start of this member. */
   readonly incarnation: number;
-  /** Interval between status messages while a block is being decided. */
+  /** Minimum interval between status messages while a block is being decided. */
   readonly askMs: number;
   readonly chain: Chain;
   readonly outbox: Outbox;
@@ -23,12 +23,15 @@ export interface StatusExchangeParts {
 const idleMs = 1_000;
 /** Number of members to ask at a time. Members are asked in turn. */
 const askedMax = 3;
+/** The share of each validator in the interval between status messages. */
+const memberMs = 20;
 
 /** Exchanges status messages with other members, to find and send missing votes, proposals and blocks. */
 export class StatusExchange {
   readonly #parts: StatusExchangeParts;
   /** The last reported height of each member. */
   readonly #heights: Map<NodeId, number> = new Map();
+  #others: { readonly of: unknown; readonly ids: readonly NodeId[] } | undefined;
   #asked = 0;
   #sendAt: number;
   /**
@@ -49,7 +52,16 @@ export class StatusExchange {
 
   get others(): readonly NodeId[] {
     const { id, chain } = this.#parts;
-    return chain.validators.members.map((one) => one.id).filter((other) => other !== id);
+    const { members } = chain.validators;
+    if (this.#others?.of !== members)
+      this.#others = { of: members, ids: members.map((one) => one.id).filter((other) => other !== id) };
+    return this.#others.ids;
+  }
+
+  /** Larger groups ask less often: their steps take longer, and replies would repeat votes that are still in transit. */
+  get #askMs(): number {
+    const { askMs, chain } = this.#parts;
+    return Math.max(askMs, Math.min(idleMs, chain.validators.members.length * memberMs));
   }
 
   /** The lowest height that a validator may still request. */
@@ -62,7 +74,12 @@ export class StatusExchange {
   }
 
   askSoon(now: number): void {
-    this.#sendAt = Math.min(this.#sendAt, now + this.#parts.askMs);
+    this.#sendAt = Math.min(this.#sendAt, now + this.#askMs);
+  }
+
+  /** Called when this member has completed a step, so that it is probably not missing anything. */
+  postpone(now: number): void {
+    this.#sendAt = Math.max(this.#sendAt, now + this.#askMs);
   }
 
   /** Called when a height was decided. The next status message can wait, because this member is not missing anything. */
@@ -74,7 +91,7 @@ export class StatusExchange {
     const { others } = this;
     const count = this.mayVote ? Math.min(askedMax, others.length) : others.length;
     for (let i = 0; i < count; i++) this.send(others[this.#asked++ % others.length]!, core);
-    this.#sendAt = now + (core.isAwake || !this.mayVote ? this.#parts.askMs : idleMs);
+    this.#sendAt = now + (core.isAwake || !this.mayVote ? this.#askMs : idleMs);
   }
 
   send(to: NodeId, core: TendermintCore, replyTo = 0): void {

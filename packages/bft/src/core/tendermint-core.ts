@@ -138,6 +138,12 @@ export class TendermintCore {
     (vote.kind === VoteKind.PREVOTE ? prevotes : precommits).add(vote, isProven);
   }
 
+  /** Whether a quorum has already agreed in this vote's step, so that the vote cannot change the result. */
+  isSettled({ kind, round }: Vote): boolean {
+    const known = kind === VoteKind.PROPOSAL ? undefined : this.#rounds.get(round);
+    return (kind === VoteKind.PREVOTE ? known?.prevotes : known?.precommits)?.winner !== undefined;
+  }
+
   /** Whether the sender is the proposer of the round, and the round is not too far ahead. */
   isTurn({ round, validator }: Pick<Vote, "round" | "validator">): boolean {
     return round <= this.round + 1 && this.#parts.validators.proposer(round) === validator;
