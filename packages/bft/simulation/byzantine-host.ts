@@ -1,28 +1,18 @@
 import type { Channel, Host, NodeId, Random } from "@coterie/host";
-import { textOfBlock, textOfVote } from "../src/core/signatures.ts";
+import { textOfBlock } from "../src/core/signatures.ts";
 import { type Message, type Proposal, type Vote, VoteKind } from "../src/gen/bft.ts";
-import { FakeSignatures } from "./fake-signatures.ts";
+import { type ByzantineSignatures, FakeSignatures } from "./fake-signatures.ts";
+import { Forger } from "./forger.ts";
 
 type Body = NonNullable<Message["body"]>;
 
-/** Signatures of a Byzantine member, which can sign any vote with its own key. */
-export class ByzantineSignatures extends FakeSignatures {
-  #chain = "";
-
-  override sign(text: string): Uint8Array {
-    this.#chain = text.slice(0, text.search(/\/(vote|batch)\//));
-    return super.sign(text);
-  }
-
-  resign(vote: Vote): Vote {
-    return { ...vote, signature: super.sign(textOfVote(this.#chain, vote)) };
-  }
-}
+const withholdable = ["batch", "proposal", "votes", "decisions", undefined, undefined] as const;
 
 /**
  * Wraps a host so that an honest member on it becomes Byzantine: outgoing messages are changed and signed again with the
  * member's key, so that each is valid on its own. The member sends different votes to different members, votes for any block
- * that it knows, proposes two blocks in one round, drops messages, and repeats old ones.
+ * that it knows, proposes two blocks in one round, drops messages, and repeats old ones. It also forges messages of
+ * other members, and withholds one kind of message from a member for a long time.
  */
 export function byzantineHost(host: Host, signatures: ByzantineSignatures): Host {
   const random = host.random.fork("liar");
@@ -30,7 +20,12 @@ export function byzantineHost(host: Host, signatures: ByzantineSignatures): Host
     const channel = host.transport.open(name, codec, options);
     if (name.endsWith("/snapshots")) return channel;
     const honest = channel as unknown as Channel<Message>;
-    return new ByzantineChannel(honest, signatures, random) as unknown as typeof channel;
+    return new ByzantineChannel(
+      honest,
+      signatures,
+      random,
+      new Forger(host.id, signatures, random),
+    ) as unknown as typeof channel;
   };
   return withOverrides(host, { transport: withOverrides(host.transport, { open }) });
 }
@@ -52,8 +47,12 @@ class ByzantineChannel implements Channel<Message> {
   /** Known blocks by height and round. */
   readonly #knownBlocks: Map<string, string[]> = new Map();
   readonly #past: Message[] = [];
+  readonly #forger: Forger;
+  /** The kind of message that each member does not get at present. */
+  readonly #withheld: Map<NodeId, Body["$case"] | undefined> = new Map();
 
-  constructor(channel: Channel<Message>, signatures: ByzantineSignatures, random: Random) {
+  constructor(channel: Channel<Message>, signatures: ByzantineSignatures, random: Random, forger: Forger) {
+    this.#forger = forger;
     this.#channel = channel;
     this.#signatures = signatures;
     this.#random = random;
@@ -65,8 +64,13 @@ class ByzantineChannel implements Channel<Message> {
 
   send(to: NodeId, message: Message): boolean {
     const { body } = message;
+    this.#forger.note(to, body);
+    if (this.#random.between(1, 40) === 1)
+      this.#withheld.set(to, withholdable[this.#random.between(0, withholdable.length - 1)]);
     const mood = this.#random.between(1, 10);
-    if (mood === 1) return false;
+    if (mood === 1 || this.#withheld.get(to) === body?.$case) return false;
+    const forged = mood === 3 ? this.#forger.forge() : undefined;
+    if (forged) this.#channel.send(to, { body: forged });
     if (mood === 2 && this.#past.length > 0)
       this.#channel.send(to, this.#past[this.#random.between(0, this.#past.length - 1)]!);
     const said: Message = { body: mood > 5 ? body : body && this.#corrupt(body) };
@@ -83,9 +87,13 @@ class ByzantineChannel implements Channel<Message> {
     return body;
   }
 
+  #isOwn({ validator }: Vote): boolean {
+    return FakeSignatures.keyOf(validator) === this.#signatures.publicKey;
+  }
+
   /** Replaces the member's own vote with another one. Votes of others cannot be changed. */
   #changeVote(vote: Vote): Vote {
-    if (FakeSignatures.keyOf(vote.validator) !== this.#signatures.publicKey) return vote;
+    if (!this.#isOwn(vote)) return vote;
     const { height, round } = vote;
     const blocks = [
       "",
@@ -103,8 +111,7 @@ class ByzantineChannel implements Channel<Message> {
 
   #propose(proposal: Proposal): Proposal {
     const { block, vote, references } = proposal;
-    if (!block || !vote || FakeSignatures.keyOf(vote.validator) !== this.#signatures.publicKey)
-      return proposal;
+    if (!block || !vote || !this.#isOwn(vote)) return proposal;
     const other = { ...block, time: block.time + this.#random.between(0, 3) };
     const fewer = references.slice(1);
     const hash = this.#signatures.hash(Buffer.from(textOfBlock(other, fewer)));
@@ -121,9 +128,14 @@ class ByzantineChannel implements Channel<Message> {
   receive(receiver: (from: NodeId, message: Message) => void): void {
     this.#channel.receive((from, message) => {
       const { body } = message;
+      this.#forger.note(from, body);
       const vote = body?.$case === "proposal" ? body.value.vote : undefined;
       if (vote) this.#note(vote.height, vote.round, vote.block);
-      receiver(from, message);
+      // The member's core has not signed its lies. If they came back, it would stop as if its disk had lost them.
+      if (vote && this.#isOwn(vote)) return;
+      if (body?.$case !== "votes") return receiver(from, message);
+      const votes = body.value.votes.filter((one) => !this.#isOwn(one));
+      receiver(from, { body: { $case: "votes", value: { votes } } });
     });
   }
 

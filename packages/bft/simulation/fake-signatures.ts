@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import type { Signatures } from "../src/core/signatures.ts";
+import { type Signatures, textOfVote } from "../src/core/signatures.ts";
+import type { Vote } from "../src/gen/bft.ts";
 
 /** Fast signatures without security: a thousand simulated worlds create millions of them. */
 export class FakeSignatures implements Signatures {
@@ -23,5 +24,19 @@ export class FakeSignatures implements Signatures {
 
   verify(publicKey: string, text: string, signature: Uint8Array): boolean {
     return hash("md5", `${publicKey} ${text}`, "buffer").equals(signature);
+  }
+}
+
+/** Signatures of a Byzantine member, which can sign any vote with its own key. */
+export class ByzantineSignatures extends FakeSignatures {
+  #chain = "";
+
+  override sign(text: string): Uint8Array {
+    this.#chain = text.slice(0, text.search(/\/(vote|batch)\//));
+    return super.sign(text);
+  }
+
+  resign(vote: Vote): Vote {
+    return { ...vote, signature: super.sign(textOfVote(this.#chain, vote)) };
   }
 }

@@ -3,8 +3,8 @@ import type { LogOptions } from "@coterie/log-engine";
 import type { Command, Registers } from "@coterie/log-engine/contract";
 import type { BftNode } from "../src/node/bft-node.ts";
 import { openBft } from "../src/node/create-bft.ts";
-import { ByzantineSignatures, byzantineHost } from "./byzantine-host.ts";
-import { FakeSignatures } from "./fake-signatures.ts";
+import { byzantineHost } from "./byzantine-host.ts";
+import { ByzantineSignatures, FakeSignatures } from "./fake-signatures.ts";
 
 /** Small blocks, so that many are full, and short timeouts, so that many rounds fail. */
 const small = { blockBytesMax: 8_192, proposeTimeoutMs: 300, voteTimeoutMs: 100, roundTimeoutMs: 50 };
