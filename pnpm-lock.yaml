@@ -319,6 +319,31 @@ importers:
         specifier: 6.8.0
         version: 6.8.0
 
+  apps/auction:
+    dependencies:
+      '@coterie/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
+      '@coterie/objects':
+        specifier: workspace:^
+        version: link:../../packages/objects
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
+      lit-html:
+        specifier: 'catalog:'
+        version: 3.3.3
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@coterie/browser':
+        specifier: workspace:*
+        version: link:../../tools/browser
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.65.1
+
   apps/cluster:
     dependencies:
       '@bufbuild/protobuf':
