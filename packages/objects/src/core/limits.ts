@@ -7,6 +7,8 @@ export const stateBytesMax: number = 256 * 1024;
 export const valueBytesMax: number = 128 * 1024;
 /** The arguments of a call, and the result of a call that changes nothing. */
 export const messageBytesMax: number = 4 * 1024 * 1024;
+/** The arguments of all calls that one node waits for, in UTF-16 code units. */
+export const waitingLengthMax: number = 256 * 1024 * 1024;
 /** The items and broadcasts of one call, with their keys. */
 export const callBytesMax: number = 320 * 1024;
 export const callEntriesMax = 1_000;

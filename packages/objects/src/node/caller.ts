@@ -9,7 +9,7 @@ import {
 } from "@coterie/host";
 import { demandSize, encode } from "../core/json.ts";
 import { demandName } from "../core/keys.ts";
-import { idLengthMax, messageBytesMax } from "../core/limits.ts";
+import { idLengthMax, messageBytesMax, waitingLengthMax } from "../core/limits.ts";
 import type { Probe, Request, Response } from "../core/messages.ts";
 import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
@@ -38,6 +38,8 @@ interface Call
     "number" | "since" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain"
   > {
   readonly object: string;
+  /** The length of the arguments. */
+  readonly length: number;
   readonly deadline: number;
   version: number;
   /** The node that has the current attempt; undefined between attempts. */
@@ -69,6 +71,7 @@ export class Caller {
     aborted: (number: number): void => this.#end(number),
   };
   #numbers = 0;
+  #waitingLength = 0;
   #attempts = 0;
   #revision = 0;
   #wakeAt = Number.POSITIVE_INFINITY;
@@ -112,7 +115,8 @@ export class Caller {
       encode(options.caller, "The caller"),
       ...Array.from(args, (arg) => encode(arg, "An argument")),
     ];
-    demandSize(values.join(), "The list of arguments", messageBytesMax);
+    const joined = values.join();
+    demandSize(joined, "The list of arguments", messageBytesMax);
     options.signal?.throwIfAborted();
     if (stopped.aborted) throw new StoppedError("The objects of this node were closed.");
     const object = `${type}/${name}`;
@@ -124,6 +128,10 @@ export class Caller {
     const numbers = this.#byObject.get(object) ?? new Set();
     if (numbers.size >= settings.queueMax) throw busy(object, settings.queueMax);
     if (this.#calls.size >= settings.callsMax) throw busy("objects", settings.callsMax);
+    if (this.#waitingLength + joined.length > waitingLengthMax)
+      throw new BusyError(
+        "The arguments of this node's waiting calls are too large together. Wait for some calls, then retry.",
+      );
     const timeoutMs = Math.min(options.timeoutMs ?? settings.timeoutMs, timeoutMsMax);
     const number = ++this.#numbers;
     const call: Call = {
@@ -134,6 +142,7 @@ export class Caller {
       values,
       chain,
       object,
+      length: joined.length,
       version,
       id: options.id ?? origin?.idOf(JSON.stringify([object, method, values])),
       ageMs: options.ageMs,
@@ -147,6 +156,7 @@ export class Caller {
     };
     counters.calls++;
     this.#calls.set(number, call);
+    this.#waitingLength += call.length;
     this.#byObject.set(object, numbers.add(number));
     const ended = this.#waiting.wait(number, options, timeoutMs, this.#failures);
     this.#try(call);
@@ -287,6 +297,7 @@ export class Caller {
     const call = this.#calls.get(number)!;
     const numbers = this.#byObject.get(call.object)!;
     this.#calls.delete(number);
+    this.#waitingLength -= call.length;
     this.#byAttempt.delete(call.attempt);
     numbers.delete(number);
     if (numbers.size === 0) this.#byObject.delete(call.object);
