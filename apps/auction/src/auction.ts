@@ -89,14 +89,14 @@ const payment = defineWorkflow({
     let status: Lot["status"] = "expired";
     try {
       await run.waitForEvent("approval", { timeoutMs: 60_000 });
-      const isPaid = await run.step("charge", ({ key }) =>
-        run.call("account", user, "charge", [key, amount]),
+      const isPaid = await run.step("charge", ({ key, objects }) =>
+        objects.call("account", user, "charge", [key, amount]),
       );
       status = isPaid ? "paid" : "declined";
     } catch (error) {
       if (!(error instanceof EventTimeoutError)) throw error;
     }
-    await run.step("tell the room", () => run.call("room", room, "settle", [number, status]));
+    await run.step("tell the room", ({ objects }) => objects.call("room", room, "settle", [number, status]));
     return status;
   },
 });
