@@ -48,6 +48,12 @@ test("values that JSON would lose are refused, and their JSON text stays verifia
   const index = await ledger.append({ at: new Date(0), note: undefined });
   t.is(index, values.length);
   t.is(Buffer.from((await ledger.read(index))!).toString(), '{"at":"1970-01-01T00:00:00.000Z"}');
+  class Payment {
+    amount = 5;
+  }
+  const paid = await ledger.append(new Payment());
+  t.is(Buffer.from((await ledger.read(paid))!).toString(), '{"amount":5}');
+  await t.throwsAsync(async () => ledger.append(Object.assign(new Payment(), { paid: new Set() })), refused);
 });
 
 test("a secret key in the wrong place is refused, and the error does not contain it", async (t) => {

@@ -3,6 +3,8 @@ const depthMax = 200;
 export interface JsonLossOptions {
   /** Accepts an object with `toJSON`, such as a `Date`, if JSON keeps what this method returns. Default: false. */
   readonly allowsToJson?: boolean;
+  /** Accepts an instance of a program's own class that has public fields, and checks these fields. Default: false. */
+  readonly allowsInstances?: boolean;
   /** Also looks for symbol keys and for named properties of arrays, which is slower. Default: false. */
   readonly checksKeys?: boolean;
 }
@@ -36,7 +38,7 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
   const isArray = Array.isArray(value);
   // The prototypes are recognized by their depth, because test runners create values in other realms.
   const base = isArray && prototype !== null ? Object.getPrototypeOf(prototype) : prototype;
-  if (base !== null && Object.getPrototypeOf(base) !== null)
+  if (base !== null && Object.getPrototypeOf(base) !== null && !(options.allowsInstances && hasFields(value)))
     return { found: `an instance of ${prototype.constructor?.name ?? "a class"}`, path: [] };
   for (const key of isArray ? value.keys() : Object.keys(value)) {
     const member = (value as Record<string | number, unknown>)[key];
@@ -47,6 +49,11 @@ function lossOf(value: unknown, depth: number, options: JsonLossOptions): Loss |
     return loss;
   }
   return options.checksKeys ? lostKeyOf(value) : undefined;
+}
+
+/** False for built-in classes such as `Map` and `Error`, and for classes whose fields are all private. */
+function hasFields(value: object): boolean {
+  return Object.prototype.toString.call(value) === "[object Object]" && Object.keys(value).length > 0;
 }
 
 function lostKeyOf(value: object): Loss | undefined {

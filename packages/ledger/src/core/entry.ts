@@ -28,7 +28,7 @@ function jsonOf(entry: Entry): string | undefined {
   let loss: string | undefined;
   try {
     const text = JSON.stringify(entry) as string | undefined;
-    loss = text && findJsonLoss(entry, { allowsToJson: true, checksKeys: true });
+    loss = text && findJsonLoss(entry, { allowsToJson: true, allowsInstances: true, checksKeys: true });
     if (loss === undefined) return text;
   } catch (error) {
     throw new LedgerOptionError(`The entry is invalid: ${(error as Error).message}`, { cause: error });
