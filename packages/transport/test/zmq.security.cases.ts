@@ -194,6 +194,11 @@ test.serial("security is required where other machines can connect, and keys are
   const { keys, peers, node } = keyring("a");
   const broken = { ...keys.get("a")!, secretKey: "short", peers };
   await t.throwsAsync(listenOnLoopback(t, "a", { security: broken }), { code: "ERR_INVALID_OPTION" });
+  const own = keys.get("a")!;
+  for (const wrong of [{ publicKey: own.secretKey }, { peers: new Map([["a", own.secretKey]]) }])
+    await t.throwsAsync(listenOnLoopback(t, "a", { security: { ...own, peers, ...wrong } }), {
+      message: /given as a public key/,
+    });
   const a = await node(t, "a");
   t.throws(() => a.connect("stranger", "tcp://127.0.0.1:9"), { code: "ERR_UNKNOWN_KEY" });
 });

@@ -87,6 +87,8 @@ export function checkSecurity(security: SecurityOptions): void {
   checkKey("publicKey", security.publicKey);
   checkKey("secretKey", security.secretKey);
   for (const [id, key] of security.peers) checkKey(`the key of "${id}"`, key);
+  if ([security.publicKey, ...security.peers.values()].includes(security.secretKey))
+    throw new InvalidOptionError("this node's secretKey is given as a public key: use its publicKey there");
 }
 
 /** In `SecurityOptions.peers`: all nodes that the map does not name. It is not a valid node id. */
