@@ -1,6 +1,6 @@
 import type { NodeId, Random } from "@coterie/host";
 import { textOfBlock } from "../src/core/signatures.ts";
-import { type Block, type Message, type Vote, VoteKind } from "../src/gen/bft.ts";
+import { type Batch, type Block, type Message, type Vote, VoteKind } from "../src/gen/bft.ts";
 import type { ByzantineSignatures } from "./fake-signatures.ts";
 
 type Body = NonNullable<Message["body"]>;
@@ -30,9 +30,7 @@ export class Forger {
   forge(): Body | undefined {
     if (this.#latest.size === 0) return undefined;
     const body = [...this.#latest.values()][this.#random.between(0, this.#latest.size - 1)]!;
-    // The commands would be applied twice.
-    if (body.$case === "batch")
-      return { ...body, value: { ...body.value, sequence: body.value.sequence + 1 } };
+    if (body.$case === "batch") return { $case: "batch", value: forgeBatch(body.value) };
     if (body.$case === "votes") {
       const [vote] = body.value.votes;
       if (vote === undefined) return undefined;
@@ -69,4 +67,13 @@ export class Forger {
       this.#signatures.resign({ ...vote, validator: repeats ? this.#id : name }),
     );
   }
+}
+
+/** Returns the member's next batch, with values that no client has written and the signature of this batch. */
+function forgeBatch(batch: Batch): Batch {
+  const commands = batch.commands.map(({ id, data }) => {
+    const text = Buffer.from(data).toString("latin1");
+    return { id, data: Buffer.from(text.replace('"value":', '"value":9999'), "latin1") };
+  });
+  return { ...batch, sequence: batch.sequence + 1, commands };
 }
