@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./busy-polling.cases.ts";
 import "./collectives.cases.ts";
 import "./core.cases.ts";
 import "./deadlock-detector.cases.ts";

@@ -1,9 +1,9 @@
 import type { Cancel, Clock } from "@coterie/host";
 
 /** How long to keep the event loop running. A reply usually arrives within this time, or takes much longer. */
-const awakeMs = 0.25;
+const awakeMs = 1;
 /** Limit of the number of messages that are sent without polling, after polling has failed repeatedly. */
-const pauseMax = 256;
+const pauseMax = 512;
 
 /**
  * Keeps the event loop running for a moment after each message, so that the next message is handled at once. Waking up a
