@@ -110,7 +110,7 @@ function readKey(
   if (!isKeyName(name) || kind === undefined || bytes.length !== 1 + length)
     // The text may be a secret key, so the message does not include it.
     throw new NoteFormatError(
-      `Invalid ${what} key: expected an Ed25519 or ML-DSA-44 key such as ${prefix}example.com/audit+530d903a+Ae...`,
+      `Invalid ${what} key: expected an Ed25519 or ML-DSA-44 key as ${prefix === "" ? "verifierOf" : "createKey"} returns it`,
     );
   return { name, id: Buffer.from(id!, "hex"), kind, bytes: bytes.subarray(1) };
 }
