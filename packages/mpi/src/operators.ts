@@ -61,9 +61,13 @@ export const product: NumberOperator = operator(
     for (let i = 0, { length } = result; i < length; i++) result[i]! *= upper[i]!;
   },
 );
+
+// These loops compare, because `Math.min` and `Math.max` throw for the elements of a BigInt64Array. NaN still wins.
 export const min: NumberOperator = operator("min", Math.min, (result, upper) => {
-  for (let i = 0, { length } = result; i < length; i++) result[i] = Math.min(result[i]!, upper[i]!);
+  for (let i = 0, { length } = result; i < length; i++)
+    if (upper[i]! < result[i]! || Number.isNaN(upper[i])) result[i] = upper[i]!;
 });
 export const max: NumberOperator = operator("max", Math.max, (result, upper) => {
-  for (let i = 0, { length } = result; i < length; i++) result[i] = Math.max(result[i]!, upper[i]!);
+  for (let i = 0, { length } = result; i < length; i++)
+    if (upper[i]! > result[i]! || Number.isNaN(upper[i])) result[i] = upper[i]!;
 });

@@ -15,3 +15,9 @@ test("operators combine element by element, and leave their arguments unchanged"
   t.deepEqual(results, ["5,9", "6,20", "2,4", "3,5"]);
   t.deepEqual([...a, ...b], [2, 5, 3, 4]);
 });
+
+test("min and max combine arrays of 64-bit integers", (t) => {
+  const [a, b] = [BigInt64Array.of(1n, 2n ** 60n + 1n), BigInt64Array.of(2n, 2n ** 60n)] as never[];
+  t.deepEqual(min(a!, b!), BigInt64Array.of(1n, 2n ** 60n));
+  t.deepEqual(max(a!, b!), BigInt64Array.of(2n, 2n ** 60n + 1n));
+});

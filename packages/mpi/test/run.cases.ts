@@ -43,7 +43,9 @@ test("when one process fails, the other one is killed, and its exit code is retu
       if (comm.rank === 1) process.exit(7);
       await comm.recv({ source: 1 });`;
     await writeFile(file, program);
-    t.is((await mpirun("-n", "2", file)).code, 7);
+    const { code, errors } = await mpirun("-n", "2", file);
+    t.is(code, 7);
+    t.regex(errors, /rank 1 has ended with exit code 7/);
   } finally {
     await rm(folder, { recursive: true });
   }

@@ -44,7 +44,11 @@ export interface Addresses {
  * Starts the processes of a program on this machine and connects them. If a process fails, all others are killed. Resolves with
  * the exit code of the first process that failed, or 0.
  */
-export async function launch({ size, file, args }: Program, signal?: AbortSignal): Promise<number> {
+export async function launch(
+  { size, file, args }: Program,
+  signal?: AbortSignal,
+  onFailure?: (rank: number, how: string) => void,
+): Promise<number> {
   const directory = await mkdtemp(join(folderOfSockets(), "coterie-mpi-"));
   const children = Array.from({ length: size }, (_, rank) =>
     fork(file, args, {
@@ -69,12 +73,13 @@ export async function launch({ size, file, args }: Program, signal?: AbortSignal
   introduce(children);
   let failure = 0;
   const ends = children.map(
-    (child) =>
+    (child, rank) =>
       new Promise<void>((resolve) => {
         child.once("error", () => resolve());
         child.once("exit", (code, by) => {
           if (failure === 0 && (code !== 0 || by)) {
             failure = code ?? 128 + constants.signals[by!];
+            if (!signal?.aborted) onFailure?.(rank, by ?? `exit code ${code}`);
             endAll();
           }
           resolve();

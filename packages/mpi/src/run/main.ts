@@ -34,7 +34,9 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const controller = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => controller.abort());
-  return launch({ size, file, args: rest }, controller.signal);
+  return launch({ size, file, args: rest }, controller.signal, (rank, how) =>
+    console.error(`coterie-mpirun: rank ${rank} has ended with ${how}.`),
+  );
 }
 
 try {
