@@ -28,6 +28,7 @@ export interface TestObjects<Types extends Definitions = Definitions> extends Ob
 }
 
 const alarmsAtOnceMax = 10_000;
+const turnMsMax = 5;
 
 /** Starts objects on a store in memory. It opens no socket and no file. */
 export async function testObjects<Types extends Definitions>(
@@ -35,7 +36,9 @@ export async function testObjects<Types extends Definitions>(
   given: TestOptions = {},
 ): Promise<TestObjects<Types>> {
   const system = systemClock();
-  const { now: start = system.wall(), workWaitMs = 5_000, ...options } = given;
+  const { now: start = system.wall(), workWaitMs = 5_000, ...rest } = given;
+  // The lease uses real time. A short one would expire while a debugger or another test blocks the process.
+  const options = { leaseMs: 600_000, ...rest };
   if (!Number.isSafeInteger(start) || start < 0)
     throw new ObjectOptionError(`now must be a whole number of milliseconds, not ${String(start)}.`);
   if (!(Number.isFinite(workWaitMs) && workWaitMs >= 0))
@@ -68,7 +71,10 @@ export async function testObjects<Types extends Definitions>(
           );
         return;
       }
-      await new Promise<void>((resolve) => system.wake(system.now() + (isBusy ? 0 : 1), resolve));
+      const began = system.now();
+      await new Promise<void>((resolve) => system.wake(began + (isBusy ? 0 : 1), resolve));
+      // While other tests block the event loop, the work cannot proceed, so that time does not count.
+      if (until > 0) until += Math.max(0, system.now() - began - turnMsMax);
     }
   };
 

@@ -217,7 +217,7 @@ test("a flooded object is busy, a method that hangs changes nothing, and other o
   t.deepEqual(order, ["before", "TimeoutError false"]);
 });
 
-test("a node limits the size of the arguments of its waiting calls", async (t) => {
+test.serial("a node limits the size of the arguments of its waiting calls", async (t) => {
   await using objects = await testObjects({ box });
   const large = "x".repeat(4_000_000);
   const calls = await Promise.allSettled(
