@@ -4,6 +4,7 @@ import {
   isNodeId,
   MetricsRegistry,
   type MetricsSource,
+  NodeHealth,
   type Random,
   seededRandom,
   systemClock,
@@ -118,6 +119,10 @@ class RealHost implements Host {
   readonly clock: Clock = systemClock();
   readonly random: Random = seededRandom(randomBytes(16).toString("hex"));
   readonly disk: Disk;
+  readonly health: NodeHealth = new NodeHealth({
+    clock: systemClock({ keepAlive: false }),
+    warn: (text) => this.warn(text),
+  });
   readonly #failure: AbortController = new AbortController();
   readonly #lock: AsyncDisposable;
   readonly #guard: ClusterGuard;
@@ -139,6 +144,7 @@ class RealHost implements Host {
     this.restoredAt = folder.restoredAt;
     this.disk = disk;
     this.#lock = lock;
+    this.#metrics.add("health", () => this.health.metrics());
     this.#remembered = new RememberedAddresses(this.clock, folder.moved);
     this.#guard = new ClusterGuard({
       id,
@@ -216,6 +222,7 @@ class RealHost implements Host {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.health[Symbol.dispose]();
     this.#remembered[Symbol.dispose]();
     await this.#transport?.[Symbol.asyncDispose]();
     await this.#storing.catch(() => {});

@@ -1,4 +1,5 @@
 import type { Clock, Disk, NodeId, Transport } from "@coterie/ports";
+import type { Health } from "./health.ts";
 import type { MetricsSource } from "./metrics.ts";
 import type { Random } from "./random.ts";
 
@@ -51,6 +52,8 @@ export interface Host extends AsyncDisposable {
   recall?(): Promise<void>;
   /** Shows a warning to the operator. Simulated hosts do not have this method. */
   warn?(text: string): void;
+  /** The problems of a node that still runs, and the background checks of its stored data. Simulated hosts do not have it. */
+  readonly health?: Health;
   /** Marks a point at which a crash may be critical, such as `raft:after-persist`. A simulated host can crash exactly there. */
   reach(point: string): void;
   /**

@@ -52,6 +52,12 @@ export function isDiskFull(error: unknown): boolean {
   return code === "DISK_FULL" || (cause !== undefined && isDiskFull(cause));
 }
 
+/** Whether the error or one of its causes reports damaged data. The codes of all such errors end with `_CORRUPT`. */
+export function isDamage(error: unknown): boolean {
+  const { code, cause } = (error ?? {}) as { readonly code?: unknown; readonly cause?: unknown };
+  return (typeof code === "string" && code.endsWith("_CORRUPT")) || (cause !== undefined && isDamage(cause));
+}
+
 /** Whether the error reports a missing file. Compares codes, because the class may be from another copy of this package. */
 export function isFileNotFound(error: unknown): boolean {
   return (error as { code?: unknown } | null)?.code === "FILE_NOT_FOUND";

@@ -11,6 +11,7 @@ export {
   FolderLockError,
   InvalidOptionError,
   InvalidPathError,
+  isDamage,
   JournalClosedError,
   JournalCorruptError,
   JournalFailedError,
