@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
-import { createHost, errorText, folderOwner, type Host, warnOfUnknown } from "@coterie/host";
+import { createHost, errorText, type Host, warnOfUnknown } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
 import type { ClusterWithObjects } from "./cluster.ts";
@@ -12,7 +12,7 @@ import { inStep } from "./node/in-step.ts";
 import type { ServicesOptions } from "./node/services.ts";
 import { startCluster } from "./node/start-cluster.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
-import { idOfMachine, type NodeOptions, settingsOf } from "./settings.ts";
+import { type NodeOptions, settingsAtStart } from "./settings.ts";
 
 /** Options of `openCluster`. */
 export interface ClusterOptions extends NodeOptions, VotingOptions, ReportingOptions, ServicesOptions {
@@ -57,8 +57,9 @@ const secretAdvice =
  */
 export async function openCluster(options: ClusterOptions = {}): Promise<ClusterWithObjects> {
   warnOfUnknown("openCluster", options, optionNames);
-  const settings = settingsOf(options);
-  const { cluster, listen, advertise, secret, seeds, restore: backup } = settings;
+  const { log = (line: string): void => console.error(`coterie: ${line}`) } = options;
+  const settings = await settingsAtStart({ ...options, log });
+  const { id, cluster, listen, advertise, secret, seeds, restore: backup } = settings;
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
   const directory = scratch ?? settings.directory;
   const closing: (() => PromiseLike<void>)[] = [];
@@ -67,7 +68,6 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   };
   try {
     if (scratch) closing.push(() => rm(scratch, { recursive: true, force: true }));
-    const id = settings.id ?? (await folderOwner(directory))?.id ?? idOfMachine();
     const early: string[] = [];
     let report = (text: string): void => void early.push(text);
     const real: Host = await createHost({
@@ -94,7 +94,6 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
     closing.push(() => membership[Symbol.asyncDispose]());
     const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
     const restore = backup === undefined ? undefined : () => readFile(backup);
-    const { log = (line: string): void => console.error(`coterie: ${line}`) } = options;
     const hasFixedAddress = !listen.endsWith(":*");
     const watchProblems = (write: typeof report): void => {
       report = write;

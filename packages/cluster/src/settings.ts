@@ -1,6 +1,6 @@
 import { hostname, networkInterfaces } from "node:os";
 import { isSeed } from "@coterie/gossip";
-import type { NodeId } from "@coterie/host";
+import { folderOwner, type NodeId } from "@coterie/host";
 import { ClusterOptionError } from "./errors.ts";
 import { checkIds } from "./options.ts";
 
@@ -85,6 +85,15 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     secret,
     restore: options.restore ?? text("RESTORE"),
   };
+}
+
+/** The settings of a node that is about to start. Throws `ClusterOptionError`, and errors of the disk. */
+export async function settingsAtStart(
+  options: NodeOptions & { readonly inMemory?: boolean; readonly log: (line: string) => void },
+): Promise<NodeSettings & { readonly id: NodeId }> {
+  const settings = settingsOf(options);
+  const owner = options.inMemory ? undefined : await folderOwner(settings.directory);
+  return { ...settings, id: settings.id ?? owner?.id ?? idOfMachine() };
 }
 
 /** The host name as a node id. */
