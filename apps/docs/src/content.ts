@@ -56,28 +56,28 @@ function packageLinks(page: Page, { pages, base }: Site): string {
   return `<nav class="package not-content" aria-label="This package">${links.join("")}</nav>`;
 }
 
-/** The first paragraph of the README, and its first example together with the paragraph before it. */
-export function excerptOf(readme: string): { readonly about: string; readonly example: string } {
-  const about = /^# .+\n+((?:.+\n)+)/m.exec(readme)?.[1];
-  const example = /(?:^[^#`\n].*\n)*\n^```[jt]s\b[\s\S]*?^```$/m.exec(readme)?.[0];
-  if (about === undefined || example === undefined)
+/** The first paragraph of the README, and the text from there to the end of its section "Services". */
+export function excerptOf(readme: string): { readonly about: string; readonly introduction: string } {
+  const [, about, introduction] =
+    /^# .+\n+((?:.+\n)+)\n([\s\S]*?\n## Services\n[\s\S]*?)\n## /.exec(readme) ?? [];
+  if (about === undefined || introduction === undefined)
     throw new Error(
-      "README.md must have a paragraph after its title and an example: the home page shows both.",
+      'README.md must have a paragraph after its title and a section "Services": the home page shows the text up to there.',
     );
-  return { about, example: example.replace(about, "") };
+  return { about, introduction };
 }
 
 async function homeOf(page: Page, { pages, links, base }: Site): Promise<ContentEntry> {
   const from = (file: string, markdown: string) =>
     render(markdown, { resolve: (href) => links.resolve(file, href) });
-  const { about, example } = excerptOf(pages.find(({ file }) => file === "README.md")!.markdown);
+  const { about, introduction } = excerptOf(pages.find(({ file }) => file === "README.md")!.markdown);
   const { summary } = await from("README.md", about);
   const actions = [
     { text: "Quick start", slug: "start/quick-start", icon: "right-arrow" },
     { text: "What Coterie is for", slug: "start/overview", variant: "secondary" },
     { text: "Choose a package", slug: "start/choosing", variant: "secondary" },
   ].map(({ slug, ...action }) => ({ ...action, link: addressOf(base, slug) }));
-  const parts = [await from("README.md", example), await from(homeFile, page.markdown)];
+  const parts = [await from("README.md", introduction), await from(homeFile, page.markdown)];
   return {
     id: page.slug,
     data: {

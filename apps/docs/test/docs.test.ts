@@ -97,18 +97,19 @@ test("links lead to pages, to copies of sources or to the repository", async (t)
   t.is(hosted.resolve(from, "../dht/docs/ring.svg"), "/files/packages/dht/docs/ring.svg");
 });
 
-test("the home page shows the README's first example", async (t) => {
-  t.deepEqual(
-    excerptOf("# A\n\nAbout.\n\n```sh\nx\n```\n\nTry it:\n\n```js with=a\ny\n```\n\n```js\nz\n```\n"),
-    {
-      about: "About.\n",
-      example: "Try it:\n\n```js with=a\ny\n```",
-    },
-  );
+test("the home page begins as the README does: with the protocols, the transport and both ways in", async (t) => {
+  t.deepEqual(excerptOf("# A\n\nAbout.\n\nTry it.\n\n## Services\n\nJobs.\n\n## Install\n\nx\n\n## More\n"), {
+    about: "About.\n",
+    introduction: "Try it.\n\n## Services\n\nJobs.\n",
+  });
   const home = pages.find(({ slug }) => slug === "index")!;
-  const { html } = await entryOf(home, { pages, links: createLinks(pages, { base: "/" }), base: "/" });
-  const imported = /^import .* from "(.+)";$/m.exec(read("README.md"))![1]!;
-  t.true(html.includes(imported));
+  const { html, data } = await entryOf(home, { pages, links: createLinks(pages, { base: "/" }), base: "/" });
+  const firstScreen = read("README.md").split("\n").slice(0, 30).join("\n");
+  for (const name of ["vector clocks", "CRDTs", "hashing", "gossip", "commit", "Raft", "Paxos", "ZeroMQ"])
+    t.true(firstScreen.includes(name) && String(data.description).includes(name), name);
+  const text = html.replaceAll(/<[^>]+>/g, "");
+  for (const name of ["compose", "openCluster()", "npm start", "npm test"])
+    t.true(firstScreen.includes(name) && text.includes(name), name);
 });
 
 test("the check of a site finds broken links, anchors and pictures, and requests to other hosts", (t) => {
