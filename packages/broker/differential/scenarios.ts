@@ -95,6 +95,8 @@ const queues: Readonly<Record<string, Scenario>> = {
     await s.channel.prefetch(3, false);
     return texts(await s.consume(q));
   },
+  "declare a queue again as exclusive": (s, q) =>
+    s.declare(q).then(() => s.channel.assertQueue(q, { exclusive: true })),
   async "declare an exclusive queue as durable and as transient"(s, q) {
     await s.channel.assertQueue(q, { exclusive: true });
     return s.channel.assertQueue(q, { exclusive: true, durable: false });

@@ -1,4 +1,5 @@
 // The tests of the command line and the HTTP API share one process.
+import "./definitions.cases.ts";
 import "./flags.cases.ts";
 import "./management.cases.ts";
 import "./lost-disk.cases.ts";

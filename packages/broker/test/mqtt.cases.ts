@@ -207,6 +207,42 @@ test.serial("packets that a client sends with CONNECT count, even if it leaves a
   t.is(await watcher.message(), "t 1");
 });
 
+test.serial("a large message that is sent before CONNACK arrives, but only after a login", async (t) => {
+  await using broker = await start();
+  using watcher = await broker.connect("watcher");
+  await watcher.subscribe("t");
+  for (const password of ["wrong", "guest"]) {
+    using hasty = new MqttClient(broker.node.mqttAddress, 4);
+    const packets = [
+      { cmd: "connect", clientId: "hasty", ...login("guest", password) },
+      { cmd: "publish", topic: "t", payload: password.repeat(80_000) },
+    ];
+    hasty.socket.write(Buffer.concat(packets.map((packet) => generate(packet))));
+    t.like(await hasty.next(), { returnCode: password === "guest" ? 0 : 4 });
+  }
+  t.true((await watcher.message()) === `t ${"guest".repeat(80_000)}`);
+});
+
+test.serial("a string that is not valid UTF-8 is a malformed packet", async (t) => {
+  await using broker = await start();
+  const message = { cmd: "publish", topic: "t", payload: "" };
+  // An invalid byte, a surrogate, and U+0000.
+  for (const packet of [
+    { ...message, topic: "a???" },
+    { ...message, properties: { userProperties: { name: "???" } } },
+    { cmd: "subscribe", messageId: 1, subscriptions: [{ topic: "???", qos: 0 }] },
+  ])
+    for (const wrong of ["61ff61", "eda080", "610061"]) {
+      using client = await broker.connect("");
+      const bytes = generate(packet, { protocolVersion: 5 });
+      bytes.write(wrong, bytes.indexOf("???"), "hex");
+      client.socket.write(bytes);
+      t.like(await client.next(), { cmd: "disconnect", reasonCode: 0x81 });
+    }
+  using client = await broker.connect("");
+  t.like(await client.publish("\uFFFD/ü", ""), { cmd: "puback" });
+});
+
 test.serial("permissions apply to subscriptions, messages, wills and sessions", async (t) => {
   await using broker = await start();
   const { admin } = broker.node;

@@ -44,7 +44,7 @@ const answers = [
     "PRECONDITION_FAILED - inequivalent arg 'durable' for queue 'q' in vhost '/': received 'false' but current is 'true'",
   ],
   [[q], declareQueue("q", { autoDelete: true }), /inequivalent arg 'auto_delete'/],
-  [[q], declareQueue("q", { exclusive: true }), /inequivalent arg 'exclusive'/],
+  [[q], declareQueue("q", { exclusive: true }), /^RESOURCE_LOCKED - /],
   ...[
     ["x-queue-type", "quorum"],
     ["x-message-ttl", 5],

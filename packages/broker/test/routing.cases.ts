@@ -182,5 +182,5 @@ test("an exclusive queue may be declared again with another durability, but only
   const client = new TestChannel();
   client.declare("q", {}, { exclusive: true });
   t.is(client.declare("q", {}, { exclusive: true, durable: false }), undefined);
-  t.is(client.declare("q"), 406);
+  t.is(client.declare("q"), 405);
 });

@@ -152,12 +152,15 @@ export function unbindQueue(
 
 // --- Queues --------------------------------------------------------------------------------------------------------------
 
+function refuseLocked({ name, vhost }: Queue): never {
+  throw new AmqpError(
+    405,
+    `cannot obtain exclusive access to locked ${named("queue", name, vhost)}. It could be originally declared on another connection or the exclusive property value does not match that of the original declaration.`,
+  );
+}
+
 function checkOwner(queue: Queue, connection: Connection): void {
-  if (queue.owner !== undefined && queue.owner !== connection)
-    throw new AmqpError(
-      405,
-      `cannot obtain exclusive access to locked ${named("queue", queue.name, queue.vhost)}. It could be originally declared on another connection or the exclusive property value does not match that of the original declaration.`,
-    );
+  if (queue.owner !== undefined && queue.owner !== connection) refuseLocked(queue);
 }
 
 /** The queue with this name; "" means the queue declared last. Throws `AmqpError` if the client may not use the queue. */
@@ -255,10 +258,11 @@ function newQueue(
 function checkEquivalentQueue({ rules }: State, queue: Queue, args: Arguments<"queue.declare">): void {
   const { flags, vhost, name, owner } = queue;
   const what = named("queue", name, vhost);
+  // Earlier releases answer 406. Both codes close the channel and leave the same state, so the rules need no new version.
+  if (args.exclusive !== (owner !== undefined)) refuseLocked(queue);
   checkEquivalent(what, [
     // An exclusive queue ends with its connection, whether or not it is durable.
     ["durable", rules >= 3 && args.exclusive ? flags.durable : args.durable, flags.durable],
-    ["exclusive", args.exclusive, owner !== undefined],
     ["auto_delete", args.autoDelete, flags.autoDelete],
   ]);
   if (isSameTable(args.arguments, flags.arguments)) return;

@@ -49,6 +49,12 @@ export class Fields {
     return choices.includes(value) ? value : badRequest(`${name} must be one of ${choices.join(", ")}.`);
   }
 
+  /** These fields, with defaults for the missing ones. */
+  withDefaults(defaults: JsonObject): Fields {
+    const missing = Object.entries(defaults).filter(([name]) => !this.has(name));
+    return new Fields({ ...this.json, ...Object.fromEntries(missing) });
+  }
+
   /** Accepts a string too, because rabbitmqadmin sends every value as one. Default: false. */
   flag(name: string): boolean {
     const value = this.value(name, false);

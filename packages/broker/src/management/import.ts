@@ -1,9 +1,11 @@
+import type { Queue } from "../core/model.ts";
 import { BrokerRefusedError } from "../errors.ts";
 import { changeBinding } from "./bindings.ts";
 import { knownExchangeTypes } from "./cluster.ts";
 import { declareExchange } from "./exchanges.ts";
 import { Fields } from "./fields.ts";
 import { badRequest, HttpError } from "./http-error.ts";
+import { misspelledFields } from "./misspelled-fields.ts";
 import { putGlobalParameter } from "./parameters.ts";
 import { putPolicy } from "./policies.ts";
 import { declareQueue } from "./queues.ts";
@@ -18,6 +20,21 @@ const errorsShown = 20;
 /** Policy keys for features that this broker lacks. Keys that only tune RabbitMQ's storage or replicas need no warning. */
 const inertPolicyKeys = ["federation-upstream", "federation-upstream-set", "consumer-timeout"];
 
+/** Unlike `PUT`, an import makes durable what does not say otherwise. */
+const declarationDefaults = { durable: true };
+
+/** Exports of RabbitMQ 3.0 to 3.5 do not name their hashing algorithm. */
+function userDefaults(definitions: Fields): Fields["json"] {
+  const version = definitions.value("rabbitmq_version", definitions.value("rabbit_version", ""));
+  const isMd5 = typeof version === "string" && /^3\.[0-5]\./.test(version);
+  return isMd5 ? { hashing_algorithm: "rabbit_password_hashing_md5" } : {};
+}
+
+function labelOf(kind: string, item: Fields): string {
+  const names = ["vhost", "user", "name", "source", "destination"].map((field) => item.json[field]);
+  return `${kind} ${JSON.stringify(names.filter((name) => typeof name === "string"))}`;
+}
+
 /** Imports RabbitMQ's definitions. Like RabbitMQ, it deletes nothing, and leaves existing queues and exchanges alone. */
 class Import {
   readonly warnings: string[] = [];
@@ -26,6 +43,8 @@ class Import {
   readonly #onlyVhost: string | undefined;
   /** Queues and exchanges that were skipped, so that their bindings are skipped too. */
   readonly #skipped: Set<string> = new Set();
+  /** Queues and exchanges that the file has defined so far. */
+  readonly #defined: Set<string> = new Set();
 
   constructor(caller: Caller, onlyVhost: string | undefined) {
     this.#caller = caller;
@@ -35,7 +54,9 @@ class Import {
   async run(definitions: Fields): Promise<void> {
     const caller = this.#caller;
     const ofCluster: Record<string, (item: Fields) => unknown> = {
-      users: (item) => this.#warnOfLimits("user", item) ?? putUser(caller, item.text("name"), item),
+      users: (item) =>
+        this.#warnOfLimits("user", item) ??
+        putUser(caller, item.text("name"), item.withDefaults(userDefaults(definitions))),
       vhosts: (item) => this.#warnOfLimits("vhost", item) ?? putVhost(caller, item.text("name"), item),
       permissions: (item) => putPermission(caller, item.text("vhost"), item.text("user"), item),
       topic_permissions: (item) => putTopicPermission(caller, item.text("vhost"), item.text("user"), item),
@@ -44,8 +65,8 @@ class Import {
     const ofVhost: typeof ofCluster = {
       parameters: (item) => this.#parameter(item),
       policies: (item) => this.#policy(item, item, false),
-      queues: (item) => this.#queue(item),
-      exchanges: (item) => this.#exchange(item),
+      queues: (item) => this.#queue(item.withDefaults(declarationDefaults)),
+      exchanges: (item) => this.#exchange(item.withDefaults(declarationDefaults)),
       bindings: (item) => this.#binding(item),
     };
     const steps = this.#onlyVhost === undefined ? { ...ofCluster, ...ofVhost } : ofVhost;
@@ -60,15 +81,14 @@ class Import {
   }
 
   async #try(kind: string, item: Fields, step: (item: Fields) => unknown): Promise<void> {
+    for (const [name, meant] of misspelledFields(kind, item))
+      this.warnings.push(`${labelOf(kind, item)}: The field '${name}' was ignored. Did you mean '${meant}'?`);
     try {
       await step(item);
     } catch (error) {
       const isRefusal = error instanceof BrokerRefusedError && error.reason !== "upgrading";
       if (!isRefusal && !(error instanceof HttpError)) throw error;
-      const names = ["vhost", "user", "name", "source", "destination"].map((field) => item.json[field]);
-      this.errors.push(
-        `${kind} ${JSON.stringify(names.filter((name) => typeof name === "string"))}: ${error.message}`,
-      );
+      this.errors.push(`${labelOf(kind, item)}: ${error.message}`);
     }
   }
 
@@ -118,17 +138,47 @@ class Import {
         this.warnings.push(`The key '${key}' of ${this.#describe("policy", name, item)} has no effect.`);
   }
 
+  /** As in RabbitMQ, the first definition of a name counts. */
+  #isRepeated(what: string): boolean {
+    const isRepeated = this.#defined.has(what);
+    if (isRepeated) this.warnings.push(`The ${what} is defined more than once. The first definition counts.`);
+    this.#defined.add(what);
+    return isRepeated;
+  }
+
+  #warnIfTransient(what: string, isDurable: boolean, item: Fields): void {
+    if (!isDurable && item.flag("durable"))
+      this.warnings.push(
+        `The ${what} exists and is not durable, so a restart can delete it. To make it durable, delete it and import again.`,
+      );
+  }
+
   async #queue(item: Fields): Promise<void> {
     const [vhost, name] = [this.#vhostOf(item), item.text("name")];
-    if (vhostOf(this.#caller.server, vhost).queues.has(name)) return;
-    if (name.startsWith("amq.")) this.#skip(this.#describe("queue", name, item), "its name is reserved");
-    else await declareQueue(this.#caller, vhost, name, item);
+    const what = this.#describe("queue", name, item);
+    const find = (): Queue | undefined => vhostOf(this.#caller.server, vhost).queues.get(name);
+    if (this.#isRepeated(what)) return;
+    if (name.startsWith("amq.")) return this.#skip(what, "its name is reserved");
+    if (find() === undefined) await declareQueue(this.#caller, vhost, name, item);
+    const queue = find();
+    if (queue === undefined) return;
+    this.#warnIfTransient(what, queue.flags.durable, item);
+    const given = item.object("arguments", {});
+    const type = given.value("x-queue-type", item.value("type", queue.settings.type));
+    if (typeof type === "string" && type !== queue.settings.type)
+      this.warnings.push(
+        `The ${what} has the type ${queue.settings.type}, not ${type}. Only the argument x-queue-type of a new queue sets the type.`,
+      );
+    if (given.value("x-single-active-consumer", false) === "true")
+      this.warnings.push(`The ${what} ignores x-single-active-consumer: write true without quotes.`);
   }
 
   async #exchange(item: Fields): Promise<void> {
     const [vhost, name, type] = [this.#vhostOf(item), item.text("name"), item.text("type", "direct")];
-    if (vhostOf(this.#caller.server, vhost).exchanges.has(name)) return;
     const what = this.#describe("exchange", name, item);
+    if (this.#isRepeated(what)) return;
+    const known = vhostOf(this.#caller.server, vhost).exchanges.get(name);
+    if (known !== undefined) return this.#warnIfTransient(what, known.settings.durable, item);
     if (name.startsWith("amq.")) this.#skip(what, "its name is reserved");
     else if (!knownExchangeTypes.includes(type))
       this.#skip(what, `this broker has no exchanges of the type ${type}`);

@@ -27,7 +27,16 @@ export function putUser({ server, wait }: Caller, name: string, fields: Fields):
   const passwordHash = fields.text("password_hash", "");
   if (password !== "" && passwordHash !== "") badRequest("Give password or password_hash, not both.");
   const secret = password === "" ? { passwordHash } : { password };
-  return server.admin.putUser({ name, tags: fields.names("tags"), hashingAlgorithm, ...secret }, wait);
+  // RabbitMQ still accepts the field that preceded the tags.
+  const implied = fields.has("administrator")
+    ? fields.flag("administrator")
+      ? "administrator"
+      : ""
+    : undefined;
+  return server.admin.putUser(
+    { name, tags: fields.names("tags", implied), hashingAlgorithm, ...secret },
+    wait,
+  );
 }
 
 export function putPermission(

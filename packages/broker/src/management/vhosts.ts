@@ -1,5 +1,5 @@
 import type { VhostReport } from "../node/admin-types.ts";
-import { Fields } from "./fields.ts";
+import type { Fields } from "./fields.ts";
 import { notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import { queuesOf } from "./queues.ts";
@@ -49,10 +49,12 @@ function vhostJson({ server, rates, query }: Request, vhost: VhostReport): objec
 }
 
 export function putVhost({ server, wait }: Caller, name: string, given: Fields): Promise<void> {
-  const fields = new Fields({ ...given.json, ...given.object("metadata", {}).json });
-  const type = fields.text("default_queue_type", fields.text("defaultqueuetype", ""));
-  // RabbitMQ exports a missing type as "undefined".
-  const defaultQueueType = type === "" || type === "undefined" ? undefined : type;
+  const metadata = given.object("metadata", {});
+  const fields = given.withDefaults(metadata.json);
+  const defaultQueueType = [metadata, given]
+    .flatMap((part) => [part.text("default_queue_type", ""), part.text("defaultqueuetype", "")])
+    // RabbitMQ exports a missing type as "undefined".
+    .find((type) => type !== "" && type !== "undefined");
   const about = { description: fields.text("description", ""), tags: fields.names("tags", "") };
   return server.admin.putVhost({ name, ...about, defaultQueueType }, wait);
 }

@@ -17,7 +17,7 @@ const channel = 1;
 /** How long a client may take to connect, and to close its side of a closed connection. */
 const handshakeMs = 10_000;
 const retryMs = 50;
-/** The limit for packets before the login. */
+/** The limit for CONNECT. Of the following packets, the broker reads only one chunk before the login. */
 const connectBytesMax = 262_144;
 /** MQTT can encode packets of up to 256 MiB. This leaves room for the properties of a message from AMQP. */
 const packetBytesMax = 267_386_880;
@@ -43,7 +43,7 @@ export class MqttConnection implements ClientConnection, ClientLink {
   readonly #server: Server;
   readonly #socket: Socket;
   readonly #sessionSecondsMax: number;
-  readonly #reader: PacketReader = new PacketReader(connectBytesMax);
+  readonly #reader: PacketReader;
   #phase: "new" | "connecting" | "running" | "closed" = "new";
   #version: 3 | 4 | 5 = 4;
   #client: Client | undefined;
@@ -61,6 +61,7 @@ export class MqttConnection implements ClientConnection, ClientLink {
     this.#server = server;
     this.#socket = socket;
     this.#sessionSecondsMax = sessionSecondsMax;
+    this.#reader = new PacketReader(connectBytesMax, this.#packetBytesMax);
     this.#after(handshakeMs, () =>
       this.#close(reason.serverUnavailable, "The broker has no majority, or is being upgraded."),
     );
@@ -74,6 +75,10 @@ export class MqttConnection implements ClientConnection, ClientLink {
 
   get isVersion5(): boolean {
     return this.#version === 5;
+  }
+
+  get #packetBytesMax(): number {
+    return Math.min(this.#server.settings.messageBytesMax, packetBytesMax);
   }
 
   wall(): number {
@@ -98,7 +103,8 @@ export class MqttConnection implements ClientConnection, ClientLink {
 
   #updateReading(): void {
     const isBacklogged = this.#socket.writableLength > unsentBytesMax;
-    const mustWait = this.#isHeld || isBacklogged || (this.#phase === "connecting" && this.#early.length > 0);
+    const isEarly = this.#phase === "connecting" && (this.#early.length > 0 || this.#reader.isInPacket);
+    const mustWait = this.#isHeld || isBacklogged || isEarly;
     if (mustWait && this.#phase !== "closed") this.#socket.pause();
     else this.#socket.resume();
   }
@@ -276,11 +282,10 @@ export class MqttConnection implements ClientConnection, ClientLink {
   }
 
   #begin({ packet, vhost, args, subscriber }: Client, sessionPresent: boolean): void {
-    const { settings, machine } = this.#server;
-    const maximumPacketSize = Math.min(settings.messageBytesMax, packetBytesMax);
+    const { machine } = this.#server;
     const properties = {
       maximumQoS: 1,
-      maximumPacketSize,
+      maximumPacketSize: this.#packetBytesMax,
       topicAliasMaximum: topicAliasMax,
       sharedSubscriptionAvailable: false,
       sessionExpiryInterval: args.expirySeconds,
@@ -290,7 +295,6 @@ export class MqttConnection implements ClientConnection, ClientLink {
     if (!this.write({ cmd: "connack", sessionPresent: sessionPresent && this.#version > 3, ...connack }))
       return this.#close(reason.packetTooLarge, "");
     this.#phase = "running";
-    this.#reader.bytesMax = maximumPacketSize;
     this.#cancel();
     this.#heardAt = this.#server.clock.now();
     if (packet.keepalive) this.#watch(packet.keepalive * 1_500);

@@ -1,17 +1,52 @@
+import { isUtf8 } from "node:buffer";
 import { type Packet, type Parser, parser } from "mqtt-packet";
 import { MqttRefusal, reason } from "./reasons.ts";
+
+/** The parts of the parser that its types do not show. */
+interface ParserInternals {
+  /** The packet that is being read. Its length is -1 until that has arrived. */
+  readonly packet: { readonly length: number };
+  readonly _list: { readonly length: number; slice(start: number, end: number): Buffer };
+  readonly _pos: number;
+  _parseString(): string | null;
+}
+
+/** The parser replaces invalid UTF-8, so that different topics or client ids would become one. MQTT forbids it, and U+0000. */
+function checkStrings(internals: ParserInternals): void {
+  const parseString = internals._parseString.bind(internals);
+  internals._parseString = () => {
+    const start = internals._pos + 2;
+    const text = parseString();
+    if (
+      text?.includes("\0") ||
+      (text?.includes("\uFFFD") && !isUtf8(internals._list.slice(start, internals._pos)))
+    )
+      throw new Error("A string must be valid UTF-8, without the character U+0000.");
+    return text;
+  };
+}
 
 /** Parses the bytes of a client, and refuses a large packet as soon as its length has arrived. */
 export class PacketReader {
   readonly #parser: Parser = parser();
   #parsed: (Packet | MqttRefusal)[] = [];
+  readonly #internals: ParserInternals = this.#parser as unknown as ParserInternals;
   /** The largest packet, including its fixed header. */
-  bytesMax: number;
+  #bytesMax: number;
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-    this.#parser.on("packet", (packet) => this.#parsed.push(this.#checked(packet)));
+  constructor(firstBytesMax: number, laterBytesMax: number) {
+    this.#bytesMax = firstBytesMax;
+    checkStrings(this.#internals);
+    this.#parser.on("packet", (packet) => {
+      this.#parsed.push(this.#checked(packet));
+      this.#bytesMax = laterBytesMax;
+    });
     this.#parser.on("error", (error) => this.#parsed.push(refusalOf(error)));
+  }
+
+  /** Whether a part of the next packet has arrived. */
+  get isInPacket(): boolean {
+    return this.#internals.packet.length !== -1 || this.#internals._list.length > 0;
   }
 
   /** The packets that the chunk completes. Nothing after a refusal is valid. */
@@ -23,19 +58,18 @@ export class PacketReader {
     }
     const parsed = this.#parsed;
     this.#parsed = [];
-    // The parser has no size limit, and its types do not show the packet that it is reading.
-    const { length } = (this.#parser as unknown as { readonly packet: { readonly length: number } }).packet;
-    if (this.#isTooLarge(length)) parsed.push(this.#tooLarge());
+    // The parser has no size limit.
+    if (this.#isTooLarge(this.#internals.packet.length)) parsed.push(this.#tooLarge());
     return parsed;
   }
 
   #isTooLarge(remaining: number): boolean {
     const lengthBytes = remaining < 128 ? 1 : remaining < 16_384 ? 2 : remaining < 2_097_152 ? 3 : 4;
-    return 1 + lengthBytes + remaining > this.bytesMax;
+    return 1 + lengthBytes + remaining > this.#bytesMax;
   }
 
   #tooLarge(): MqttRefusal {
-    return new MqttRefusal(reason.packetTooLarge, `A packet can have at most ${this.bytesMax} bytes.`);
+    return new MqttRefusal(reason.packetTooLarge, `A packet can have at most ${this.#bytesMax} bytes.`);
   }
 
   #checked(packet: Packet): Packet | MqttRefusal {

@@ -27,6 +27,7 @@ import type { Logins } from "./logins.ts";
 import { saltBytes } from "./passwords.ts";
 
 const changeLengthMax = 32_768;
+const depthMax = 32;
 const queueTypes = ["classic", "quorum", "stream"];
 
 /** The part of the node that `Admin` uses. */
@@ -50,6 +51,20 @@ function checkedParameter({ vhost, component, name }: Omit<Parameter, "value">):
   };
 }
 
+function isDeeper(value: unknown, depth: number): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return depth === 0 || Object.values(value).some((item) => isDeeper(item, depth - 1));
+}
+
+/** Copies a value. Earlier releases stored values of any depth, so parts that are too deep become null. */
+function copyOf<Value>(value: Value, depth: number = 4 * depthMax): Value {
+  if (typeof value !== "object" || value === null) return value;
+  if (depth === 0) return null as Value;
+  const copy = (item: unknown): unknown => copyOf(item, depth - 1);
+  if (Array.isArray(value)) return value.map(copy) as Value;
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, copy(item)])) as Value;
+}
+
 /** Lists return copies, because a caller that changed the replicated records would make this node diverge. */
 export class Admin implements BrokerAdmin {
   readonly #node: AdminNode;
@@ -67,6 +82,7 @@ export class Admin implements BrokerAdmin {
   }
 
   #change(change: Change, wait: Wait | undefined): Promise<void> {
+    if (isDeeper(change, depthMax)) refuse(`The change is nested more than ${depthMax} deep.`);
     let text = "";
     try {
       text = JSON.stringify(change);
@@ -176,7 +192,7 @@ export class Admin implements BrokerAdmin {
   }
 
   policies(): readonly Policy[] {
-    return structuredClone(this.#access.policies.all());
+    return copyOf(this.#access.policies.all());
   }
 
   async putPolicy(policy: PolicyChange, wait?: Wait): Promise<void> {
@@ -196,7 +212,7 @@ export class Admin implements BrokerAdmin {
   }
 
   parameters(): readonly Parameter[] {
-    return structuredClone([...this.#access.parameters.values()]);
+    return copyOf([...this.#access.parameters.values()]);
   }
 
   async putParameter(parameter: Parameter, wait?: Wait): Promise<void> {
@@ -214,7 +230,7 @@ export class Admin implements BrokerAdmin {
     return [...this.#node.machine.state.nodes.values()].flatMap(({ id: node, connections }) =>
       [...connections.values()].map((connection) => {
         const { name, vhost, user, channels, about } = connection;
-        const { protocol = "AMQP", connectedAt = 0, properties = {} } = structuredClone(about) ?? {};
+        const { protocol = "AMQP", connectedAt = 0, properties = {} } = copyOf(about) ?? {};
         const id = connectionId(connection);
         return {
           id,

@@ -389,6 +389,11 @@ export class Server implements BrokerNode, ClientOutput {
     return this.#log!.barrier(wait);
   }
 
+  /** Resolves once the log has ended this node's previous process, which deletes that process's transient queues. */
+  started(): Promise<void> {
+    return this.#proposer!.settled();
+  }
+
   purge(queue: string, place: QueuePlace & Wait = {}): Promise<number> {
     return this.#internalClient.purge(queue, place);
   }

@@ -19,6 +19,7 @@ export async function loadDefinitions(server: Server, definitions: unknown): Pro
   for (;;) {
     try {
       await server.admin.catchUp();
+      await server.started();
       return await importDefinitions({ server, wait: {} }, definitions);
     } catch (error) {
       const isEarly = error instanceof BrokerRefusedError && error.reason === "upgrading";

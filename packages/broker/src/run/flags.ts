@@ -14,7 +14,7 @@ links between nodes with a secret that they share. --insecure turns that off; us
 --user-file           a file with a line NAME:PASSWORD for each user, which keeps passwords out of the command line
 --management          the port of RabbitMQ's HTTP API; default: 15672, or 15671 with --cert, unless that port is in use
 --management-address  the address on which the HTTP API listens
---definitions         imports a definitions file in RabbitMQ's format at the start
+--definitions         imports a definitions file in RabbitMQ's format at the start; if it has users, a new broker has no guest
 --mqtt                serves MQTT clients on this port, usually 1883
 --message-bytes-max   the largest message body, the same on all nodes; default: 16777216
 --http                serves a page, on this machine only, that shows queues and messages, and moves or purges them
@@ -65,6 +65,8 @@ export interface Flags extends Membership {
   readonly port: number;
   readonly address: string;
   readonly users: Readonly<Record<string, string>>;
+  /** Whether a flag names users. */
+  readonly hasUsers: boolean;
   readonly userFile: string | undefined;
   readonly secretFile: string | undefined;
   readonly vhosts: readonly string[];
@@ -93,7 +95,8 @@ export function parseFlags(args: readonly string[]): Flags {
     ...membershipOf(id, values.peers, values["listen-peers"], values.advertise),
     clientCa: values["client-ca"],
     port: portOf("--port", values.port),
-    users: usersOf("--user", values.user ?? (userFile === undefined ? ["guest:guest"] : [])),
+    users: usersOf("--user", values.user ?? []),
+    hasUsers: values.user !== undefined || userFile !== undefined,
     userFile,
     secretFile,
     management: managementOf(values.management, values["management-address"], cert !== undefined),

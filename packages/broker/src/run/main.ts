@@ -10,9 +10,9 @@ import { createBroker } from "../node/create-broker.ts";
 import type { Server } from "../node/server.ts";
 import type { TlsOptions } from "../options.ts";
 import { loadDefinitions, readDefinitions } from "./definitions.ts";
-import { type Flags, parseFlags, usage, usersOf } from "./flags.ts";
+import { type Flags, parseFlags, usage } from "./flags.ts";
 import { showQueues } from "./page.ts";
-import { readText } from "./text-file.ts";
+import { configuredUsers, warnOfGuest } from "./users.ts";
 
 async function tlsOf(
   cert: string | undefined,
@@ -52,12 +52,6 @@ async function listening<Result>(option: string, begun: Promise<Result>): Promis
   }
 }
 
-async function allUsers({ users, userFile }: Flags): Promise<Flags["users"]> {
-  if (userFile === undefined) return users;
-  const lines = (await readText("--user-file", userFile)).split(/\r?\n/).filter((line) => line.trim() !== "");
-  return { ...usersOf(`Each line of --user-file ${userFile}`, lines), ...users };
-}
-
 const warn = (text: string): void => console.error(`coterie-broker: ${text}`);
 
 async function startManagement(broker: Broker, { management }: Flags): Promise<Management | undefined> {
@@ -81,7 +75,6 @@ async function main(args: readonly string[]): Promise<void> {
   if (flags.help) return console.log(usage);
   const { id, listen, advertise, peers, insecure, voters, port, address, vhosts } = flags;
   const { httpPort, mqttPort, messageBytesMax, secretFile } = flags;
-  const users = await allUsers(flags);
   const definitions = flags.definitions === undefined ? undefined : await readDefinitions(flags.definitions);
   const tls = await tlsOf(flags.cert, flags.key, flags.clientCa);
   const transport = {
@@ -89,6 +82,7 @@ async function main(args: readonly string[]): Promise<void> {
     ...(advertise !== undefined && { advertise }),
     ...(secretFile !== undefined && { security: await keysFromSecretFile(secretFile) }),
   };
+  const users = await configuredUsers(flags, definitions, warn);
   const host = await createHost({ id, listen, directory: flags.data, peers, transport });
   const settings = {
     ...{ log: createRaft, voters, port, address, tls, users, vhosts },
@@ -118,6 +112,7 @@ async function main(args: readonly string[]): Promise<void> {
     if (error instanceof StoppedError) return;
     throw error;
   }
+  if (definitions !== undefined && !flags.hasUsers) warnOfGuest(broker.admin, warn);
   console.log(`RabbitMQ clients can connect to ${broker.address}.`);
   if (broker.mqttAddress !== undefined) console.log(`MQTT clients can connect to ${broker.mqttAddress}.`);
   if (page !== undefined) console.log(`The queues are shown at ${page.url}`);
