@@ -1,7 +1,7 @@
 import { chooseOptions, OptionError } from "@coterie/host";
 import { type OutboxOptions, outboxTable } from "./options.ts";
 import { type Outbox, openOutbox, queryMs } from "./outbox.ts";
-import { type Database, type Dialect, Layout, type Rows } from "./table.ts";
+import { type Database, type Dialect, Layout, type Rows, type Statement } from "./table.ts";
 
 /** A client of `pg` on which the application has begun a transaction. */
 export interface PostgresClient {
@@ -35,6 +35,33 @@ function numbered(sql: string): string {
   return sql.replaceAll("?", () => `$${++number}`);
 }
 
+function text(value: string): string {
+  return `convert_from(decode('${Buffer.from(value).toString("hex")}', 'hex'), 'UTF8')`;
+}
+
+/** A pool with `binary` asks for binary results of statements that have parameters, and `pg` garbles large numbers in those. */
+function inlined([sql, values]: Statement): string {
+  let at = 0;
+  return sql.replaceAll("?", () => {
+    const value = values[at++];
+    return typeof value === "string" ? text(value) : `(${Number(value)})`;
+  });
+}
+
+const byteaType = 17;
+
+/** Reads both forms that the setting `bytea_output` allows. */
+function bytesOf(value: string): Buffer {
+  if (value.startsWith("\\x")) return Buffer.from(value.slice(2), "hex");
+  const unescaped = value.replace(/\\([0-7]{3}|\\)/g, (_, code: string) =>
+    code === "\\" ? code : String.fromCharCode(Number.parseInt(code, 8)),
+  );
+  return Buffer.from(unescaped, "latin1");
+}
+
+/** Replaces the application's type parsers, which may return anything for a column. */
+const types = { getTypeParser: (type: number) => (type === byteaType ? bytesOf : String) };
+
 function isPool(given: unknown): boolean {
   return typeof (given as PostgresPool | undefined)?.totalCount === "number";
 }
@@ -53,18 +80,18 @@ export async function openPostgresOutbox(
   const layout = new Layout(table, dialect);
   const lock = `SELECT pg_advisory_xact_lock(${lockClass}, hashtext('${table.split(".").at(-1)}'))`;
   const database: Database = {
-    async query([sql, values], timeoutMs) {
-      const config = { text: numbered(sql), values: [...values], query_timeout: timeoutMs };
+    async query(statement, timeoutMs) {
+      const config = { text: inlined(statement), types, query_timeout: timeoutMs };
       return ((await pool.query(config)) as Result).rows;
     },
     // The statements of one message are one transaction, which ends without waiting for this process. So a suspended relay
     // holds no lock, and poolers need no session. The last statement sees all that was committed before it got the lock.
     async write(sql, timeoutMs) {
       const settings = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = ${timeoutMs}`;
-      const results = await pool.query({ text: `${settings}; ${lock}; ${sql}`, query_timeout: timeoutMs });
-      return (results as readonly Result[]).at(-1)!.rows;
+      const config = { text: `${settings}; ${lock}; ${sql}`, types, query_timeout: timeoutMs };
+      return ((await pool.query(config)) as readonly Result[]).at(-1)!.rows;
     },
-    text: (value) => `convert_from(decode('${Buffer.from(value).toString("hex")}', 'hex'), 'UTF8')`,
+    text,
   };
   // Even with IF NOT EXISTS, the statements need the right to create, and wait for all open transactions on the table.
   const [found] = await database.query(["SELECT to_regclass(?)::text AS name", [layout.name]], queryMs);

@@ -32,11 +32,18 @@ function isBusy(error: unknown): boolean {
   );
 }
 
+/** The database may have been opened with `returnArrays`, but the outbox reads columns by their names. */
+function prepare(database: SqliteDatabase, sql: string): ReturnType<SqliteDatabase["prepare"]> {
+  const statement = database.prepare(sql);
+  (statement as { setReturnArrays?(isOn: boolean): void }).setReturnArrays?.(false);
+  return statement;
+}
+
 /** The relay's own transaction. It cannot begin within the application's, so the relay never claims an uncommitted row. */
 function write(database: SqliteDatabase, sql: string): Rows {
   database.exec("BEGIN IMMEDIATE");
   try {
-    const statement = database.prepare(sql);
+    const statement = prepare(database, sql);
     // better-sqlite3 refuses `all` for a statement without results.
     const rows = /RETURNING [\w, ]+$/.test(sql) ? statement.all() : void statement.run();
     database.exec("COMMIT");
@@ -65,7 +72,7 @@ export async function openSqliteOutbox(
   checkDatabase(connection);
   const layout = new Layout(table, dialect);
   const database: Database = {
-    query: async ([sql, values]) => connection.prepare(sql).all(...(values as never[])) as Rows,
+    query: async ([sql, values]) => prepare(connection, sql).all(...(values as never[])) as Rows,
     async write(sql) {
       try {
         return write(connection, sql);

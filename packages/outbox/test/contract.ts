@@ -56,6 +56,19 @@ export async function begin(t, database) {
   return { name, outbox, queue, errors, relay, write, arrived, expire };
 }
 
+/** Checks a database whose driver returns rows in an unusual form. */
+export async function checkRows(t, database): Promise<void> {
+  const { name, outbox, relay, write, arrived, errors } = await begin(t, database);
+  const body = Uint8Array.of(0, 92, 48, 255);
+  await write([body], { key: "k" });
+  await database.run(`UPDATE ${name} SET failed_at = 200, error = 'refused'`);
+  t.like(await outbox.counts(), { waiting: 0, failed: 1 });
+  t.like(await outbox.failed(), [{ id: 1, queue: name, key: "k", failedAt: new Date(200) }]);
+  t.true(await outbox.retry(1));
+  relay();
+  t.deepEqual([await arrived(), errors], [[body], []]);
+}
+
 export function contract(kind, database) {
   const it = (title, run) => test.serial(`${kind}: ${title}`, async (t) => run(t, await begin(t, database)));
 

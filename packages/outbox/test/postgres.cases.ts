@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import test from "ava";
-import type { Pool, PoolClient } from "pg";
+import { Pool, type PoolClient } from "pg";
 import { PostgresServer, postgresPrograms } from "../../commit/test/support/postgres-server.ts";
 import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
-import { begin, contract, host, services, until, withPut } from "./contract.ts";
+import { begin, checkRows, contract, host, services, until, withPut } from "./contract.ts";
 
 if (postgresPrograms === undefined)
   test("PostgreSQL is skipped: initdb was not found (Debian: install postgresql)", (t) => t.pass());
@@ -36,6 +36,20 @@ else {
   };
 
   contract("PostgreSQL", database);
+
+  test.serial(
+    "PostgreSQL: a pool with its own type parsers and binary results delivers its rows",
+    async (t) => {
+      const types = { getTypeParser: () => (value: unknown) => ({ value }) };
+      const config = { ...server.address, types, binary: true, options: "-c bytea_output=escape" };
+      const unusual = new Pool(config);
+      t.teardown(() => unusual.end());
+      await checkRows(t, {
+        ...database,
+        open: (options: OutboxOptions) => openPostgresOutbox(unusual, options),
+      });
+    },
+  );
 
   test.serial("PostgreSQL: the example of the README pays an order and adds its task", async (t) => {
     const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");

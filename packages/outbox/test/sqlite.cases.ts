@@ -4,7 +4,7 @@ import { DatabaseSync } from "node:sqlite";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
 import { openSqliteOutbox } from "../src/index.ts";
-import { begin, contract, services, until, withPut } from "./contract.ts";
+import { begin, checkRows, contract, services, until, withPut } from "./contract.ts";
 
 // The relays share the application's connection, on which they could see rows that are not committed.
 const connection = new DatabaseSync(":memory:");
@@ -22,6 +22,15 @@ const database = {
 };
 
 contract("SQLite", database);
+
+test.serial("SQLite: a database that returns arrays and bigints delivers its rows", (t) => {
+  const unusual = new DatabaseSync(":memory:", { returnArrays: true, readBigInts: true });
+  return checkRows(t, {
+    open: (options) => openSqliteOutbox(unusual, options),
+    run: (sql) => unusual.exec(sql),
+    transaction: (work) => work(unusual),
+  });
+});
 
 test.serial("SQLite: the relay's changes are not part of a transaction that rolls back", async (t) => {
   const { relay, write, arrived, errors } = await begin(t, database);
