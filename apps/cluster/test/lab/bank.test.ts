@@ -36,6 +36,8 @@ const bad: [name: string, text: string, message: RegExp][] = [
   ["to itself", "from,to,amount\nAnn,Ann,1\n", /line 2 goes from Ann to itself/],
   ["a nameless account", "from,to,amount\n,Ann,1\n", /line 2: an account's name/],
   ["too few fields", "from,to,amount\nAnn,Bob\n", /is not valid CSV: .*line 2/],
+  ["a column twice", "from,to,amount,Amount\nAnn,Bob,1,2\n", /line 1 must name the column amount once/],
+  ["a comma for thousands", 'from,to,amount\nAnn,Bob,"1,200"\n', /line 2 has the amount "1,200"/],
   ["an open quote", 'from,to,amount\n"Ann,Bob,1\n', /is not valid CSV/],
 ];
 for (const [name, text, message] of bad)
@@ -53,4 +55,18 @@ test("amounts are exact", async (t) => {
     [10, 99_999_999_999_999, 700],
   );
   await t.throwsAsync(readTransfers(`${file}.none`), { code: "ENOENT" });
+});
+
+test("a file is read as spreadsheets and editors save it", async (t) => {
+  const file = join(await temporaryFolder(t), "transfers.csv");
+  for (const content of [
+    "sep=;\nfrom;to;amount\n;;\nZoë;Bob;12,50\n",
+    "Transfers, May\n\nfrom,to,amount\r\nZoë,Bob,12.50\n,,\r",
+    Buffer.from("\ufefffrom\tnote\tto\tamount\r\nZoë\t\tBob\t12.5\r\n", "utf16le"),
+  ]) {
+    await writeFile(file, content);
+    t.deepEqual(await readTransfers(file), [{ id: "1", from: "Zoë", to: "Bob", cents: 1_250 }]);
+  }
+  await writeFile(file, "from,to,amount\nZoë,Bob,1\n", "latin1");
+  await t.throwsAsync(readTransfers(file), { message: /line 2 is not valid UTF-8/ });
 });

@@ -21,30 +21,56 @@ export const accountLengthMax = 128;
 const transfersMax = 1_000_000;
 const columns = ["from", "to", "amount"] as const;
 
-/** Parses `12`, `12.5` or `12.50`; undefined for anything else, and for 0. */
+const delimiters = [",", ";", "\t", "|"];
+/** The header must be in this many bytes. Spreadsheets put titles above it. */
+const headBytes = 65_536;
+
+/** Parses `12`, `12.5`, `12.50` or `12,50`; undefined for anything else, and for 0. */
 function centsOf(text: string): number | undefined {
-  const [, whole, hundredths = ""] = /^(\d{1,12})(?:\.(\d{1,2}))?$/.exec(text) ?? [];
+  const [, whole, hundredths = ""] = /^(\d{1,12})(?:[.,](\d{1,2}))?$/.exec(text) ?? [];
   const cents = Number(whole) * 100 + Number(hundredths.padEnd(2, "0"));
   return cents > 0 ? cents : undefined;
 }
 
+const columnOf = (name: string): string => name.replaceAll('"', "").trim().toLowerCase();
+
+/** Finds the line that names the most columns, and its delimiter. `line` counts from 1. */
+async function findHeader(file: string): Promise<{ line: number; delimiter: string; missing: string[] }> {
+  const bytes = Buffer.concat(await createReadStream(file, { end: headBytes }).toArray());
+  const text = new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
+  let best = { line: 1, delimiter: ",", missing: text.trim() === "" ? [] : [...columns] };
+  for (const [index, line] of text.split(/\r\n?|\n/).entries())
+    for (const delimiter of delimiters) {
+      const names = line.split(delimiter).map(columnOf);
+      const missing = columns.filter((column) => !names.includes(column));
+      if (missing.length < best.missing.length) best = { line: index + 1, delimiter, missing };
+    }
+  return best;
+}
+
 /**
- * Reads transfers from a CSV file with the columns `from`, `to` and `amount`, in any order. Other columns are ignored. Throws
- * `TransfersError`, which names the invalid line.
+ * Reads transfers from a CSV file with the columns `from`, `to` and `amount`, in any order. Other columns, empty rows and lines
+ * above the header are ignored. Throws `TransfersError`, which names the invalid line.
  */
 export async function readTransfers(file: string): Promise<Transfer[]> {
   const transfers: Transfer[] = [];
   const refuse = (why: string): never => {
     throw new TransfersError(`${file}: ${why}`);
   };
+  const { line: headerLine, delimiter, missing } = await findHeader(file);
+  if (missing.length > 0)
+    refuse(`a line must name the columns ${columns.join(", ")}; there is no ${missing[0]}`);
   const header = (names: readonly string[]): string[] => {
-    const known = names.map((name) => name.trim().toLowerCase());
-    const missing = columns.filter((column) => !known.includes(column));
-    if (missing.length > 0)
-      refuse(`its first line must name the columns ${columns.join(", ")}; there is no ${missing[0]}`);
+    const known = names.map(columnOf);
+    for (const column of columns)
+      if (known.filter((name) => name === column).length !== 1)
+        refuse(`line ${headerLine} must name the column ${column} once`);
     return known;
   };
-  const parser = parse({ columns: header, bom: true, trim: true, skip_empty_lines: true, info: true });
+  const parser = parse({
+    ...{ columns: header, delimiter, record_delimiter: ["\r\n", "\n", "\r"], from_line: headerLine },
+    ...{ bom: true, trim: true, skip_empty_lines: true, skip_records_with_empty_values: true, info: true },
+  });
   const source = createReadStream(file).on("error", (error) => parser.destroy(error));
   try {
     for await (const { record, info } of source.pipe(parser)) {
@@ -56,6 +82,7 @@ export async function readTransfers(file: string): Promise<Transfer[]> {
       for (const account of [from, to])
         if (account === "" || account.length > accountLengthMax)
           refuse(`${line}: an account's name has 1 to ${accountLengthMax} characters`);
+        else if (account.includes("\uFFFD")) refuse(`${line} is not valid UTF-8: save the file as UTF-8`);
       if (from === to) refuse(`${line} goes from ${from} to itself`);
       if (transfers.length === transfersMax) refuse(`it has more than ${transfersMax} transfers: split it`);
       transfers.push({ id: String(transfers.length + 1), from, to, cents: cents! });
