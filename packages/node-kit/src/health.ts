@@ -1,5 +1,6 @@
 import type { Cancel, Clock } from "@coterie/ports";
 import { errorText } from "./errors.ts";
+import type { Host } from "./host.ts";
 
 /**
  * Reads stored data and checks it. After each short step, the check yields the number of bytes that the step has read. The
@@ -23,6 +24,16 @@ export interface Health {
   verify(signal?: AbortSignal): Promise<void>;
   /** Passes the texts of `impair`, `damaged` and `repaired` to `listener` instead of the host's warnings. Returns a function that ends this. */
   watch(listener: (text: string, isProblem: boolean) => void): Cancel;
+}
+
+/**
+ * The option `extent` for a journal on this host. A copied folder is accepted as it is, because its files may have been copied at
+ * different times.
+ */
+export function journalExtent(
+  host: Pick<Host, "health" | "epoch" | "restoredAt">,
+): "check" | "reset" | undefined {
+  return host.health && (host.restoredAt === host.epoch ? "reset" : "check");
 }
 
 export interface HealthParts {

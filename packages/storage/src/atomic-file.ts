@@ -4,6 +4,7 @@ import {
   AtomicFileCorruptError,
   AtomicFileFailedError,
   InvalidOptionError,
+  isDamage,
   isFileNotFound,
 } from "./errors.ts";
 import { parentOf } from "./path.ts";
@@ -24,19 +25,37 @@ export interface AtomicFile {
    * all later calls then reject as well, until the file is opened again.
    */
   replace(value: Uint8Array): Promise<void>;
+  /**
+   * Reads the file. If it is missing or no longer contains the value, writes the value again and resolves with what was wrong.
+   * Rejects like `replace`. Every file from `openAtomicFile` has this method.
+   */
+  repair?(): Promise<Error | undefined>;
+}
+
+/** Options of `openAtomicFile`. */
+export interface AtomicFileOptions {
+  /** Opens a damaged file as one without a value, for data that the caller can get elsewhere. Default: false. */
+  readonly discardsDamage?: boolean;
 }
 
 /**
  * Opens an atomic file, which need not exist, and creates its folder if necessary. The caller must ensure that the file is
  * open only once at a time. Rejects with `AtomicFileCorruptError` if the file is damaged.
  */
-export async function openAtomicFile(disk: Disk, path: string): Promise<AtomicFile> {
+export async function openAtomicFile(
+  disk: Disk,
+  path: string,
+  { discardsDamage = false }: AtomicFileOptions = {},
+): Promise<AtomicFile> {
   const folder = parentOf(path);
   await disk.createFolder(folder);
   await disk.remove(draftOf(path));
   // The previous process may have crashed after renaming the file, but before syncing the folder.
   await disk.syncFolder(folder);
-  let value = await load(disk, path);
+  let value = await readAtomicFile(disk, path).catch((error: unknown) => {
+    if (discardsDamage && isDamage(error)) return undefined;
+    throw error;
+  });
   let last: Promise<void> = Promise.resolve();
   const replaceBy = async (next: Uint8Array): Promise<void> => {
     try {
@@ -61,7 +80,29 @@ export async function openAtomicFile(disk: Disk, path: string): Promise<AtomicFi
       last = last.then(() => replaceBy(copy));
       return last;
     },
+    async repair() {
+      let damage: Error | undefined;
+      const finding = last.then(() => value && findDamage(disk, path, value));
+      // A failed read says nothing about the value, so only the caller learns of it.
+      last = Promise.all([last, finding.catch(() => undefined)]).then(async ([, found]) => {
+        damage = found;
+        if (found) await replaceBy(value!);
+      });
+      await Promise.all([last, finding]);
+      return damage;
+    },
   };
+}
+
+async function findDamage(disk: Disk, path: string, value: Uint8Array): Promise<Error | undefined> {
+  try {
+    const found = await readAtomicFile(disk, path);
+    if (found && Buffer.compare(found, value) === 0) return undefined;
+    return new AtomicFileCorruptError(path, found ? "it contains another value" : "it is missing");
+  } catch (error) {
+    if (isDamage(error)) return error as Error;
+    throw error;
+  }
 }
 
 function draftOf(path: string): string {
@@ -80,7 +121,8 @@ async function store(disk: Disk, path: string, value: Uint8Array): Promise<void>
   await disk.syncFolder(parentOf(path));
 }
 
-async function load(disk: Disk, path: string): Promise<Uint8Array | undefined> {
+/** The value of an atomic file, without changing anything. */
+export async function readAtomicFile(disk: Disk, path: string): Promise<Uint8Array | undefined> {
   try {
     await using file = await disk.open(path);
     const size = await file.size();

@@ -52,9 +52,10 @@ export function isDiskFull(error: unknown): boolean {
   return code === "DISK_FULL" || (cause !== undefined && isDiskFull(cause));
 }
 
-/** Whether the error or one of its causes reports damaged data. The codes of all such errors end with `_CORRUPT`. */
+/** Whether the error or one of its causes reports damaged data: a code that ends with `_CORRUPT`, or an unreadable sector. */
 export function isDamage(error: unknown): boolean {
-  const { code, cause } = (error ?? {}) as { readonly code?: unknown; readonly cause?: unknown };
+  const { code, cause, syscall } = (error ?? {}) as Partial<Record<"code" | "cause" | "syscall", unknown>>;
+  if (code === "EIO" && syscall === "read") return true;
   return (typeof code === "string" && code.endsWith("_CORRUPT")) || (cause !== undefined && isDamage(cause));
 }
 

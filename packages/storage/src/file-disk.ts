@@ -3,6 +3,7 @@ import { type FileHandle, open, readdir, rename, unlink } from "node:fs/promises
 import { dirname, join, resolve } from "node:path";
 import type { Disk, DiskFile } from "@coterie/ports";
 import { lacksDescriptor, withDescriptor } from "./descriptors.ts";
+import { DiskWatch, type OnStall } from "./disk-watch.ts";
 import { DiskError, type DiskFault, DiskFullError, FileNotFoundError } from "./errors.ts";
 import { makeFolder, syncNames, syncPathTo } from "./folders.ts";
 import { checkCase, onceUnused } from "./other-systems.ts";
@@ -13,20 +14,6 @@ import { checkPath } from "./path.ts";
  * thread pool. Larger writes could stall the event loop. Syncs never run on the calling thread.
  */
 const inlineBytesMax = 128 * 1024;
-
-/** If a sync takes longer, each disk warns once, because slow syncs delay leases, elections and every write. */
-const slowSyncMs = 1_000;
-
-/**
- * Starts a sync at the end of the turn of the event loop. Waking a pool thread may preempt this thread, and a protocol that
- * writes to disk usually also has messages to send in the same turn.
- */
-function dataSync(fd: number, done: (error: Error | null, ms: number) => void): void {
-  setImmediate(() => {
-    const begun = performance.now();
-    fdatasync(fd, (error) => done(error, performance.now() - begun));
-  });
-}
 
 const remedies: Readonly<Record<DiskFault, string>> = {
   "read-only": "The file system is mounted read-only: mount it for writing, or give another folder.",
@@ -58,11 +45,14 @@ function failure(call: string, at: string, cause: unknown): DiskError {
   return new DiskError(fault ? `${text}. ${remedies[fault]}` : text, { cause, fault });
 }
 
-async function attempt<T>(call: string, at: string, work: () => Promise<T>): Promise<T> {
+async function attempt<T>(watch: DiskWatch, call: string, at: string, work: () => Promise<T>): Promise<T> {
+  const end = watch.begin(call);
   try {
     return await work();
   } catch (error) {
     throw failure(call, at, error);
+  } finally {
+    end();
   }
 }
 
@@ -70,17 +60,17 @@ class RealFile implements DiskFile {
   readonly path: string;
   readonly #at: string;
   readonly #handle: FileHandle;
-  readonly #synced: (ms: number) => void;
+  readonly #watch: DiskWatch;
   /** Calls take effect in order. Each of these functions starts a call that waits for the previous call. */
   readonly #waiting: (() => void)[] = [];
   #isBusy = false;
   #closed = false;
 
-  constructor(path: string, at: string, handle: FileHandle, synced: (ms: number) => void) {
+  constructor(path: string, at: string, handle: FileHandle, watch: DiskWatch) {
     this.path = path;
     this.#at = at;
     this.#handle = handle;
-    this.#synced = synced;
+    this.#watch = watch;
   }
 
   size(): Promise<number> {
@@ -134,11 +124,17 @@ class RealFile implements DiskFile {
     // Every durable write waits for a sync, so this call uses a single promise.
     return new Promise((resolve, reject) =>
       this.#enqueue("sync", () =>
-        dataSync(this.#handle.fd, (error, ms) => {
-          this.#synced(ms);
-          if (error) reject(failure(`sync of ${this.path}`, this.#at, error));
-          else resolve();
-          this.#startNext();
+        // The sync starts at the end of the turn of the event loop. Waking a pool thread may preempt this thread, and a protocol
+        // that writes to disk usually also has messages to send in the same turn.
+        setImmediate(() => {
+          const call = `sync of ${this.path}`;
+          const end = this.#watch.begin(call);
+          fdatasync(this.#handle.fd, (error) => {
+            end();
+            if (error) reject(failure(call, this.#at, error));
+            else resolve();
+            this.#startNext();
+          });
         }),
       ),
     );
@@ -170,7 +166,7 @@ class RealFile implements DiskFile {
   #inOrder<T>(call: string, work: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) =>
       this.#enqueue(call, () =>
-        attempt(`${call} of ${this.path}`, this.#at, work)
+        attempt(this.#watch, `${call} of ${this.path}`, this.#at, work)
           .finally(() => this.#startNext())
           .then(resolve, reject),
       ),
@@ -198,25 +194,25 @@ class RealDisk implements Disk {
   #isRootDurable = false;
   /** Folders that this process has made durable, including the names of their parents. */
   readonly #durable: Set<string> = new Set();
-  /** Whether the warning about slow syncs was emitted. */
-  #hasWarned = false;
+  readonly #watch: DiskWatch;
 
-  constructor(root: string) {
+  constructor(root: string, onStall: OnStall | undefined) {
     this.#root = root;
+    this.#watch = new DiskWatch(root, onStall);
   }
 
   async open(path: string, { create = false } = {}): Promise<DiskFile> {
     const at = this.#locate(path);
-    return attempt(`open of ${path}`, at, async () => {
+    return attempt(this.#watch, `open of ${path}`, at, async () => {
       await checkCase(path, at);
       const flags = constants.O_RDWR | (create ? constants.O_CREAT : 0);
-      return new RealFile(path, at, await withDescriptor(() => open(at, flags, 0o644)), this.#synced);
+      return new RealFile(path, at, await withDescriptor(() => open(at, flags, 0o644)), this.#watch);
     });
   }
 
   async list(folder: string): Promise<readonly string[]> {
     const at = this.#locate(folder);
-    return attempt(`list of ${folder}`, at, async () => {
+    return attempt(this.#watch, `list of ${folder}`, at, async () => {
       try {
         return (await withDescriptor(() => readdir(at))).sort();
       } catch (error) {
@@ -229,7 +225,7 @@ class RealDisk implements Disk {
   /** Also syncs the parents of existing folders once, because their creator may have crashed before syncing them. */
   async createFolder(folder: string): Promise<void> {
     const at = this.#locate(folder);
-    return attempt(`creation of ${folder || "the root folder"}`, at, async () => {
+    return attempt(this.#watch, `creation of ${folder || "the root folder"}`, at, async () => {
       await makeFolder(at, (made) => this.#durable.delete(made));
       await checkCase(folder, at);
       const synced: string[] = [];
@@ -245,12 +241,14 @@ class RealDisk implements Disk {
 
   async rename(from: string, to: string): Promise<void> {
     const [source, target] = [this.#locate(from), this.#locate(to)];
-    return attempt(`rename of ${from} to ${to}`, target, () => onceUnused(() => rename(source, target)));
+    return attempt(this.#watch, `rename of ${from} to ${to}`, target, () =>
+      onceUnused(() => rename(source, target)),
+    );
   }
 
   async remove(path: string): Promise<void> {
     const at = this.#locate(path);
-    return attempt(`removal of ${path}`, at, async () => {
+    return attempt(this.#watch, `removal of ${path}`, at, async () => {
       try {
         await onceUnused(() => unlink(at));
       } catch (error) {
@@ -261,21 +259,18 @@ class RealDisk implements Disk {
 
   async syncFolder(folder: string): Promise<void> {
     const at = this.#locate(folder);
-    return attempt(`sync of folder ${folder}`, at, () => syncNames(at));
+    return attempt(this.#watch, `sync of folder ${folder}`, at, () => syncNames(at));
   }
-
-  readonly #synced = (ms: number): void => {
-    if (ms < slowSyncMs || this.#hasWarned) return;
-    this.#hasWarned = true;
-    process.emitWarning(
-      `a sync of the disk under ${this.#root} took ${Math.round(ms)} ms, and every durable write waits for its sync. Check what else writes to that disk, or use a faster one`,
-      "CoterieSlowDiskWarning",
-    );
-  };
 
   #locate(path: string): string {
     return join(this.#root, checkPath(path));
   }
+}
+
+/** Options of `fileDisk`. */
+export interface FileDiskOptions {
+  /** Called when a call of the disk has hung for three seconds. Returns a function that is called once no call hangs. */
+  readonly onStall?: (text: string) => () => void;
 }
 
 /**
@@ -283,6 +278,6 @@ class RealDisk implements Disk {
  * followed. Syncs are `fdatasync` and run on the thread pool: with several busy disks in one process, consider a larger
  * `UV_THREADPOOL_SIZE`.
  */
-export function fileDisk(root: string): Disk {
-  return new RealDisk(resolve(root));
+export function fileDisk(root: string, { onStall }: FileDiskOptions = {}): Disk {
+  return new RealDisk(resolve(root), onStall);
 }

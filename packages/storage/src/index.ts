@@ -1,5 +1,5 @@
 export type { Disk, DiskFile } from "@coterie/ports";
-export { type AtomicFile, openAtomicFile } from "./atomic-file.ts";
+export { type AtomicFile, type AtomicFileOptions, openAtomicFile } from "./atomic-file.ts";
 export {
   AtomicFileCorruptError,
   AtomicFileFailedError,
@@ -22,7 +22,7 @@ export {
   SnapshotCorruptError,
   SnapshotStateError,
 } from "./errors.ts";
-export { fileDisk } from "./file-disk.ts";
+export { type FileDiskOptions, fileDisk } from "./file-disk.ts";
 export { lockFolder } from "./folder-lock.ts";
 export {
   type CompactingJournal,
@@ -37,6 +37,7 @@ export type { Excerpt } from "./journal/read.ts";
 export * from "./journal/records.ts";
 export type { Replay } from "./journal/scan.ts";
 export { memoryDisk } from "./memory-disk.ts";
+export { type MirroredFile, openMirroredFile, readMirroredFile } from "./mirrored-file.ts";
 export type { Snapshot } from "./snapshot/reader.ts";
 export { openSnapshots, type SnapshotOptions, type SnapshotStore } from "./snapshot/store.ts";
 export type { SnapshotWriter } from "./snapshot/writer.ts";

@@ -4,6 +4,7 @@ import { mkdtemp, open, readdir, rm, writeFile } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import { fileDisk } from "../src/index.ts";
@@ -92,38 +93,58 @@ test("a read-only file system is reported as read-only, not as missing", (t) =>
     t.true(stdout.includes(join(root, "data")), stdout);
   }));
 
-test.serial("a disk with slow syncs causes one warning", (t) =>
-  folder(async (root) => {
-    const [sync, clock] = [fs.fdatasync, performance.now];
-    const warnings: Error[] = [];
-    const listen = (warning: Error): void => void warnings.push(warning);
-    let now = 0;
-    process.on("warning", listen);
-    performance.now = () => now;
-    Object.assign(fs, {
-      fdatasync(fd: number, done: () => void) {
-        now += 2_500;
-        sync(fd, done);
-      },
-    });
-    syncBuiltinESMExports();
-    try {
-      await using file = await fileDisk(root).open("a", { create: true });
-      await file.sync();
-      await file.sync();
-    } finally {
-      Object.assign(fs, { fdatasync: sync });
-      performance.now = clock;
-      syncBuiltinESMExports();
-    }
-    await setImmediate();
-    process.off("warning", listen);
-    t.deepEqual(
-      warnings.map(({ name }) => name),
-      ["CoterieSlowDiskWarning"],
+/** Runs `use` while syncs hang and intervals do not fire by themselves. `use` gets functions that end a sync and pass time. */
+async function withHangingSyncs(use: (endSync: () => void, pass: (ms: number) => void) => Promise<void>) {
+  const sync = fs.fdatasync;
+  const hanging: (() => void)[] = [];
+  Object.assign(fs, { fdatasync: (_fd: number, done: () => void) => void hanging.push(done) });
+  syncBuiltinESMExports();
+  mock.timers.enable({ apis: ["setInterval"] });
+  try {
+    await use(
+      () => hanging.shift()!(),
+      (ms) => mock.timers.tick(ms),
     );
-    t.true(warnings[0]!.message.includes(`${root} took 2500 ms`));
-  }),
+  } finally {
+    mock.timers.reset();
+    Object.assign(fs, { fdatasync: sync });
+    syncBuiltinESMExports();
+  }
+}
+
+test.serial("a sync that hangs causes one warning and a stall, before it returns", (t) =>
+  folder((root) =>
+    withHangingSyncs(async (endSync, pass) => {
+      const warnings: string[] = [];
+      const listen = ({ name, message }: Error) =>
+        name === "CoterieSlowDiskWarning" && warnings.push(message);
+      process.on("warning", listen);
+      t.teardown(() => process.off("warning", listen));
+      const stalls: string[] = [];
+      const onStall = () => {
+        stalls.push("begins");
+        return () => void stalls.push("ends");
+      };
+      await using file = await fileDisk(root, { onStall }).open("a", { create: true });
+      for (const [ms, expected] of [
+        [1_000, []],
+        [2_000, []],
+        [9_000, ["begins"]],
+      ] as const) {
+        const synced = file.sync();
+        await setImmediate();
+        pass(ms);
+        await setImmediate();
+        t.deepEqual(stalls, [...expected]);
+        t.is(warnings.length, ms > 1_000 ? 1 : 0);
+        endSync();
+        await synced;
+        pass(250);
+      }
+      t.deepEqual(stalls, ["begins", "ends"]);
+      t.true(warnings[0]!.includes(`sync of a on the disk under ${root}`), warnings[0]);
+    }),
+  ),
 );
 
 test("a file whose call has failed carries out the next calls, in order", (t) =>

@@ -84,11 +84,15 @@ test("changed bytes are not returned", async (t) => {
   t.deepEqual(await readOn(journal, positions[2]!, 10), [2]);
 });
 
-test("a file removed during a read counts as trimmed, whichever copy of this package the disk comes from", async (t) => {
+test("a file that is trimmed during a read counts as trimmed, whichever copy of this package the disk comes from", async (t) => {
   const disk = memoryDisk();
   const { journal } = await openNumbered(disk, { segmentBytes: 12_288, recordBytesMax: 3_000 });
   t.teardown(() => journal[Symbol.asyncDispose]());
   const position = await journal.append([record(0, 100)]);
-  disk.open = () => Promise.reject(Object.assign(new Error("it is gone"), { code: "FILE_NOT_FOUND" }));
+  const next = await journal.roll!();
+  disk.open = async () => {
+    await journal.trim(next);
+    throw Object.assign(new Error("it is gone"), { code: "FILE_NOT_FOUND" });
+  };
   t.is(await journal.read(position, 1_000), undefined);
 });

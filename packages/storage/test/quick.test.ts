@@ -10,5 +10,7 @@ import "./journal.cases.ts";
 import "./journal.crash.cases.ts";
 import "./journal.damage.cases.ts";
 import "./journal.read.cases.ts";
+import "./journal.verify.cases.ts";
+import "./mirrored-file.cases.ts";
 import "./records.cases.ts";
 import "./snapshot.cases.ts";

@@ -8,10 +8,11 @@ import {
   RecordTooLargeError,
 } from "../errors.ts";
 import { Batch } from "./batch.ts";
+import type { ExtentFile } from "./extent.ts";
 import { encodeMark, frameBytes, identityHash, recordHeaderBytes, segmentHeaderBytes } from "./format.ts";
 import { MarkTimer } from "./mark-timer.ts";
 import type { JournalSettings } from "./options.ts";
-import { type Excerpt, readExcerpt } from "./read.ts";
+import type { Excerpt } from "./read.ts";
 import type { Tail } from "./recovery.ts";
 import type { Segment } from "./segment.ts";
 import { Segments } from "./segments.ts";
@@ -56,6 +57,8 @@ export class GroupCommitter implements FolderWriter {
   #unanswered = 0;
   /** Wakes `#run` when a write has finished, or when there are records for a free file. */
   #wake: () => void = () => {};
+  /** Whether the next write goes to a new segment. */
+  #rolls = false;
   #running: Promise<void> | undefined;
   #failure: JournalFailedError | undefined;
   /** Whether a write has failed. After that, the success of other writes no longer proves that their records are durable. */
@@ -65,11 +68,17 @@ export class GroupCommitter implements FolderWriter {
   readonly #counts = { appends: 0, records: 0, bytes: 0 };
 
   /** Continues a journal after its tail. `files` are open for the tail's segment; `closed` is called when they are closed. */
-  constructor(disk: Disk, settings: JournalSettings, tail: Tail, files: DiskFile[], closed: () => void) {
+  constructor(
+    disk: Disk,
+    settings: JournalSettings,
+    tail: Tail & { readonly extent: ExtentFile | undefined },
+    files: DiskFile[],
+    closed: () => void,
+  ) {
     this.#disk = disk;
     this.#settings = settings;
     this.#identity = identityHash(settings.identity);
-    this.#segments = new Segments(disk, settings, tail.used);
+    this.#segments = new Segments(disk, settings, tail.used, tail.extent);
     this.#segment = tail.segment;
     this.#files = files;
     this.#syncs = new SyncTimes(settings.now);
@@ -137,11 +146,24 @@ export class GroupCommitter implements FolderWriter {
     const end = this.#durable;
     for (let at = position; ; ) {
       if (at >= end) return { records: [], next: at };
-      const segment = this.#segments.holding(at);
-      const excerpt = segment && (await readExcerpt(this.#disk, segment, this.#identity, at, end, bytesMax));
+      const excerpt = await this.#segments.read(at, bytesMax);
       if (excerpt === undefined || excerpt.records.length > 0) return excerpt;
       at = excerpt.next;
     }
+  }
+
+  async *verify(): AsyncIterable<number> {
+    this.#demandOpen();
+    for await (const bytes of this.#segments.verify(this.#durable)) {
+      yield bytes;
+      if (this.#closing) return;
+    }
+  }
+
+  async roll(): Promise<number> {
+    this.#rolls = true;
+    await this.append([]);
+    return this.#segment.base;
   }
 
   async trim(position: number): Promise<void> {
@@ -175,7 +197,7 @@ export class GroupCommitter implements FolderWriter {
     await this.#answered;
     this.#markTimer?.stop();
     this.#mark();
-    await this.#segments.settled();
+    await this.#segments.close();
     try {
       await this.#marking;
       if (!this.#failure) await this.#files[0]!.sync();
@@ -223,6 +245,7 @@ export class GroupCommitter implements FolderWriter {
       // Recovery would not find a record after a mark that was never written, so the mark must have been written first.
       if (this.#marking !== undefined) await this.#marking;
       this.#marking = undefined;
+      if (this.#rolls) await this.#advance();
       for (let from = 0; ; await this.#advance()) {
         // There must always be room for a mark after the last record.
         const room = this.#segment.bytes - this.#offset - recordHeaderBytes;
@@ -263,7 +286,10 @@ export class GroupCommitter implements FolderWriter {
     this.#unanswered--;
     if (this.#isBroken) return;
     // If nothing was written, a mark before `end` may not be durable.
-    if (to > from) this.#durable = end;
+    if (to > from) {
+      this.#durable = end;
+      this.#segments.extend(end);
+    }
     batch.settle(from, to, end - (to - from));
     if (to < batch.length) return;
     this.#writing.shift();
@@ -276,6 +302,7 @@ export class GroupCommitter implements FolderWriter {
   async #advance(): Promise<void> {
     if (this.#unanswered > 0) await this.#answered;
     if (this.#isBroken) throw this.#failure!;
+    this.#rolls = false;
     const next = await this.#segments.advance();
     for (const [i, former] of this.#files.entries()) {
       this.#files[i] = await this.#disk.open(next.path);

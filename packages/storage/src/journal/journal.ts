@@ -1,5 +1,6 @@
 import type { Disk, DiskFile } from "@coterie/ports";
 import { GroupCommitter } from "./committer.ts";
+import { demandExtent, ExtentFile, readExtent } from "./extent.ts";
 import { identityHash } from "./format.ts";
 import { type JournalOptions, journalSettings } from "./options.ts";
 import type { Excerpt } from "./read.ts";
@@ -46,6 +47,16 @@ export interface Journal extends AsyncDisposable {
    */
   trim(position: number): Promise<void>;
   /**
+   * Reads and checks all durable records, and yields the number of bytes that each short step has read. Throws
+   * `JournalCorruptError` if bytes have changed or a segment is missing. Every journal from `openJournal` has this method.
+   */
+  verify?(): AsyncIterable<number>;
+  /**
+   * Continues in a new segment, and resolves with its position. To get rid of damaged segments, call this, append what is still
+   * needed, and trim up to that position. Rejects like `append`. Every journal from `openJournal` has this method.
+   */
+  roll?(): Promise<number>;
+  /**
    * Counters and gauges: appends, records, bytes, syncs, segments, pendingBytes. With the option `now`, also the duration of
    * writes including their syncs: syncMsTotal, syncMsMax (the longest), syncMsLast, syncMsNow (the one in progress).
    */
@@ -68,11 +79,19 @@ export async function openJournal(disk: Disk, options: JournalOptions): Promise<
   const { folder, identity, segmentBytes: bytes, replay, replayReuses } = settings;
   return openAsOnlyWriter(disk, folder, async (closed) => {
     const found = await findSegments(disk, folder, identity);
+    const hash = identityHash(identity);
+    const known = settings.extent === "check" ? await readExtent(disk, folder, hash) : undefined;
+    if (known && found.length === 0) demandExtent(folder, known, [], 0);
     const first = found[0] ?? (await createSegment(disk, folder, { base: 0, bytes, identity }));
     const segments: [Segment, ...Segment[]] = [first, ...found.slice(1)];
-    const tail = await recover(disk, segments, identityHash(identity), replay, replayReuses);
+    const tail = await recover(disk, segments, hash, replay, replayReuses, (end) => {
+      if (known) demandExtent(folder, known, segments, end);
+    });
+    const reach = { start: first.base, end: tail.segment.base + tail.offset };
+    const extent = settings.extent && new ExtentFile(disk, folder, hash, reach);
+    await extent?.store();
     const files: DiskFile[] = [];
     while (files.length < settings.writesMax) files.push(await disk.open(tail.segment.path));
-    return new GroupCommitter(disk, settings, tail, files, closed);
+    return new GroupCommitter(disk, settings, { ...tail, extent }, files, closed);
   });
 }

@@ -41,11 +41,17 @@ export interface JournalOptions {
    * arrive within 10 ms of each other (see INTERNALS.md). Default: none.
    */
   readonly clock?: Pick<Clock, "now" | "wake"> | undefined;
+  /**
+   * Keeps the journal's first and last position in the file `extent`, for one more system call per write. With `"check"`, the
+   * journal does not open if a segment is missing or was replaced by an older copy. `"reset"` accepts the segments as they are,
+   * for instance in a restored folder. Default: no such file.
+   */
+  readonly extent?: "check" | "reset" | undefined;
 }
 
 /** Options with every default filled in. */
-export type JournalSettings = Chosen<Omit<JournalOptions, "now" | "clock">> &
-  Pick<JournalOptions, "now" | "clock">;
+export type JournalSettings = Chosen<Omit<JournalOptions, "now" | "clock" | "extent">> &
+  Pick<JournalOptions, "now" | "clock" | "extent">;
 
 export function journalSettings(options: JournalOptions): JournalSettings {
   const { folder, replay, identity = "", segmentBytes = 2 ** 24, pendingBytesMax = 2 ** 26 } = options;
@@ -61,8 +67,11 @@ export function journalSettings(options: JournalOptions): JournalSettings {
   demand("identity's length in bytes", identityBytes, 0, identityBytesMax);
   const { clock, now = clock && (() => clock.now()), writesMax = 1 } = options;
   demand("writesMax", writesMax, 1, 4);
+  const { extent } = options;
+  if (extent !== undefined && extent !== "check" && extent !== "reset")
+    throw new InvalidOptionError(`extent must be "check" or "reset", not ${String(extent)}`);
   const sizes = { segmentBytes, recordBytesMax, pendingBytesMax, writesMax };
-  return { folder, replay, replayReuses, identity, ...sizes, now, clock };
+  return { folder, replay, replayReuses, identity, ...sizes, now, clock, extent };
 }
 
 function demand(name: string, value: number, min: number, max: number): void {

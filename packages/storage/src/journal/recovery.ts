@@ -3,7 +3,7 @@ import { JournalCorruptError } from "../errors.ts";
 import { parentOf } from "../path.ts";
 import { segmentHeaderBytes } from "./format.ts";
 import { endOfData, findWitness, type Replay, type Run, readBytes, readFirst, scanRun } from "./scan.ts";
-import type { Segment } from "./segment.ts";
+import type { Segment, UsedSegment } from "./segment.ts";
 
 /** The largest single write when the tail is repaired. */
 const pieceBytes = 1024 * 1024;
@@ -32,21 +32,24 @@ export interface Tail {
   /** Whether the last record is a mark. */
   readonly marked: boolean;
   /** The segments that hold records, oldest first; `segment` is the last. */
-  readonly used: readonly Segment[];
+  readonly used: readonly UsedSegment[];
 }
 
 /**
  * Replays all records and repairs the end of the journal, so that records can be appended. If a crash interrupts any step, the
  * next start can repeat it: valid records are only overwritten with the same bytes, and everything else only with zeros.
+ * `found` is called with the position where the valid records end, and may throw before the end is repaired.
  */
 export async function recover(
   disk: Disk,
   segments: readonly [Segment, ...Segment[]],
   identity: number,
   replay: Replay,
-  reuses = false,
+  reuses: boolean,
+  found: (end: number) => void,
 ): Promise<Tail> {
   const buffer = reuses ? new Uint8Array(readBytes) : undefined;
+  const used: UsedSegment[] = [];
   let last = 0;
   let run = await scanRun(disk, segments[0], identity, replay, buffer);
   for (let next = segments[1]; next; next = segments[last + 1]) {
@@ -54,6 +57,7 @@ export async function recover(
     if (!first) break;
     refuseDamage(segments[last]!, run.end, next, first.durable, `the first record of ${next.path}`);
     await clearTornMark(disk, segments[last]!, run.end);
+    used.push({ ...segments[last]!, end: segments[last]!.base + run.end });
     last++;
     run = await scanRun(disk, next, identity, replay, buffer);
   }
@@ -61,9 +65,11 @@ export async function recover(
   const behind = segments.slice(last + 1);
   for (const next of behind) await judge(disk, segment, run.end, next, segmentHeaderBytes, identity);
   const dataEnd = await judge(disk, segment, run.end, segment, run.end, identity);
+  found(segment.base + run.end);
   await secure(disk, segment, run, dataEnd);
   await removeAll(disk, behind.reverse());
-  return { segment, offset: run.end, marked: run.marked, used: segments.slice(0, last + 1) };
+  used.push({ ...segment, end: segment.base + run.end });
+  return { segment, offset: run.end, marked: run.marked, used };
 }
 
 /**

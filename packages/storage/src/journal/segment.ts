@@ -16,6 +16,12 @@ export interface Segment {
   readonly bytes: number;
 }
 
+/** A segment of an open journal. */
+export interface UsedSegment extends Segment {
+  /** The position after the segment's last durable record. */
+  end: number;
+}
+
 /** The position where the next segment begins. */
 export function endOf(segment: Segment): number {
   return segment.base + segment.bytes;
@@ -31,6 +37,11 @@ function segmentName(base: number): string {
   return `${String(base).padStart(16, "0")}${suffix}`;
 }
 
+/** The path of the segment that begins at position `base`. */
+export function segmentPath(folder: string, base: number): string {
+  return inside(folder, segmentName(base));
+}
+
 /**
  * Creates an empty segment, filled with zeros. Writing a record into it then changes neither the size of the file nor its
  * block map, and such a write is about a third cheaper to sync than an append. The file gets its name only when it is
@@ -40,7 +51,7 @@ export async function createSegment(disk: Disk, folder: string, header: SegmentH
   if (!Number.isSafeInteger(header.base + header.bytes))
     throw new RangeError(`position ${header.base} is too large: start a new journal`);
   const draft = inside(folder, draftName);
-  const path = inside(folder, segmentName(header.base));
+  const path = segmentPath(folder, header.base);
   try {
     await using file = await disk.open(draft, { create: true });
     await file.truncate(0);
@@ -71,7 +82,11 @@ export async function findSegments(disk: Disk, folder: string, identity: string)
   for (const [i, segment] of segments.entries()) {
     const before = segments[i - 1];
     if (before && endOf(before) !== segment.base)
-      throw new JournalCorruptError(segment.path, 0, `the segment at position ${endOf(before)} is missing`);
+      throw new JournalCorruptError(
+        segment.path,
+        0,
+        `the segment at position ${endOf(before)} is missing: ${segmentPath(folder, endOf(before))}`,
+      );
   }
   return segments;
 }

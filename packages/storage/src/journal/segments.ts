@@ -1,20 +1,37 @@
 import type { Disk } from "@coterie/ports";
-import { isDiskFull, JournalFullError } from "../errors.ts";
+import { isDamage, isDiskFull, isFileNotFound, JournalCorruptError, JournalFullError } from "../errors.ts";
+import type { ExtentFile } from "./extent.ts";
+import { identityHash, segmentHeaderBytes } from "./format.ts";
 import type { JournalSettings } from "./options.ts";
-import { createSegment, endOf, type Segment } from "./segment.ts";
+import { type Excerpt, readExcerpt } from "./read.ts";
+import { createSegment, endOf, inspectSegment, type Segment, type UsedSegment } from "./segment.ts";
 
-/** The segments of an open journal. Creates the next segment ahead of time and removes old segments. */
+/** How much `verify` reads in one step. */
+const verifyBytes = 256 * 1024;
+
+/** The segments of an open journal. Reads them, creates the next segment ahead of time and removes old segments. */
 export class Segments {
   readonly #disk: Disk;
   readonly #settings: JournalSettings;
+  readonly #identity: number;
+  readonly #extent: ExtentFile | undefined;
   /** Oldest first. Records are written to the last segment. */
-  readonly #used: Segment[];
+  readonly #used: UsedSegment[];
   #preparing: Promise<Segment> | undefined;
   #trimming: Promise<void> = Promise.resolve();
+  /** The files of segments before this position may have been removed. */
+  #trimmedTo = 0;
 
-  constructor(disk: Disk, settings: JournalSettings, used: readonly Segment[]) {
+  constructor(
+    disk: Disk,
+    settings: JournalSettings,
+    used: readonly UsedSegment[],
+    extent: ExtentFile | undefined,
+  ) {
     this.#disk = disk;
     this.#settings = settings;
+    this.#identity = identityHash(settings.identity);
+    this.#extent = extent;
     this.#used = [...used];
   }
 
@@ -26,9 +43,43 @@ export class Segments {
     return this.#used.length;
   }
 
-  /** The segment that contains the byte at `position`; `undefined` if it was trimmed. */
-  holding(position: number): Segment | undefined {
-    return this.#used.findLast(({ base }) => base <= position);
+  /** Called when the records of the last segment are durable up to position `end`. */
+  extend(end: number): void {
+    this.#used.at(-1)!.end = end;
+    this.#extent?.extend(end);
+  }
+
+  /** Reads durable records of one segment, beginning at `position`. Returns `undefined` if the position was trimmed. */
+  async read(position: number, bytesMax: number): Promise<Excerpt | undefined> {
+    const segment = this.#used.findLast(({ base }) => base <= position);
+    if (segment === undefined) return undefined;
+    const from = Math.max(position, segment.base + segmentHeaderBytes);
+    if (from >= segment.end) return { records: [], next: endOf(segment) };
+    return this.#unlessTrimmed(segment, readExcerpt(this.#disk, segment, this.#identity, from, bytesMax));
+  }
+
+  /** Checks the segments up to position `end`. Yields the number of bytes that each step has read. */
+  async *verify(end: number): AsyncIterable<number> {
+    await this.#extent?.store();
+    for (const segment of [...this.#used]) {
+      await this.#unlessTrimmed(segment, inspectSegment(this.#disk, segment.path, this.#settings.identity));
+      for (let at = segment.base + segmentHeaderBytes; at < Math.min(end, segment.end); ) {
+        const excerpt = await this.read(at, verifyBytes);
+        if (excerpt === undefined) break;
+        yield excerpt.next - at;
+        at = excerpt.next;
+      }
+    }
+  }
+
+  async #unlessTrimmed<Result>(segment: Segment, reading: Promise<Result>): Promise<Result | undefined> {
+    try {
+      return await reading;
+    } catch (error) {
+      if (!isFileNotFound(error)) throw error;
+      if (segment.base < this.#trimmedTo) return undefined;
+      throw new JournalCorruptError(segment.path, 0, "the file is missing");
+    }
   }
 
   /** Starts creating the next segment, unless that has already begun. `advance` reports any failure. */
@@ -42,8 +93,11 @@ export class Segments {
   async advance(): Promise<Segment> {
     this.prepare();
     try {
-      const next = await this.#preparing!.catch((error) => this.#makeAgain(error));
-      this.#used.push(next);
+      // The segment may have been prepared long ago.
+      const next = await this.#preparing!.then(({ path }) =>
+        inspectSegment(this.#disk, path, this.#settings.identity),
+      ).catch((error) => this.#makeAgain(error));
+      this.#used.push({ ...next, end: next.base + segmentHeaderBytes });
       return next;
     } finally {
       this.#preparing = undefined;
@@ -53,10 +107,13 @@ export class Segments {
   /** Removes the segments that end at or before `position`, but never the last segment. */
   trim(position: number): Promise<void> {
     const trimmed = this.#trimming.then(async () => {
+      const { base } = this.#used.find((segment) => endOf(segment) > position) ?? this.#used.at(-1)!;
+      if (base === this.start) return;
+      await this.#extent?.store(base);
+      this.#trimmedTo = base;
       // One at a time and oldest first, because after a crash a gap would look like a lost segment.
-      for (let oldest = this.#used[0]!; this.#used.length > 1; oldest = this.#used[0]!) {
-        if (endOf(oldest) > position) return;
-        await this.#disk.remove(oldest.path);
+      while (this.start < base) {
+        await this.#disk.remove(this.#used[0]!.path);
         await this.#disk.syncFolder(this.#settings.folder);
         this.#used.shift();
       }
@@ -65,15 +122,16 @@ export class Segments {
     return trimmed;
   }
 
-  /** Resolves when no creation or removal is in progress, whether they succeeded or not. */
-  async settled(): Promise<void> {
+  /** Waits until no creation or removal is in progress, whether they succeeded or not. */
+  async close(): Promise<void> {
     await this.#preparing?.catch(() => {});
     await this.#trimming;
+    await this.#extent?.close();
   }
 
-  /** Tries again if the disk was full when the segment was prepared: there may be space now. */
+  /** Tries again if the prepared segment is damaged, or if the disk was full: there may be space now. */
   async #makeAgain(error: unknown): Promise<Segment> {
-    if (!isDiskFull(error)) throw error;
+    if (!isDiskFull(error) && !isDamage(error) && !isFileNotFound(error)) throw error;
     try {
       return await this.#make();
     } catch (cause) {

@@ -1,5 +1,5 @@
 import type { Disk } from "@coterie/ports";
-import { InvalidOptionError, SnapshotStateError } from "../errors.ts";
+import { InvalidOptionError, isFileNotFound, SnapshotCorruptError, SnapshotStateError } from "../errors.ts";
 import { inside } from "../path.ts";
 import { metadataBytesMax } from "./format.ts";
 import { readBody, readSnapshot, type Snapshot } from "./reader.ts";
@@ -32,6 +32,11 @@ export interface SnapshotStore {
    * instance. Rejects with `SnapshotStateError` while another snapshot is being written, and with `InvalidOptionError`.
    */
   begin(metadata: Uint8Array): Promise<SnapshotWriter>;
+  /**
+   * Reads and checks the newest snapshot, and yields the number of bytes that each short step has read. Throws
+   * `SnapshotCorruptError`. Every store from `openSnapshots` has this method.
+   */
+  verify?(): AsyncIterable<number>;
   /** Removes all committed snapshots. Durable when it resolves. */
   clear(): Promise<void>;
 }
@@ -83,8 +88,24 @@ class FolderOfSnapshots implements SnapshotStore {
     return await readSnapshot(this.#disk, this.#path(sequence), sequence);
   }
 
-  read({ sequence }: Snapshot): AsyncIterable<Uint8Array> {
-    return readBody(this.#disk, this.#path(sequence), sequence);
+  async *read({ sequence }: Pick<Snapshot, "sequence">): AsyncIterable<Uint8Array> {
+    try {
+      yield* readBody(this.#disk, this.#path(sequence), sequence);
+    } catch (error) {
+      // An older snapshot may have been removed on purpose.
+      if (!isFileNotFound(error) || sequence !== this.#sequences[0]) throw error;
+      throw new SnapshotCorruptError(this.#path(sequence), sequence, 0, "the file is missing");
+    }
+  }
+
+  async *verify(): AsyncIterable<number> {
+    const [sequence] = this.#sequences;
+    if (sequence === undefined) return;
+    try {
+      for await (const piece of this.read({ sequence })) yield piece.length;
+    } catch (error) {
+      if (sequence === this.#sequences[0]) throw error;
+    }
   }
 
   async begin(metadata: Uint8Array): Promise<SnapshotWriter> {
