@@ -4,6 +4,7 @@ export type * from "./cluster.ts";
 export type { Change } from "./core/next-change.ts";
 export * from "./errors.ts";
 export { describeDecision } from "./node/decision-log.ts";
+export type { SeedAddresses } from "./node/seed-search.ts";
 export type { ServicesOptions } from "./node/services.ts";
 export { type StartOptions, startCluster } from "./node/start-cluster.ts";
 export { type ClusterOptions, openCluster } from "./open-cluster.ts";

@@ -9,6 +9,7 @@ import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
 import type { ClusterWithObjects } from "./cluster.ts";
 import { ClusterBackupError } from "./errors.ts";
 import { inStep } from "./node/in-step.ts";
+import { addressesOfSeeds } from "./node/seed-search.ts";
 import type { ServicesOptions } from "./node/services.ts";
 import { startCluster } from "./node/start-cluster.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
@@ -16,7 +17,7 @@ import { type NodeOptions, settingsAtStart } from "./settings.ts";
 
 /** Options of `openCluster`. */
 export interface ClusterOptions extends NodeOptions, VotingOptions, ReportingOptions, ServicesOptions {
-  /** Keeps all data in memory, for tests. Default: false. */
+  /** Keeps all data in memory, for tests and scripts. The node does not vote next to nodes with disks. Default: false. */
   readonly inMemory?: boolean;
   /** Aborts the wait for the cluster during startup. */
   readonly signal?: AbortSignal;
@@ -94,12 +95,14 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
     closing.push(() => membership[Symbol.asyncDispose]());
     const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
     const restore = backup === undefined ? undefined : () => readFile(backup);
+    const mustSearch = settings.founders === undefined && seeds.length > 0;
+    const seedAddresses = mustSearch ? () => addressesOfSeeds(host, seeds) : undefined;
     const hasFixedAddress = !listen.endsWith(":*");
     const watchProblems = (write: typeof report): void => {
       report = write;
       for (const text of early.splice(0)) write(text);
     };
-    const more = { cluster, founders, restore, log, hasFixedAddress, watchProblems };
+    const more = { cluster, founders, restore, seedAddresses, log, hasFixedAddress, watchProblems };
     return await startCluster(host, membership, { ...options, ...more }, close);
   } catch (error) {
     await close();

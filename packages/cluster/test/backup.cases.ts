@@ -100,7 +100,7 @@ test("a backup that is abandoned, or that has no majority, leaves the node worki
   t.is(await (await restored(await nodes.ask("a", take))).ask("a", greeting), "again");
 });
 
-test("a restore is refused next to a running cluster, and on one of several founders", async (t) => {
+test("a restore is refused next to a running cluster that did not begin from a backup", async (t) => {
   const nodes = await began("refused", [...founders, "d"]);
   const restore = source(await nodes.ask("a", take));
   for (const list of [["d"], ["a", "b", "d"]]) {
@@ -109,7 +109,7 @@ test("a restore is refused next to a running cluster, and on one of several foun
   }
   t.deepEqual(
     nodes.world.failures.map(({ error }) => error.code),
-    ["CLUSTER_BACKUP", "CLUSTER_OPTION"],
+    ["CLUSTER_BACKUP", "CLUSTER_BACKUP"],
   );
 });
 

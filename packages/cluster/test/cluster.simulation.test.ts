@@ -7,8 +7,10 @@ import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./backup.cases.ts";
 import "./first-start.cases.ts";
+import "./in-memory.cases.ts";
 import "./next-change.cases.ts";
 import "./operations.cases.ts";
+import "./restore-everywhere.cases.ts";
 
 test("one process with data becomes three, and then any of them may fail", async (t) => {
   const nodes = new Nodes("growth", ["a", "b", "c"]);

@@ -37,11 +37,10 @@ for (const [what, settings] of [
   test(`emptied nodes ${what} join a recovered node, although they meet each other first`, async (t) => {
     t.timeout(60_000);
     const start = await starter(t);
-    const directory = mkdtempSync(join(tmpdir(), "cluster-"));
-    t.teardown(() => rmSync(directory, { recursive: true }));
-    const old = await Promise.all(
-      founders.map((id) => start(id, { founders, ...(id === "a" && { directory }) })),
-    );
+    const folder = mkdtempSync(join(tmpdir(), "cluster-"));
+    t.teardown(() => rmSync(folder, { recursive: true }));
+    const directory = join(folder, "a");
+    const old = await Promise.all(founders.map((id) => start(id, { founders, directory: join(folder, id) })));
     await (await old[0].store()).put("greeting", "hello");
     await Promise.all(old.map((node) => node.close()));
     await recoverCluster({ directory, acceptLoss: true });

@@ -1,15 +1,16 @@
 // @ts-nocheck
 import { createMembership } from "@coterie/gossip";
 import { World } from "@coterie/simulation";
-import { startCluster } from "../src/index.ts";
+import { type Cluster, startCluster } from "../src/index.ts";
 
 export const addressOf = (id) => `sim://${id}`;
 
 /** A world whose nodes start with the settings in `settings`, which a test may change between starts. */
 export class Nodes {
   settings = new Map();
-  decisions = [];
-  warnings = [];
+  decisions: string[] = [];
+  warnings: string[] = [];
+  world: World<Cluster>;
 
   constructor(seed, ids) {
     this.world = new World({

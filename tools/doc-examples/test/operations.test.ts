@@ -32,8 +32,8 @@ test("server.js is live without a majority, and ready after recover.js has run",
   const shared = { founders: ["a", "b", "c"], seeds: [seed], log: () => {} };
   const nodes = await Promise.all([
     openCluster({ ...shared, id: "a", listen: seed, directory: join(cwd, "data/coterie") }),
-    openCluster({ ...shared, id: "b", inMemory: true }),
-    openCluster({ ...shared, id: "c", inMemory: true }),
+    openCluster({ ...shared, id: "b", directory: join(cwd, "data/b") }),
+    openCluster({ ...shared, id: "c", directory: join(cwd, "data/c") }),
   ]);
   await nodes[0].services(["queues", "store"]);
   await Promise.all(nodes.map((node) => node.close()));

@@ -30,7 +30,7 @@ export async function restoreBackup(
     }
   };
   const { services } = await checkBackup(read());
-  await origin.update({ restored: services });
+  await origin.update({ restored: services, isFromBackup: true });
   await using documents = services.includes("documents")
     ? await serveDocuments(host, options.documents)
     : null;

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { oddUpTo } from "./next-change.ts";
 
 /** The founders of a cluster, each with the id of the disk that it had when the cluster began. */
 export type Charter = Readonly<Record<NodeId, string>>;
@@ -13,6 +14,12 @@ export interface Introduction {
   readonly charter?: Charter | undefined;
   /** Whether the node is a member of a cluster. */
   readonly isMember: boolean;
+  /** Whether the node's settings name a backup, or its cluster began from one. */
+  readonly restores?: boolean | undefined;
+  /** Whether the node's disk has a part of a backup. */
+  readonly isRestoring?: boolean | undefined;
+  /** Whether the node loses its data when it stops. */
+  readonly inMemory?: boolean | undefined;
 }
 
 export type FirstStep =
@@ -52,16 +59,37 @@ export function firstStep(
       type: "wait",
       reason: `A new cluster begins once all founders are up, and there is no answer from ${silent.join(", ")}.`,
     };
+  // Nodes that have a backup and no list of founders are all their own founders.
+  const restoresAlone = (node: NodeId): boolean =>
+    answers.get(node)!.restores === true && answers.get(node)!.founders.join() === node;
+  const rivals = restoresAlone(id) ? [...answers.keys()].filter(restoresAlone) : [];
   for (const [node, answer] of all) {
     const theirs = answer!.founders;
     const isSame = theirs.length === founders.length && theirs.every((one) => founders.includes(one));
-    if (isSame || !(founders.includes(node) || theirs.includes(node))) continue;
+    if (isSame || rivals.includes(node) || !(founders.includes(node) || theirs.includes(node))) continue;
     return {
       type: "wait",
       reason: `Its founders are ${founders.join(", ")}, but those of ${node} are ${theirs.join(", ") || "not set"}. Give all founders the same list.`,
     };
   }
-  const charter = Object.fromEntries(founders.map((node) => [node, answers.get(node)!.disk]));
-  const isConfirmed = founders.every((node) => proposed?.[node] === charter[node]);
+  const voters = firstVotersAmong(rivals.length > 0 ? rivals : founders, (node) => answers.get(node)!);
+  if (!voters.includes(id))
+    return { type: "wait", reason: `It joins once the cluster has begun on ${voters.join(", ")}.` };
+  const charter = Object.fromEntries(voters.map((node) => [node, answers.get(node)!.disk]));
+  const isConfirmed = voters.every((node) => proposed?.[node] === charter[node]);
   return { type: isConfirmed ? "found" : "confirm", charter };
+}
+
+/** A backup is restored by one founder alone. Founders without a disk do not vote next to founders with disks. */
+function firstVotersAmong(
+  founders: readonly NodeId[],
+  introductionOf: (node: NodeId) => Introduction,
+): readonly NodeId[] {
+  const restoring = founders.filter((node) => introductionOf(node).restores);
+  const interrupted = restoring.find((node) => introductionOf(node).isRestoring);
+  const able = restoring.length > 0 ? restoring : founders;
+  const withDisk = able.filter((node) => !introductionOf(node).inMemory).sort();
+  if (restoring.length > 0) return [interrupted ?? withDisk[0] ?? restoring.sort()[0]!];
+  if (withDisk.length === 0 || withDisk.length === founders.length) return founders;
+  return withDisk.slice(0, oddUpTo(withDisk.length));
 }

@@ -12,6 +12,8 @@ export interface KnownNode {
   readonly hasLostVote: boolean;
   /** Whether the node has almost all of the group's log. A voter that is far behind would delay writes. */
   readonly hasCaughtUp: boolean;
+  /** Whether the node keeps its data when it stops. Undefined if gossip does not know the node. */
+  readonly hasDisk?: boolean | undefined;
 }
 
 /** The members of a group. Learners have all data and no vote. */
@@ -45,6 +47,8 @@ export type Change = { readonly reason: string } & (
  *
  * If several nodes could get a vote, `preferred` nodes are first, and then nodes by their names. If nothing else is to be done,
  * the votes move to the `preferred` nodes, so that all groups need the same nodes.
+ *
+ * Nodes without a disk vote only in a group that has no node with a disk, because their votes are lost when they stop.
  */
 export function nextChange(
   { voters, learners }: GroupMembers,
@@ -53,8 +57,12 @@ export function nextChange(
   preferred: readonly NodeId[] = [],
 ): Change | undefined {
   const known = new Map(nodes.map((node) => [node.id, node]));
-  const mayVote = ({ isAlive, isLeaving, hasLostVote }: KnownNode): boolean =>
-    isAlive && !isLeaving && !hasLostVote;
+  const hasDisks = nodes.some(
+    ({ id, hasDisk, isAlive }) => hasDisk && (voters.includes(id) || (isAlive && learners.includes(id))),
+  );
+  const lacksDisk = (id: NodeId): boolean => hasDisks && known.get(id)?.hasDisk === false;
+  const mayVote = ({ id, isAlive, isLeaving, hasLostVote }: KnownNode): boolean =>
+    isAlive && !isLeaving && !hasLostVote && !lacksDisk(id);
   const byPreference = (a: NodeId, b: NodeId): number =>
     Number(preferred.includes(b)) - Number(preferred.includes(a)) || (a < b ? -1 : 1);
   const candidates = nodes.filter((node) => learners.includes(node.id) && mayVote(node));
@@ -63,7 +71,9 @@ export function nextChange(
     candidates.filter(({ forMs, hasCaughtUp }) => forMs >= settings.steadyMs && hasCaughtUp),
   );
 
-  const lost = nodes.find(({ id, isAlive, hasLostVote }) => voters.includes(id) && isAlive && hasLostVote);
+  const lost = nodes.find(
+    ({ id, isAlive, hasLostVote }) => voters.includes(id) && isAlive && hasLostVote && !lacksDisk(id),
+  );
   if (lost) return { type: "restore", node: lost.id, reason: `${lost.id} has started with an empty disk` };
 
   const isMember = (id: NodeId): boolean => voters.includes(id) || learners.includes(id);
@@ -77,13 +87,28 @@ export function nextChange(
     const [joining] = [...spares, ...idsOf(candidates)];
     if (joining !== undefined) return { type: "replace", leaving, joining, reason };
     // A node that is up will soon be able to take the vote.
-    if (nodes.some(({ id, isAlive, isLeaving }) => isAlive && !isLeaving && learners.includes(id)))
+    if (
+      nodes.some(
+        ({ id, isAlive, isLeaving }) => isAlive && !isLeaving && learners.includes(id) && !lacksDisk(id),
+      )
+    )
       return undefined;
-    const staying = voters.filter((id) => !known.get(id)?.isLeaving).sort(byPreference);
+    const staying = voters.filter((id) => !known.get(id)?.isLeaving && !lacksDisk(id)).sort(byPreference);
     // A voter that is down keeps its vote, unless the number of voters must be made odd.
     const alive = staying.filter((id) => known.get(id)?.isAlive);
     const next = [...new Set([...alive, ...staying])].slice(0, oddUpTo(staying.length));
     if (alive.length > 0) return { type: "voters", voters: next, reason };
+  }
+
+  // A process without a disk may have the id of a voter that is only restarting, so a majority with disks does not shrink.
+  const volatile = voters.find(lacksDisk);
+  const withDisk = voters.filter((id) => !lacksDisk(id)).sort(byPreference);
+  if (volatile !== undefined && (spares.length > 0 || withDisk.length * 2 <= voters.length)) {
+    const durable = [...withDisk, ...spares];
+    const isUp = (id: NodeId): boolean => known.get(id)?.isAlive === true;
+    const count = Math.min(voters.length, durable.length);
+    const next = [...new Set([...durable.filter(isUp), ...durable])].slice(0, oddUpTo(count));
+    if (durable.some(isUp)) return { type: "voters", voters: next, reason: `${volatile} has no disk` };
   }
 
   const silent = voters.find((id) => {
@@ -106,12 +131,13 @@ export function nextChange(
 
   const gone = learners.find((id) => {
     const node = known.get(id);
-    return node === undefined || node.isLeaving || (!node.isAlive && node.forMs >= settings.forgetAfterMs);
+    if (node === undefined || node.isLeaving) return true;
+    return !node.isAlive && (node.forMs >= settings.forgetAfterMs || lacksDisk(id));
   });
   if (gone !== undefined) {
     const reason = known.get(gone)?.isLeaving
       ? `${gone} leaves the cluster`
-      : `${gone} has been down for long`;
+      : `${gone} ${lacksDisk(gone) ? "has stopped, and has no disk" : "has been down for long"}`;
     return { type: "remove", node: gone, reason };
   }
 
@@ -123,4 +149,4 @@ export function nextChange(
 }
 
 /** The largest odd number up to `count`. */
-const oddUpTo = (count: number): number => count - ((count + 1) % 2);
+export const oddUpTo = (count: number): number => count - ((count + 1) % 2);

@@ -38,7 +38,7 @@ import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfWait } from "./first-start.ts";
 import { awaitsVote, type Group, recordGroup, statusOfAll } from "./groups.ts";
 import { collectReports, moveLeader, serveGroups } from "./leaders.ts";
-import { MemberKeeper, processOf } from "./member-keeper.ts";
+import { hasDisk, MemberKeeper, processOf } from "./member-keeper.ts";
 import type { Origin } from "./origin.ts";
 import { prometheusText } from "./prometheus.ts";
 import { addGroup, Services, type ServicesOptions } from "./services.ts";
@@ -302,9 +302,15 @@ export class ClusterNode implements ClusterWithObjects {
         `${String(id)} is not a member. The members are ${members.map((one) => one.id).join(", ")}.`,
       );
     if (!member.isLeaving && !(isSelf && this.#isRemoved)) {
-      const others = members.filter((one) => one.id !== id && !one.isLeaving);
+      const inMemory = (node: NodeId): boolean => hasDisk(this.membership.member(node)) === false;
+      const needsDisk = members.some((one) => hasDisk(this.membership.member(one.id))) && member.votes;
+      const others = members.filter(
+        (one) => one.id !== id && !one.isLeaving && !(needsDisk && inMemory(one.id)),
+      );
       if (others.length === 0)
-        throw new ClusterMemberError(`No other node could take the data of ${id}. Start another node first.`);
+        throw new ClusterMemberError(
+          `No other node could take the data of ${id}. Start another node${needsDisk ? " with a disk" : ""} first.`,
+        );
       // Right after a start, gossip may not have found the others yet.
       while (!others.some((one) => this.#alive().includes(one.id)))
         await deadline.pause(`No other node is up that could take the data of ${id}.`);

@@ -5,6 +5,7 @@ import type { Rpc } from "@coterie/transport";
 import { type Charter, type FirstStep, firstStep, type Introduction } from "../core/founding.ts";
 import { introduce } from "./calls.ts";
 import type { Origin } from "./origin.ts";
+import type { SeedSearch } from "./seed-search.ts";
 
 /** How long a node waits for the cluster before it warns, and between two warnings. */
 export const patienceMs = 10_000;
@@ -14,44 +15,74 @@ const searchMs = 5_000;
 const answerMs = 1_000;
 const askEveryMs = 200;
 
+/** What a node's settings say about its first start. */
+export interface Intent {
+  /** Becomes empty if the node finds that it cannot begin a cluster. */
+  founders: readonly NodeId[];
+  readonly restores: boolean;
+  readonly inMemory: boolean;
+}
+
 export interface FirstStartParts {
   readonly host: Host;
   readonly membership: Membership;
   readonly rpc: Rpc;
   readonly origin: Origin;
-  readonly founders: readonly NodeId[];
+  readonly intent: Intent;
+  /** Set if the node has a backup and seeds, but no list of founders. */
+  readonly search: SeedSearch | undefined;
   /** Whether nodes of an older cluster may know this node's address. */
   readonly hasFixedAddress: boolean;
   readonly signal: AbortSignal;
 }
 
 /** Tells other nodes with an empty disk what this node knows. */
-export function introduction(origin: Origin, founders: readonly NodeId[]): Introduction {
-  const { disk, charter, isDecided, earlierServices } = origin;
-  return { disk, founders: isDecided ? [] : founders, charter, isMember: earlierServices !== undefined };
+export function introduction(origin: Origin, { founders, restores, inMemory }: Intent): Introduction {
+  const { disk, charter, isDecided, earlierServices, isFromBackup } = origin;
+  return {
+    disk,
+    founders: isDecided ? [] : founders,
+    charter,
+    isMember: earlierServices !== undefined,
+    restores: restores || (isDecided && isFromBackup),
+    isRestoring: origin.restored !== undefined,
+    inMemory,
+  };
 }
 
+/** How a node with an empty disk starts. */
+export type Beginning =
+  | Extract<FirstStep, { readonly type: "found" }>
+  /** `restores`: whether the cluster that the node has found began from a backup, or its members' settings name one. */
+  | { readonly type: "join"; readonly restores: boolean };
+
 /** Asks the other nodes until it is clear whether this node begins a cluster or joins one. Throws the signal's reason. */
-export async function meetOthers(
-  parts: FirstStartParts,
-): Promise<Extract<FirstStep, { readonly type: "found" | "join" }>> {
-  const { host, membership, founders, signal } = parts;
+export async function meetOthers(parts: FirstStartParts): Promise<Beginning> {
+  const { host, membership, search, signal } = parts;
+  const { founders } = parts.intent;
+  const isAlone = founders.length === 1 && search === undefined;
   const { clock } = host;
   let warnAt = clock.now() + patienceMs;
   const searchUntil = clock.now() + searchMs;
-  if (founders.length === 1)
+  if (isAlone)
     await membership.ready({ signal, timeoutMs: searchMs }).catch((error: unknown) => {
       if (!(error instanceof TimeoutError)) throw error;
     });
-  if (founders.length === 1 && parts.hasFixedAddress)
+  if (isAlone && parts.hasFixedAddress)
     while (clock.now() < searchUntil && membership.alive().length < 2)
       await sleepUntil(clock, clock.now() + askEveryMs, signal);
   let proposed: Charter | undefined;
   for (;;) {
     const answers = await askAll(parts);
     signal.throwIfAborted();
-    const step = withCommonIdentity(parts, answers, firstStep(host.id, answers, proposed));
-    if (step.type === "found" || step.type === "join") return step;
+    const wanted = withCommonIdentity(parts, answers, firstStep(host.id, answers, proposed));
+    const doubt = wanted.type === "confirm" || wanted.type === "found" ? search?.doubt : undefined;
+    const step: FirstStep = doubt === undefined ? wanted : { type: "wait", reason: doubt };
+    if (step.type === "found") return step;
+    if (step.type === "join") {
+      const restores = [...answers.values()].some((one) => one?.restores && (one.isMember || one.charter));
+      return { type: "join", restores };
+    }
     proposed = step.type === "confirm" ? step.charter : undefined;
     if (step.type === "confirm") continue;
     if (clock.now() >= warnAt) {
@@ -64,11 +95,13 @@ export async function meetOthers(
 
 /** Founders begin only once they share an identity. Until then, an existing cluster could admit one of them. */
 function withCommonIdentity(
-  { host, founders }: FirstStartParts,
+  { host }: FirstStartParts,
   answers: ReadonlyMap<NodeId, Introduction | undefined>,
   step: FirstStep,
 ): FirstStep {
-  if (founders.length < 2 || step.type === "join" || step.type === "wait") return step;
+  if (step.type === "join" || step.type === "wait") return step;
+  const founders = Object.keys(step.charter);
+  if (founders.length < 2) return step;
   const isCommon = host.foundCluster?.(founders) ?? true;
   const hasBegun = [...answers.values()].some((answer) => answer?.charter);
   if (isCommon || hasBegun || step.type === "confirm") return step;
@@ -76,16 +109,20 @@ function withCommonIdentity(
 }
 
 async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction | undefined>> {
-  const { host, membership, rpc, origin, founders, signal } = parts;
-  const others = membership.alive().filter(({ id }) => id !== host.id);
-  const answers = others.map(async ({ id, metadata }): Promise<[NodeId, Introduction | undefined]> => {
+  const { host, membership, rpc, origin, intent, search, signal } = parts;
+  const found = (await search?.find(signal)) ?? [];
+  const others = [...new Set([...membership.alive().map(({ id }) => id), ...found])].filter(
+    (id) => id !== host.id,
+  );
+  const answers = others.map(async (id): Promise<[NodeId, Introduction | undefined]> => {
+    const { metadata = {} } = membership.member(id) ?? {};
     // The first release of this package does not answer, and publishes only these two values.
     if (metadata["epoch"] !== undefined && metadata["version"] === undefined)
       return [id, { disk: "", founders: [], isMember: true }];
     const wait = { signal, timeoutMs: answerMs, retryMs: askEveryMs };
     return [id, await rpc.call(id, introduce, null, wait).catch(() => undefined)];
   });
-  return new Map([[host.id, introduction(origin, founders)], ...(await Promise.all(answers))]);
+  return new Map([[host.id, introduction(origin, intent)], ...(await Promise.all(answers))]);
 }
 
 /** Tells the operator why this node has not started yet. */

@@ -32,6 +32,17 @@ export interface MemberKeeperParts {
 /** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
 export const processOf = (member: Member | undefined): number => Number(member?.metadata["epoch"] ?? 0);
 
+/** Whether a member keeps its data when it stops. Undefined until the member has published its metadata. */
+export function hasDisk(member: Member | undefined): boolean | undefined {
+  if (member?.metadata["disk"] === "none") return false;
+  return member?.metadata["epoch"] === undefined ? undefined : true;
+}
+
+/** Tells the other nodes that this node has no disk. */
+export function publishNoDisk(membership: Membership): void {
+  membership.update({ ...membership.self.metadata, disk: "none" });
+}
+
 const reportsLoss = (member: Member | undefined, group: string): boolean =>
   (member?.metadata["lost"] ?? "").split(" ").includes(group);
 
@@ -137,6 +148,7 @@ export class MemberKeeper implements Disposable {
         hasLostVote:
           !isRestored && reportsLoss(membership.member(id), name) && inspection.isUncounted?.(id) === true,
         hasCaughtUp: inspection.matchIndex(id) >= committed,
+        hasDisk: hasDisk(membership.member(id)),
       };
     });
   }

@@ -7,6 +7,7 @@ interface Stored {
   readonly charter?: Charter;
   readonly earlierServices?: readonly string[];
   readonly restored?: readonly string[];
+  readonly isFromBackup?: boolean;
 }
 
 const read = <Value>({ value }: AtomicFile): Value | undefined =>
@@ -69,6 +70,11 @@ export class Origin {
   /** The services of a backup, from the start of its restore until they are in the cluster's record. */
   get restored(): readonly string[] | undefined {
     return this.#stored.restored;
+  }
+
+  /** Whether the node's cluster began from a backup. */
+  get isFromBackup(): boolean {
+    return this.#stored.isFromBackup === true;
   }
 
   /** The first voters with which this node opens the record's group. Empty: it is added by the leader. */

@@ -17,9 +17,11 @@ import {
 import { introduce } from "./calls.ts";
 import { ClusterNode } from "./cluster-node.ts";
 import { DecisionLog } from "./decision-log.ts";
-import { type FirstStartParts, introduction, meetOthers } from "./first-start.ts";
+import { type FirstStartParts, type Intent, introduction, meetOthers } from "./first-start.ts";
 import { recordGroup } from "./groups.ts";
+import { publishNoDisk } from "./member-keeper.ts";
 import { Origin } from "./origin.ts";
+import { type SeedAddresses, SeedSearch } from "./seed-search.ts";
 import type { ServicesOptions } from "./services.ts";
 
 /** Few heartbeats keep an idle node cheap. Commits are announced, so that workers and watchers do not wait for a heartbeat. */
@@ -41,8 +43,15 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
   readonly founders: readonly NodeId[];
   /** The name of the cluster in its backups. Default: `coterie`. */
   readonly cluster?: string | undefined;
-  /** A backup from which the only founder begins the cluster. Only used at the node's first start. */
+  /**
+   * A backup from which the cluster begins. If several founders have one, the first of them by id restores its backup, and the
+   * others join. Only used at the node's first start.
+   */
   readonly restore?: BackupSource | undefined;
+  /** Returns the current addresses of the seeds. With it, a single founder looks there for other nodes with a backup. */
+  readonly seedAddresses?: (() => Promise<SeedAddresses>) | undefined;
+  /** Set this if the host's disk loses its data when the process stops. The node then does not vote next to nodes with disks. */
+  readonly inMemory?: boolean | undefined;
   /** If true, a single founder with an empty disk first waits 5 s for calls from a cluster that exists. Default: false. */
   readonly hasFixedAddress?: boolean | undefined;
   /** Called once, with a function that adds a problem to `status().decisions`. */
@@ -75,6 +84,7 @@ export async function startCluster(
   );
   const founders = checkIds("founders", options.founders);
   const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
+  if (options.inMemory) publishNoDisk(membership);
   const origin = await Origin.open(host);
   const raft = await createRaftGroups(host, timing);
   const rpc = createRpc(host, { channel: "cluster/calls" });
@@ -88,13 +98,20 @@ export async function startCluster(
   };
   let node: ClusterNode | undefined;
   try {
-    rpc.serve(introduce, () => introduction(origin, founders));
+    const { hasFixedAddress = false, restore, seedAddresses, inMemory = false } = options;
+    const intent: Intent = { founders, restores: restore !== undefined, inMemory };
+    const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
+    rpc.serve(introduce, () => introduction(origin, intent));
     options.watchProblems?.((text) => log.write(text, true));
-    const { hasFixedAddress = false, restore } = options;
     if (restore && origin.isDecided)
       log.write(`${host.id} does not restore the backup, because its folder is not empty.`);
     if (!origin.isDecided)
-      await decide({ host, membership, rpc, origin, founders, hasFixedAddress, signal }, raft, log, options);
+      await decide(
+        { host, membership, rpc, origin, intent, search, hasFixedAddress, signal },
+        raft,
+        log,
+        options,
+      );
     // For folders of the first release, whose identity is not fixed yet.
     else if (origin.firstVoters.length === 1) await host.beginCluster?.();
     const stateMachine = clusterRecord(() => node?.onRecord());
@@ -121,26 +138,35 @@ async function decide(
   log: DecisionLog,
   options: StartOptions,
 ): Promise<void> {
-  const { host, origin, founders, signal } = parts;
+  const { host, origin, intent, signal } = parts;
   const { restore } = options;
-  if (restore && (founders.length !== 1 || founders[0] !== host.id))
-    throw new ClusterOptionError(
-      `Only a node that begins a cluster alone can restore a backup. Start ${host.id} as the only founder, and then the other nodes without founders and without restore.`,
-    );
   if (origin.restored && !restore)
     throw new ClusterBackupError(
       "The restore of a backup into this folder was interrupted. Start the node with the backup again, or with an empty folder.",
     );
   const step = await meetOthers(parts);
-  // An older cluster may have connected to this node, although this node has no seeds.
-  const isTaken = step.type === "found" && founders.length === 1 && (await host.beginCluster?.()) === false;
+  const voters = step.type === "found" ? Object.keys(step.charter) : [];
+  // Another cluster may have connected to this node, although this node has no seeds.
+  const isTaken = voters.length === 1 && (await host.beginCluster?.()) === false;
+  if (isTaken && restore) {
+    log.write(
+      `${host.id} does not restore the backup, because it has met another cluster, and waits for that cluster. To restore the backup here, stop all nodes and start them with empty folders.`,
+      true,
+    );
+    intent.founders = [];
+    return decide(parts, raft, log, options);
+  }
   if (step.type === "join" || isTaken) {
-    if (restore || origin.restored)
+    const isFromBackup = step.type === "join" && step.restores;
+    if ((restore && !isFromBackup) || origin.restored)
       throw new ClusterBackupError(
-        `A backup can only begin a new cluster, but ${host.id} has found a cluster that is running. Stop that cluster, or start this node without restore and with an empty folder.`,
+        `A backup can only begin a new cluster, but ${host.id} has found a cluster that is running. To restore the backup, stop all nodes of that cluster. To join it, start this node without restore. In both cases, empty this node's folder first.`,
       );
-    if (founders.includes(host.id))
+    if (restore)
+      log.write(`${host.id} does not restore the backup, because it has found a cluster that is running.`);
+    else if (intent.founders.includes(host.id))
       log.write(`${host.id} has an empty disk and does not begin a cluster, because it has found one.`);
+    if (isFromBackup) await origin.update({ isFromBackup });
     return origin.decide(undefined);
   }
   if (restore) {
@@ -148,7 +174,7 @@ async function decide(
     log.write(
       `${host.id} has restored the backup of cluster ${cluster} from ${new Date(takenAt).toISOString()}.`,
     );
-  } else if (founders.length > 1)
-    log.write(`${founders.join(", ")} begin a new cluster, because all their disks are empty.`);
+  } else if (intent.founders.length > 1)
+    log.write(`${intent.founders.join(", ")} begin a new cluster, because all their disks are empty.`);
   await origin.decide(step.charter);
 }

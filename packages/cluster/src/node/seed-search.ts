@@ -1,0 +1,83 @@
+import { withSeedLookup } from "@coterie/gossip";
+import { type Host, type NodeId, withHost, withTransport } from "@coterie/host";
+
+/** The addresses that a node's seeds give at one moment. */
+export interface SeedAddresses {
+  /** The seeds that are addresses themselves. */
+  readonly fixed: readonly string[];
+  /** The addresses of DNS names and files. Undefined if the node has no such seeds. */
+  readonly listed?: readonly string[] | undefined;
+}
+
+const answerMs = 1_000;
+/** Nodes that start together find each other within this time. */
+const settleMs = 5_000;
+/** A name may list the addresses of stopped nodes for this long. The DNS server of Kubernetes caches them for 30 s. */
+const outdatedMs = 35_000;
+
+/**
+ * Asks all addresses of the seeds for their nodes, before a node without founders restores a backup. Other nodes may have the
+ * same backup, and only one of them may restore it. Gossip is too slow for this, because it asks one address at a time.
+ */
+export class SeedSearch {
+  readonly #host: Host;
+  readonly #addresses: () => Promise<SeedAddresses>;
+  /** When the search is over. Infinite while the seeds give no addresses. */
+  #endsAt: number = Number.POSITIVE_INFINITY;
+
+  constructor(host: Host, addresses: () => Promise<SeedAddresses>) {
+    this.#host = host;
+    this.#addresses = addresses;
+  }
+
+  /** Why this node may still overlook other nodes; undefined once the search is over. */
+  get doubt(): string | undefined {
+    if (this.#host.clock.now() >= this.#endsAt) return undefined;
+    return `It restores the backup once its seeds list a node that is up, because other nodes may have the same backup. If only this node has the backup, set COTERIE_FOUNDERS=${this.#host.id}.`;
+  }
+
+  /** Connects to the other nodes that answer at the seeds' addresses, and returns their ids. */
+  async find(signal: AbortSignal): Promise<NodeId[]> {
+    const { id: own, transport, clock } = this.#host;
+    const began = clock.now();
+    const { fixed, listed } = await this.#addresses();
+    const nodeAt = async (address: string): Promise<NodeId[]> => {
+      if (address === transport.address) return [own];
+      const id = await transport.discover(address, { signal, timeoutMs: answerMs }).catch(() => undefined);
+      if (id !== undefined && id !== own) transport.connect(id, address);
+      return id === undefined ? [] : [id];
+    };
+    const nodesAt = async (addresses: readonly string[]): Promise<NodeId[]> =>
+      (await Promise.all(addresses.map(nodeAt))).flat();
+    const [atFixed, atListed] = await Promise.all([nodesAt(fixed), nodesAt(listed ?? [])]);
+    const others = [...atFixed, ...atListed].filter((id) => id !== own);
+    const isCurrent = listed === undefined || atListed.length > 0 || others.length > 0;
+    if (!isCurrent && listed.length === 0) this.#endsAt = Number.POSITIVE_INFINITY;
+    else this.#endsAt = Math.min(this.#endsAt, began + (isCurrent ? settleMs : outdatedMs));
+    return others;
+  }
+}
+
+/** Looks up the DNS names and reads the files among the seeds. A seed that cannot be looked up has no addresses. */
+export async function addressesOfSeeds(host: Host, seeds: readonly string[]): Promise<SeedAddresses> {
+  const fixed = seeds.filter((seed) => seed.startsWith("tcp://"));
+  const lists = seeds.filter((seed) => !fixed.includes(seed)).map((seed) => addressesOf(host, seed));
+  return { fixed, listed: lists.length > 0 ? (await Promise.all(lists)).flat() : undefined };
+}
+
+/** A lookup passes the addresses of a seed to the transport in turn, and leaves out the transport's own address. */
+async function addressesOf(host: Host, seed: string): Promise<string[]> {
+  const found = new Set<string>();
+  const discover = async (address: string): Promise<NodeId> => {
+    found.add(address);
+    return host.id;
+  };
+  const recording = withHost(host, { transport: withTransport(host.transport, { address: "", discover }) });
+  // Gossip warns of the same seeds.
+  const { transport } = withSeedLookup(recording, () => {});
+  for (let before = -1; found.size > before; ) {
+    before = found.size;
+    await transport.discover(seed).catch(() => {});
+  }
+  return [...found];
+}

@@ -1,0 +1,75 @@
+import { buffer } from "node:stream/consumers";
+import test from "ava";
+import type { BackupSource, Cluster } from "../src/index.ts";
+import { addressOf, began, founders, greeting, Nodes, together } from "./nodes.ts";
+
+let taken: Promise<BackupSource> | undefined;
+
+function backup(): Promise<BackupSource> {
+  taken ??= began("for all").then(async (old) => {
+    const bytes: Uint8Array = await old.ask("a", (cluster: Cluster) => buffer(cluster.backup()));
+    return async function* () {
+      yield bytes;
+    };
+  });
+  return taken;
+}
+
+/** Three nodes whose seed is a name, which lists the addresses in `listed`. */
+async function pods(seed: string, hasFounders: boolean) {
+  const [nodes, restore] = [new Nodes(seed, founders), await backup()];
+  const [listed, restorers]: [string[], string[]] = [[], []];
+  const seedAddresses = async () => ({ fixed: [], listed });
+  const start = (id: string) => {
+    const log = (line: string) => line.includes("has restored") && restorers.push(id);
+    const own = hasFounders ? { founders } : { founders: [id], seedAddresses };
+    return nodes.start(id, { ...together, ...own, restore, log, steadyMs: 0 });
+  };
+  return { nodes, listed, restorers, start };
+}
+
+for (const hasFounders of [true, false])
+  test(`a backup on every node gives one cluster, ${hasFounders ? "with" : "without"} founders`, async (t) => {
+    const { nodes, listed, restorers, start } = await pods("every node", hasFounders);
+    const mend = nodes.world.partition(["a"], ["b"], ["c"]);
+    for (const id of founders) await start(id);
+    await nodes.world.runFor(60_000);
+    t.deepEqual(restorers, []);
+    t.regex(nodes.warnings.join("\n"), hasFounders ? /all founders are up/ : /set COTERIE_FOUNDERS=b/);
+    mend();
+    listed.push(...founders.map(addressOf));
+    t.true(await nodes.up(...founders));
+    await nodes.ask("c", async (cluster: Cluster) => (await cluster.store()).put("greeting", "again"));
+    await nodes.world.runFor(5_000);
+
+    // Only the node that loses its disk still has the setting.
+    for (const id of founders) nodes.world.crash(id);
+    nodes.world.wipe("a");
+    for (const id of ["b", "c"]) await nodes.start(id, { ...together, founders: [] });
+    await start("a");
+    t.true(await nodes.up(...founders));
+    t.is(await nodes.ask("a", greeting), "again");
+    t.deepEqual([restorers, nodes.world.failures], [["a"], []]);
+  });
+
+test("one node restores while the others are down, and they join although they have the backup and come first by id", async (t) => {
+  const { nodes, listed, restorers, start } = await pods("one first", false);
+  listed.push(...founders.map(addressOf));
+  nodes.world.crashAt("c", "raft:after-snapshot-commit");
+  await start("c");
+  await nodes.world.runFor(15_000);
+  t.is(nodes.world.node("c"), undefined, "the restore was interrupted");
+  for (const id of founders) await start(id);
+  t.true(await nodes.up(...founders));
+  t.is(await nodes.ask("a", greeting), "hello");
+  t.deepEqual(restorers, ["c"]);
+});
+
+test("a node restores later if its seeds list only nodes that are down", async (t) => {
+  const { nodes, listed, restorers, start } = await pods("outdated", false);
+  listed.push(addressOf("b"));
+  await start("a");
+  await nodes.world.runFor(30_000);
+  t.deepEqual(restorers, []);
+  t.true(await nodes.up("a"));
+});
