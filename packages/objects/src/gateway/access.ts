@@ -1,3 +1,4 @@
+import { findJsonLoss } from "@coterie/host";
 import { GatewayError } from "../client/error.ts";
 import type { Invocation } from "../client/wire.ts";
 import { encode } from "../core/json.ts";
@@ -46,6 +47,13 @@ export function isSameAccess(a: Access, b: Access): boolean {
   return JSON.stringify([a.caller, a.methods]) === JSON.stringify([b.caller, b.methods]);
 }
 
+/** Throws `GatewayError`. */
+function demandJson(value: unknown, what: string, advice: string): void {
+  const loss = value === undefined ? undefined : findJsonLoss(value);
+  if (loss !== undefined)
+    throw new GatewayError({ code: "invalid", message: `${what} has ${loss.slice(0, 300)}. ${advice}` });
+}
+
 /** Returns the arguments for the method. Throws `GatewayError` if the page may not call it, or if the schema rejects the argument. */
 export async function checkedArguments(
   browser: BrowserMethods,
@@ -56,8 +64,17 @@ export async function checkedArguments(
   if (!schema || access.methods?.includes(method) === false)
     throw new GatewayError({ code: "forbidden", message: `This page may not call ${method.slice(0, 100)}.` });
   if (schema === true) return [];
+  // A recursive schema would overflow the stack on a deeply nested argument.
+  demandJson(argument, "The argument", "Send a simpler value.");
   const result = await schema["~standard"].validate(argument);
-  if (!result.issues) return [result.value];
+  if (!result.issues) {
+    demandJson(
+      result.value,
+      "The output of the schema",
+      "A method receives JSON, so convert the value in the method.",
+    );
+    return [result.value];
+  }
   const lines = result.issues.slice(0, ISSUES_MAX).map(({ message, path = [] }) => {
     const place = Array.from(path, (part) => String(typeof part === "object" ? part.key : part)).join(".");
     return (place ? `${place}: ${message}` : message).slice(0, 300);
