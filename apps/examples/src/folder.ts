@@ -10,20 +10,20 @@ const number = Number(process.argv[2] ?? 0);
 const port = Number(process.env.PORT ?? 7400);
 const seeds = Array.from({ length: 10 }, (_, i) => `tcp://127.0.0.1:${port + i}`);
 
-const host = await createHost({
-  id: `n${number}`,
-  listen: seeds[number]!,
-  directory: `data/folder/${number}`,
-});
+const directory = `data/folder/${number}`;
+const host = await createHost({ id: `n${number}`, listen: seeds[number]!, directory });
 const membership = createMembership(host, { seeds, preset: "local" });
 await membership.ready(); // resolves once there are two processes
 const members = () => membership.alive().map(({ id }) => id);
 const files = await createDht(host, { members, codec: bytesCodec });
 
 async function answer(request: IncomingMessage, response: ServerResponse) {
+  if (request.headers.origin !== undefined) return response.writeHead(403).end("Web pages may not write.");
+  if (request.method === "PUT" && !(Number(request.headers["content-length"]) <= 2 ** 20))
+    return response.writeHead(413).end("Send a Content-Length of at most 1 MiB.");
   if (request.method === "PUT") await files.put(request.url!, await buffer(request));
   const { value } = await files.get(request.url!);
-  response.writeHead(value ? 200 : 404).end(request.method === "GET" ? value : undefined);
+  return response.writeHead(value ? 200 : 404).end(request.method === "GET" ? value : undefined);
 }
 createServer((request, response) =>
   answer(request, response).catch((error) => response.writeHead(503).end(error.message)),

@@ -71,6 +71,8 @@ test.serial("other web sites cannot use the API, and bad input is refused", asyn
   t.is(await statusWith({ origin: "http://elsewhere.example" }), 403);
   t.is(await statusWith({ "sec-fetch-site": "same-site" }), 403);
   t.is(await statusWith({ host: "rebound.example" }), 401, "guest needs a loopback address");
+  t.is(await statusWith({ "x-forwarded-proto": "https" }), 401, "guest cannot use a proxy");
+  t.is(await statusWith({ origin: "null" }), 403);
   t.is(await statusWith({ origin: new URL(api.url).origin }), 201);
   await api.as("guest:wrong").expect(t, [401, "GET overview"]);
   t.is((await fetch(`${api.url}overview`)).status, 401);

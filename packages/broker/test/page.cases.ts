@@ -63,12 +63,16 @@ test.serial("other web sites can neither read messages nor delete them", async (
   const purge = { queue: "q" };
   t.is((await post(`${page.url}purge`, purge, { origin: "http://elsewhere.example" })).status, 403);
   t.is((await post(`${page.url}purge`, purge, { "content-type": "text/plain" })).status, 415);
-  const status = await new Promise((resolve) =>
-    request(`${page.url}messages?queue=q`, { headers: { host: "rebound.example" } }, (response) =>
-      resolve(response.resume().statusCode),
-    ).end(),
-  );
-  t.is(status, 403);
+  t.is((await post(`${page.url}purge`, { queue: "q".repeat(10_000) })).status, 413);
+  const statusOf = (path: string, more = {}) =>
+    new Promise((resolve) =>
+      request(page.url + path, { headers: { host: "rebound.example", ...more } }, (response) =>
+        resolve(response.resume().statusCode),
+      ).end(),
+    );
+  t.is(await statusOf("messages?queue=q"), 403);
+  t.is(await statusOf("queues", { "user-agent": "Mozilla/5.0" }), 403);
+  t.is(await statusOf("metrics", { "user-agent": "Prometheus/3.0" }), 200);
 });
 
 test.serial("the command line names the invalid option", async (t) => {

@@ -115,8 +115,8 @@ test("a server that is stopping rejects connections and opens no documents", asy
 test("pages of other sites may connect only if origins lists them", async (t) => {
   const { port } = await serve(t, await temporary(t), { origins: ["https://example.org"] });
   const upgrade = { connection: "Upgrade", upgrade: "websocket", "sec-websocket-version": "13" };
-  const statusOf = async (origin?: string): Promise<number | undefined> => {
-    const headers = { ...upgrade, "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==" };
+  const statusOf = async (origin?: string, host = `localhost:${port}`): Promise<number | undefined> => {
+    const headers = { ...upgrade, host, "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==" };
     const asked = request({ port, headers: origin === undefined ? headers : { ...headers, origin } }).end();
     const [{ statusCode }] = (await Promise.race([once(asked, "response"), once(asked, "upgrade")])) as [
       IncomingMessage,
@@ -128,4 +128,5 @@ test("pages of other sites may connect only if origins lists them", async (t) =>
     t.is(await statusOf(origin), 101, origin);
   for (const origin of ["https://example.com", "https://example.org.example.com", "null"])
     t.is(await statusOf(origin), 403, origin);
+  t.is(await statusOf(`http://rebound.example:${port}`, `rebound.example:${port}`), 403);
 });

@@ -42,6 +42,36 @@ test("a page calls only listed methods, with valid arguments, and sees no intern
   t.deepEqual(results, numbers(3, 102));
 });
 
+test("an argument that is too deep, or that the schema turns into no JSON, is invalid", async (t) => {
+  const { objects } = await started(t);
+  const errors: unknown[] = [];
+  const { url } = await served(t, objects, { onError: (error) => errors.push(error) });
+  const page = await rawPage(t, url);
+  page.open(1);
+  await until(() => page.ofKind("opened").length > 0);
+  const sent = ['{"at":"2030-01-01"}', `{"tree":${"[".repeat(20_000)}${"]".repeat(20_000)}}`, '{"tree":[1]}'];
+  for (const [id, argument] of sent.entries())
+    page.socket.send(`{"kind":"call","channel":1,"id":${id},"method":"echo","argument":${argument}}`);
+  await until(() => page.ofKind("result").length > 0);
+  const problems = page.ofKind("error").map(({ problem }) => `${problem.code}: ${problem.message}`);
+  t.regex(problems.join("\n"), /^invalid: .* Date at at.*\ninvalid: .* levels/);
+  t.deepEqual([page.ofKind("result")[0].value, errors], [{ tree: [1] }, []]);
+});
+
+test("without authorize, the gateway rejects a page whose own name points to this machine", async (t) => {
+  const { objects } = await started(t);
+  const isServed = async (name: string, options = {}) => {
+    const { url } = await served(t, objects, options);
+    const page = await rawPage(t, url, `http://${name}`, name);
+    await until(() => page.ofKind("limits").length > 0 || page.socket.readyState === page.socket.CLOSED);
+    return page.ofKind("limits").length > 0;
+  };
+  t.false(await isServed("rebound.example"));
+  t.true(await isServed("app.localhost"));
+  t.true(await isServed("app.example", { origins: ["http://app.example"] }));
+  t.true(await isServed("app.example", { authorize: () => "read" }));
+});
+
 test("a call whose result is lost is sent to the next gateway and applied once, and no broadcast is missed", async (t) => {
   const { objects, counter } = await started(t);
   const [first, second] = [await served(t, objects), await served(t, objects)];

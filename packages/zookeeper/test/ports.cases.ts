@@ -99,6 +99,9 @@ test.serial(
     await using ensemble = await Ensemble.start(2, { admin: { port: 0 }, prometheus: { port: 0 } });
     const { adminAddress, prometheusAddress } = ensemble.server(0);
     const get = (path, at = adminAddress) => fetch(`http://${at}${path}`);
+    const fromOtherSite = { headers: { referer: "http://other.example/" } };
+    t.is((await fetch(`http://${adminAddress}/commands/srst/`, fromOtherSite)).status, 403);
+    t.is((await fetch(`http://${adminAddress}/commands/srvr`, fromOtherSite)).status, 200);
     const text = async (...args) => (await get(...args)).text();
     const run = async (name) => JSON.parse(await text(`/commands/${name}`));
     await using client = await Client.connect(ensemble.addresses[0]);

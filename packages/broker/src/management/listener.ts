@@ -7,7 +7,7 @@ import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
 import { Server } from "../node/server.ts";
 import { mqttSettingsOf } from "../options.ts";
-import { authenticate, checkSite, readBody } from "./guards.ts";
+import { authenticate, checkSite, readFields } from "./guards.ts";
 import { readiness } from "./health.ts";
 import { HttpError, notFound } from "./http-error.ts";
 import { Rates } from "./rates.ts";
@@ -124,7 +124,7 @@ async function replyTo(shared: Shared, request: IncomingMessage, signal: AbortSi
   const { server } = shared;
   const { method = "GET", url = "" } = request;
   const [, path = "", search = ""] = /^([^?]*)\??(.*)$/s.exec(url) ?? [];
-  checkSite(request.headers);
+  checkSite(request);
   if (path === "/livez") return ok({ status: "ok" });
   if (path === "/readyz") return readiness(server);
   // Clients that join a base address and a path often repeat the slash.
@@ -133,7 +133,7 @@ async function replyTo(shared: Shared, request: IncomingMessage, signal: AbortSi
   const match = matchRoute(method, below!);
   authorize({ server, login }, match);
   const isLong = method === "POST" && /^definitions|^exchanges/.test(below!);
-  const body = await readBody(request, isLong ? longBodyBytesMax : bodyBytesMax);
+  const body = await readFields(request, isLong ? longBodyBytesMax : bodyBytesMax);
   const about = { params: match.params, query: new URLSearchParams(search), headers: request.headers };
   return match.handle({ ...shared, ...about, login, body, wait: { signal } });
 }

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
-import { isPlainHost } from "../management/guards.ts";
+import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/service-kit/page-server";
 import type { Broker, MessageReport } from "../node/broker.ts";
 import { pageHtml } from "./page-html.ts";
 
@@ -52,6 +52,8 @@ function json(value: unknown): Reply {
 }
 
 async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply> {
+  const refusal = refusalOf(request);
+  if (refusal) throw new RequestError(403, `${refusal.message}\n`);
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://page");
   const routes: Readonly<Record<string, Readonly<Record<string, () => Reply | Promise<Reply>>>>> = {
     "/": { GET: () => [200, "text/html; charset=utf-8", pageHtml] },
@@ -59,7 +61,7 @@ async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply>
     "/metrics": { GET: () => [200, "text/plain; version=0.0.4", metricsOf(broker)] },
     "/messages": {
       GET() {
-        checkOrigin(request);
+        checkHost(request);
         const place = { vhost: searchParams.get("vhost") ?? "/", limit: messagesMax };
         return json(broker.messages(searchParams.get("queue") ?? "", place).map(shown));
       },
@@ -86,10 +88,9 @@ async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply>
   return methods[method]!();
 }
 
-/** Rejects requests from other web sites, including those with a DNS name for this machine (DNS rebinding). */
-function checkOrigin({ headers: { host = "", origin } }: IncomingMessage): void {
-  if (!isPlainHost(host) || (origin !== undefined && origin !== `http://${host}`))
-    throw new RequestError(403, "Open this page by its IP address, such as http://127.0.0.1 and the port.\n");
+/** Messages need no login, so they are protected from DNS rebinding on every interface, and not only on loopback. */
+function checkHost(request: IncomingMessage): void {
+  if (!hasFixedHost(request)) throw new RequestError(403, `${FOREIGN_HOST.message}\n`);
 }
 
 interface QueueRequest {
@@ -99,16 +100,13 @@ interface QueueRequest {
 }
 
 async function readRequest(request: IncomingMessage): Promise<QueueRequest> {
-  checkOrigin(request);
+  checkHost(request);
   if (!request.headers["content-type"]?.startsWith("application/json"))
     throw new RequestError(415, "Send JSON, with its content-type.\n");
-  let text = "";
-  for await (const chunk of request.setEncoding("utf8")) {
-    text += chunk;
-    if (text.length > requestBytesMax) throw new RequestError(413, "The request is too long.\n");
-  }
+  const body = await readBody(request, requestBytesMax);
+  if (body === undefined) throw new RequestError(413, "The request is too long.\n");
   try {
-    const { vhost = "/", queue, target = "" } = JSON.parse(text);
+    const { vhost = "/", queue, target = "" } = JSON.parse(body.toString());
     if ([vhost, queue, target].every((name) => typeof name === "string")) return { vhost, queue, target };
   } catch {}
   throw new RequestError(400, 'Send {"queue": NAME}, with "target" to move, and "vhost" if it is not /.\n');

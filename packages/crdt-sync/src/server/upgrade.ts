@@ -36,6 +36,7 @@ export class PageSockets {
     this.#settings = { ...options, later, documents, handlers, timeoutMs: SILENCE_MS_MAX };
     this.#acceptor = new PageAcceptor(host, {
       origins: options.origins,
+      isOpenToAll,
       protocol: PROTOCOL,
       checkedProtocol: CHECKED_PROTOCOL,
       // Longer messages are split into parts by the client.

@@ -61,6 +61,7 @@ export function serveObjects<Types extends Definitions>(
   const connections = new Set<Connection>();
   const acceptor = new PageAcceptor(host, {
     origins: chosen.origins,
+    isOpenToAll: options.authorize === undefined,
     protocol: PROTOCOL,
     checkedProtocol: CHECKED_PROTOCOL,
     messageBytesMax: chosen.messageBytesMax,

@@ -21,6 +21,7 @@ export const definitions = {
       count: ({ state }) => state.count,
       shout: ({ broadcast }, text: string) => broadcast(text),
       caller: ({ caller }) => caller,
+      echo: (_, value: unknown) => value,
       fail(_, { isPublic }: { isPublic: boolean }): void {
         throw isPublic ? new RefusedError("Not today.") : new Error("The password is 1234.");
       },
@@ -29,6 +30,7 @@ export const definitions = {
       add: z.string().transform(Number).or(z.int()),
       count: true,
       caller: true,
+      echo: z.object({ at: z.coerce.date().optional(), tree: z.json().optional() }),
       fail: z.object({ isPublic: z.boolean() }),
     },
   }),
@@ -77,12 +79,11 @@ export function client(t: ExecutionContext, url: string | string[], options?: Co
 }
 
 /** A page that writes its messages by hand. */
-export async function rawPage(t: ExecutionContext, url: string, origin?: string) {
-  const socket = new WebSocket(
-    url,
-    ["coterie.objects.1", "coterie.objects.1.check"],
-    origin ? { origin } : {},
-  );
+export async function rawPage(t: ExecutionContext, url: string, origin?: string, host?: string) {
+  const socket = new WebSocket(url, ["coterie.objects.1", "coterie.objects.1.check"], {
+    ...(origin && { origin }),
+    ...(host && { headers: { host } }),
+  });
   // biome-ignore lint/suspicious/noExplicitAny: the tests look at any field.
   const received: any[] = [];
   socket.on("message", (data) => received.push(JSON.parse(String(data))));

@@ -5,7 +5,7 @@ import type { Duplex } from "node:stream";
 import { errorText, type Host } from "@coterie/node-kit";
 import type { WebSocket, WebSocketServer } from "ws";
 import { ORIGIN_COOKIE, WRONG_ORIGIN } from "./handshake.ts";
-import { judgeOrigin } from "./origin.ts";
+import { isRebound, judgeOrigin } from "./origin.ts";
 
 /** How long a page has to name its origin cookie. */
 const CHECK_SECONDS = 15;
@@ -15,6 +15,8 @@ const HTTP_REQUESTS = "http.server.request.start";
 export interface PageAcceptorSettings {
   /** Origins of other sites whose pages may connect. */
   readonly origins: readonly string[];
+  /** Whether the server has no login. It then rejects pages that may use DNS rebinding. Default: false. */
+  readonly isOpenToAll?: boolean;
   readonly protocol: string;
   /** Like `protocol`, but the page's first message is a text with the names of its origin cookies. */
   readonly checkedProtocol: string;
@@ -71,7 +73,8 @@ export class PageAcceptor {
 
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     if (this.#isStopped) return refuse(socket, "503 Service Unavailable");
-    const verdict = judgeOrigin(request, this.#settings.origins);
+    const { origins, isOpenToAll = false } = this.#settings;
+    const verdict = judgeOrigin(request, origins, isOpenToAll);
     if (verdict !== "allowed" && !this.offersProtocol(request)) {
       this.#warnOfOrigin(request);
       return refuse(socket, "403 Forbidden");
@@ -128,14 +131,18 @@ export class PageAcceptor {
     socket.close(WRONG_ORIGIN, "This origin may not connect.");
   }
 
-  #warnOfOrigin({ headers }: IncomingMessage): void {
+  #warnOfOrigin(request: IncomingMessage): void {
     if (this.#hasWarnedOfOrigin) return;
     this.#hasWarnedOfOrigin = true;
-    const [origin, host] = [headers.origin, headers.host].map((text = "") =>
+    const [origin, host] = [request.headers.origin, request.headers.host].map((text = "") =>
       JSON.stringify(text.slice(0, 200)),
     );
+    const advice =
+      this.#settings.isOpenToAll && isRebound(request)
+        ? "set the option authorize, or open the page as localhost: a web site could point that name at this machine"
+        : "or let the proxy send X-Forwarded-Host";
     this.#host.warn?.(
-      `A page of the origin ${origin} was rejected, because it connected to ${host}. If the page is yours, add its origin to the option origins, or let the proxy send X-Forwarded-Host. Further rejections are not reported.`,
+      `A page of the origin ${origin} was rejected, because it connected to ${host}. If the page is yours, add its origin to the option origins, ${advice}. Further rejections are not reported.`,
     );
   }
 

@@ -1,4 +1,5 @@
-import { createServer, type Server as HttpServer } from "node:http";
+import { createServer, type Server as HttpServer, type IncomingMessage } from "node:http";
+import { refusalOf } from "@coterie/service-kit/page-server";
 import { commandNames, runCommand } from "./admin-commands.ts";
 import type { Server } from "./server.ts";
 import { monitoredValues } from "./statistics.ts";
@@ -8,6 +9,8 @@ type Answer = readonly [status: number, type: string, body: string];
 const plainText = "text/plain; charset=utf-8";
 const connectionsMax = 256;
 const readyMs = 2_000;
+/** As in ZooKeeper, these commands change the server even with the method GET. */
+const resetPath = /\/(stat_reset|srst|connection_stat_reset|crst)$/;
 
 /** A leader may have lost its majority, so only a read through the log shows that the ensemble works. */
 async function readiness(server: Server): Promise<Answer> {
@@ -23,19 +26,20 @@ async function readiness(server: Server): Promise<Answer> {
 
 /** Serves the probes, and the paths for which `route` has an answer. */
 function serve(server: Server, route: (path: string) => Answer | undefined): HttpServer {
-  const answer = (method: string | undefined, path: string): Answer | Promise<Answer> => {
-    if (!["GET", "HEAD", "POST"].includes(method ?? "")) return [405, plainText, "Use GET.\n"];
+  const answer = (request: IncomingMessage): Answer | Promise<Answer> => {
+    const { method = "", url = "" } = request;
+    const path = url.replace(/\/*(\?.*)?$/, "");
+    const refusal = refusalOf(request, resetPath.test(path));
+    if (refusal) return [403, plainText, `${refusal.message}\n`];
+    if (!["GET", "HEAD", "POST"].includes(method)) return [405, plainText, "Use GET.\n"];
     if (path === "/readyz") return readiness(server);
     if (path === "/livez") return [200, plainText, "ok\n"];
     return route(path) ?? [404, plainText, "Not found.\n"];
   };
-  const http = createServer(
-    { requestTimeout: 20_000, headersTimeout: 20_000 },
-    async ({ method, url = "" }, response) => {
-      const [status, type, body] = await answer(method, url.replace(/\/*(\?.*)?$/, ""));
-      response.writeHead(status, { "content-type": type, "x-content-type-options": "nosniff" }).end(body);
-    },
-  );
+  const http = createServer({ requestTimeout: 20_000, headersTimeout: 20_000 }, async (request, response) => {
+    const [status, type, body] = await answer(request);
+    response.writeHead(status, { "content-type": type, "x-content-type-options": "nosniff" }).end(body);
+  });
   http.maxConnections = connectionsMax;
   return http;
 }
