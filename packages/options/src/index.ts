@@ -1,3 +1,5 @@
 export { OptionError } from "./errors.ts";
 export { type Chosen, chooseOptions, type OptionRule, type OptionTable } from "./table.ts";
-export { nearest, warnOfUnknown } from "./unknown.ts";
+export { decodeTextFile, plainValue, splitList, unexpandedVariable, unquote } from "./text.ts";
+export { nearest, warnOfSetting, warnOfUnknown } from "./unknown.ts";
+export { warnOfUnknownVariables } from "./variables.ts";

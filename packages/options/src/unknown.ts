@@ -28,6 +28,13 @@ export function warnOfUnknown(
   }
 }
 
+/** Emits a `CoterieOptionWarning`, unless this process has already emitted the same text. */
+export function warnOfSetting(text: string): void {
+  if (emitted.has(text) || emitted.size >= emittedMax) return;
+  emitted.add(text);
+  warn(text);
+}
+
 function warn(text: string): void {
   const { process, console } = globalThis;
   if (typeof process?.emitWarning === "function") process.emitWarning(text, "CoterieOptionWarning");
@@ -65,7 +72,7 @@ function abbreviates(shorter: string, longer: string): boolean {
 }
 
 /** The Levenshtein distance, with memory for one row. */
-function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {
     const next = [i];

@@ -1,5 +1,6 @@
 import test from "ava";
 import { chooseOptions, nearest, OptionError, type OptionTable, warnOfUnknown } from "../src/index.ts";
+import "./settings.cases.ts";
 
 interface Settings {
   readonly nodes: readonly string[];

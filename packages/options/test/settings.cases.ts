@@ -1,0 +1,97 @@
+import test from "ava";
+import {
+  decodeTextFile,
+  plainValue,
+  splitList,
+  unexpandedVariable,
+  unquote,
+  warnOfUnknownVariables,
+} from "../src/index.ts";
+
+test("a value loses its quotes and its comment, and nothing else", (t) => {
+  for (const text of [
+    '"/a b"',
+    "'/a b'\r",
+    "“/a b”",
+    '“/a b"',
+    `"'/a b'"`,
+    "\uFEFF/a b",
+    "/a b # c",
+    '"/a b" #c',
+  ])
+    t.is(plainValue(text), "/a b", text);
+  for (const text of ["/a#b", "/disk #1/a", "/ada's", '"a"/"b"', '"a']) t.is(plainValue(text), text);
+  t.is(plainValue('"a # b"'), "a # b");
+  t.is(unquote(' "a" # b\n'), '"a" # b');
+});
+
+test("a list may be written in any common way", (t) => {
+  const lists = [
+    "a,b,",
+    "a b",
+    "a; b",
+    "a\r\nb",
+    '["a", "b"]',
+    `'["a","b"]'`,
+    '"a,b" # c',
+    '"a","b"',
+    "- a # c\n- b",
+  ];
+  for (const text of lists) t.deepEqual(splitList(text), ["a", "b"], text);
+  t.deepEqual(splitList("[::1]:1,[::2]:2"), ["[::1]:1", "[::2]:2"]);
+  t.deepEqual(splitList("[]"), []);
+});
+
+test("variables that were not expanded are found", (t) => {
+  for (const name of ["$HOME", `$\{HOME}`, "$(POD_NAME)", "%APPDATA%", "{{ home }}"])
+    t.is(unexpandedVariable(`${name}/data`), name);
+  t.is(unexpandedVariable("//server/c$/100%"), undefined);
+});
+
+test("text is decoded from UTF-8 and UTF-16, with and without a byte order mark", (t) => {
+  for (const text of ["\uFEFFaé", "aé"]) {
+    t.is(decodeTextFile(Buffer.from(text)), "aé");
+    t.is(decodeTextFile(Buffer.from(text, "utf16le")), "aé");
+  }
+  t.is(decodeTextFile(Buffer.from("\uFEFFaé", "utf16le").swap16()), "aé");
+});
+
+function warningsOf(env: Record<string, string>): string[] {
+  const { emitWarning } = process;
+  const warnings: string[] = [];
+  process.emitWarning = (text) => void warnings.push(String(text));
+  warnOfUnknownVariables("open", env, ["ID", "DATA", "SEEDS", "SECRET"]);
+  process.emitWarning = emitWarning;
+  return warnings;
+}
+
+test("a misspelled variable gets a warning with the right name, and without its value", (t) => {
+  const names = [
+    "COTERIE_SEED",
+    "coterie_seeds",
+    "COTERI_SEEDS",
+    "COTTERIE_SEEDS",
+    "COTERIE-SEEDS",
+    "COTERIESEEDS",
+  ];
+  for (const name of names)
+    t.deepEqual(warningsOf({ [name]: "x" }), [
+      `open ignores the environment variable ${name}. Did you mean COTERIE_SEEDS?`,
+    ]);
+  t.regex(warningsOf({ "\uFEFFCOTERIE_ID": "x" }).join(), /"\\uFEFFCOTERIE_ID". Did you mean COTERIE_ID/);
+  t.regex(warningsOf({ "export COTERIE_ID": "x" }).join(), /Did you mean COTERIE_ID/);
+  t.regex(warningsOf({ COTERIE_DATA_DIR: "x" }).join(), /Did you mean COTERIE_DATA/);
+  t.regex(warningsOf({ COTERIE_PORT: "7201" }).join(), /Its variables are COTERIE_ID, /);
+});
+
+test("the variables of other packages, other programs, Kubernetes and Docker get no warning", (t) => {
+  const names = `COTERIE_SEEDS coterie_seeds COTERIE_API_TOKEN COTERIE_SOCKETS COOKIE_SECRET APP_COTERIE_DATA
+    COTERIE_SERVICE_HOST COTERIE_ETCD_SERVICE_PORT_PEER COTERIE_PORT_7201_TCP_ADDR COTERIE_ENV_LANG`.split(
+    /\s+/,
+  );
+  const env = Object.fromEntries(names.map((name) => [name, "x"]));
+  t.deepEqual(
+    warningsOf({ ...env, COTERIE_BROKER_PORT: "tcp://10.0.0.1:5672", COTERIE_NAME: "/web/coterie" }),
+    [],
+  );
+});
