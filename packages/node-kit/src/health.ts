@@ -1,5 +1,6 @@
 import type { Cancel, Clock } from "@coterie/ports";
 import { errorText } from "./errors.ts";
+import { Events } from "./events.ts";
 import type { Host } from "./host.ts";
 
 /**
@@ -12,8 +13,10 @@ export type Scrub = () => AsyncIterable<number>;
 export interface Health {
   /** The reasons why the node cannot do its work at the moment. A node that has such a problem is not ready. */
   readonly problems: readonly string[];
-  /** Adds a problem and warns the operator. Returns a function that removes the problem. */
-  impair(text: string): Cancel;
+  /** Adds a problem and warns the operator. `isDamage` also counts it as damage. Returns a function that removes the problem. */
+  impair(text: string, options?: { readonly isDamage?: boolean }): Cancel;
+  /** Calls `listener` after each `impair`. Returns a function that removes the listener. */
+  onProblem(listener: () => void): Cancel;
   /** Counts damaged data and warns the operator. `text` names the file, and says what the node does about it. */
   damaged(text: string): void;
   /** Counts a completed repair and tells the operator. */
@@ -58,7 +61,8 @@ export class NodeHealth implements Health, Disposable {
   readonly #intervalMs: number;
   readonly #problems: Set<{ readonly text: string }> = new Set();
   readonly #checks: Set<{ readonly check: Scrub }> = new Set();
-  readonly #listeners: Set<(text: string, isProblem: boolean) => void> = new Set();
+  readonly #events: Events<{ problem: undefined; told: readonly [text: string, isProblem: boolean] }> =
+    new Events();
   readonly #counts = { damageFound: 0, repairs: 0, scrubPasses: 0, scrubbedBytes: 0 };
   /** Passes run one after another, so that a check never runs twice at a time. */
   #pass: Promise<void> = Promise.resolve();
@@ -78,11 +82,17 @@ export class NodeHealth implements Health, Disposable {
     return Array.from(this.#problems, ({ text }) => text);
   }
 
-  impair(text: string): Cancel {
+  impair(text: string, { isDamage = false } = {}): Cancel {
     const problem = { text };
     this.#problems.add(problem);
+    if (isDamage) this.#counts.damageFound++;
     this.#tell(text, true);
+    this.#events.emit("problem", undefined);
     return () => void this.#problems.delete(problem);
+  }
+
+  onProblem(listener: () => void): Cancel {
+    return this.#events.on("problem", listener);
   }
 
   damaged(text: string): void {
@@ -96,13 +106,12 @@ export class NodeHealth implements Health, Disposable {
   }
 
   watch(listener: (text: string, isProblem: boolean) => void): Cancel {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#events.on("told", (told) => listener(...told));
   }
 
   #tell(text: string, isProblem: boolean): void {
-    if (this.#listeners.size === 0) this.#warn(text);
-    for (const listener of this.#listeners) listener(text, isProblem);
+    if (this.#events.count("told") === 0) this.#warn(text);
+    this.#events.emit("told", [text, isProblem]);
   }
 
   scrub(check: Scrub): Cancel {

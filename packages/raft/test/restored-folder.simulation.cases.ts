@@ -1,3 +1,4 @@
+import { type Host, NodeHealth, withHost } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
@@ -8,12 +9,12 @@ import { createRaft } from "../src/index.ts";
 class Group {
   readonly world: World<Member>;
 
-  constructor(nodes = 3) {
+  constructor(nodes = 3, wrap = (host: Host) => host) {
     this.world = new World<Member>({
       seed: 4,
       nodes,
       start: (host, voters) =>
-        createRaft<Command, boolean, string, number | null>(host, {
+        createRaft<Command, boolean, string, number | null>(wrap(host), {
           group: "registers",
           voters,
           stateMachine: new Registers(),
@@ -177,4 +178,67 @@ test("if a majority of the folders was restored, the group waits for the operato
   world.start(leader);
   await world.runFor(20_000);
   t.is(group.leader, undefined, "the write may be missing on all disks");
+});
+
+/** A group whose nodes cannot tell that their disks were restored, as after a snapshot of a virtual machine. */
+async function revertedFollower() {
+  const said: string[] = [];
+  const healths = new Map<string, NodeHealth>();
+  const group = new Group(3, (host) => {
+    const health = new NodeHealth({ clock: host.clock, warn: (text) => said.push(text) });
+    healths.set(host.id, health);
+    return withHost(host, { restoredAt: 0, health });
+  });
+  const { world } = group;
+  const leader = await group.lead();
+  await group.put(leader, "begin");
+  const [reverted, other] = group.beside(leader) as [string, string];
+  const snapshot = world.backUp(reverted);
+  const revert = () => {
+    world.crash(reverted);
+    world.restore(reverted, snapshot);
+    world.start(reverted);
+  };
+  return { group, world, leader, reverted, other, revert, said, healths };
+}
+
+test("a follower whose disk has gone back says so, catches up and counts again, each time", async (t) => {
+  const { group, world, leader, reverted, other, revert, said, healths } = await revertedFollower();
+  for (const key of ["first", "second"]) {
+    await group.put(reverted, key);
+    revert();
+    await world.runFor(2_000);
+    t.regex(said.splice(0).join("\n"), /has lost entries.*\n.*has caught up/);
+    t.like(healths.get(reverted)!.metrics(), { problems: 0, damageFound: 1, repairs: 1 });
+    t.is(await group.get(reverted, key), 1);
+  }
+  world.crash(other);
+  t.true(await group.put(leader, "with the reverted follower"));
+});
+
+test("a follower that knows that its disk has gone back does not vote after a restart either", async (t) => {
+  const { group, world, leader, reverted, other, revert, healths } = await revertedFollower();
+  world.crash(other);
+  await group.put(leader, "acknowledged");
+  revert();
+  await world.until(() => world.node(reverted)?.status().isRestoring === true, 1_000);
+  world.crash(leader);
+  t.is(healths.get(reverted)!.problems.length, 1);
+  await world.runFor(500);
+  t.true(world.node(reverted)!.status().lastIndex < 3);
+  world.crash(reverted);
+  world.start(reverted);
+  world.start(other);
+  await world.runFor(20_000);
+  t.is(group.leader, undefined, "the write is on the third disk only");
+  world.start(leader);
+  t.is(await group.get(await group.lead(), "acknowledged"), 1);
+  await world.until(() => world.node(reverted)!.status().isRestoring === undefined, 5_000);
+});
+
+test("a leader hands over when its node gets a problem", async (t) => {
+  const { group, world, leader, healths } = await revertedFollower();
+  healths.get(leader)!.impair("The disk hangs.");
+  await world.runFor(500);
+  t.true(group.beside(leader).includes(group.leader!));
 });

@@ -32,6 +32,8 @@ export interface KnownFolderCopies {
   readonly confirmed: number;
   /** All voters had restored folders when this copy was confirmed, and some of these voters may still be unconfirmed. */
   readonly isCompared: boolean;
+  /** A leader has shown that the log went back, and the other members have not confirmed this member since. */
+  readonly wentBack?: boolean;
 }
 
 /** The greetings that were sent to a voter, and the voter's replies. */
@@ -69,6 +71,7 @@ export class DiskIdentity {
     { mark, isGrown, isIntroduced, met, metIndex = 0, copies }: KnownIdentity,
     now: number,
     options: Pick<LeaderOptions, "heartbeatIntervalMs" | "electionTimeoutMs" | "restoredAt">,
+    random?: Random,
   ) {
     const { heartbeatIntervalMs, electionTimeoutMs } = options;
     this.mark = mark;
@@ -77,6 +80,7 @@ export class DiskIdentity {
     this.compared = metIndex;
     this.patientUntil = now + waitsForAllTimeouts * electionTimeoutMs;
     this.copies = new FolderCopies(copies, now, options);
+    if (copies.wentBack && random) this.copies.noteWentBack(random, now, electionTimeoutMs);
     const isRestored = this.copies.restored !== null;
     this.isConfirmed = isGrown && !isRestored;
     if (isRestored) this.deadline = now;
@@ -117,6 +121,7 @@ export class DiskIdentity {
       ...(this.compared > 0 && { metIndex: this.compared }),
       ...(copies && copies.confirmed > 0 && { restored: copies.confirmed }),
       ...(copies?.isCompared && { compared: true }),
+      ...(copies?.wentBack && { wentBack: true }),
     };
   }
 }
@@ -152,7 +157,7 @@ interface Report {
 
 /** What a member with a restored folder has learned from the other members. */
 export class Restored {
-  /** The number of the node's start that found the folder restored. */
+  /** The number of the node's start that found the folder restored, or a random number if the log went back. */
   readonly at: number;
   readonly reports: Map<NodeId, Report> = new Map();
   /** Any log that reaches this position contains every entry that may be committed. Null while the position is unknown. */
@@ -171,6 +176,8 @@ export class Restored {
 export class FolderCopies {
   confirmed: number;
   isCompared: boolean;
+  /** Whether a leader, and not the host, has found that the folder is restored. */
+  wentBack = false;
   /** Set while this member's folder is restored and the other members have not confirmed it yet. */
   restored: Restored | null = null;
   /** While `isCompared` is true: the voters that have since reported that they take part in quorums again. */
@@ -188,5 +195,11 @@ export class FolderCopies {
     this.confirmed = confirmed;
     this.isCompared = isCompared;
     if (restoredAt > confirmed) this.restored = new Restored(restoredAt, now, electionTimeoutMs);
+  }
+
+  /** A folder that went back repeats the numbers of its starts, so a random number tells this restore from earlier ones. */
+  noteWentBack(random: Random, now: number, electionTimeoutMs: number): void {
+    this.wentBack = true;
+    this.restored = new Restored(2 ** 32 + random.uint32(), now, electionTimeoutMs);
   }
 }

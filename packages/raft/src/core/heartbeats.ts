@@ -23,8 +23,10 @@ export function sendHeartbeat(s: ReplicationState, peer: NodeId, progress: Progr
   progress.commitSent = Math.max(progress.commitSent, leaderCommit);
   // A follower that lacks entries must not rest.
   const rests = s.quiescence.restsFrom !== null && holdsEverything(s, progress);
+  const commitTerm = s.options.marksFolder ? s.log.term(leaderCommit) : undefined;
   const value = {
     leaderCommit,
+    ...(commitTerm ? { commitTerm } : {}),
     round: s.reads.round,
     firstMembers: firstMembersFor(s, progress),
     ...(rests ? { rest: true } : {}),

@@ -82,6 +82,8 @@ export type LeaderEffect =
       readonly to: NodeId;
       /** Set if `to` is this member: its folder was restored, and too few other members have confirmed it. */
       readonly waits?: { readonly silent: readonly NodeId[]; readonly unsure: readonly NodeId[] };
+      /** Set if `to` knows this folder, but the log has lost entries that this member had acknowledged to it. */
+      readonly wentBack?: true;
     }
   /** Role, term or leader has changed. */
   | { readonly type: "role"; readonly role: Role; readonly term: number; readonly leader: NodeId | null };
@@ -133,7 +135,11 @@ export function storedVoteIn({ state, log }: RecoveredLog): StoredVote {
     isIntroduced: birth.introduced,
     met: new Map(birth.met.map(({ id, mark }) => [id, mark])),
     metIndex: birth.metIndex,
-    copies: { confirmed: birth.restored ?? 0, isCompared: birth.compared === true },
+    copies: {
+      confirmed: birth.restored ?? 0,
+      isCompared: birth.compared === true,
+      wentBack: birth.wentBack === true,
+    },
   };
   return { term: entered, vote: entered === term ? vote || null : null, born };
 }
@@ -231,7 +237,7 @@ export abstract class ReplicationState {
     this.freshness = new Freshness(first);
     this.now = now;
     this.identity = options.marksFolder
-      ? new DiskIdentity(born ?? newIdentity(random, term > 0, options.restoredAt ?? 0), now, options)
+      ? new DiskIdentity(born ?? newIdentity(random, term > 0, options.restoredAt ?? 0), now, options, random)
       : null;
     this.loyalUntil =
       term > 0 || this.identity?.copies?.restored

@@ -8,7 +8,7 @@ import type { Progress } from "./progress.ts";
 import { restAnswered, restIfIdle } from "./quiescence.ts";
 import { confirmReads } from "./reads.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
-import { resetProgress } from "./restored-folder.ts";
+import { noticeLostEntries, resetProgress } from "./restored-folder.ts";
 import { sendSnapshot } from "./snapshots.ts";
 
 // Log replication (§5.3): AppendEntries, its responses, and the commits that follow from them.
@@ -274,6 +274,7 @@ function accepted(index: number, round: number): AppendResponse {
 
 export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartbeat): void {
   const { leaderCommit, round, rest } = heartbeat;
+  noticeLostEntries(s, from, heartbeat);
   // The leader may rely on entries that this member had before its folder was restored. Only append requests show how far the
   // logs agree.
   if (!isUnconfirmed(s)) s.commitTo(Math.min(leaderCommit, s.log.lastIndex));

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { EntryKind, Members, reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer } from "../gen/leader.ts";
+import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
 import { isUnconfirmed, type LogEnd, type Restored } from "./disk-identity.ts";
 import { appendOwn, becomeFollower } from "./leadership.ts";
 import { Progress } from "./progress.ts";
@@ -13,6 +13,9 @@ import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
 //    and the member's log has that entry. Then the member's log holds everything that was ever committed.
 // 2. The other members cannot elect a leader on their own, and all of them have reported how far their logs go. If these logs
 //    must contain all committed entries, the member votes for candidates whose log goes as far as the furthest of these logs.
+//
+// A folder that went back with a snapshot of its disk looks like the original. Its member is treated in the same way as soon as
+// a leader shows that acknowledged entries are missing.
 
 /** A member that sends this many consecutive replies without a report runs an earlier version. */
 const answersWithoutReportMax = 8;
@@ -42,6 +45,19 @@ export function asksForReports({ identity }: ReplicationState): boolean {
 }
 
 // Functions for the restored member.
+
+/** A heartbeat names an entry that this member has acknowledged. If the log lacks that entry, the folder has gone back. */
+export function noticeLostEntries(s: ReplicationState, from: NodeId, heartbeat: Heartbeat): void {
+  const { identity, log } = s;
+  const { leaderCommit, commitTerm = log.term(leaderCommit) } = heartbeat;
+  if (!identity?.isConfirmed || leaderCommit <= s.commit) return;
+  if (leaderCommit <= log.lastIndex && log.term(leaderCommit) === commitTerm) return;
+  identity.isConfirmed = false;
+  identity.deadline = s.now;
+  identity.copies!.noteWentBack(s.random, s.now, s.options.electionTimeoutMs);
+  s.persistence.stateChanged();
+  s.ask({ type: "stranger", to: from, wentBack: true });
+}
 
 /** Handles a reply to a greeting. It contains a report, unless the other member runs an earlier version. */
 export function onReport(
@@ -115,7 +131,8 @@ function confirm(s: ReplicationState): void {
   const copies = identity.copies!;
   identity.isConfirmed = true;
   identity.deadline = Number.POSITIVE_INFINITY;
-  copies.confirmed = copies.restored!.at;
+  copies.confirmed = Math.max(copies.confirmed, s.options.restoredAt ?? 0);
+  copies.wentBack = false;
   copies.restored = null;
   s.persistence.stateChanged();
   s.wakeLeader();

@@ -27,6 +27,7 @@ import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { Membership } from "./member-changes.ts";
+import { MemberHealth } from "./member-health.ts";
 import { NoLeaderWarning, restoredFolderWarning } from "./operator-warnings.ts";
 import { RemovalNotice } from "./removal-notice.ts";
 
@@ -72,6 +73,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #membership: Membership;
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
+  readonly #health: MemberHealth;
   readonly #removal: RemovalNotice;
   readonly #removeMetrics: (() => void) | undefined;
   readonly #destroy: () => Promise<void>;
@@ -115,6 +117,13 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       electionTimeoutMs,
       timeoutMs: limits.timeoutMs,
     });
+    this.#health = new MemberHealth({
+      host,
+      group,
+      electionTimeoutMs,
+      inspect: () => this.inspect(),
+      stepAside: () => this.#stepAside(),
+    });
     this.#removal = new RemovalNotice(group, () => this.inspect());
     // A host with many groups would repeat the warning for each group.
     if (host.warn && coreOptions.quiescence === null)
@@ -135,6 +144,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         applied: (entry) => this.#membership.applied(entry),
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
+          this.#health.stop();
           this.#transfers.refuseAll(() => error(false));
           this.#membership.refuseAll(() => error(true));
         },
@@ -288,6 +298,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         return;
       }
       case "stranger":
+        if (effect.wentBack) return this.#health.wentBack(effect.to);
         if (effect.waits === undefined) return this.#reportLostDisk(effect.to);
         return this.#host.warn?.(restoredFolderWarning(this.#group, this.#host.id, effect.waits));
       case "role":
