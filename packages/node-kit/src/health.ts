@@ -82,7 +82,7 @@ export class NodeHealth implements Health, Disposable {
     return Array.from(this.#problems, ({ text }) => text);
   }
 
-  impair(text: string, { isDamage = false } = {}): Cancel {
+  impair(text: string, { isDamage = false }: { readonly isDamage?: boolean } = {}): Cancel {
     const problem = { text };
     this.#problems.add(problem);
     if (isDamage) this.#counts.damageFound++;
