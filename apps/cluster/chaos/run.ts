@@ -72,14 +72,17 @@ export async function chaos(options: ChaosOptions): Promise<ChaosReport> {
   return { verdict, failures, faults: nemesis.done, counts: clients.counts };
 }
 
-/** Checks a history for linearizability. After a violation, writes the history and a diagram to a folder. */
+/** Checks a history for linearizability. Unless it passes, writes the history and a diagram to a folder. */
 export async function judge(history: History<KvInput, KvOutput>, directory: string): Promise<string> {
   const report = checkLinearizable(history, kv);
-  if (report.verdict !== "linearizable") {
+  const { answers, gaps, story } = report.judged;
+  // A history without a completed read is always linearizable.
+  const verdict = report.verdict === "linearizable" && (answers === 0 || gaps) ? story : report.verdict;
+  if (verdict !== "linearizable") {
     await writeFile(join(directory, "history.jsonl"), formatHistory(history));
     await writeFile(join(directory, "violation.html"), drawLinearizability(history, kv, report));
   }
-  return report.verdict;
+  return verdict;
 }
 
 /** Prints a line with the time since the start of this process. */

@@ -54,4 +54,16 @@ export type WarningCode =
    * - May have happened: not applicable
    * - What to do: Make sure that the test completes operations and records their results.
    */
-  "CHECKER_JUDGED_NOTHING";
+  | "CHECKER_JUDGED_NOTHING"
+  /**
+   * A check could not look for one kind of violation. For example, `checkSet` cannot find lost updates without `settledAt`.
+   * - May have happened: not applicable
+   * - What to do: Change the test or its options as the message describes. The report lists the gaps in `judged.gaps`.
+   */
+  | "CHECKER_INCOMPLETE"
+  /**
+   * A function of the checker ignored an option that it does not know.
+   * - May have happened: not applicable
+   * - What to do: Correct the option's name. The message lists the valid names.
+   */
+  | "CHECKER_UNKNOWN_OPTION";

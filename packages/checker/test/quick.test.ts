@@ -2,6 +2,7 @@
 import "./canonical.cases.ts";
 import "./cycles.cases.ts";
 import "./eventual.cases.ts";
+import "./gaps.cases.ts";
 import "./json-lines.cases.ts";
 import "./judged.cases.ts";
 import "./linearizability.cases.ts";

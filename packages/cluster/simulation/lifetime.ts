@@ -74,6 +74,8 @@ class Run {
     const [failure] = this.#world.failures;
     if (failure) violation = `${failure.node} ${failure.how}: ${(failure.error as Error).stack}`;
     violation = suite.workload.judge!(this.#history) ?? violation;
+    if (!this.#history.some(({ input, outcome }) => input.op === "get" && outcome === "ok"))
+      violation ??= "nothing was checked: no read was answered";
     this.#counts["answered calls"] = this.#history.filter(({ outcome }) => outcome === "ok").length;
     return { violation, story: this.#story, counts: this.#counts };
   }

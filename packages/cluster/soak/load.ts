@@ -97,7 +97,10 @@ export class Load {
     }
     const lost =
       missing.length > 0 && `${missing.length} acknowledged writes or tasks are lost: ${missing.slice(0, 5)}`;
-    return [...this.#problems, lost, this.#workload.judge!(this.#history)].filter(
+    const unchecked =
+      !this.#history.some(({ input, outcome }) => input.op === "get" && outcome === "ok") &&
+      "nothing was checked: no read of a register was answered";
+    return [...this.#problems, lost, unchecked, this.#workload.judge!(this.#history)].filter(
       (one) => typeof one === "string",
     );
   }

@@ -47,8 +47,10 @@ async function perform(
 /** Checks strict serializability. */
 function judge(history: readonly Operation<Call>[]): string | undefined {
   const transactions = history.map((operation) => ({ ...operation, input: operation.input.steps }));
-  const { anomalies } = checkTransactions(transactions as never, { model: "list-append" });
-  return anomalies[0]?.story;
+  const { anomalies, judged } = checkTransactions(transactions as never, { model: "list-append" });
+  // A short plan, such as a shrunk one, may contain no read.
+  const isVacuous = judged.answers === 0 && history.length >= 20;
+  return anomalies[0]?.story ?? (isVacuous || judged.gaps ? judged.story : undefined);
 }
 
 /** Reads every key, which fails if any lock is left. */

@@ -10,5 +10,7 @@ export function agree(reads: readonly unknown[]): boolean {
     outcome: "ok" as const,
     output,
   }));
-  return checkConvergence(history, { settledAt: 0, subject: (input) => input }).findings.length === 0;
+  const { ok, judged } = checkConvergence(history, { settledAt: 0, subject: (input) => input });
+  if (judged.answers === 0 || judged.gaps) throw new Error(judged.story);
+  return ok;
 }

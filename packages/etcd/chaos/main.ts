@@ -79,7 +79,7 @@ say(
 );
 
 await servers[Symbol.asyncDispose]();
-const isGood = strongest === "strict-serializable" && judged.answers > 0 && isWatched;
+const isGood = strongest === "strict-serializable" && judged.answers > 0 && !judged.gaps && isWatched;
 if (isGood) await rm(directory, { recursive: true, force: true });
 else {
   const kept = { history, whole: whole.told, watches: watches.map(({ told }) => told) };

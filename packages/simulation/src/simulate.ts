@@ -5,7 +5,7 @@ import { Shrinker, type ShrinkOptions } from "./plan/shrink.ts";
 import { runTwice } from "./plan/twice.ts";
 import { drawDiagram } from "./report/diagram.ts";
 import { shivizLog } from "./report/shiviz.ts";
-import { tellStory } from "./report/story.ts";
+import { noChecks, tellStory } from "./report/story.ts";
 import type { Suite } from "./suite.ts";
 
 /** Options of `simulate`, in addition to the suite. */
@@ -43,10 +43,18 @@ export async function simulate<Node, Call>(
   options: Suite<Node, Call> & SimulateOptions<Call>,
 ): Promise<Report<Call>> {
   const plan = options.plan ?? drawPlan(options, options.seed ?? 0);
+  if (!hasChecks(options))
+    globalThis.process?.emitWarning?.(`simulate: ${options.name}: ${noChecks}`, {
+      code: "CHECKER_INCOMPLETE",
+    });
   const outcome = await (options.twice ? runTwice : runPlan)(options, plan);
   const failed = outcome.violation !== undefined && outcome.violation.kind !== "not deterministic";
   const traced = failed ? await runPlan(options, plan, { trace: true }) : outcome;
   return reportOn(options, plan, { ...outcome, trace: traced.trace });
+}
+
+function hasChecks<Node, Call>({ workload, invariants, converged }: Suite<Node, Call>): boolean {
+  return [workload.judge, invariants, converged].some((check) => check !== undefined);
 }
 
 function reportOn<Node, Call>(
@@ -61,7 +69,7 @@ function reportOn<Node, Call>(
     ok: outcome.violation === undefined,
     seed: plan.seed,
     plan,
-    story: tellStory(plan, outcome),
+    story: tellStory(plan, outcome, hasChecks(suite)),
     async shrink(options) {
       if (outcome.violation === undefined) return report;
       const smaller = await new Shrinker(suite, plan, outcome.violation, options).run();

@@ -22,8 +22,14 @@ export interface Workload<Node, Call> {
   readonly perform: (node: Node, call: Call, wait: Wait) => unknown;
   /** Whether the error proves that the call had no effect. Default: never. */
   readonly hadNoEffect?: (error: unknown) => boolean;
-  /** Checks the whole history. Returns what is wrong, or undefined. */
-  readonly judge?: (history: readonly Operation<Call>[]) => string | undefined;
+  /**
+   * Checks the whole history. Returns what is wrong, or undefined. `healedAt` is the time at which the faults ended for the
+   * healthy nodes, or undefined if the run had no healthy phase.
+   */
+  readonly judge?: (
+    history: readonly Operation<Call>[],
+    run?: { readonly healedAt: number | undefined },
+  ) => string | undefined;
   /**
    * The kind of a call, for counting answers. At least one call of each kind must be answered, at the latest once a quorum is
    * healthy. Default: the call's `op` or `type`.

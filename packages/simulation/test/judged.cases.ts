@@ -84,3 +84,23 @@ test("the story of a run without calls says so", async (t) => {
   t.true(report.ok, "invariants may be all that is judged");
   t.regex(report.story, /NO CALLS WERE MADE/);
 });
+
+test("the story of a suite without any check says so", async (t) => {
+  const base = suite({ get: () => 7, put: () => {} }, { faults: "nothing", calls: 5 });
+  const { judge: _, ...workload } = base.workload;
+  t.regex((await simulate({ ...base, workload })).story, /RESULTS WERE NOT CHECKED/);
+  t.notRegex((await simulate(base)).story, /RESULTS WERE NOT CHECKED/);
+});
+
+test("the judge learns when the faults ended, and must return a string or undefined", async (t) => {
+  const base = suite({ get: () => null, put: () => {} }, { faults: "nothing", calls: 5, durationMs: 900 });
+  const told = await simulate({
+    ...base,
+    workload: { ...base.workload, judge: (_, run) => `${run?.healedAt}` },
+  });
+  t.is(told.violation?.message, "900");
+  await t.throwsAsync(simulate({ ...base, workload: { ...base.workload, judge: () => false as never } }), {
+    name: "WorldOptionsError",
+    message: /returned false/,
+  });
+});

@@ -78,7 +78,10 @@ function judge(history: readonly Operation<Call>[]): string | undefined {
   const transactions = history.flatMap((operation) =>
     operation.input.op === "transaction" ? [{ ...operation, input: operation.input.steps }] : [],
   );
-  return checkTransactions(transactions as never, { model: "list-append" }).anomalies[0]?.story;
+  const { anomalies, judged } = checkTransactions(transactions as never, { model: "list-append" });
+  // A short plan, such as a shrunk one, may contain no read.
+  const isVacuous = judged.answers === 0 && history.length >= 20;
+  return anomalies[0]?.story ?? (isVacuous || judged.gaps ? judged.story : undefined);
 }
 
 /** Strictly serializable transactions, complete watches, and leases that are never early, under everything. */

@@ -74,7 +74,9 @@ async function run(args: readonly string[], io: Console): Promise<number> {
   }
   const steps = values.steps === undefined ? undefined : positive("--steps", values.steps);
   const history = await readFrom(file);
-  const transactions = transactionModels[values.model];
+  const transactions = Object.hasOwn(transactionModels, values.model)
+    ? transactionModels[values.model]
+    : undefined;
   if (transactions && values.html === undefined) return judgeTransactions(history, transactions, steps, io);
   if (transactions) throw new CheckerOptionError("--html only works with linearizability models");
   const model = Object.hasOwn(models, values.model) ? models[values.model] : undefined;
@@ -91,7 +93,7 @@ async function judgeLinearizability(
 ): Promise<number> {
   const report = checkLinearizable(history, model, { budget: { steps } });
   const { verdict, parts, violation } = report;
-  if (reportNothingJudged(report.judged, io)) return 3;
+  if (verdict !== "illegal" && reportNothingJudged(report.judged, io)) return 3;
   io.out(`${verdict} (${history.length} operations, ${parts.length} parts, ${report.steps} steps)\n`);
   if (verdict !== "illegal") printJudged(history, report.judged, io);
   if (violation?.blocked !== undefined) {
@@ -104,7 +106,7 @@ async function judgeLinearizability(
     await writeFile(html, drawLinearizability(history, model, report));
     io.out(`picture written to ${html}\n`);
   }
-  return { linearizable: 0, illegal: 1, unknown: 2 }[verdict];
+  return { linearizable: report.judged.gaps ? 2 : 0, illegal: 1, unknown: 2 }[verdict];
 }
 
 function judgeTransactions(
@@ -117,11 +119,11 @@ function judgeTransactions(
   const report = checkTransactions(transactions, { model, steps });
   if (report.anomalies.length === 0 && reportNothingJudged(report.judged, io)) return 3;
   for (const { story } of report.anomalies) io.out(`${story}\n`);
-  const { strongest, complete, size } = report;
+  const { strongest, size } = report;
   io.out(`${strongest} (${size.transactions} transactions, ${size.precedences} precedences)\n`);
   if (report.anomalies.length > 0) return 1;
   printJudged(history, report.judged, io);
-  return complete ? 0 : 2;
+  return report.judged.gaps ? 2 : 0;
 }
 
 /** Prints an error and returns true if the history had no output that could have been wrong. */

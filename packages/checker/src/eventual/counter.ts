@@ -1,6 +1,7 @@
+import { checkOptionNames, isId, settledAtOf } from "../arguments.ts";
 import { assertHistory, assertInputs, type History, type Operation } from "../history/operation.ts";
 import { type CounterInput, type CounterOutput, counter } from "../models/counter.ts";
-import { type EventualReport, type Finding, reportOf, type Settled } from "./finding.ts";
+import { type EventualReport, type Finding, lossGap, mustSee, reportOf, type Settled } from "./finding.ts";
 
 /**
  * Checks an eventually consistent counter. A read may miss any of the amounts attempted so far, so its value must be between
@@ -12,30 +13,65 @@ export function checkCounter(
   options: Settled = {},
 ): EventualReport<"out-of-bounds"> {
   assertHistory(history);
-  assertInputs(history, counter.accepts!, "a counter");
-  const settledAt = options.settledAt ?? Number.POSITIVE_INFINITY;
+  assertInputs(history, counter, "a counter");
+  checkOptionNames("checkCounter", options, ["settledAt"]);
+  const settledAt = settledAtOf(options) ?? Number.POSITIVE_INFINITY;
   const findings: Finding<"out-of-bounds">[] = [];
   const attempted = { low: 0, high: 0 };
-  // Sums of the amounts acknowledged by `settledAt`, which later reads must include.
-  const certain = { low: 0, high: 0 };
+  const required = requiredAmounts(history, settledAt);
 
   for (const { index, by, operation } of eventsOf(history)) {
     if (by !== undefined) {
       attempted[by < 0 ? "low" : "high"] += by;
-      const spread = operation.outcome === "ok" && operation.completedAt <= settledAt;
-      if (spread) certain[by < 0 ? "low" : "high"] += by;
       continue;
     }
-    const value = operation.outcome === "ok" ? Number(operation.output) : Number.NaN;
+    const value = operation.outcome === "ok" ? numberOf(operation.output) : Number.NaN;
     const settled = operation.invokedAt >= settledAt;
-    const low = attempted.low + (settled ? certain.high : 0);
-    const high = attempted.high + (settled ? certain.low : 0);
+    const low = attempted.low + (required.get(index)?.high ?? 0);
+    const high = attempted.high + (required.get(index)?.low ?? 0);
     if (value >= low && value <= high) continue;
     const when = settled ? ", after settledAt" : "";
     const story = `operation ${index} read ${value}, but at that time${when} the value must be between ${low} and ${high}`;
     findings.push({ kind: "out-of-bounds", operations: [index], story });
   }
-  return reportOf("checkCounter", findings, history, (index) => history[index]!.input.op === "read");
+  const gap = required.size === 0 ? lossGap(settledAt) : undefined;
+  return reportOf("checkCounter", findings, history, (index) => history[index]!.input.op === "read", gap);
+}
+
+/** Some stores return a counter as a bigint or a string, and a new counter as null. Other outputs are out of all bounds. */
+function numberOf(output: unknown): number {
+  const isNumber = output === null || (isId(output) && typeof output !== "boolean" && output !== "");
+  return isNumber ? Number(output) : Number.NaN;
+}
+
+/** Sums of negative and of positive amounts. */
+interface Sums {
+  low: number;
+  high: number;
+}
+
+/** Returns the acknowledged amounts that each read must include. Omits the reads that may miss all amounts. */
+function requiredAmounts(
+  history: History<CounterInput, CounterOutput>,
+  settledAt: number,
+): Map<number, Sums> {
+  const adds: { readonly at: number; readonly by: number }[] = [];
+  const reads: { readonly at: number; readonly index: number }[] = [];
+  for (const [index, { input, outcome, invokedAt, completedAt }] of history.entries()) {
+    if (outcome !== "ok") continue;
+    if (input.op === "read") reads.push({ at: invokedAt, index });
+    else if (input.by !== 0) adds.push({ at: completedAt, by: input.by });
+  }
+  adds.sort((a, b) => a.at - b.at);
+  const required = new Map<number, Sums>();
+  const sums: Sums = { low: 0, high: 0 };
+  let next = 0;
+  for (const { at, index } of reads.sort((a, b) => a.at - b.at)) {
+    for (; next < adds.length && mustSee(at, adds[next]!.at, settledAt); next++)
+      sums[adds[next]!.by < 0 ? "low" : "high"] += adds[next]!.by;
+    if (next > 0) required.set(index, { ...sums });
+  }
+  return required;
 }
 
 interface Event {

@@ -17,5 +17,9 @@ export function checkUniqueIds(history: History): EventualReport<"duplicate"> {
     const story = `operations ${operations.join(", ")} all returned the id ${id}`;
     findings.push({ kind: "duplicate", operations, story });
   }
-  return reportOf("checkUniqueIds", findings, history, () => true);
+  const gap =
+    byId.size === 1 && findings.length === 0
+      ? "for duplicates: only one operation returned an id"
+      : undefined;
+  return reportOf("checkUniqueIds", findings, history, () => true, gap);
 }

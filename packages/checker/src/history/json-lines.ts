@@ -1,3 +1,4 @@
+import { checkOptionNames } from "../arguments.ts";
 import { HistoryError } from "../errors.ts";
 import { TextStream } from "./decoder.ts";
 import { assertHistory, type History, type Operation, type ProcessId } from "./operation.ts";
@@ -61,6 +62,7 @@ class HistoryReader {
   #rest = "";
 
   constructor(options: ReadOptions) {
+    checkOptionNames("the history reader", options, ["lineLengthMax", "operationsMax"]);
     this.#lineLengthMax = options.lineLengthMax ?? 1024 * 1024;
     this.#operationsMax = options.operationsMax ?? 10_000_000;
   }

@@ -1,4 +1,4 @@
-import type { WarningCode } from "../errors.ts";
+import { warn } from "../arguments.ts";
 import type { History } from "./operation.ts";
 
 /** How many operations a check could actually verify. If there are none, "no violation" means nothing. */
@@ -7,12 +7,23 @@ export interface Judged {
   readonly answers: number;
   /** For each kind of operation (`input.op`), the number of operations `asked`, and of those `answered` (completed). */
   readonly kinds: ReadonlyMap<string, { readonly asked: number; readonly answered: number }>;
-  /** A description of these numbers. Begins with "nothing was checked" if `answers` is 0. */
+  /** The violations that the check could not have found in this history, each with the reason. Absent if there are none. */
+  readonly gaps?: readonly string[];
+  /** A description of these numbers and of the gaps. Begins with "nothing was checked" if `answers` is 0. */
   readonly story: string;
 }
 
-/** Counts operations. `isCheckable` tells whether an operation's output could have been wrong. */
-export function countJudged(history: History, isCheckable: (index: number) => boolean): Judged {
+/**
+ * Counts operations. `isCheckable` tells whether an operation's output could have been wrong. Warns if the history had nothing
+ * to check or if the check has a gap, because an assertion that there are no violations would then pass by mistake. The verdict
+ * is not changed: by definition, an empty history has no violations.
+ */
+export function countJudged(
+  check: string,
+  history: History,
+  isCheckable: (index: number) => boolean,
+  gap?: string,
+): Judged {
   const kinds = new Map<string, { asked: number; answered: number }>();
   let answers = 0;
   for (const [index, { input, outcome }] of history.entries()) {
@@ -24,7 +35,11 @@ export function countJudged(history: History, isCheckable: (index: number) => bo
     count.answered++;
     if (isCheckable(index)) answers++;
   }
-  return { answers, kinds, story: describe(history.length, answers, kinds) };
+  const story = describe(history.length, answers, kinds);
+  if (answers === 0) warn("CHECKER_JUDGED_NOTHING", `${check}: ${story}`);
+  if (answers === 0 || gap === undefined) return { answers, kinds, story };
+  warn("CHECKER_INCOMPLETE", `${check} did not check ${gap}`);
+  return { answers, kinds, gaps: [gap], story: `${story}; NOT CHECKED: ${gap}` };
 }
 
 function kindOf(input: unknown): string {
@@ -40,18 +55,4 @@ function describe(operations: number, answers: number, kinds: Judged["kinds"]): 
   if (answers > 0) return answered;
   const any = [...kinds.values()].some((count) => count.answered > 0);
   return `nothing was checked: ${any ? "no output could have been wrong" : "no operation completed"} (${answered})`;
-}
-
-const warned = new Set<string>();
-
-/**
- * Warns once per check if a history had nothing to check. An assertion that there are no violations would then always pass. The
- * verdict is not changed: by definition, an empty history has no violations.
- */
-export function warnIfNothingJudged(check: string, { answers, story }: Judged): void {
-  if (answers > 0 || warned.has(check)) return;
-  warned.add(check);
-  globalThis.process?.emitWarning?.(`${check}: ${story}`, {
-    code: "CHECKER_JUDGED_NOTHING" satisfies WarningCode,
-  });
 }

@@ -1,3 +1,4 @@
+import { describeValue } from "../arguments.ts";
 import { HistoryError } from "../errors.ts";
 
 /** The id of a sequential client, thread or session. */
@@ -61,11 +62,17 @@ export function assertHistory(history: History): void {
 }
 
 /** Throws `HistoryError` at the first input that a check does not accept. `by` names the check in the message. */
-export function assertInputs(history: History, accepts: (input: unknown) => boolean, by: string): void {
-  const operation = history.findIndex(({ input }) => !accepts(input));
+export function assertInputs(
+  history: History,
+  model: { accepts?(input: unknown): boolean; readonly usage?: string },
+  by: string,
+): void {
+  if (model.accepts === undefined) return;
+  const operation = history.findIndex(({ input }) => !model.accepts!(input));
   if (operation < 0) return;
-  const input = JSON.stringify(history[operation]!.input);
-  throw new HistoryError(`${by} does not support the operation ${input}`, { operation });
+  const input = describeValue(history[operation]!.input);
+  const usage = model.usage === undefined ? "" : `: use ${model.usage}`;
+  throw new HistoryError(`${by} does not support the operation ${input}${usage}`, { operation });
 }
 
 function problemOf(operation: Operation | null): string | undefined {
@@ -74,13 +81,17 @@ function problemOf(operation: Operation | null): string | undefined {
   const { process, invokedAt, completedAt, outcome } = operation;
   if (typeof process !== "string" && typeof process !== "number")
     return `process must be a string or a number, not ${process}`;
-  if (!Number.isFinite(invokedAt)) return `invokedAt must be a finite number, not ${invokedAt}`;
+  if (!Number.isFinite(invokedAt))
+    return `invokedAt must be a finite number, not ${describeValue(invokedAt)}`;
   if (outcome !== "ok" && outcome !== "failed" && outcome !== "unknown")
     return `outcome must be ok, failed or unknown, not ${outcome}`;
   if (outcome === "ok" && !Number.isFinite(completedAt))
-    return `completedAt must be a finite number, not ${completedAt}`;
-  if (completedAt !== undefined && !(completedAt >= invokedAt))
-    return `it completed at ${completedAt}, before it was invoked at ${invokedAt}`;
+    return `completedAt must be a finite number, not ${describeValue(completedAt)}`;
+  // JSON and databases have null for a call that never ended.
+  if (completedAt === undefined || completedAt === null) return undefined;
+  if (typeof completedAt !== "number" || Number.isNaN(completedAt))
+    return `completedAt must be a number, not ${describeValue(completedAt)}`;
+  if (completedAt < invokedAt) return `it completed at ${completedAt}, before it was invoked at ${invokedAt}`;
   return undefined;
 }
 

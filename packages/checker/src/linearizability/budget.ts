@@ -1,3 +1,4 @@
+import { checkOptionNames } from "../arguments.ts";
 import { CheckerOptionError } from "../errors.ts";
 
 /** Limits of a check. When one is reached, the verdict is `unknown`. */
@@ -23,6 +24,8 @@ export class BudgetTracker {
   readonly #deadline: number;
 
   constructor(budget: Budget) {
+    checkOptionNames("budget", budget, ["steps", "memoBytesMax", "time"]);
+    if (budget.time) checkOptionNames("budget.time", budget.time, ["now", "limit"]);
     const limit = budget.time?.limit ?? Number.POSITIVE_INFINITY;
     this.#steps = atLeastZero("steps", budget.steps ?? STEPS);
     this.#memoBytes = atLeastZero("memoBytesMax", budget.memoBytesMax ?? MEMO_BYTES_MAX);

@@ -1,5 +1,6 @@
-import { countJudged, type Judged, warnIfNothingJudged } from "../history/judged.ts";
-import { assertHistory, assertInputs, type History } from "../history/operation.ts";
+import { checkOptionNames } from "../arguments.ts";
+import { countJudged, type Judged } from "../history/judged.ts";
+import { assertHistory, assertInputs, type CompletedOperation, type History } from "../history/operation.ts";
 import { type Budget, BudgetTracker } from "./budget.ts";
 import { illegal, type Model, type PartKey, type Seen, unseen } from "./model.ts";
 import { type Judgement, Search, type Verdict } from "./search.ts";
@@ -52,10 +53,9 @@ export function checkLinearizable<State, Input, Output>(
   options: LinearizabilityOptions = {},
 ): LinearizabilityReport {
   assertHistory(history);
-  const { name, accepts } = model;
-  if (accepts) assertInputs(history, accepts.bind(model), `model ${name}`);
-  const judged = countJudged(history, isCheckable(history, model));
-  warnIfNothingJudged("checkLinearizable", judged);
+  assertInputs(history, model, `model ${model.name}`);
+  checkOptionNames("checkLinearizable", options, ["budget"]);
+  const judged = countJudged("checkLinearizable", history, isCheckable(history, model), timeGap(history));
   const budget = new BudgetTracker(options.budget ?? {});
   const parts = splitIntoParts(history, model);
   const judgements = [...parts].map(([part, calls]) => startJudging(model, part, calls));
@@ -82,6 +82,17 @@ export function checkLinearizable<State, Input, Output>(
   };
 }
 
+/** A clock that stands still makes the operations of all processes concurrent, so that every stale read is legal. */
+function timeGap(history: History): string | undefined {
+  const [first] = history;
+  const isStill = history.every(
+    ({ invokedAt, completedAt }) =>
+      invokedAt === first!.invokedAt && (completedAt ?? invokedAt) === invokedAt,
+  );
+  if (!isStill || history.every(({ process }) => process === first!.process)) return undefined;
+  return "for stale reads: all operations have the same time, so use a finer clock or a counter";
+}
+
 /** Returns whether an operation's output could have been wrong, that is, whether the model rejects some output for it. */
 function isCheckable<State, Input, Output>(
   history: History<Input, Output>,
@@ -89,7 +100,8 @@ function isCheckable<State, Input, Output>(
 ): (index: number) => boolean {
   const known = new Map<unknown, boolean>();
   return (index) => {
-    const { input } = history[index]!;
+    const { input, output } = history[index] as CompletedOperation<Input, Output>;
+    if (model.verifies) return model.verifies(input, output);
     const kind = (input as { op?: unknown } | null)?.op ?? input;
     let isRejected = known.get(kind);
     if (isRejected === undefined) {

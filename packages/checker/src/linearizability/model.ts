@@ -13,6 +13,13 @@ export interface Model<State, Input, Output> {
   readonly name: string;
   /** Whether the model supports an input. Other inputs cause a `HistoryError` that names the operation. */
   accepts?(input: unknown): boolean;
+  /** Lists the supported inputs, for the message of that error. */
+  readonly usage?: string;
+  /**
+   * Whether an output could have been wrong, for `judged.answers`. Default: whether `step` rejects the output `{}` for this kind
+   * of operation in the initial state.
+   */
+  verifies?(input: Input, output: Output): boolean;
   /** Returns the initial state. `part` is the result of `partition`, if any. */
   initial(part: PartKey | undefined): State;
   /**

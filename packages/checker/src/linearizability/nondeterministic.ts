@@ -14,7 +14,7 @@ export function nondeterministic<State, Input, Output>(
   const keyOf = (state: State): string | number => specification.key?.(state) ?? canonical(state);
   const byKey = (states: readonly State[]): PossibleStates<State> =>
     new Map(states.map((state) => [keyOf(state), state]));
-  const { name, partition, readOnly, describe } = specification;
+  const { name, accepts, usage, verifies, partition, readOnly, describe } = specification;
   return {
     name,
     initial: (part) => byKey([...specification.initial(part)]),
@@ -25,6 +25,9 @@ export function nondeterministic<State, Input, Output>(
       return next.size === 0 ? illegal : next;
     },
     key: (states) => canonical([...states.keys()].sort()),
+    ...(accepts && { accepts: accepts.bind(specification) }),
+    ...(usage && { usage }),
+    ...(verifies && { verifies: verifies.bind(specification) }),
     ...(partition && { partition: partition.bind(specification) }),
     ...(readOnly && { readOnly: readOnly.bind(specification) }),
     ...(describe && { describe: describe.bind(specification) }),

@@ -10,7 +10,7 @@ export type CounterOutput = number | null | undefined;
 /** A counter that starts at 0. */
 export const counter: Model<number, CounterInput, CounterOutput> = {
   name: "counter",
-  accepts: acceptOps("add", "read"),
+  ...acceptOps({ add: { by: "number" }, read: {} }),
   initial: () => 0,
   step(state, input, output) {
     switch (input.op) {
@@ -24,6 +24,7 @@ export const counter: Model<number, CounterInput, CounterOutput> = {
         throw unknownOperation("counter", input);
     }
   },
+  verifies: (input, output) => input.op === "read" || (output !== null && output !== undefined),
   readOnly: (input) => input.op === "read",
   describe: (input, output) =>
     input.op === "read" ? `read → ${formatValue(output)}` : `add ${input.by} → ${formatValue(output)}`,

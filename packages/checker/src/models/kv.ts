@@ -13,10 +13,18 @@ export type KvInput<Value = unknown> =
 /** `get` returns the value, or null if there is none. `cas` returns whether it wrote. Other outputs are ignored. */
 export type KvOutput<Value = unknown> = Value | boolean | null | undefined;
 
+const key = "string or number";
+
 /** A key-value store, checked key by key. `append` appends to a string; a missing value counts as the empty string. */
 export const kv: Model<unknown, KvInput, KvOutput> = {
   name: "kv",
-  accepts: acceptOps("get", "put", "append", "delete", "cas"),
+  ...acceptOps({
+    get: { key },
+    put: { key, value: "value" },
+    append: { key, value: "string" },
+    delete: { key },
+    cas: { key, from: "value", to: "value" },
+  }),
   initial: () => null,
   partition: (input) => input.key,
   step(state, input, output) {

@@ -1,3 +1,5 @@
+import { describeValue } from "../arguments.ts";
+import { HistoryError } from "../errors.ts";
 import { illegal, type Model, type Seen, unseen } from "../linearizability/model.ts";
 import { acceptOps, formatValue, unknownOperation } from "./shared.ts";
 
@@ -21,7 +23,7 @@ export interface LockState {
  */
 export const lock: Model<LockState, LockInput, LockOutput> = {
   name: "lock",
-  accepts: acceptOps("acquire", "release"),
+  ...acceptOps({ acquire: { owner: "string or number" }, release: { owner: "string or number" } }),
   initial: () => ({ holder: null, token: Number.NEGATIVE_INFINITY }),
   step(state, input, output) {
     switch (input.op) {
@@ -36,6 +38,7 @@ export const lock: Model<LockState, LockInput, LockOutput> = {
         throw unknownOperation("lock", input);
     }
   },
+  verifies: () => true,
   readOnly: (_input, output) => output === false,
   describe: (input, output) => `${input.op} by ${input.owner} → ${formatValue(output)}`,
 };
@@ -47,6 +50,11 @@ function acquire(
 ): LockState | typeof illegal {
   const free = state.holder === null;
   if (output === unseen) return free ? { ...state, holder: owner } : state;
+  // Any other output would count as a success, and a token in it would not be compared.
+  if (typeof (output ?? true) !== "boolean" && typeof output !== "number")
+    throw new HistoryError(
+      `acquire must return a boolean or a fencing token as a number, not ${describeValue(output)}`,
+    );
   if ((output !== false) !== free) return illegal;
   if (typeof output !== "number") return free ? { ...state, holder: owner } : state;
   return output > state.token ? { holder: owner, token: output } : illegal;

@@ -11,7 +11,7 @@ export type QueueOutput = unknown;
 /** An unbounded FIFO queue. Its state is the list of values, oldest first. */
 export const queue: Model<readonly unknown[], QueueInput, QueueOutput> = {
   name: "queue",
-  accepts: acceptOps("enqueue", "dequeue"),
+  ...acceptOps({ enqueue: { value: "value" }, dequeue: {} }),
   initial: () => [],
   step(state, input, output) {
     switch (input.op) {

@@ -14,7 +14,7 @@ export type RegisterOutput<Value> = Value | boolean | null | undefined;
 /** A single value with read, write and compare-and-set. Initially null. */
 export const register: Model<unknown, RegisterInput<unknown>, RegisterOutput<unknown>> = {
   name: "register",
-  accepts: acceptOps("read", "write", "cas"),
+  ...acceptOps({ read: {}, write: { value: "value" }, cas: { from: "value", to: "value" } }),
   initial: () => null,
   step(state, input, output) {
     switch (input.op) {

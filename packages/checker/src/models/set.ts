@@ -18,7 +18,12 @@ export type SetOutput = boolean | readonly unknown[] | null | undefined;
  */
 export const set: Model<string, SetInput, SetOutput> = {
   name: "set",
-  accepts: acceptOps("add", "remove", "contains", "read"),
+  ...acceptOps({
+    add: { value: "value" },
+    remove: { value: "value" },
+    contains: { value: "value" },
+    read: {},
+  }),
   initial: () => write([]),
   partition: (input) => (input.op === "read" ? undefined : canonical(input.value)),
   step(state, input, output) {
@@ -33,7 +38,9 @@ export const set: Model<string, SetInput, SetOutput> = {
       }
       case "read":
         if (output === unseen) return state;
-        return Array.isArray(output) && write(output.map(canonical)) === state ? state : illegal;
+        return Array.isArray(output) && JSON.stringify(output.map(canonical).sort()) === state
+          ? state
+          : illegal;
       default:
         throw unknownOperation("set", input);
     }

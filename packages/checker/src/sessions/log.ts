@@ -1,6 +1,13 @@
+import { isId } from "../arguments.ts";
 import { type EventualReport, type Finding, reportOf } from "../eventual/finding.ts";
 import type { History } from "../history/operation.ts";
-import { inSessions, type SessionGuarantee, type SessionOperation, sessionsOf } from "./session.ts";
+import {
+  inSessions,
+  type SessionGuarantee,
+  type SessionOperation,
+  sessionGap,
+  sessionsOf,
+} from "./session.ts";
 
 /** The id of a write, unique per object. */
 export type WriteId = string | number;
@@ -19,6 +26,17 @@ export type LogAction =
 type ReadAction = Extract<LogAction, { type: "read" }>;
 type Entry = SessionOperation<LogAction>;
 
+const shape = {
+  usage: '{ object, type: "write", id } or { object, type: "read", ids: array, ordered: boolean }',
+  accepts: (action: LogAction): boolean =>
+    action.type === "write"
+      ? isId(action.id)
+      : action.type === "read" &&
+        Array.isArray(action.ids) &&
+        action.ids.every(isId) &&
+        typeof action.ordered === "boolean",
+};
+
 /** A write that must be visible before another write. */
 interface Requirement {
   readonly guarantee: "monotonic-writes" | "writes-follow-reads";
@@ -36,7 +54,7 @@ export function checkLogSessions<Input, Output>(
   history: History<Input, Output>,
   actionOf: (input: Input, output: Output) => LogAction | undefined,
 ): EventualReport<SessionGuarantee> {
-  const sessions = sessionsOf(history, actionOf);
+  const sessions = sessionsOf(history, actionOf, shape);
   const findings = sessions.flatMap(judgeOwnReads);
   for (const ofObject of Map.groupBy(sessions, (session) => session[0]!.action.object).values()) {
     const requirements = requirementsOf(ofObject);
@@ -45,7 +63,7 @@ export function checkLogSessions<Input, Output>(
         if (action.type === "read") findings.push(...judgeOrder(index, action, requirements));
   }
   const reads = sessions.map((session) => session.filter(({ action }) => action.type === "read"));
-  return reportOf("checkLogSessions", findings, history, inSessions(reads));
+  return reportOf("checkLogSessions", findings, history, inSessions(reads), sessionGap(sessions));
 }
 
 /** Checks "read your writes" and "monotonic reads". */

@@ -1,3 +1,5 @@
+import { describeValue, isId } from "../arguments.ts";
+import { HistoryError } from "../errors.ts";
 import { assertHistory, type History } from "../history/operation.ts";
 
 /** The four session guarantees of Terry et al. 1994, which hold regardless of the replicas that a session uses. */
@@ -20,11 +22,12 @@ export interface SessionOperation<Action> {
 
 /**
  * Returns the completed operations of each session (process) on each object, in order. Operations with unknown outcome give no
- * guarantees.
+ * guarantees. Throws `HistoryError` for an action that `shape` does not accept.
  */
 export function sessionsOf<Input, Output, Action extends { readonly object: string | number }>(
   history: History<Input, Output>,
   actionOf: (input: Input, output: Output) => Action | undefined,
+  shape: { accepts(action: Action): boolean; readonly usage: string },
 ): SessionOperation<Action>[][] {
   assertHistory(history);
   const completed = history
@@ -34,6 +37,10 @@ export function sessionsOf<Input, Output, Action extends { readonly object: stri
   for (const { index, operation } of completed) {
     const action = actionOf(operation.input, operation.output);
     if (action === undefined) continue;
+    if (!isId(action?.object) || !shape.accepts(action))
+      throw new HistoryError(`its action must be ${shape.usage}, not ${describeValue(action)}`, {
+        operation: index,
+      });
     const place = JSON.stringify([operation.process, action.object]);
     const entry = { index, action };
     if (!sessions.get(place)?.push(entry)) sessions.set(place, [entry]);
@@ -47,4 +54,10 @@ export function inSessions(
 ): (index: number) => boolean {
   const indexes = new Set(sessions.flat().map(({ index }) => index));
   return (index) => indexes.has(index);
+}
+
+/** Every guarantee relates two operations of a session. Returns the gap of a check that saw no such pair. */
+export function sessionGap(sessions: readonly (readonly unknown[])[]): string | undefined {
+  if (sessions.some((session) => session.length > 1)) return undefined;
+  return "any guarantee: no process completed two operations on one object";
 }

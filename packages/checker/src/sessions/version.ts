@@ -1,6 +1,6 @@
 import { type EventualReport, type Finding, reportOf } from "../eventual/finding.ts";
 import type { History } from "../history/operation.ts";
-import { inSessions, type SessionGuarantee, sessionsOf } from "./session.ts";
+import { inSessions, type SessionGuarantee, sessionGap, sessionsOf } from "./session.ts";
 
 /** An operation on an object with numbered versions, and the version that it wrote or read. */
 export interface VersionAction {
@@ -8,6 +8,13 @@ export interface VersionAction {
   readonly type: "read" | "write";
   readonly version: number;
 }
+
+const shape = {
+  usage: '{ object, type: "read" or "write", version: number }',
+  accepts: ({ type, version }: VersionAction): boolean =>
+    (type === "read" || type === "write") &&
+    (typeof version === "bigint" || (typeof version === "number" && !Number.isNaN(version))),
+};
 
 /**
  * Checks the session guarantees of a system whose objects have numbered versions, such as revisions or timestamps. `actionOf` describes
@@ -18,7 +25,7 @@ export function checkVersionSessions<Input, Output>(
   actionOf: (input: Input, output: Output) => VersionAction | undefined,
 ): EventualReport<SessionGuarantee> {
   const findings: Finding<SessionGuarantee>[] = [];
-  const sessions = sessionsOf(history, actionOf);
+  const sessions = sessionsOf(history, actionOf, shape);
   for (const session of sessions) {
     const latest: Record<"read" | "write", { index: number; version: number } | undefined> = {
       read: undefined,
@@ -40,7 +47,7 @@ export function checkVersionSessions<Input, Output>(
       if (!latest[type] || latest[type].version < version) latest[type] = { index, version };
     }
   }
-  return reportOf("checkVersionSessions", findings, history, inSessions(sessions));
+  return reportOf("checkVersionSessions", findings, history, inSessions(sessions), sessionGap(sessions));
 }
 
 function guarantee(before: "read" | "write", then: "read" | "write"): SessionGuarantee {

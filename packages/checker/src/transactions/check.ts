@@ -1,5 +1,6 @@
+import { checkOptionNames, describeValue } from "../arguments.ts";
 import { CheckerOptionError } from "../errors.ts";
-import { countJudged, type Judged, warnIfNothingJudged } from "../history/judged.ts";
+import { countJudged, type Judged } from "../history/judged.ts";
 import type { History, Operation } from "../history/operation.ts";
 import { type Anomaly, type AnomalyKind, Findings, type IsolationLevel } from "./anomaly.ts";
 import { findCycles } from "./cycles.ts";
@@ -62,14 +63,19 @@ export function checkTransactions(
   history: History<readonly TransactionStep[], readonly TransactionStep[]>,
   options: TransactionOptions,
 ): TransactionReport {
-  const { model, perKindMax = 16, steps = 50_000_000 } = options;
+  checkOptionNames("checkTransactions", options, ["model", "linearizableKeys", "perKindMax", "steps"]);
+  const { model, perKindMax = 16, steps = 50_000_000, linearizableKeys } = options;
+  if (typeof (linearizableKeys ?? false) !== "boolean")
+    throw new CheckerOptionError(
+      `linearizableKeys must be a boolean, not ${describeValue(linearizableKeys)}`,
+    );
   if (!(perKindMax >= 1)) throw new CheckerOptionError(`perKindMax must be at least 1, not ${perKindMax}`);
   if (!(steps >= 1)) throw new CheckerOptionError(`steps must be at least 1, not ${steps}`);
   const findings = new Findings(perKindMax);
   const graph = analyze(history, options, findings);
-  const judged = countJudged(history, (index) => reads(history[index]!));
-  warnIfNothingJudged("checkTransactions", judged);
   const { found, complete } = findCycles(graph, steps);
+  const gap = complete ? writeGap(history) : `all cycles: the search reached its limit of ${steps} steps`;
+  const judged = countJudged("checkTransactions", history, (index) => reads(history[index]!), gap);
   for (const { kind, cycle } of found) {
     const transactions = cycle.map((edge) => edge.from);
     findings.add(kind, transactions, () => describeCycle(kind, cycle));
@@ -88,6 +94,17 @@ export function checkTransactions(
 
 function reads(transaction: Operation<readonly TransactionStep[], readonly TransactionStep[]>): boolean {
   return transaction.outcome === "ok" && transaction.output.some(([verb]) => verb === "r");
+}
+
+/** The analysis takes the steps of a committed transaction from its output, so it misses writes that only the input has. */
+function writeGap(
+  history: History<readonly TransactionStep[], readonly TransactionStep[]>,
+): string | undefined {
+  const writes = (steps: readonly TransactionStep[]): number =>
+    Array.isArray(steps) ? steps.filter((step) => step?.[0] === "w" || step?.[0] === "append").length : 0;
+  const index = history.findIndex((one) => one.outcome === "ok" && writes(one.output) < writes(one.input));
+  if (index < 0) return undefined;
+  return `all writes: the output of operation ${index} must repeat the writes of its input`;
 }
 
 function analyze(

@@ -1,4 +1,5 @@
 import { type NodeId, seededRandom } from "@coterie/host";
+import { WorldOptionsError } from "../errors.ts";
 import type { Trace } from "../report/trace.ts";
 import type { Invariant, Operation, Suite } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
@@ -85,6 +86,7 @@ class Run<Node, Call> {
   #failuresSeen = 0;
   /** Whether too few nodes have an intact disk for the healthy phase. */
   #isBeyondHealth = false;
+  #healedAt: number | undefined;
 
   constructor(suite: Suite<Node, Call>, plan: Plan<Call>, options: RunOptions) {
     this.#suite = suite;
@@ -140,6 +142,10 @@ class Run<Node, Call> {
 
   #violate(kind: string, message: string, more: { node?: NodeId | undefined; cause?: unknown } = {}): void {
     if (this.#violation) return;
+    if (typeof message !== "string")
+      throw new WorldOptionsError(
+        `The check of "${kind}" returned ${String(message)}. Return a string that says what is wrong, or undefined.`,
+      );
     this.#violation = { kind, message, atMs: this.#world.now, ...more };
     const text = `VIOLATION: ${kind}: ${message.split("\n")[0]}`;
     this.#world.trace?.add({ what: "note", node: more.node, text });
@@ -179,6 +185,7 @@ class Run<Node, Call> {
       this.#isBeyondHealth = true;
       return;
     }
+    this.#healedAt = world.now;
     const deadline = world.now + livenessMs;
     const draws = world.random.fork("probes");
     const { workload, converged } = this.#suite;
@@ -244,7 +251,7 @@ class Run<Node, Call> {
 
   #judge(): void {
     const { history } = this.#clients;
-    const wrong = this.#suite.workload.judge?.(history);
+    const wrong = this.#suite.workload.judge?.(history, { healedAt: this.#healedAt });
     if (wrong !== undefined) return this.#violate("history", wrong);
     const calls = this.#plan.steps.filter((step) => step.do === "call").length;
     // If nodes were allowed to stop, or too many disks have lost data, there may be no node that can answer.

@@ -6,8 +6,11 @@ import type { TraceEntry } from "./trace.ts";
 /** How many entries of the trace a story includes. */
 const lastEntries = 40;
 
+export const noChecks =
+  "RESULTS WERE NOT CHECKED, because the suite has no `workload.judge`, `invariants` or `converged`";
+
 /** Describes a run: the violation, the plan without its calls, and the last events before the violation. */
-export function tellStory(plan: Plan, outcome: Outcome): string {
+export function tellStory(plan: Plan, outcome: Outcome, hasChecks = true): string {
   const { violation, digest, events, virtualMs } = outcome;
   const lines = [
     `${plan.suite}, seed ${plan.seed}, ${plan.nodes} nodes: ${violation ? "VIOLATION" : "no violation"}`,
@@ -20,6 +23,7 @@ export function tellStory(plan: Plan, outcome: Outcome): string {
   }
   lines.push(`digest ${digest}, ${events} events, ${(virtualMs / 1000).toFixed(1)} virtual seconds`);
   lines.push(judgedInWords(outcome));
+  if (!hasChecks) lines.push(noChecks);
   const calls = plan.steps.filter((step) => step.do === "call");
   const faults = plan.steps.filter((step) => step.do !== "call");
   lines.push(
