@@ -13,6 +13,7 @@ export class Brokers implements AsyncDisposable {
   readonly #directory: string;
   readonly #ids: readonly string[];
   readonly #hosts: Host[] = [];
+  readonly #stopped: Set<number> = new Set();
 
   private constructor(directory: string, count: number, options: Partial<BrokerOptions>) {
     this.#directory = directory;
@@ -27,6 +28,7 @@ export class Brokers implements AsyncDisposable {
   }
 
   async #startAll(): Promise<void> {
+    this.#stopped.clear();
     for (const [i, id] of this.#ids.entries())
       this.#hosts[i] = await createHost({
         id,
@@ -42,6 +44,7 @@ export class Brokers implements AsyncDisposable {
   }
 
   async stop(index: number): Promise<void> {
+    this.#stopped.add(index);
     await this.nodes[index]?.[Symbol.asyncDispose]();
     await this.#hosts[index]?.[Symbol.asyncDispose]();
   }
@@ -53,7 +56,8 @@ export class Brokers implements AsyncDisposable {
     if (isEmptied) await rm(directory, { recursive: true });
     const host = await createHost({ id, listen: "tcp://127.0.0.1:*", directory });
     this.#hosts[index] = host;
-    for (const other of this.#hosts.filter((one) => one !== host)) {
+    this.#stopped.delete(index);
+    for (const other of this.#hosts.filter((one, i) => one !== host && !this.#stopped.has(i))) {
       host.transport.connect(other.id, other.transport.address);
       other.transport.connect(id, host.transport.address);
     }
@@ -63,6 +67,10 @@ export class Brokers implements AsyncDisposable {
       port: 0,
       ...this.#options,
     });
+  }
+
+  folderOf(index: number): string {
+    return join(this.#directory, this.#ids[index]!);
   }
 
   async restart(): Promise<void> {

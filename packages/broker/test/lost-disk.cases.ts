@@ -1,8 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { recoverQuorum } from "@coterie/raft";
+import { fileDisk } from "@coterie/storage";
 import test from "ava";
 import { readiness } from "../src/management/health.ts";
 import type { Server } from "../src/node/server.ts";
-import { Client } from "./brokers.ts";
+import { Brokers, Client } from "./brokers.ts";
 import { startApi } from "./management-api.ts";
 
 async function until(holds: () => Promise<boolean>) {
@@ -43,3 +45,21 @@ test.serial(
     t.deepEqual([await client.take("q"), await client.take("q")], ["before", "after"]);
   },
 );
+
+test("after a recovery from one survivor, the other nodes join with empty folders and vote again", async (t) => {
+  await using brokers = await Brokers.start(3);
+  {
+    await using client = await Client.connect(brokers.nodes[0]!.address);
+    await client.channel.assertQueue("q");
+    await client.put("q", "before");
+  }
+  for (const index of [0, 1, 2]) await brokers.stop(index);
+  await recoverQuorum(fileDisk(brokers.folderOf(0)), { group: "broker", id: "a", acceptLoss: true });
+  for (const index of [0, 1, 2]) {
+    await brokers.startAgain(index, { isEmptied: index > 0 });
+    await until(async () => (await readiness(brokers.nodes[index] as Server)).status === 200);
+  }
+  await brokers.stop(0);
+  await using client = await Client.connect(brokers.nodes[2]!.address);
+  t.is(await client.take("q"), "before");
+});

@@ -59,5 +59,6 @@ export type { Session } from "./node/session.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
 export * from "./protocol.ts";
+export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog } from "./replicated-log.ts";
 export { sleepUntil } from "./sleep-until.ts";

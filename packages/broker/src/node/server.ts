@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Cancel, Chosen, Clock, Host, Wait } from "@coterie/host";
+import { readmitVoters } from "@coterie/log-engine";
 import { LogClock, VoteKeeper } from "@coterie/service-kit";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
@@ -95,8 +96,10 @@ export class Server implements BrokerNode, ClientOutput {
     try {
       await this.join();
       const { voters } = this.settings;
-      if (voters.length > 1)
+      if (voters.length > 1) {
         this.#votes = VoteKeeper.open(this.#host, this.#log!, { group: "broker", voters: () => voters });
+        void readmitVoters(this.#host, this.#log!, () => voters);
+      }
       // A single node replays its whole log before it accepts clients.
       if (voters.length === 1) await this.#raiseRules();
       this.#listeners.set("amqp", await listen(this.settings, admit));

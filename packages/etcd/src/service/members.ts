@@ -97,16 +97,20 @@ export class Members implements Disposable {
     this.#backend.permissionsOf(caller).requireRoot();
   }
 
-  #list(): wire.MemberListResponse {
-    const { voters, learners } = this.#current;
-    const { members } = this.#backend.shared;
-    const joining = [...members].flatMap(([id, { wanted }]) =>
+  /** The members, and the nodes that are being added. After `recoverQuorum`, the lost members still have records. */
+  get #listed(): string[] {
+    const joining = [...this.#backend.shared.members].flatMap(([id, { wanted }]) =>
       wanted === "voter" || wanted === "learner" ? [id] : [],
     );
-    const all = [...new Set([...voters, ...learners, ...joining])].sort();
+    return [...new Set([...this.ids, ...joining])].sort();
+  }
+
+  #list(): wire.MemberListResponse {
+    const { voters } = this.#current;
+    const { members } = this.#backend.shared;
     return {
       header: this.#backend.header(),
-      members: all.map((id) => this.#describe(id, members.get(id), !voters.includes(id))),
+      members: this.#listed.map((id) => this.#describe(id, members.get(id), !voters.includes(id))),
     };
   }
 
@@ -165,8 +169,9 @@ export class Members implements Disposable {
     const wanted = urls.map(nodeIdOf);
     const isTaken = (url: string): boolean =>
       wanted.some((id) => URL.canParse(url) && id === idOfUrl(new URL(url)));
-    for (const [id, { peerUrls }] of this.#backend.shared.members)
-      if (id !== owner && peerUrls.some(isTaken)) throw errors.peerUrlExists();
+    const { members } = this.#backend.shared;
+    for (const id of this.#listed)
+      if (id !== owner && members.get(id)?.peerUrls.some(isTaken)) throw errors.peerUrlExists();
   }
 
   /** Throws if the voters that remain could not form a majority. */

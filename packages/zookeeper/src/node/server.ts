@@ -1,5 +1,11 @@
 import type { Cancel, Chosen, Clock, Host, NodeId } from "@coterie/host";
-import type { Consensus, ConsensusStatus, FollowedLog, LogStatus } from "@coterie/log-engine";
+import {
+  type Consensus,
+  type ConsensusStatus,
+  type FollowedLog,
+  type LogStatus,
+  readmitVoters,
+} from "@coterie/log-engine";
 import { LogClock, VoteKeeper } from "@coterie/service-kit";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { readEnsemble, votersOf } from "../core/ensemble.ts";
@@ -128,6 +134,7 @@ export class Server implements ZooKeeper, Listener {
   keepVotes(): void {
     const voters = (): readonly NodeId[] => this.#listedVoters();
     this.#votes = VoteKeeper.open(this.#host, this.#log!, { group: "zookeeper", voters });
+    void readmitVoters(this.#host, this.#log!, voters);
   }
 
   /** The voters of the current configuration. None during a reconfiguration, which changes the members itself. */
