@@ -9,7 +9,8 @@ export { createReplicatedMap, type MapChange, type MapVersion, type ReplicatedMa
 export type { ClusterEvent, Member, MemberChange, Membership, MembershipEvents } from "./node/membership.ts";
 export { createMembership } from "./node/membership-node.ts";
 export type { Answer, QueryOptions } from "./node/queries.ts";
-export { isSeed, withSeedLookup } from "./node/seeds.ts";
+export { addressesOfSeed, isSeed } from "./node/seed-addresses.ts";
+export { withSeedLookup } from "./node/seeds.ts";
 export type {
   BroadcastOptions,
   FloodingOptions,

@@ -1,58 +1,92 @@
-import { lookup } from "node:dns/promises";
-import { readFile } from "node:fs/promises";
-import { isIPv6 } from "node:net";
-import { type Host, type NodeId, type Transport, withHost, withTransport } from "@coterie/host";
+import { type Host, type NodeId, type Transport, type Wait, withHost, withTransport } from "@coterie/host";
+import { addressesOfSeed, needsLookup } from "./seed-addresses.ts";
 
-const patterns = {
-  address: /^tcp:\/\/[^,\s=]+:(?:\d{1,5}|\*)$/,
-  name: /^dns:\/\/([^\s/:,]+):(\d{1,5})$/,
-  file: /^file:(.+)$/,
-} as const;
-
-/** Whether the text is a seed for a host of `withSeedLookup`. */
-export function isSeed(text: string): boolean {
-  return Object.values(patterns).some((pattern) => pattern.test(text));
-}
-
-/** Returns the current addresses of a seed. Throws DNS and disk errors. */
-async function addressesOf(seed: string): Promise<readonly string[]> {
-  const [, name, port] = patterns.name.exec(seed) ?? [];
-  if (name !== undefined) {
-    const found = await lookup(name, { all: true });
-    return found.map(({ address }) => `tcp://${isIPv6(address) ? `[${address}]` : address}:${port}`);
-  }
-  const [, path] = patterns.file.exec(seed) ?? [];
-  if (path === undefined) return [seed];
-  const lines = (await readFile(path, "utf8")).split("\n").map((line) => line.replace(/#.*/, "").trim());
-  return lines.filter((line) => patterns.address.test(line));
-}
+/** How long an address has to answer before the next address is asked too. */
+const headStartMs = 100;
+/** How many addresses of one seed are asked in one attempt. The next attempt continues with the others. */
+const askedMax = 32;
+const warningsMax = 100;
 
 /**
  * Returns a host for `createMembership` on which a seed may also be a DNS name with several addresses (`dns://NAME:PORT`) or a
  * file with one address per line (`file:PATH`). Gossip contacts the seeds repeatedly. Names and files are looked up each time,
- * so that nodes added later are found. `warn` is called once for each seed that cannot be looked up.
+ * so that nodes added later are found. `warn` is called once for each seed that cannot be looked up, and once for each entry
+ * of a file that cannot be used.
  */
 export function withSeedLookup(host: Host, warn: (problem: string) => void): Host {
   const { transport } = host;
   const discovered = new Map<NodeId, string>();
-  const unresolved = new Set<string>();
-  let asked = 0;
-  const discover: Transport["discover"] = async (seed, wait) => {
-    const all = await addressesOf(seed).catch((error: Error) => {
-      if (!unresolved.has(seed)) warn(`${seed} has no addresses yet: ${error.message}`);
-      unresolved.add(seed);
+  /** For each seed, the position in its list at which the next attempt begins. */
+  const positions = new Map<string, number>();
+  const reported = new Set<string>();
+  const warnOnce = (problem: string, about: string = problem): void => {
+    if (reported.has(about) || reported.size >= warningsMax) return;
+    reported.add(about);
+    warn(problem);
+  };
+  const discover: Transport["discover"] = async (seed, wait = {}) => {
+    if (!needsLookup(seed)) return seed === transport.address ? host.id : transport.discover(seed, wait);
+    const all = await addressesOfSeed(seed, warnOnce).catch((error: Error) => {
+      warnOnce(`${seed} has no addresses yet: ${error.message}`, seed);
       throw error;
     });
-    const others = all.filter((address) => address !== transport.address);
+    if (all.length === 0) warnOnce(`${seed} has no addresses yet.`, seed);
+    // DNS servers rotate their answers, so only a sorted list gives every address its turn.
+    const others = all.filter((address) => address !== transport.address).sort();
     if (others.length === 0) return host.id;
-    const address = others[asked++ % others.length]!;
-    const id = await transport.discover(address, wait);
-    discovered.set(id, address);
-    return id;
+    const start = (positions.get(seed) ?? 0) % others.length;
+    const asked = [...others.slice(start), ...others.slice(0, start)].slice(0, askedMax);
+    positions.set(seed, start + asked.length);
+    const found = await firstToAnswer(host, asked, wait);
+    if (found === undefined) return host.id;
+    // Beginning after the node that answered lets gossip find the other side of a partition, too.
+    positions.set(seed, start + asked.indexOf(found.address) + 1);
+    discovered.set(found.id, found.address);
+    return found.id;
   };
-  const connect: Transport["connect"] = (id, address) => {
-    const isLookedUp = patterns.name.test(address) || patterns.file.test(address);
-    transport.connect(id, isLookedUp ? discovered.get(id)! : address);
-  };
+  const connect: Transport["connect"] = (id, address) =>
+    transport.connect(id, needsLookup(address) ? discovered.get(id)! : address);
   return withHost(host, { transport: withTransport(transport, { discover, connect }) });
+}
+
+/**
+ * Asks the addresses in order, without waiting long for those that are down. Resolves with the first other node that answers,
+ * or with undefined if only this node does. Otherwise, throws the error of the first address.
+ */
+async function firstToAnswer(
+  { id: ownId, clock, transport }: Host,
+  addresses: readonly string[],
+  wait: Wait,
+): Promise<{ readonly id: NodeId; readonly address: string } | undefined> {
+  const over = new AbortController();
+  const signal = wait.signal ? AbortSignal.any([wait.signal, over.signal]) : over.signal;
+  signal.throwIfAborted();
+  const { timeoutMs = 5_000 } = wait;
+  const startedAt = clock.now();
+  const stepMs = Math.min(headStartMs, timeoutMs / 2 / addresses.length);
+  const turns = addresses.map(() => Promise.withResolvers<void>());
+  const cancels = turns.map(({ resolve }, i) => clock.wake(startedAt + i * stepMs, resolve));
+  const stop = (): void => {
+    for (const cancel of cancels) cancel();
+    for (const { reject } of turns) reject(signal.reason);
+  };
+  signal.addEventListener("abort", stop, { once: true });
+  let hasFoundItself = false;
+  try {
+    return await Promise.any(
+      addresses.map(async (address, i) => {
+        await turns[i]!.promise;
+        const id = await transport.discover(address, { signal, timeoutMs: timeoutMs - i * stepMs });
+        if (id !== ownId) return { id, address };
+        hasFoundItself = true;
+        throw new Error(`${address} is another address of this node.`);
+      }),
+    );
+  } catch (error) {
+    signal.throwIfAborted();
+    if (hasFoundItself) return undefined;
+    throw (error as AggregateError).errors[0];
+  } finally {
+    over.abort();
+  }
 }

@@ -214,10 +214,17 @@ test("a member that leaves says so often enough, answers nothing else, and ends"
 
 test("a lonely member contacts its seeds often, a member with company rarely", (t) => {
   const contacts = (one) => one.wait(600_000).filter(({ type }) => type === "contact").length;
-  const seeds = ["memory://s1", "memory://s2", "memory://me"];
+  const seeds = ["memory://s1", "memory://me"];
   const lonely = contacts(new One({ seeds, healIntervalMs: 10_000 }));
   t.true(lonely > 450 && lonely < 750, `${lonely}`);
   t.is(contacts(new One()), 0);
+});
+
+test("a member that stays alone asks all its seeds within two seconds", (t) => {
+  const seeds = Array.from({ length: 7 }, (_, i) => `memory://s${i}`);
+  const effects = new One({ seeds, healIntervalMs: 10_000 }).wait(2_000);
+  const asked = effects.filter(({ type }) => type === "contact").map(({ address }) => address);
+  t.deepEqual([...new Set(asked)].sort(), seeds);
 });
 
 const step = fc.record({

@@ -13,6 +13,8 @@ export interface HealingParts {
 
 /** A node that knows no other member contacts its seeds this many times as often. */
 const lonelyFactor = 10;
+/** How many seeds such a node contacts at once. */
+const lonelySeedsMax = 8;
 
 /**
  * Heals partitions. Dead members are not probed, so the two halves of a split cluster would never find each other again.
@@ -23,6 +25,7 @@ export class Healing {
   readonly #parts: HealingParts;
   readonly #seeds: string[] = [];
   #nextAt: number;
+  #hasTried = false;
 
   constructor(parts: HealingParts, seeds: readonly string[], now: number) {
     this.#parts = parts;
@@ -60,12 +63,17 @@ export class Healing {
     if (one !== undefined) syncWith(one.record.id);
   }
 
-  /** Contacts a random seed unless it is in service. */
+  /** Contacts a random seed unless it is in service. If a node is still alone after that, some seeds are down, so it contacts several. */
   #tryASeed(lonely: boolean): void {
     const { states, random, contact } = this.#parts;
     if (this.#seeds.length === 0 || (!lonely && random.float() * states.size >= 2)) return;
-    const address = this.#seeds[random.between(0, this.#seeds.length - 1)]!;
+    const first = random.between(0, this.#seeds.length - 1);
     const members = [...states.members.values()];
-    if (!members.some(({ record, place }) => place >= 0 && record.address === address)) contact(address);
+    const count = lonely && this.#hasTried ? Math.min(lonelySeedsMax, this.#seeds.length) : 1;
+    this.#hasTried = true;
+    for (let i = 0; i < count; i++) {
+      const address = this.#seeds[(first + i) % this.#seeds.length]!;
+      if (!members.some(({ record, place }) => place >= 0 && record.address === address)) contact(address);
+    }
   }
 }

@@ -1,0 +1,72 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Host, systemClock, type Wait } from "@coterie/host";
+import test, { type ExecutionContext } from "ava";
+import { addressesOfSeed, withSeedLookup } from "../../src/index.ts";
+
+function seedFile(t: ExecutionContext, content: string | Uint8Array): string {
+  const folder = mkdtempSync(join(tmpdir(), "coterie-seeds-"));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "seeds.txt"), content);
+  return `file:${join(folder, "seeds.txt")}`;
+}
+
+/** A host on which the nodes with these ids answer, each at `tcp://ID:1`. Other addresses stay silent until they are given up. */
+function hostAmong(up: readonly string[]): { readonly host: Host; readonly waiting: Set<string> } {
+  const waiting = new Set<string>();
+  const discover = async (address: string, { signal }: Wait): Promise<string> => {
+    const id = up.find((one) => address === `tcp://${one}:1`);
+    if (id !== undefined) return id;
+    waiting.add(address);
+    await new Promise((resolve) => signal?.addEventListener("abort", resolve));
+    waiting.delete(address);
+    throw signal?.reason;
+  };
+  const host = { id: "me", clock: systemClock(), transport: { address: "tcp://10.0.0.9:1", discover } };
+  return { host: host as unknown as Host, waiting };
+}
+
+test("a seed file may be written in any common way", async (t) => {
+  const files = [
+    "a:1\n[::1]:2",
+    "# Seeds\r\nTCP://a:1/ # first\r\n\r\n// second\r\ntcp://[::1]:2\r\n",
+    "a:1\r[::1]:2\ra:1",
+    "n1=a:1, n2=[::1]:2",
+    '[\n  "a:1",\n  "[::1]:2"\n]',
+    '["a:1","[::1]:2"]',
+    "---\n- a:1\n- '[::1]:2'",
+    Buffer.from("\uFEFFa:1\r\n[::1]:2", "utf16le"),
+  ];
+  for (const file of files)
+    t.deepEqual(await addressesOfSeed(seedFile(t, file), (text) => t.fail(text)), [
+      "tcp://a:1",
+      "tcp://[::1]:2",
+    ]);
+});
+
+test("each entry of a seed file that cannot be used is named once", async (t) => {
+  const warnings: string[] = [];
+  const { transport } = withSeedLookup(hostAmong(["a"]).host, (text) => warnings.push(text));
+  const seed = seedFile(t, "b\na:1\nhttp://c:1\nd:70000");
+  for (let i = 0; i < 2; i++) t.is(await transport.discover(seed), "a");
+  t.deepEqual(
+    warnings.map((text) =>
+      /^Line (\d) of the seed file .*seeds.txt has "(.*)"/.exec(text)?.slice(1).join(" "),
+    ),
+    ["1 b", "3 http://c:1", "4 d:70000"],
+  );
+});
+
+test("addresses that are down and the node's own aliases do not hide a live node, and each live node has its turn", async (t) => {
+  const { host, waiting } = hostAmong(["me", "x", "y"]);
+  const { transport } = withSeedLookup(host, (text) => t.fail(text));
+  const seed = seedFile(t, "a:1\nb:1\nme:1\nx:1\ny:1");
+  const found: string[] = [];
+  for (let i = 0; i < 3; i++) found.push(await transport.discover(seed));
+  t.deepEqual(found, ["x", "y", "x"]);
+  t.is(waiting.size, 0);
+  t.is(await transport.discover(seedFile(t, "me:1")), "me");
+  const signal = AbortSignal.timeout(20);
+  await t.throwsAsync(transport.discover(seedFile(t, "a:1\nb:1"), { signal }), { name: "TimeoutError" });
+});
