@@ -1,8 +1,19 @@
-import { hostname, networkInterfaces } from "node:os";
+import { hostname } from "node:os";
 import { isSeed } from "@coterie/gossip";
-import { folderOwner, type NodeId } from "@coterie/host";
+import {
+  folderOwner,
+  type NodeId,
+  plainValue,
+  splitList,
+  unexpandedVariable,
+  warnOfSetting,
+  warnOfUnknownVariables,
+} from "@coterie/host";
 import { ClusterOptionError } from "./errors.ts";
 import { checkIds } from "./options.ts";
+import { addressesOf } from "./settings/addresses.ts";
+import { backupPathOf, checkDataFolder, dataFolderOf } from "./settings/paths.ts";
+import { chooseSecret, refuseGuessableSecret } from "./settings/secret.ts";
 
 /** Identifies this node, and tells it how to find the others. Each setting also has an environment variable. */
 export interface NodeOptions {
@@ -49,51 +60,64 @@ export interface NodeSettings {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const defaultPort = 7201;
-const everyInterface = /^tcp:\/\/(?:\*|0\.0\.0\.0|\[[0:]+\]):(\d+|\*)$/;
+const variables = [
+  "ID",
+  "DATA",
+  "CLUSTER",
+  "LISTEN",
+  "ADVERTISE",
+  "SEEDS",
+  "FOUNDERS",
+  "SECRET",
+  "RESTORE",
+] as const;
+type Variable = (typeof variables)[number];
 
-/** Completes the options with environment variables and defaults. Throws `ClusterOptionError`. */
+/** Completes the options with environment variables and defaults, and warns about doubtful values. Throws `ClusterOptionError`. */
 export function settingsOf(options: NodeOptions, env: Environment = process.env): NodeSettings {
-  const text = (name: string): string | undefined => env[`COTERIE_${name}`]?.trim() || undefined;
-  const list = (name: string): readonly string[] | undefined =>
-    text(name)
-      ?.split(",")
-      .map((part) => part.trim())
-      .filter(Boolean);
-  const secret = options.secret ?? text("SECRET");
-  const seeds = options.seeds ?? list("SEEDS") ?? [];
-  const wrong = seeds.find((seed) => typeof seed !== "string" || !isSeed(seed));
-  if (wrong !== undefined)
-    throw new ClusterOptionError(
-      `The seed ${JSON.stringify(wrong)} is not valid: write tcp://HOST:PORT, dns://NAME:PORT or file:PATH.`,
-    );
-  const founders = options.founders ?? list("FOUNDERS");
-  const listen =
-    options.listen ?? text("LISTEN") ?? (secret ? `tcp://0.0.0.0:${defaultPort}` : "tcp://127.0.0.1:*");
-  if (typeof listen !== "string" || !listen.includes("://"))
-    throw new ClusterOptionError(
-      `listen (COTERIE_LISTEN) must be an address such as tcp://127.0.0.1:7201, not ${JSON.stringify(listen)}.`,
-    );
+  const literal = (name: Variable): string | undefined => env[`COTERIE_${name}`]?.trim() || undefined;
+  // Only for values that are invalid with quotes or a comment, so that no running node depends on the literal text.
+  const plain = (name: Variable): string | undefined => plainValue(literal(name) ?? "") || undefined;
+  warnOfIgnored(options, env);
+  const secret = options.secret ?? literal("SECRET");
+  const founderIds = splitList(literal("FOUNDERS") ?? "");
+  const founders = options.founders ?? (literal("FOUNDERS") === undefined ? undefined : founderIds);
   return {
-    id: options.id ?? text("ID"),
-    directory: options.directory ?? text("DATA") ?? "data/coterie",
-    cluster: options.cluster ?? text("CLUSTER") ?? "coterie",
-    listen,
-    advertise: options.advertise ?? text("ADVERTISE") ?? ownAddress(listen),
-    seeds,
+    id: options.id ?? plain("ID"),
+    directory: dataFolderOf(options.directory, literal("DATA")),
+    cluster: options.cluster ?? literal("CLUSTER") ?? "coterie",
+    ...addressesOf({
+      listen: options.listen ?? plain("LISTEN"),
+      advertise: options.advertise ?? plain("ADVERTISE"),
+      hasSecret: Boolean(secret),
+    }),
+    seeds: checkSeeds(options.seeds ?? seedsIn(literal("SEEDS") ?? "")),
     founders: founders && checkIds("founders", founders),
     secret,
-    restore: options.restore ?? text("RESTORE"),
+    restore: options.restore ?? backupPathOf(literal("RESTORE")),
   };
 }
 
-/** The settings of a node that is about to start. Throws `ClusterOptionError`, and errors of the disk. */
+/** The settings of a node that is about to start. Throws `ClusterOptionError`, the signal's reason, and errors of the disk. */
 export async function settingsAtStart(
-  options: NodeOptions & { readonly inMemory?: boolean; readonly log: (line: string) => void },
+  options: NodeOptions & {
+    readonly inMemory?: boolean;
+    readonly signal?: AbortSignal;
+    readonly log: (line: string) => void;
+  },
 ): Promise<NodeSettings & { readonly id: NodeId }> {
   const settings = settingsOf(options);
-  const owner = options.inMemory ? undefined : await folderOwner(settings.directory);
-  return { ...settings, id: settings.id ?? owner?.id ?? idOfMachine() };
+  const directory = options.inMemory ? undefined : settings.directory;
+  const owner = directory === undefined ? undefined : await folderOwner(directory);
+  const isFirstStart = owner === undefined;
+  const id = settings.id ?? owner?.id ?? idOfMachine();
+  if (isFirstStart) refuseGuessableSecret(settings);
+  if (directory !== undefined) {
+    const path = checkDataFolder(directory, isFirstStart);
+    if (isFirstStart) options.log(`${id} starts with a new data folder: ${path}`);
+  }
+  const secret = await chooseSecret({ ...settings, directory, isFirstStart, signal: options.signal });
+  return { ...settings, id, secret, cluster: clusterNameOf(settings.cluster, owner?.cluster) };
 }
 
 /** The host name as a node id. */
@@ -105,11 +129,51 @@ export function idOfMachine(): NodeId {
   );
 }
 
-/** The first address of this machine that others can reach, if the node listens on all interfaces. */
-function ownAddress(listen: string): string | undefined {
-  const port = everyInterface.exec(listen)?.[1];
-  if (port === undefined || port === "*") return undefined;
-  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  const found = all.find(({ family, internal }) => family === "IPv4" && !internal);
-  return found && `tcp://${found.address}:${port}`;
+function warnOfIgnored(options: NodeOptions, env: Environment): void {
+  warnOfUnknownVariables("openCluster", env, variables);
+  // `coterie node` has other names for these settings.
+  for (const [name, meant, option] of [
+    ["COTERIE_DIRECTORY", "COTERIE_DATA", options.directory],
+    ["COTERIE_PEERS", "COTERIE_SEEDS", options.seeds],
+    ["COTERIE_JOIN", "COTERIE_SEEDS", options.seeds],
+  ] as const)
+    if (env[name] && !env[meant] && option === undefined)
+      warnOfSetting(`openCluster ignores ${name}, which only "coterie node" reads. Did you mean ${meant}?`);
+}
+
+function seedsIn(text: string): readonly string[] {
+  const items = splitList(text);
+  if (items.every(isSeed)) return items;
+  // The path of a file may contain spaces.
+  return plainValue(text).split(",").map(plainValue).filter(Boolean);
+}
+
+function checkSeeds(seeds: readonly string[]): readonly string[] {
+  if (!Array.isArray(seeds))
+    throw new ClusterOptionError(
+      `seeds must be an array such as ["tcp://10.0.0.1:7201"], not ${JSON.stringify(seeds)}.`,
+    );
+  for (const seed of seeds) {
+    if (typeof seed !== "string" || !isSeed(seed))
+      throw new ClusterOptionError(
+        `The seed ${JSON.stringify(seed)} (COTERIE_SEEDS) is not valid: write tcp://HOST:PORT, dns://NAME:PORT or file:PATH.`,
+      );
+    const variable = unexpandedVariable(seed);
+    if (variable !== undefined)
+      warnOfSetting(
+        `The seed ${seed} (COTERIE_SEEDS) contains ${variable}, which was not replaced with its value.`,
+      );
+  }
+  return seeds;
+}
+
+/** A name with quotes is valid, and the other nodes may have that name. So only the folder's own name can replace it. */
+function clusterNameOf(given: string, stored: string | undefined): string {
+  if (typeof given !== "string") return given;
+  const name = stored !== undefined && plainValue(stored) === plainValue(given) ? stored : given;
+  if (name !== plainValue(name) || unexpandedVariable(name) !== undefined)
+    warnOfSetting(
+      `The cluster's name (COTERIE_CLUSTER) is ${name} with all of these characters. Every new node needs exactly this name.`,
+    );
+  return name;
 }

@@ -111,7 +111,7 @@ test("containers are configured by environment variables", (t) => {
     { COTERIE_SEEDS: "app:7201" },
     { COTERIE_LISTEN: "127.0.0.1" },
     { COTERIE_FOUNDERS: "a,a" },
-    { COTERIE_FOUNDERS: "a b" },
+    { COTERIE_FOUNDERS: "a/b" },
   ])
     t.throws(() => settingsOf({}, wrong), { code: "CLUSTER_OPTION" });
 });

@@ -34,3 +34,4 @@ export { generateKeys, type KeyPair, keysFromSecret, type SecurityOptions } from
 export type { LinkChange } from "./zmq/link.ts";
 export type { ZmqTransportOptions } from "./zmq/options.ts";
 export type { Refusal } from "./zmq/refusal-events.ts";
+export { whyGuessable } from "./zmq/secret-flaws.ts";

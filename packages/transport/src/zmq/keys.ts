@@ -1,6 +1,8 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, scryptSync } from "node:crypto";
+import { warnOfSetting } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
 import { InvalidOptionError, UnknownKeyError } from "../errors.ts";
+import { strayPartOf, whyGuessable } from "./secret-flaws.ts";
 
 /** A CURVE key pair, each key as 40 characters of Z85. */
 export interface KeyPair {
@@ -30,11 +32,12 @@ const privateKeyHeader = Buffer.from("302e020100300506032b656e04220420", "hex");
 /**
  * Derives the keys of nodes that share a secret. Every process that knows the secret may connect, under any id. Use a long
  * random secret, because an attacker who records traffic can try out short ones. Throws `InvalidOptionError` if it has less
- * than 16 characters. Takes about 0.1 s.
+ * than 16 characters. Every character counts, so it warns about quotes, line breaks and placeholders. Takes about 0.1 s.
  */
 export function keysFromSecret(secret: string): SecurityOptions {
   if (typeof secret !== "string" || secret.length < 16)
     throw new InvalidOptionError("the secret must have at least 16 characters: use a random text");
+  warnOfFlaws(secret);
   const seed = scryptSync(secret, "coterie transport", 32, { N: 2 ** 15, maxmem: 2 ** 26 });
   const privateKey = createPrivateKey({
     key: Buffer.concat([privateKeyHeader, seed]),
@@ -44,6 +47,17 @@ export function keysFromSecret(secret: string): SecurityOptions {
   const { x } = createPublicKey(privateKey).export({ format: "jwk" });
   const publicKey = toZ85(Buffer.from(x!, "base64url"));
   return { publicKey, secretKey: toZ85(seed), peers: new Map([[anyNode, publicKey]]) };
+}
+
+/** Only warns: a running cluster may use this very text, and a corrected text would give other keys. */
+function warnOfFlaws(secret: string): void {
+  const [guessable, stray] = [whyGuessable(secret), strayPartOf(secret)];
+  if (guessable !== undefined)
+    warnOfSetting(
+      `The secret ${guessable}, so others can guess it and read all data. Stop all nodes and give them a random secret, such as the output of "openssl rand -hex 32".`,
+    );
+  else if (stray !== undefined)
+    warnOfSetting(`The secret ${stray}. Nodes connect only if they use exactly the same text.`);
 }
 
 const alphabet = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";

@@ -1,0 +1,84 @@
+import { addressesOfSeed } from "@coterie/gossip";
+import { unquote, warnOfSetting } from "@coterie/host";
+import { fileDisk } from "@coterie/storage";
+import { createZmqTransport, keysFromSecret, whyGuessable } from "@coterie/transport";
+import { ClusterOptionError } from "../errors.ts";
+
+const setting = "The secret (COTERIE_SECRET)";
+const onThisMachine = /^(?:ipc:|tcp:\/\/(?:127\.|localhost:|\[::1\]:))/;
+/** An empty file. It exists if the node last used its secret without the white space and quotes. */
+const marker = "secret-is-trimmed";
+const answerMs = 2_000;
+const askedMax = 32;
+
+/** Throws `ClusterOptionError` if other machines could connect with a secret that they can guess. */
+export function refuseGuessableSecret({
+  secret,
+  listen,
+}: {
+  secret: string | undefined;
+  listen: string;
+}): void {
+  const reason = typeof secret === "string" ? whyGuessable(secret) : undefined;
+  if (reason !== undefined && !onThisMachine.test(listen))
+    throw new ClusterOptionError(
+      `${setting} ${reason}, so others could guess it and read all data. Give all nodes the same random secret, such as the output of "openssl rand -hex 32".`,
+    );
+}
+
+interface SecretParts {
+  readonly secret: string | undefined;
+  readonly seeds: readonly string[];
+  /** Undefined for a node without a disk. */
+  readonly directory: string | undefined;
+  readonly isFirstStart: boolean;
+  readonly signal: AbortSignal | undefined;
+}
+
+/**
+ * Decides whether the white space and quotes around a secret are part of it. In a new cluster they are not. A cluster that an
+ * earlier release began may use them, and both its upgraded nodes and its new nodes must then do the same. So the node uses the
+ * form that its seeds accept. If no seed answers, it uses the form of its last start.
+ */
+export async function chooseSecret(parts: SecretParts): Promise<string | undefined> {
+  const { secret, directory, isFirstStart } = parts;
+  const trimmed = typeof secret === "string" ? unquote(secret) : "";
+  if (secret === undefined || trimmed === secret || trimmed.length < 16) return secret;
+  const disk = directory === undefined ? undefined : fileDisk(directory);
+  const wasTrimmed = isFirstStart || (await disk?.list("host"))?.includes(marker);
+  const [usual, other] = wasTrimmed ? [trimmed, secret] : [secret, trimmed];
+  const chosen = !(await isAccepted(usual, parts)) && (await isAccepted(other, parts)) ? other : usual;
+  if (disk !== undefined) {
+    await disk.createFolder("host");
+    if (chosen === secret) await disk.remove(`host/${marker}`);
+    else await (await disk.open(`host/${marker}`, { create: true }))[Symbol.asyncDispose]();
+    await disk.syncFolder("host");
+  }
+  warnOfSetting(
+    chosen === trimmed
+      ? `${setting} has white space or quotes around it, which this node ignores.`
+      : `${setting} has white space or quotes around it, and this cluster uses them as part of the secret. To remove them, stop all nodes first.`,
+  );
+  return chosen;
+}
+
+/** Whether a node at one of the seeds completes a handshake with this secret. */
+async function isAccepted(secret: string, { seeds, signal }: SecretParts): Promise<boolean> {
+  // Gossip reports the seeds that cannot be looked up.
+  const lists = await Promise.all(seeds.map((seed) => addressesOfSeed(seed, () => {}).catch(() => [])));
+  const addresses = lists.flat().slice(0, askedMax);
+  if (addresses.length === 0) return false;
+  const security = keysFromSecret(secret);
+  await using transport = await createZmqTransport({
+    id: "probe",
+    listen: "tcp://127.0.0.1:*",
+    security,
+    onRefused() {},
+  });
+  const wait = { timeoutMs: answerMs, ...(signal && { signal }) };
+  const answer = await Promise.any(addresses.map((address) => transport.discover(address, wait))).catch(
+    () => {},
+  );
+  signal?.throwIfAborted();
+  return answer !== undefined;
+}

@@ -1,0 +1,25 @@
+import { unquote } from "@coterie/options";
+
+const placeholder =
+  /(?:replace|change)[\W_]?(?:this|me)|your[\W_](?:\w+[\W_])?secret|secret[\W_](?:goes[\W_])?here|placeholder|same random (?:text|string)|^<[\w -]+>$/i;
+/** Stricter than `unexpandedVariable`, because a random secret may contain `$` or `%`. */
+const reference = /^(?:\$\(.+\)|`.+`|\$\{.+\}|\$[A-Z_]+|%[A-Z_]+%|\$?\{\{.+\}\})(?:\s+#.*)?$/;
+const path = /^(?:file:|\.\.?\/|~\/|\/(?:run|etc|var|mnt|secrets?)\/)/;
+
+/** Why other people can guess a secret, as the end of a sentence; undefined if there is no known reason. */
+export function whyGuessable(secret: string): string | undefined {
+  const text = unquote(secret);
+  if (placeholder.test(text)) return "is a placeholder";
+  if (reference.test(text)) return "is a variable or a command that was not replaced with its value";
+  if (path.test(text)) return "is the path of a file instead of the file's content";
+  return undefined;
+}
+
+/** What a secret contains that its other copies may lack; undefined if it has nothing of that kind. */
+export function strayPartOf(secret: string): string | undefined {
+  if (secret.includes("\0")) return "is UTF-16 that was read as UTF-8";
+  if (unquote(secret) !== secret) return "has white space or quotes around it";
+  if (/[\r\n]/.test(secret)) return "has several lines";
+  if (/\s#/.test(secret)) return "seems to end with a comment";
+  return undefined;
+}
