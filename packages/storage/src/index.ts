@@ -30,6 +30,7 @@ export {
   type JournaledState,
   openCompactingJournal,
 } from "./journal/compacting-journal.ts";
+export { type Healing, type HealingJournalOptions, openHealingJournal } from "./journal/healing-journal.ts";
 export { type Journal, openJournal } from "./journal/journal.ts";
 export type { JournalOptions } from "./journal/options.ts";
 export { peekJournal } from "./journal/peek.ts";

@@ -6,6 +6,7 @@ import "./compacting-journal.cases.ts";
 import "./concurrent-writes.cases.ts";
 import "./disk.contract.cases.ts";
 import "./full-disk.cases.ts";
+import "./healing-journal.cases.ts";
 import "./journal.cases.ts";
 import "./journal.crash.cases.ts";
 import "./journal.damage.cases.ts";

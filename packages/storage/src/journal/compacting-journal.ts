@@ -1,4 +1,5 @@
 import type { Disk } from "@coterie/ports";
+import type { Healing } from "./healing-journal.ts";
 import { openRecordJournal, type RecordJournal, type RecordJournalOptions } from "./records.ts";
 
 /** A journal is compacted when it has more than `garbageFactor` times as many records as the state, plus `garbageMin`. */
@@ -22,8 +23,11 @@ export interface CompactingJournal<Record> extends AsyncDisposable {
 /** Options of `openCompactingJournal`: see `RecordJournalOptions`. */
 export type CompactingJournalOptions<Record> = Omit<
   RecordJournalOptions<Record>,
-  "replay" | "pendingBytesMax"
->;
+  "replay" | "pendingBytesMax" | "healing"
+> & {
+  /** Lets the journal replace itself with the current state when it is damaged. Default: it does not. */
+  readonly healing?: Omit<Healing, "records"> | undefined;
+};
 
 /** Opens a journal and returns the stored records, oldest first. Rejects like `openRecordJournal`. */
 export async function openCompactingJournal<Record>(
@@ -31,30 +35,51 @@ export async function openCompactingJournal<Record>(
   options: CompactingJournalOptions<Record>,
 ): Promise<{ readonly journal: CompactingJournal<Record>; readonly found: readonly Record[] }> {
   const found: Record[] = [];
+  const latest: Latest<Record> = { state: { size: 0, parts: () => [found] } };
   const journal = await openRecordJournal(disk, {
     ...options,
+    healing: options.healing && { ...options.healing, records: recordsOf(latest) },
     // A whole state may be appended at once. The caller limits its size.
     pendingBytesMax: 2 ** 31 - 1,
     replay: (record) => void found.push(record),
   });
-  return { journal: new StateJournal(journal, found.length, options.onFailure), found };
+  return { journal: new StateJournal(journal, found.length, latest, options.onFailure), found };
+}
+
+/** The state that was passed to the latest append. */
+interface Latest<Record> {
+  state: JournaledState<Record>;
+}
+
+function recordsOf<Record>(latest: Latest<Record>): () => Iterable<Record> {
+  return function* () {
+    for (const part of latest.state.parts()) yield* part;
+  };
 }
 
 class StateJournal<Record> implements CompactingJournal<Record> {
   readonly #journal: RecordJournal<Record>;
+  readonly #latest: Latest<Record>;
   readonly #onFailure: (error: Error) => void;
   #records: number;
   #lastAppend: Promise<unknown> = Promise.resolve();
   #compaction: Promise<void> | undefined;
   #isClosing = false;
 
-  constructor(journal: RecordJournal<Record>, records: number, onFailure: (error: Error) => void) {
+  constructor(
+    journal: RecordJournal<Record>,
+    records: number,
+    latest: Latest<Record>,
+    onFailure: (error: Error) => void,
+  ) {
     this.#journal = journal;
     this.#records = records;
+    this.#latest = latest;
     this.#onFailure = onFailure;
   }
 
   async append(changes: readonly Record[], state: JournaledState<Record>): Promise<void> {
+    this.#latest.state = state;
     if (changes.length > 0) this.#lastAppend = this.#journal.append(changes);
     const written = this.#lastAppend;
     this.#records += changes.length;

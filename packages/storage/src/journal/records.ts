@@ -1,4 +1,5 @@
 import type { Codec, Disk } from "@coterie/ports";
+import { type Healing, openHealingJournal } from "./healing-journal.ts";
 import { type Journal, openJournal } from "./journal.ts";
 import type { JournalOptions } from "./options.ts";
 
@@ -20,6 +21,8 @@ export interface RecordJournalOptions<Record>
   readonly onFailure: (error: Error) => void;
   /** Encodes the records. Default: the codec allocates a buffer for each record. */
   readonly writer?: RecordWriter;
+  /** Lets the journal replace itself when it is damaged: see `openHealingJournal`. Default: it does not. */
+  readonly healing?: Healing<Record> | undefined;
 }
 
 /** A journal whose records all have the same type. */
@@ -37,12 +40,7 @@ export async function openRecordJournal<Record>(
   disk: Disk,
   options: RecordJournalOptions<Record>,
 ): Promise<RecordJournal<Record>> {
-  const { codec, replay, onFailure, writer, ...settings } = options;
-  const journal = await openJournal(disk, {
-    ...settings,
-    segmentBytes: segmentBytesFor(options.recordBytesMax, settings.segmentBytes),
-    replay: (bytes, position) => replay(codec.decode(bytes), position),
-  });
+  const { codec, replay, onFailure, writer, healing, ...rest } = options;
   const encode = (record: Record): Uint8Array => {
     if (writer === undefined) return codec.encode(record).finish();
     try {
@@ -54,6 +52,17 @@ export async function openRecordJournal<Record>(
     }
     return writer.cut();
   };
+  const settings: JournalOptions = {
+    ...rest,
+    segmentBytes: segmentBytesFor(options.recordBytesMax, rest.segmentBytes),
+    replay: (bytes, position) => replay(codec.decode(bytes), position),
+  };
+  function* records(): Iterable<Uint8Array> {
+    for (const record of healing!.records()) yield codec.encode(record).finish();
+  }
+  const journal = await (healing === undefined
+    ? openJournal(disk, settings)
+    : openHealingJournal(disk, { ...settings, onFailure, healing: { ...healing, records } }));
   let trimming = Promise.resolve();
   return {
     journal,

@@ -1,0 +1,125 @@
+import test from "ava";
+import {
+  type Disk,
+  type Healing,
+  memoryDisk,
+  openCompactingJournal,
+  openHealingJournal,
+} from "../src/index.ts";
+import { CrashDisk, chance } from "./support/crash-disk.ts";
+
+const words = Array.from({ length: 30 }, (_, i) => `record ${i} `.padEnd(500, "x"));
+const first = "j/0000000000000000.journal";
+
+function watcher() {
+  const said: string[] = [];
+  const checks = new Set<() => AsyncIterable<number>>();
+  const health: Healing["health"] = {
+    damaged: () => void said.push("damaged"),
+    repaired: () => void said.push("repaired"),
+    scrub(check) {
+      checks.add(check);
+      return () => void checks.delete(check);
+    },
+  };
+  const scrub = async (): Promise<void> => {
+    for (const check of checks) for await (const _ of check());
+  };
+  return { said, checks, health, scrub };
+}
+
+async function open(disk: Disk, atOpen: Healing["atOpen"], health?: Healing["health"]) {
+  const found: string[] = [];
+  const journal = await openHealingJournal(disk, {
+    folder: "j",
+    segmentBytes: 12_288,
+    extent: "check",
+    replay: (record) => void found.push(Buffer.from(record).toString()),
+    onFailure: () => {},
+    healing: { health, atOpen, records: () => words.map((word) => Buffer.from(word)) },
+  });
+  return { journal, found };
+}
+
+async function fill(disk: Disk): Promise<void> {
+  await using journal = (await open(disk, "refuse")).journal;
+  for (const word of words) await journal.append([Buffer.from(word)]);
+}
+
+/** Changes the header of the first segment, and its first record. */
+async function damage(disk: Disk): Promise<void> {
+  await using file = await disk.open(first);
+  for (const at of [0, 4_200]) await file.write(at, [Uint8Array.of(1)]);
+  await file.sync();
+}
+
+for (const [atOpen, kept] of [
+  ["salvage", words.slice(1)],
+  ["discard", []],
+] as const)
+  test(`healing: ${atOpen} opens a damaged journal, and keeps the damaged files`, async (t) => {
+    const [disk, { said, health, checks }] = [memoryDisk(), watcher()];
+    await fill(disk);
+    await damage(disk);
+    await t.throwsAsync(open(disk, "refuse"), { code: "JOURNAL_CORRUPT" });
+    for (let i = 0; i < 2; i++) {
+      const { journal, found } = await open(disk, atOpen, health);
+      t.deepEqual(found, [...kept]);
+      await journal[Symbol.asyncDispose]();
+    }
+    t.deepEqual([said, checks.size], [["damaged", "repaired"], 0]);
+    t.true((await disk.list("damaged/j")).includes(first.slice(2)));
+  });
+
+test("healing: an open journal is written again from memory, while appends wait", async (t) => {
+  const [disk, { said, health, scrub }] = [memoryDisk(), watcher()];
+  await fill(disk);
+  let during: Promise<number> | undefined;
+  const damaged = (text: string): void => {
+    health.damaged(text);
+    during = journal.append([Buffer.from("during")]);
+  };
+  const { journal } = await open(disk, "refuse", { ...health, damaged });
+  const { end } = journal;
+  await damage(disk);
+  await scrub();
+  t.true((await during!) > end);
+  await journal.trim(end);
+  await journal[Symbol.asyncDispose]();
+  t.deepEqual(said, ["damaged", "repaired"]);
+  t.deepEqual((await open(disk, "refuse")).found, [...words, "during"]);
+});
+
+test("healing: a crash during a replacement loses no intact record", async (t) => {
+  const step = process.env.EVERY_PLACE ? 1 : 3;
+  let crashes = 0;
+  for (let after = 0; ; after += step) {
+    const disk = new CrashDisk(chance(after));
+    await fill(disk);
+    await damage(disk);
+    disk.faults = { crashAt: disk.operations + after };
+    await open(disk, "salvage").catch(() => {});
+    if (!disk.crashed) break;
+    crashes++;
+    const { found } = await open(disk.restart(), "salvage");
+    t.deepEqual([...new Set(found)], words.slice(1), `after ${after} operations`);
+  }
+  t.true(crashes > 5);
+});
+
+test("healing: a compacting journal is replaced by its state, also before the first append", async (t) => {
+  const [disk, { health, scrub }] = [memoryDisk(), watcher()];
+  const codec = {
+    encode: (word: string) => ({ finish: () => Buffer.from(word) }),
+    decode: (bytes: Uint8Array) => Buffer.from(bytes).toString(),
+  };
+  const options = { folder: "j", codec, recordBytesMax: 100, segmentBytes: 16_384, onFailure: () => {} };
+  const reopen = () => openCompactingJournal(disk, { ...options, healing: { health, atOpen: "refuse" } });
+  for (const changes of [["old", "new"], []]) {
+    await using journal = (await reopen()).journal;
+    if (changes.length > 0) await journal.append(changes, { size: 1, parts: () => [["new"]] });
+    await disk.remove(first);
+    await scrub();
+  }
+  t.deepEqual((await reopen()).found, ["new"]);
+});
