@@ -18,7 +18,7 @@ const wordsOf = (text: Text): string[] => text.toString().split(" ").filter(Bool
 
 export async function startServer(host: Host, nodes: readonly string[]): Promise<Server> {
   const later: Later = (ms, run) => host.clock.wake(host.clock.now() + ms, run);
-  const documents = new Documents(host, await DocumentStore.open(host.disk), {
+  const documents = new Documents(host, await DocumentStore.open(host, nodes.length > 1), {
     content: "text",
     idleMs: 200,
     openMax: 10,

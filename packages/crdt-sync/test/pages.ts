@@ -447,7 +447,7 @@ export class Server {
     await this.#world.settle(
       owner.run(process, async () => {
         this.host = this.#createHost(process);
-        this.store = await DocumentStore.open(this.host.disk);
+        this.store = await DocumentStore.open(this.host);
         this.documents = new Documents(this.host, this.store, this.#options);
       }),
     );

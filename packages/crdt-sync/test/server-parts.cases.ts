@@ -52,7 +52,7 @@ test("a list has more documents than are read at a time, and an import needs a n
 
 test("a store knows which documents are unsaved, the oldest first, and has everything after a restart", async (t) => {
   const disk = memoryDisk();
-  const store = await DocumentStore.open(disk);
+  const store = await DocumentStore.open({ disk });
   for (const [i, name] of ["a", "B", "c", "a"].entries()) await store.append(name, Uint8Array.of(i));
   t.deepEqual(
     [store.unsaved.oldest.name, store.unsaved.bytes("a"), await store.summary("a")],
@@ -67,7 +67,7 @@ test("a store knows which documents are unsaved, the oldest first, and has every
   );
   await store[Symbol.asyncDispose]();
   await t.throwsAsync(store.append("a", Uint8Array.of(5)), { code: "JOURNAL_CLOSED" });
-  await using again = await DocumentStore.open(disk);
+  await using again = await DocumentStore.open({ disk });
   const { whole, updates } = await again.read("a");
   t.deepEqual(
     [[...whole], [...updates.at(-1)], await again.summary("a")],

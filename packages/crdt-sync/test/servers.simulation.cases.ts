@@ -271,7 +271,7 @@ test("quiet open documents keep only their bytes, and lose nothing", async (t) =
     seed: "packing",
     nodes: 1,
     start: async (host) =>
-      new Documents(host, await DocumentStore.open(host.disk), {
+      new Documents(host, await DocumentStore.open(host), {
         ...chooseServeOptions({ content }),
         idleMs: 1e6,
       }),

@@ -1,6 +1,7 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/crdt-sync.suite.ts";
+import "./damage.simulation.cases.ts";
 import "./history.simulation.cases.ts";
 import "./servers.simulation.cases.ts";
 

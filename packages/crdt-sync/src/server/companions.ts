@@ -29,6 +29,7 @@ export class Companions<S extends Schema> {
   ): Promise<T> {
     const name = companionName(document, this.#kind, key);
     if (this.#documents.isDeleted(document)) throw new DocumentDeletedError(document);
+    if (this.#documents.loss.error) await this.#documents.repairs.whenComplete();
     if (askPeers) await this.#documents.fetch(name);
     return this.#documents.visit(name, async (shared) => {
       const result = await act(shared.content as Document<S>);

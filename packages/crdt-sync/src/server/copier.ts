@@ -1,8 +1,10 @@
 import { errorText, type Host, StoppedError, TimeoutError, type Wait } from "@coterie/node-kit";
+import { isDamage } from "@coterie/storage";
 import { DocumentDeletedError } from "../errors.ts";
 import type { Documents } from "./documents.ts";
 import { isCompanion } from "./names.ts";
 import { type ChangesResponse, type PageSelection, PeerCalls } from "./peer-calls.ts";
+import type { CopySources } from "./repairs.ts";
 import { within } from "./within.ts";
 
 /** With `keepAll`, how often a server asks each peer for its changes. */
@@ -19,9 +21,13 @@ const SYNCHRONIZE_MS = 60_000;
 /** The number of documents that are copied from one peer at a time. */
 const COPIES_MAX = 4;
 
+const NOTHING = { process: "", lastChange: 0 } as const;
+
 interface Source {
   /** This server has all changes of the peer up to this one. */
   copied: Pick<ChangesResponse, "process" | "lastChange">;
+  /** The number of repairs before `copied` was reached. After another repair, all documents are compared again. */
+  repairCount: number;
   running?: Promise<void> | undefined;
   /** The round that begins after the running one. */
   queued?: Promise<void> | undefined;
@@ -30,14 +36,16 @@ interface Source {
 }
 
 /** Copies documents from other servers, whether or not pages have them open. */
-export class Copier {
+export class Copier implements CopySources {
   readonly #host: Host;
   readonly #documents: Documents;
   readonly #peers: () => readonly string[];
+  readonly #keepAll: boolean;
   readonly #calls: PeerCalls;
   readonly #sources = new Map<string, Source>();
   #firstContactByMs: number;
   readonly #closed = Promise.withResolvers<void>();
+  #repairCount = 0;
   #warned = "";
   #cancel: (() => void) | undefined;
   #isClosed = false;
@@ -52,6 +60,7 @@ export class Copier {
     this.#host = host;
     this.#documents = documents;
     this.#peers = peers;
+    this.#keepAll = keepAll;
     this.#calls = new PeerCalls(host, documents, peers, {
       copyFrom: (peer) => this.#copyFrom(peer),
       reauthorize,
@@ -59,19 +68,27 @@ export class Copier {
     this.#firstContactByMs = host.clock.now() + FIRST_CONTACT_MS;
     documents.tellDeleted = (peer, name) => void this.#calls.askToDelete(peer, name).catch(() => {});
     documents.fetch = (name) => this.#fetch(name);
-    if (keepAll) this.#schedulePoll(RETRY_MS);
+    documents.repairs.sources = this;
+    if (keepAll || documents.loss.error) this.#schedulePoll(RETRY_MS);
   }
 
-  /** Merges the peers' changes to a document. A peer that is down delays only the first document. Never throws. */
+  /**
+   * Merges the peers' changes to a document. A peer that is down delays only the first document. Throws `SnapshotCorruptError`
+   * if only a peer has the document and its file is damaged, because the document would look new.
+   */
   async #fetch(name: string): Promise<void> {
     const { clock } = this.#host;
     const isUnknown = !this.#documents.catalog.has(name);
     const firstAnswer = Promise.withResolvers<void>();
+    let damage: unknown;
     const asked = this.#peers().map(async (peer) => {
       const source = this.#sourceOf(peer);
       const answered = this.#copy(peer, name).then(
         () => true,
-        (error: unknown) => !this.#calls.isSilence(error),
+        (error: unknown) => {
+          if (isDamage(error)) damage = error;
+          return !this.#calls.isSilence(error);
+        },
       );
       const ended = answered.then((isAnswered) => {
         if (!isAnswered) return;
@@ -91,6 +108,40 @@ export class Copier {
       await within(clock, { timeoutMs }, name, () =>
         Promise.race([firstAnswer.promise, this.#closed.promise]),
       ).catch(() => {});
+    if (damage !== undefined && !this.#documents.catalog.has(name)) throw damage;
+  }
+
+  /** Once one peer has sent its copy, the others get only a short time. */
+  async copiesOf(name: string, version: Uint8Array): Promise<readonly Uint8Array[]> {
+    const copies: Uint8Array[] = [];
+    const firstCopy = Promise.withResolvers<void>();
+    let deleted: DocumentDeletedError | undefined;
+    const ask = async (peer: string): Promise<void> => {
+      const copy = await this.#calls.updateSince(peer, name, version, true).catch((error: unknown) => {
+        if (error instanceof DocumentDeletedError) deleted = error;
+      });
+      if (copy) copies.push(copy);
+      if (copy || deleted) firstCopy.resolve();
+    };
+    const all = Promise.all(this.#peers().map(ask));
+    await Promise.race([all, firstCopy.promise]);
+    await within(this.#host.clock, { timeoutMs: PATIENCE_MS }, name, () => all).catch(() => {});
+    if (deleted !== undefined) {
+      // Not awaited, because the deletion waits for the opening that has called this method.
+      if (!isCompanion(name)) this.#documents.deletion.delete(name).catch(() => {});
+      throw deleted;
+    }
+    // A peer that has not answered may have changes that this server had already copied once.
+    if (copies.length > 0) this.#repairCount++;
+    return [...copies];
+  }
+
+  async awaitPeers(): Promise<boolean> {
+    const { clock } = this.#host;
+    if (this.#peers().length > 0) return false;
+    while (this.#peers().length === 0 && clock.now() < this.#firstContactByMs && !this.#isClosed)
+      await within(clock, { timeoutMs: RETRY_MS }, "", () => this.#closed.promise).catch(() => {});
+    return this.#peers().length > 0 && !this.#isClosed;
   }
 
   /** Tells the peers that a document was deleted. Peers that miss it learn it when they next open or copy the document. */
@@ -111,6 +162,7 @@ export class Copier {
     await within(this.#host.clock, { signal, timeoutMs }, "", () =>
       Promise.allSettled([...missing].map(ask)),
     ).catch(() => signal?.throwIfAborted());
+    for (const peer of missing) if (!this.#peers().includes(peer)) missing.delete(peer);
     if (missing.size > 0)
       throw new TimeoutError(
         `The pages of ${[...missing].join(", ")} may still have their old rights, because these servers have not confirmed the check. Call reauthorize again, or call it on these servers.`,
@@ -132,6 +184,7 @@ export class Copier {
           await this.#calls.askToCopy(peer);
           break;
         } catch (error) {
+          if (!this.#peers().includes(peer)) break;
           failures.set(peer, error);
           await new Promise<void>((resolve) => clock.wake(clock.now() + RETRY_MS, resolve));
         }
@@ -164,7 +217,8 @@ export class Copier {
       // A peer may be down. The next poll tries again.
       for (const peer of this.#peers())
         if (!this.#sourceOf(peer).running) this.#copyFrom(peer).catch(() => {});
-      this.#schedulePoll(POLL_MS);
+      if (this.#documents.loss.error) this.#schedulePoll(RETRY_MS);
+      else if (this.#keepAll) this.#schedulePoll(POLL_MS);
     });
   }
 
@@ -173,7 +227,7 @@ export class Copier {
     if (source !== undefined) return source;
     const peers = this.#peers();
     for (const known of this.#sources.keys()) if (!peers.includes(known)) this.#sources.delete(known);
-    source = { copied: { process: "", lastChange: 0 }, isSilent: false };
+    source = { copied: NOTHING, repairCount: 0, isSilent: false };
     this.#sources.set(peer, source);
     return source;
   }
@@ -196,6 +250,8 @@ export class Copier {
   }
 
   async #copyChanges(peer: string, source: Source): Promise<void> {
+    if (source.repairCount !== this.#repairCount) source.copied = NOTHING;
+    source.repairCount = this.#repairCount;
     let first: ChangesResponse | undefined;
     let failure: unknown;
     let after: string | undefined;
@@ -211,7 +267,8 @@ export class Copier {
             if (this.#calls.isSilence(error) || this.#isClosed) throw error;
             if (failure === undefined)
               this.#warn(`The document ${next[0]} could not be copied from ${peer}`, error);
-            failure ??= error;
+            // A document without a good copy must not keep the servers from becoming ready, or from leaving.
+            if (!isDamage(error)) failure ??= error;
           });
       };
       await Promise.all(Array.from({ length: COPIES_MAX }, copyNext));
@@ -220,6 +277,7 @@ export class Copier {
     if (this.#isClosed) throw new StoppedError("The document server was closed.");
     if (failure !== undefined) throw failure;
     source.copied = { process: first.process, lastChange: first.lastChange };
+    await this.#documents.loss.end(peer);
   }
 
   async #copyIfDifferent(peer: string, name: string, digest: string): Promise<void> {

@@ -1,11 +1,17 @@
 import { Reader, Writer } from "@coterie/crdt";
-import type { Disk } from "@coterie/node-kit";
-import { type Journal, openJournal, openSnapshots } from "@coterie/storage";
+import { type Disk, type Health, journalExtent } from "@coterie/node-kit";
+import { isDamage, type Journal, openHealingJournal, openSnapshots, peekJournal } from "@coterie/storage";
 import { Catalog } from "./catalog.ts";
+import { emptyFolder, readWhole } from "./files.ts";
+import { JournalLoss } from "./journal-loss.ts";
+import { folderOf, nameOf } from "./names.ts";
+import { SavedDocuments, type Summary } from "./saved-documents.ts";
+import { SavedIndex, type StoreHost } from "./saved-index.ts";
 import { Turns } from "./turns.ts";
 import { Unsaved } from "./unsaved.ts";
 
 const FOLDER = "crdt-sync";
+const JOURNAL = { folder: `${FOLDER}/journal`, identity: "crdt-sync" } as const;
 
 /** The last saved state of a document, and the updates since then. */
 export interface SavedDocument {
@@ -13,11 +19,14 @@ export interface SavedDocument {
   readonly updates: readonly Uint8Array[];
 }
 
-/** The metadata of a saved document, stored as JSON. */
-export interface Summary {
-  readonly bytes: number;
-  /** The digest of the document's version. Earlier releases stored no metadata. */
-  readonly digest?: string;
+interface StoreParts {
+  readonly disk: Disk;
+  readonly health: Health | undefined;
+  readonly journal: Journal;
+  readonly index: SavedIndex;
+  readonly unsaved: Unsaved;
+  readonly saved: SavedDocuments;
+  readonly loss: JournalLoss;
 }
 
 /**
@@ -26,11 +35,14 @@ export interface Summary {
  */
 export class DocumentStore implements AsyncDisposable {
   readonly catalog: Catalog;
+  readonly saved: SavedDocuments;
+  readonly loss: JournalLoss;
   readonly #disk: Disk;
-  /** The folders of the documents that were saved as a whole. */
-  readonly #folders: Set<string>;
-  /** The summaries that have been read or written so far, by document name. */
-  readonly #summaries = new Map<string, Promise<Summary>>();
+  readonly #health: Health | undefined;
+  readonly #index: SavedIndex;
+  readonly #endScrub: (() => void) | undefined;
+  /** The folders of discarded history whose damage has been reported. */
+  readonly #damagedHistory = new Set<string>();
   readonly #journal: Journal;
   readonly #unsaved: Unsaved;
   /** Limits the open files when thousands of pages arrive or leave at once. */
@@ -45,30 +57,54 @@ export class DocumentStore implements AsyncDisposable {
     readonly written: Promise<void>;
   }>();
 
-  private constructor(disk: Disk, journal: Journal, unsaved: Unsaved, folders: readonly string[]) {
-    this.catalog = new Catalog([...folders.filter(isDocumentFolder).map(nameOf), ...unsaved.names]);
-    this.#folders = new Set(folders);
+  private constructor({ disk, health, journal, index, unsaved, saved, loss }: StoreParts) {
+    this.catalog = new Catalog([...saved.names, ...unsaved.names]);
+    this.saved = saved;
+    this.loss = loss;
     this.#disk = disk;
+    this.#health = health;
+    this.#index = index;
     this.#journal = journal;
     this.#unsaved = unsaved;
+    this.#endScrub = health?.scrub(() => this.#verify());
+    loss.report();
   }
 
-  static async open(disk: Disk): Promise<DocumentStore> {
-    const folders = await disk.list(`${FOLDER}/documents`);
+  /** A damaged journal is refused with `JournalCorruptError`, unless the server has peers that can replace the lost changes. */
+  static async open(host: StoreHost, hasPeers = false): Promise<DocumentStore> {
+    const { disk, health } = host;
+    const loss = await JournalLoss.open(disk, health);
     const unsaved = new Unsaved();
-    const journal = await openJournal(disk, {
-      folder: `${FOLDER}/journal`,
-      identity: "crdt-sync",
+    const journal = await openHealingJournal(disk, {
+      ...JOURNAL,
       replay(record, position) {
-        const reader = new Reader(record);
-        const name = reader.text();
-        unsaved.add(name, position, reader.raw(reader.left));
+        const { name, update } = decodeRecord(record);
+        unsaved.add(name, position, update);
+      },
+      extent: journalExtent(host),
+      onFailure: (error) => host.fail(error),
+      healing: {
+        health,
+        atOpen: hasPeers ? "salvage" : "refuse",
+        onLoss: (error) => loss.begin(error),
+        *records() {
+          for (const name of unsaved.names)
+            for (const update of unsaved.updates(name)) yield encodeRecord(name, update);
+        },
       },
     });
-    return new DocumentStore(disk, journal, unsaved, folders);
+    let index: SavedIndex | undefined;
+    try {
+      index = await SavedIndex.open(host);
+      const saved = await SavedDocuments.open(disk, index, health);
+      return new DocumentStore({ disk, health, journal, index, unsaved, saved, loss });
+    } catch (error) {
+      await Promise.allSettled([index?.[Symbol.asyncDispose](), journal[Symbol.asyncDispose]()]);
+      throw error;
+    }
   }
 
-  get unsaved(): Pick<Unsaved, "names" | "oldest" | "has" | "bytes"> {
+  get unsaved(): Pick<Unsaved, "names" | "oldest" | "has" | "bytes" | "updates"> {
     return this.#unsaved;
   }
 
@@ -76,17 +112,27 @@ export class DocumentStore implements AsyncDisposable {
     return this.#journal.end - this.#journal.start;
   }
 
+  /** Throws `SnapshotCorruptError` if the saved document is damaged, missing or outdated. */
   async read(name: string): Promise<SavedDocument> {
     // The document may have been closed while the disk was still writing its last updates.
     await this.#whenWritten(name);
     // A save during this read may cover some of these updates. Applying an update twice is harmless.
     const updates = this.#unsaved.updates(name);
-    if (!this.#folders.has(folderOf(name))) return { whole: undefined, updates };
-    // Opening a folder removes its drafts, so the summary must not be read later, while the document is being saved.
-    return this.#reads.run(async () => {
-      await this.summary(name);
-      return { whole: await this.#read(pathOf(name)), updates };
+    if (!this.saved.names.has(name)) return { whole: undefined, updates };
+    return { whole: await this.#reads.run(() => this.saved.read(name)), updates };
+  }
+
+  /** Reads the updates to a document that are still in the journal's files, including those that were saved since. */
+  async journaled(name: string): Promise<readonly Uint8Array[]> {
+    const updates: Uint8Array[] = [];
+    const replay = (record: Uint8Array): void => {
+      const found = decodeRecord(record);
+      if (found.name === name) updates.push(new Uint8Array(found.update));
+    };
+    await peekJournal(this.#disk, { ...JOURNAL, replay }).catch((error: unknown) => {
+      if (!isDamage(error)) throw error;
     });
+    return updates;
   }
 
   async #whenWritten(name: string): Promise<void> {
@@ -98,36 +144,16 @@ export class DocumentStore implements AsyncDisposable {
   async remove(name: string): Promise<void> {
     await this.#whenWritten(name);
     const history = await this.historyLengths(name);
-    const folders = history.map((changes) => historyPathOf(name, changes));
     (await this.#listPast()).delete(folderOf(name));
-    if (this.#folders.has(folderOf(name))) folders.push(pathOf(name));
-    for (const folder of folders) {
-      const files = await this.#disk.list(folder);
-      for (const file of files) await this.#disk.remove(`${folder}/${file}`);
-      if (files.length > 0) await this.#disk.syncFolder(folder);
-    }
-    this.#folders.delete(folderOf(name));
-    this.#summaries.delete(name);
+    for (const changes of history) await emptyFolder(this.#disk, historyPathOf(name, changes));
+    await this.saved.remove(name);
     this.#unsaved.seal(name)(false);
     await this.#trimJournal();
   }
 
   /** Describes the last saved state of a document, usually without reading the document. */
   summary(name: string): Promise<Summary> {
-    if (!this.#folders.has(folderOf(name))) return Promise.resolve({ bytes: 0 });
-    let summary = this.#summaries.get(name);
-    if (summary === undefined) {
-      summary = this.#readSummary(pathOf(name));
-      this.#summaries.set(name, summary);
-      summary.catch(() => this.#summaries.delete(name));
-    }
-    return summary;
-  }
-
-  async #readSummary(folder: string): Promise<Summary> {
-    const latest = await (await openSnapshots(this.#disk, { folder, keep: 1 })).latest();
-    if (latest?.metadata.length) return JSON.parse(Buffer.from(latest.metadata).toString()) as Summary;
-    return { bytes: (await this.#read(folder))?.length ?? 0 };
+    return this.saved.summary(name);
   }
 
   /** Returns the number of changes that a document had each time its history was discarded. */
@@ -147,7 +173,12 @@ export class DocumentStore implements AsyncDisposable {
 
   async saveHistory(name: string, changes: number, bytes: Uint8Array): Promise<void> {
     const past = await this.#listPast();
-    await this.#writeFile(historyPathOf(name, changes), bytes);
+    await this.#saves.run(async () => {
+      const snapshots = await openSnapshots(this.#disk, { folder: historyPathOf(name, changes), keep: 1 });
+      const writer = await snapshots.begin(new Uint8Array());
+      await writer.write(bytes);
+      await writer.commit();
+    });
     past.set(folderOf(name), [...new Set(past.get(folderOf(name))).add(changes)]);
   }
 
@@ -163,26 +194,44 @@ export class DocumentStore implements AsyncDisposable {
   }
 
   async #write(name: string, update: Uint8Array): Promise<void> {
-    const writer = new Writer(update.length + name.length + 8);
-    writer.text(name);
-    writer.raw(update);
-    const position = await this.#journal.append([writer.bytes()]);
+    const position = await this.#journal.append([encodeRecord(name, update)]);
     this.#unsaved.add(name, position, update);
   }
 
   /** Saves a whole document. `bytes` must include all updates appended before. `keepsPlace`: see `Unsaved.seal`. */
   async save(name: string, bytes: Uint8Array, digest: string, keepsPlace = false): Promise<void> {
     const forget = this.#unsaved.seal(name);
-    const summary: Summary = { bytes: bytes.length, digest };
-    await this.#writeFile(pathOf(name), bytes, Buffer.from(JSON.stringify(summary)));
-    this.#folders.add(folderOf(name));
-    this.#summaries.set(name, Promise.resolve(summary));
+    await this.#saves.run(() => this.saved.save(name, bytes, digest));
     forget(keepsPlace);
     await this.#trimJournal();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#journal[Symbol.asyncDispose]();
+    this.#endScrub?.();
+    this.loss.close();
+    await Promise.all([this.#journal[Symbol.asyncDispose](), this.#index[Symbol.asyncDispose]()]);
+  }
+
+  async *#verify(): AsyncIterable<number> {
+    yield* this.saved.verify();
+    for (const [folder, lengths] of await this.#listPast())
+      for (const changes of lengths) yield await this.#verifyHistory(nameOf(folder), changes);
+  }
+
+  /** Only a server without peers discards history, so there is no other copy. */
+  async #verifyHistory(name: string, changes: number): Promise<number> {
+    const folder = historyPathOf(name, changes);
+    if (this.#damagedHistory.has(folder)) return 0;
+    try {
+      return (await this.#read(folder))?.length ?? 0;
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.#damagedHistory.add(folder);
+      this.#health?.damaged(
+        `The discarded history of ${name} is damaged: ${(error as Error).message}. Pages that have been offline since then cannot join until you restore this file.`,
+      );
+      return 0;
+    }
   }
 
   async #trimJournal(): Promise<void> {
@@ -210,30 +259,21 @@ export class DocumentStore implements AsyncDisposable {
   async #read(folder: string): Promise<Uint8Array | undefined> {
     const snapshots = await openSnapshots(this.#disk, { folder, keep: 1 });
     const latest = await snapshots.latest();
-    if (latest === undefined) return undefined;
-    const pieces: Uint8Array[] = [];
-    for await (const piece of snapshots.read(latest)) pieces.push(piece.slice());
-    return Buffer.concat(pieces);
-  }
-
-  async #writeFile(
-    folder: string,
-    bytes: Uint8Array,
-    metadata: Uint8Array = new Uint8Array(),
-  ): Promise<void> {
-    await this.#saves.run(async () => {
-      const snapshots = await openSnapshots(this.#disk, { folder, keep: 1 });
-      const writer = await snapshots.begin(metadata);
-      await writer.write(bytes);
-      await writer.commit();
-    });
+    return latest && readWhole(snapshots, latest);
   }
 }
 
-/** Encodes any name as a folder name, also for file systems that ignore case. */
-const folderOf = (name: string): string => Buffer.from(name).toString("hex");
-const nameOf = (folder: string): string => Buffer.from(folder, "hex").toString();
-const isDocumentFolder = (folder: string): boolean => /^([0-9a-f]{2})+$/.test(folder);
-const pathOf = (name: string): string => `${FOLDER}/documents/${folderOf(name)}`;
+function encodeRecord(name: string, update: Uint8Array): Uint8Array {
+  const writer = new Writer(update.length + name.length + 8);
+  writer.text(name);
+  writer.raw(update);
+  return writer.bytes();
+}
+
+function decodeRecord(record: Uint8Array): { readonly name: string; readonly update: Uint8Array } {
+  const reader = new Reader(record);
+  return { name: reader.text(), update: reader.raw(reader.left) };
+}
+
 const historyPathOf = (name: string, changes: number): string =>
   `${FOLDER}/past/${folderOf(name)}.${changes}`;

@@ -1,14 +1,17 @@
 import type { Chosen, Host } from "@coterie/node-kit";
-import { JournalFailedError } from "@coterie/storage";
+import { isDamage, JournalFailedError } from "@coterie/storage";
 import { DocumentDeletedError, DocumentsFullError } from "../errors.ts";
 import type { ServeOptions } from "../options.ts";
 import type { Catalog } from "./catalog.ts";
 import { ChangeReports, type ReportSettings } from "./change-reports.ts";
 import { Deletion } from "./deletion.ts";
 import type { DocumentStore } from "./document-store.ts";
+import type { JournalLoss } from "./journal-loss.ts";
 import { Loader } from "./loader.ts";
 import { isCompanion, isTombstone, tombstoneOf } from "./names.ts";
 import { Peers } from "./peers.ts";
+import { Repairs } from "./repairs.ts";
+import type { Summary } from "./saved-documents.ts";
 import { digestOfVersion, Saver, type SaverHooks } from "./saver.ts";
 import { type DocumentHooks, SharedDocument } from "./shared-document.ts";
 import { Turns } from "./turns.ts";
@@ -31,7 +34,7 @@ interface Open {
   readonly saver: Saver;
   cancelIdle: (() => void) | undefined;
   /** Set by `use`. Resolves once the peers were asked for their changes. */
-  fetched?: Promise<void>;
+  fetched?: Promise<void> | undefined;
   fetchedMs: number;
   unloading?: Promise<void> | undefined;
 }
@@ -53,11 +56,12 @@ export class Documents {
   readonly deletion: Deletion;
   /** Lists the other servers; undefined if there will never be any. */
   readonly servers: (() => readonly string[]) | undefined;
-  /** Asks the other servers for their changes to a document. Must not throw. */
+  /** Asks the other servers for their changes to a document. Throws only if the sole copy of the document is damaged. */
   fetch: (name: string) => Promise<void> = async () => {};
   /** Tells a server that a document which it has announced was deleted. */
   tellDeleted: (server: string, name: string) => void = () => {};
   readonly loader: Loader;
+  readonly repairs: Repairs;
   readonly #saverHooks: SaverHooks = {
     isDeleted: (name) => this.isDeleted(name),
     isReportDue: (name) => this.#reports?.isDue(name) === true,
@@ -71,7 +75,10 @@ export class Documents {
     this.#store = store;
     this.#settings = settings;
     this.servers = otherServers(host.id, settings.peers);
-    this.loader = new Loader(host, store, settings.content);
+    this.repairs = new Repairs(host, store, (name) =>
+      this.visit(name, (shared) => store.saved.damaged.has(name) && this.#open.get(name)!.saver.save(shared)),
+    );
+    this.loader = new Loader(host, store, settings.content, this.repairs);
     this.#vacancies = new Vacancies(host.clock);
     this.#peers = new Peers(host, this.servers, async (name, server) => {
       if (this.isDeleted(name)) this.tellDeleted(server, name);
@@ -90,6 +97,10 @@ export class Documents {
     return this.#store.catalog;
   }
 
+  get loss(): JournalLoss {
+    return this.#store.loss;
+  }
+
   get count(): number {
     return this.#open.size;
   }
@@ -100,6 +111,7 @@ export class Documents {
 
   /** Opens a document and passes it to `act`. The document stays open while `act` runs or pages use it. */
   async use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>, isPage = false): Promise<T> {
+    if (this.loss.error) await this.repairs.whenComplete();
     const open = await this.#hold(name, isPage);
     try {
       await this.#fetchOnce(name, open, await open.shared);
@@ -137,6 +149,9 @@ export class Documents {
       open.fetchedMs = Number.POSITIVE_INFINITY;
       open.fetched = this.fetch(name).then(() => {
         open.fetchedMs = clock.now();
+      });
+      open.fetched.catch(() => {
+        open.fetched = undefined;
       });
     }
     return open.fetched;
@@ -216,17 +231,35 @@ export class Documents {
   }
 
   /** Applies an update from another server or from a backup. Resolves once it is on disk. */
-  merge(name: string, update: Uint8Array, isLocal = false): Promise<void> {
-    return this.visit(name, async (shared) => {
-      if (shared.applyFromServer(update) > 0 && isLocal) this.#report(name, true);
-      await shared.whenStored();
-      if (isTombstone(name)) await this.deletion.received(shared.content);
+  async merge(name: string, update: Uint8Array, isImport = false): Promise<void> {
+    if (isImport) this.repairs.imports.set(name, update);
+    try {
+      await this.visit(name, async (shared) => {
+        if (shared.applyFromServer(update) > 0 && isImport) this.#report(name, true);
+        await shared.whenStored();
+        if (isTombstone(name)) await this.deletion.received(shared.content);
+      });
+    } finally {
+      if (isImport) this.repairs.imports.delete(name);
+    }
+  }
+
+  /** Throws `SnapshotCorruptError` if opening the document would have to repair it first. */
+  async demandIntact(name: string): Promise<void> {
+    await this.#store.read(name);
+  }
+
+  /** A damaged file counts as empty, so that it does not make lists fail. */
+  #summary(name: string): Promise<Summary> {
+    return this.#store.summary(name).catch((error: unknown) => {
+      if (!isDamage(error)) throw error;
+      return { bytes: 0 };
     });
   }
 
   /** Returns a text that is equal on servers that have stored the same changes to a document. */
   async digestOf(name: string): Promise<string> {
-    const { digest } = await this.#store.summary(name);
+    const { digest } = await this.#summary(name);
     if (digest !== undefined && !this.#open.has(name) && !this.#store.unsaved.has(name)) return digest;
     return this.visit(name, async (shared) => {
       const current = digestOfVersion(shared.source.version());
@@ -236,7 +269,7 @@ export class Documents {
   }
 
   async describe(name: string): Promise<{ name: string; bytes: number; clients: number }> {
-    const { bytes } = await this.#store.summary(name);
+    const { bytes } = await this.#summary(name);
     const shared = await this.#open.get(name)?.shared.catch(() => undefined);
     return { name, bytes: bytes + this.#store.unsaved.bytes(name), clients: shared?.members ?? 0 };
   }
@@ -253,6 +286,7 @@ export class Documents {
     this.#reports?.close();
     this.#vacancies.close();
     this.deletion.close();
+    this.repairs.close();
     const { clock } = this.#host;
     const saveUntil = clock.now() + CLOSING_SAVES_MS;
     for (const [name, open] of [...this.#open]) {
@@ -261,7 +295,8 @@ export class Documents {
       if (shared === undefined) continue;
       shared.close(false, "stopping", "The server stops.");
       await shared.whenStored()?.catch(() => {});
-      if (this.#store.unsaved.has(name) && clock.now() < saveUntil)
+      const isDamaged = this.#store.saved.damaged.has(name);
+      if (isDamaged || (this.#store.unsaved.has(name) && clock.now() < saveUntil))
         await open.saver.save(shared).catch(() => undefined);
       await open.saver.saving;
     }
@@ -386,7 +421,7 @@ export class Documents {
 }
 
 /** Returns a function that lists the other servers; undefined if there will never be any. */
-function otherServers(id: string, peers: Settings["peers"]): (() => readonly string[]) | undefined {
+export function otherServers(id: string, peers: Settings["peers"]): (() => readonly string[]) | undefined {
   const others = (servers: readonly string[]): string[] => servers.filter((server) => server !== id);
   if (typeof peers === "function") return () => others(peers());
   const fixed = others(peers);

@@ -63,6 +63,7 @@ export class Inventory {
   }
 
   async *export(wait: Wait = {}): AsyncGenerator<ExportedDocument, void, void> {
+    await within(this.#clock, wait, "The export", () => this.#documents.repairs.whenComplete());
     for (let after: string | undefined; ; ) {
       const [name] = this.#documents.catalog.page({ after, limit: 1 }).names;
       if (name === undefined) return;

@@ -8,12 +8,14 @@ import {
   type TextOptions,
 } from "@coterie/crdt";
 import type { Chosen, Host } from "@coterie/node-kit";
+import { isDamage } from "@coterie/storage";
 import type { Content } from "../content.ts";
 import type { Recorder } from "../history/recorder.ts";
 import type { ServeOptions } from "../options.ts";
-import type { DocumentStore } from "./document-store.ts";
+import type { DocumentStore, SavedDocument } from "./document-store.ts";
 import { companionKind, isCompanion } from "./names.ts";
 import { PackedContent, Packer } from "./packing.ts";
+import type { Repairs } from "./repairs.ts";
 
 /** Maximum number of unreadable documents that get a warning. */
 const WARNED_MAX = 1_000;
@@ -29,32 +31,37 @@ export class Loader {
   readonly companionSchemas: Map<string, Schema> = new Map();
   /** Starts to record the history of a document, given its bytes at the opening. Undefined if the server keeps no history. */
   record: ((name: string, content: () => Content, opened: Uint8Array | undefined) => Recorder) | undefined;
-  /** The number of failed writes. */
+  /** The number of failed writes and damaged files. */
   failures = 0;
   readonly #host: Host;
   readonly #store: DocumentStore;
   readonly #content: Chosen<ServeOptions>["content"];
+  readonly #repairs: Repairs;
   readonly #packer: Packer;
+  /** The start of this process's replica ids. The epoch alone is not unique: it repeats on an empty or an older disk. */
+  readonly #process: string;
   readonly #warned = new Set<string>();
   #openings = 0;
 
-  constructor(host: Host, store: DocumentStore, content: Chosen<ServeOptions>["content"]) {
+  constructor(host: Host, store: DocumentStore, content: Chosen<ServeOptions>["content"], repairs: Repairs) {
     this.#host = host;
     this.#store = store;
     this.#content = content;
+    this.#repairs = repairs;
+    this.#process = `${host.id}.${host.epoch}.${host.random.fork("crdt-sync/replicas").uint32().toString(36)}`;
     this.#packer = new Packer(host.clock);
   }
 
   /** The content is not packed while `isHeld` returns true. */
   async load(name: string, isHeld: () => boolean): Promise<Loaded> {
     const kind = this.#kindOf(name);
-    const { whole, updates } = await this.#store.read(name);
+    const { whole, updates } = await this.#read(name, kind);
     // Each opening gets a new replica id, because a failed write may have lost changes made under the previous id.
     // Companions are opened for each small change and would grow with each id. They get a new id only after a failure.
     const opening = isCompanion(name) && updates.length === 0 ? `c${this.failures}` : this.#openings++;
     const record = isCompanion(name) ? undefined : this.record;
     const options = {
-      replica: `${this.#host.id}.${this.#host.epoch}.${opening}`,
+      replica: `${this.#process}.${opening}`,
       history: record !== undefined,
     };
     let content: Content;
@@ -73,6 +80,21 @@ export class Loader {
       source,
       recorder: record?.(name, () => source.content, updates.length > 0 ? content.encode() : whole),
     };
+  }
+
+  async #read(name: string, kind: "text" | Schema): Promise<SavedDocument> {
+    try {
+      return await this.#store.read(name);
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.failures++;
+      const options = {
+        replica: `${this.#process}.repair`,
+        history: !isCompanion(name) && this.record !== undefined,
+      };
+      if (!(await this.#repairs.restore(name, () => createContent(kind, undefined, options)))) throw error;
+      return this.#store.read(name);
+    }
   }
 
   #warnOnce(name: string, { message }: CrdtError): void {

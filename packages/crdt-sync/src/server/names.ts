@@ -48,3 +48,8 @@ export const TOMBSTONE = "deleted";
 
 export const tombstoneOf = (name: string): string => companionName(name, TOMBSTONE);
 export const isTombstone = (name: string): boolean => companionKind(name) === TOMBSTONE;
+
+/** Encodes any name as a folder name, also for file systems that ignore case. */
+export const folderOf = (name: string): string => Buffer.from(name).toString("hex");
+export const nameOf = (folder: string): string => Buffer.from(folder, "hex").toString();
+export const isDocumentFolder = (folder: string): boolean => /^([0-9a-f]{2})+$/.test(folder);

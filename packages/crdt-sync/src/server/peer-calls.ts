@@ -1,4 +1,5 @@
 import type { Host } from "@coterie/node-kit";
+import { isDamage, SnapshotCorruptError } from "@coterie/storage";
 import {
   CallTimeoutError,
   createRpc,
@@ -28,11 +29,20 @@ export interface ChangesResponse {
   readonly next?: string | undefined;
 }
 
+interface UpdateRequest {
+  readonly name: string;
+  readonly version: string;
+  /** The caller's file is damaged. A peer with a damaged file then answers at once, so that two repairs never wait for each other. */
+  readonly isRepair?: boolean;
+}
+
 /** A short update, or the name of a stream with a long update. Empty if the caller lacks nothing. */
 interface UpdateResponse {
   readonly update?: string;
   readonly stream?: string;
   readonly isDeleted?: boolean;
+  /** The peer's file, if it is damaged. */
+  readonly damaged?: Pick<SnapshotCorruptError, "file" | "sequence" | "offset">;
 }
 
 /** Selects the pages whose rights are checked again. */
@@ -55,7 +65,7 @@ function method<Request, Response>(name: string): Method<Request, Response> {
 
 const methods = {
   changes: method<ChangesRequest, ChangesResponse>("Changes"),
-  update: method<{ readonly name: string; readonly version: string }, UpdateResponse>("Update"),
+  update: method<UpdateRequest, UpdateResponse>("Update"),
   /** Asks a server to copy the caller's documents. */
   copy: method<object, object>("Copy"),
   delete: method<{ readonly name: string }, object>("Delete"),
@@ -68,12 +78,15 @@ const SHORT_BYTES_MAX = 16_384;
 /** A stream can be started and resumed for this long. */
 const OFFER_MS = 30_000;
 const OFFERS_MAX = 64;
+/** How often a call checks that its server is still a peer. */
+const RECHECK_MS = 500;
 const callOptions = { timeoutMs: 30_000, retryMs: 500 };
 
 /** The requests by which servers copy documents from each other. Only peers get an answer. */
 export class PeerCalls {
   readonly #host: Host;
   readonly #documents: Documents;
+  readonly #peers: () => readonly string[];
   readonly #rpc: Rpc;
   readonly #streams: Streams;
   readonly #process: string;
@@ -84,6 +97,7 @@ export class PeerCalls {
   constructor(host: Host, documents: Documents, peers: () => readonly string[], actions: PeerActions) {
     this.#host = host;
     this.#documents = documents;
+    this.#peers = peers;
     // The epoch alone is not unique: it begins again on an empty disk.
     this.#process = `${host.epoch}.${host.clock.wall()}.${host.random.fork("crdt-sync").float()}`;
     this.#rpc = createRpc(host, { channel: "crdt-sync/calls", answersMax: 64 });
@@ -99,38 +113,79 @@ export class PeerCalls {
       this.#rpc.serve(served, handleIfPeer, { once: true });
     };
     serve(methods.changes, (request) => this.#listChanges(request));
-    serve(methods.update, ({ name, version }, from) => this.#readUpdate(from, name, version));
+    serve(methods.update, (request, from) => this.#readUpdate(from, request).catch(describeDamage));
     serve(methods.copy, (_, from) => actions.copyFrom(from).then(() => ({})));
     serve(methods.delete, ({ name }) => documents.deletion.delete(name).then(() => ({})));
     serve(methods.reauthorize, (pages) => actions.reauthorize(pages).then(() => ({})));
   }
 
   changes(peer: string, request: ChangesRequest): Promise<ChangesResponse> {
-    return this.#rpc.call(peer, methods.changes, request, callOptions);
+    return this.#call(peer, methods.changes, request);
   }
 
-  /** Returns the peer's changes to a document that a version lacks; undefined if there are none. Throws `DocumentDeletedError`. */
-  async updateSince(peer: string, name: string, version: Uint8Array): Promise<Uint8Array | undefined> {
-    const request = { name, version: base64(version) };
-    const { update, stream, isDeleted } = await this.#rpc.call(peer, methods.update, request, callOptions);
+  /**
+   * Returns the peer's changes to a document that a version lacks; undefined if there are none. Throws `DocumentDeletedError`,
+   * and `SnapshotCorruptError` if the peer's file is damaged.
+   */
+  async updateSince(
+    peer: string,
+    name: string,
+    version: Uint8Array,
+    isRepair = false,
+  ): Promise<Uint8Array | undefined> {
+    const request = { name, version: base64(version), isRepair };
+    const { update, stream, isDeleted, damaged } = await this.#call(peer, methods.update, request);
     if (isDeleted) throw new DocumentDeletedError(name);
+    if (damaged) {
+      const what = `this file of the document ${name} is on the server ${peer}`;
+      throw new SnapshotCorruptError(damaged.file, damaged.sequence, damaged.offset, what);
+    }
     if (stream === undefined) return update === undefined ? undefined : bytesOf(update);
-    const pieces: Uint8Array[] = [];
-    for await (const piece of this.#streams.fetch(peer, stream)) pieces.push(piece);
-    return new Uint8Array(Buffer.concat(pieces));
+    return this.#whilePeer(peer, methods.update.name, async (signal) => {
+      const pieces: Uint8Array[] = [];
+      for await (const piece of this.#streams.fetch(peer, stream, { signal })) pieces.push(piece);
+      return new Uint8Array(Buffer.concat(pieces));
+    });
   }
 
   /** Resolves once the peer has this server's documents. */
   async askToCopy(peer: string): Promise<void> {
-    await this.#rpc.call(peer, methods.copy, {}, callOptions);
+    await this.#call(peer, methods.copy, {});
   }
 
   async askToDelete(peer: string, name: string): Promise<void> {
-    await this.#rpc.call(peer, methods.delete, { name }, callOptions);
+    await this.#call(peer, methods.delete, { name });
   }
 
   async askToReauthorize(peer: string, pages: PageSelection): Promise<void> {
-    await this.#rpc.call(peer, methods.reauthorize, pages, callOptions);
+    await this.#call(peer, methods.reauthorize, pages);
+  }
+
+  #call<Request, Response>(
+    peer: string,
+    called: Method<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    return this.#whilePeer(peer, called.name, (signal) =>
+      this.#rpc.call(peer, called, request, { ...callOptions, signal }),
+    );
+  }
+
+  /** Aborts `act` with `UnreachableError` once the server is no longer a peer, for example because it was declared failed. */
+  async #whilePeer<T>(peer: string, what: string, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { clock } = this.#host;
+    const controller = new AbortController();
+    const schedule = (): (() => void) =>
+      clock.wake(clock.now() + RECHECK_MS, () => {
+        if (this.#peers().includes(peer)) cancel = schedule();
+        else controller.abort(new UnreachableError(peer, what));
+      });
+    let cancel = schedule();
+    try {
+      return await act(controller.signal);
+    } finally {
+      cancel();
+    }
   }
 
   /** Whether an error of these calls means that the peer does not answer. */
@@ -155,9 +210,10 @@ export class PeerCalls {
     return { process: this.#process, lastChange, documents, next };
   }
 
-  async #readUpdate(peer: string, name: string, version: string): Promise<UpdateResponse> {
+  async #readUpdate(peer: string, { name, version, isRepair }: UpdateRequest): Promise<UpdateResponse> {
     if (this.#documents.isDeleted(name)) return { isDeleted: true };
     if (!this.#documents.catalog.has(name)) return {};
+    if (isRepair) await this.#documents.demandIntact(name);
     if ((await this.#documents.digestOf(name)) === digestOfVersion(bytesOf(version))) return {};
     const update = await this.#documents.visit(name, ({ source }) => source.since(bytesOf(version)));
     if (update === undefined) return {};
@@ -185,6 +241,13 @@ export class PeerCalls {
     if (this.#offers.size > OFFERS_MAX) oldest!();
     return name;
   }
+}
+
+/** Damage is an answer, not an error, because an error would make the caller's `synchronize` fail. */
+function describeDamage(error: unknown): UpdateResponse {
+  if (!isDamage(error)) throw error;
+  const { file, sequence, offset } = error as SnapshotCorruptError;
+  return { damaged: { file, sequence, offset } };
 }
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");

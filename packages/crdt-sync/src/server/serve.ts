@@ -8,7 +8,7 @@ import { Histories } from "../history/server.ts";
 import { chooseServeOptions, type ListOptions, type ServeOptions } from "../options.ts";
 import { Copier } from "./copier.ts";
 import { DocumentStore } from "./document-store.ts";
-import { Documents } from "./documents.ts";
+import { Documents, otherServers } from "./documents.ts";
 import { type DocumentsPage, type ExportedDocument, Inventory } from "./inventory.ts";
 import { checkedName } from "./names.ts";
 import type { PageSelection } from "./peer-calls.ts";
@@ -71,7 +71,8 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
   const chosen = chooseServeOptions(options);
   // This channel carries no messages. It only reserves the name, so that no second server writes to the same journal.
   const claim = host.transport.open("crdt-sync/journal", bytesCodec);
-  const store = await DocumentStore.open(host.disk).catch((error: unknown) => {
+  const hasPeers = otherServers(host.id, chosen.peers) !== undefined;
+  const store = await DocumentStore.open(host, hasPeers).catch((error: unknown) => {
     claim[Symbol.dispose]();
     throw error;
   });
