@@ -117,6 +117,19 @@ test("29. an edited entry is reported", async (t) => {
   t.is(Buffer.from((await ledger.read(301))!).toString(), "entry 301");
 });
 
+test("a ledger builds no proof from a damaged tile, and does not copy a damaged entry", async (t) => {
+  const scene = await Scene.make(t);
+  const tile = await readFile(scene.path("tile/0/000"));
+  await writeFile(scene.path("tile/0/000"), tile.fill(1, 32, 64));
+  {
+    await using ledger = await scene.open();
+    await t.throwsAsync(ledger.receipt(0), { code: "LEDGER_DAMAGED", message: /tile\/0\/000/ });
+    await t.notThrowsAsync(ledger.receipt(300));
+  }
+  await scene.edit("tile/entries/002.p/188", (entries) => entries.with(5, forged));
+  await t.throwsAsync(scene.open(), { code: "LEDGER_DAMAGED", message: /tile\/entries\/002.p\/188/ });
+});
+
 test("29. deleted and inserted entries are reported", async (t) => {
   const scene = await Scene.make(t);
   await scene.edit("tile/entries/000", (entries) => entries.toSpliced(10, 3));

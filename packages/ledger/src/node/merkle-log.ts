@@ -1,4 +1,5 @@
 import { type Hash, isSame, leafHash } from "../core/hashes.ts";
+import { tilePath, tileWidth } from "../core/tiles.ts";
 import { LedgerDamagedError } from "../errors.ts";
 import { EntryStore } from "./entry-store.ts";
 import type { PublicFiles } from "./public-files.ts";
@@ -23,7 +24,10 @@ export class MerkleLog {
       throw new LedgerDamagedError(
         "The hashes in the public files do not match the signed root. Run `auditLedger` to find the changes.",
       );
-    return new MerkleLog(files, tree, await EntryStore.open(files, size));
+    const merkleLog = new MerkleLog(files, tree, await EntryStore.open(files, size));
+    // The entries of the last bundle are written again with each new entry, which would spread their damage.
+    for (let index = size - (size % tileWidth); index < size; index++) await merkleLog.read(index);
+    return merkleLog;
   }
 
   get size(): number {
@@ -37,8 +41,11 @@ export class MerkleLog {
 
   async read(index: number): Promise<Uint8Array> {
     const entry = await this.entries.get(index);
-    if (!isSame(leafHash(entry), await this.tree.leaf(index)))
-      throw new LedgerDamagedError(`Entry ${index} was changed. Run \`auditLedger\` to find all changes.`);
-    return entry;
+    if (isSame(leafHash(entry), await this.tree.leaf(index))) return entry;
+    const bundle = Math.floor(index / tileWidth);
+    const path = tilePath("entries", bundle, Math.min(tileWidth, this.size - bundle * tileWidth));
+    throw new LedgerDamagedError(
+      `Entry ${index} was changed in the file ${path}. Run \`auditLedger\` to find all changes.`,
+    );
   }
 }

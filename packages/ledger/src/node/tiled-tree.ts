@@ -1,4 +1,4 @@
-import { emptyRoot, type Hash } from "../core/hashes.ts";
+import { emptyRoot, type Hash, isSame } from "../core/hashes.ts";
 import { type FullTile, TreeEdge } from "../core/merkle-tree.ts";
 import type { ConsistencyProof, InclusionProof } from "../core/proofs.ts";
 import { consistencyPath, hashOf, inclusionPath, type Range, subtreesOf } from "../core/subtrees.ts";
@@ -98,9 +98,16 @@ export class TiledTree {
   #fromFile(place: TilePlace): Promise<Tile> {
     return this.#read.get(keyOf(place), async () => {
       const tile = await this.#files.readTile(place);
-      if (tile === undefined) throw damaged(tilePath(place.level, place.index));
+      if (tile === undefined || !isSame(tile.root!, await this.#rootAbove(place)))
+        throw damaged(tilePath(place.level, place.index));
       return tile;
     });
+  }
+
+  /** The root of a full tile, as the level above stores it. That level is verified too, up to the signed root. */
+  async #rootAbove({ level, index }: TilePlace): Promise<Hash> {
+    const above = { level: level + 1, index: Math.floor(index / tileWidth) };
+    return (this.#inMemory(above) ?? (await this.#fromFile(above))).at(0, index % tileWidth);
   }
 
   /** Returns the tiles that must be written to publish the first `size` entries: new full tiles, and the partial tiles. */

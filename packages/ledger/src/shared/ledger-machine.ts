@@ -125,7 +125,7 @@ export class LedgerMachine implements OnDiskStateMachine<Uint8Array, number, nul
     for (let first = 0; first < size; first += tileWidth) {
       const entries: Uint8Array[] = [];
       for (let index = first; index < Math.min(first + tileWidth, size); index++)
-        entries.push(await this.merkleLog.entries.get(index));
+        entries.push(await this.merkleLog.read(index));
       yield writeBundle(entries);
     }
   }
