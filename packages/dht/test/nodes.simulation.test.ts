@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./chord-node.simulation.cases.ts";
+import "./damage.simulation.cases.ts";
 import "./expiry.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./kademlia.simulation.cases.ts";

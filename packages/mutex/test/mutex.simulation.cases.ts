@@ -1,3 +1,4 @@
+import { NodeHealth, withHost } from "@coterie/host";
 import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite as mutex } from "../simulation/mutex.suite.ts";
@@ -118,4 +119,22 @@ test("token ring: a disconnected holder is not the only one, and learns of it wh
   w.on("n2", () => second[Symbol.dispose]());
   t.true(await w.until(() => first.signal.aborted, 60_000));
   t.is(first.signal.reason.code, "MUTEX_EXPELLED");
+});
+
+test("token-ring: a running node writes its damaged generation again", async (t) => {
+  const said: string[] = [];
+  const w = new World<Mutex>({
+    seed: 1,
+    nodes: 2,
+    start(host, nodes) {
+      const warn = (text: string): void => void said.push(text);
+      const health = new NodeHealth({ clock: host.clock, warn, intervalMs: 100 });
+      return createMutex(withHost(host, { health }), { nodes, name: "m", algorithm: "token-ring" });
+    },
+  });
+  await take(w, "n1");
+  w.platter("n1").remove("mutex/m");
+  await w.runFor(500);
+  t.regex(said[0]!, /mutex\/m is corrupt: it is missing/);
+  t.truthy(w.platter("n1").find("mutex/m"));
 });

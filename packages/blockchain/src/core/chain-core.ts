@@ -120,6 +120,15 @@ export class ChainCore implements Core<Message, Stored, OwnEffect> {
     this.#try(() => this.#addBlock(serializeBlock({ header, transactions }), undefined, now));
   }
 
+  /** The records from which a node with an empty disk would reach this state. */
+  *records(): Iterable<Stored> {
+    for (const value of this.chain.blocks) yield { kind: { $case: "block", value } };
+    for (const id of [...this.#own]) {
+      const pending = this.chain.pool.get(id);
+      if (pending) yield { kind: { $case: "payment", value: pending.bytes } };
+    }
+  }
+
   metrics(): Readonly<Record<string, number>> {
     const { chain } = this;
     const state = { height: chain.best.height, pending: chain.pool.size, coins: chain.coins.size };

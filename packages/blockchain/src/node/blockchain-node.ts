@@ -5,6 +5,7 @@ import {
   drive,
   Events,
   type Host,
+  journalExtent,
   OptionError,
   TimeoutError,
   type Wait,
@@ -70,6 +71,7 @@ async function openNode(
   const { name, peers, miner } = settings;
   const rules = networkRules(settings);
   const records: Stored[] = [];
+  const isAlone = typeof peers !== "function" && peers.every((peer) => peer === host.id);
   const journal = await openRecordJournal(host.disk, {
     folder: `blockchain/${name}`,
     identity: `blockchain/${hashHeader(rules.genesis)}`,
@@ -79,8 +81,11 @@ async function openNode(
     pendingBytesMax: 2 ** 31 - 1,
     replay: (record) => void records.push(record),
     onFailure: (error) => host.fail(error),
+    extent: journalExtent(host),
+    // Blocks after a lost block have no parent. They are skipped, and fetched again from the peers.
+    healing: { health: host.health, atOpen: isAlone ? "refuse" : "salvage", records: () => core.records() },
   });
-  const core = new ChainCore({
+  const core: ChainCore = new ChainCore({
     ...settings,
     id: host.id,
     peers: typeof peers === "function" ? peers : () => peers,

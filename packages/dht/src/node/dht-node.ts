@@ -34,6 +34,7 @@ export async function createDht<Value = unknown>(
     channel: `dht:${settings.name}`,
     codec: dhtCodec,
     folder: settings.name,
+    hasCopies: settings.copies > 1 && !(Array.isArray(members) && members.every((id) => id === host.id)),
   });
   const core = new DhtCore({ ...settings, ...forCore, currentPlacement, retryIntervalMs });
   const node: TableNode<Value, DhtMessage> = new TableNode(host, {

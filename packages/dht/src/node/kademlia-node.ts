@@ -22,6 +22,7 @@ export async function createKademlia<Value = unknown>(
     codec: (limits) => kademliaCodec({ ...limits, contacts: settings.contacts }),
     // A separate folder, because a host may have tables of both kinds with the same name.
     folder: `${settings.name}.kademlia`,
+    hasCopies: settings.copies > 1,
   });
   const { address } = host.transport;
   const seeds = settings.seeds.filter((seed) => seed !== address);

@@ -1,5 +1,13 @@
 import { createHybridClock, hybridStamp } from "@coterie/clocks";
-import { type Channel, type Chosen, type Codec, FastWriter, guarded, type Host } from "@coterie/host";
+import {
+  type Channel,
+  type Chosen,
+  type Codec,
+  FastWriter,
+  guarded,
+  type Host,
+  journalExtent,
+} from "@coterie/host";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
 import type { Content, Merge } from "../core/storage/entry.ts";
 import { contentOf, contextBytesMax, join, siblingsIn } from "../core/storage/siblings.ts";
@@ -35,6 +43,8 @@ interface Place<Message> {
   readonly channel: string;
   readonly codec: (limits: WireLimits) => Codec<Message>;
   readonly folder: string;
+  /** Whether other nodes may hold copies of this node's values. If not, a damaged journal is refused. */
+  readonly hasCopies: boolean;
 }
 
 /** Opens the channel and journal of a table, and collects the options of its core. */
@@ -64,6 +74,9 @@ export async function openTable<Value, Message extends TableMessage>(
     recordBytesMax: 3 * limits.keyLengthMax + limits.valueBytesMax + recordOverheadBytes,
     onFailure: (error) => host.fail(error),
     writer: new FastWriter(),
+    extent: journalExtent(host),
+    // The intact records are of no use, because they would claim ranges of which values are missing.
+    healing: { health: host.health, atOpen: place.hasCopies ? "discard" : "refuse" },
   });
   const { journal, found } = await opened.catch((error: unknown) => {
     channel[Symbol.dispose]();

@@ -5,6 +5,7 @@ import {
   Events,
   FastWriter,
   type Host,
+  journalExtent,
   type Wait,
   type WaitFailures,
   Waiting,
@@ -72,12 +73,16 @@ export interface ReplicatedMap<Value> extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
-/** Opens this node's copy of a map. Throws `OptionError`, `ChannelInUseError` if the name is in use, and disk errors. */
+/**
+ * Opens this node's copy of a map. Throws `OptionError`, `ChannelInUseError` if the name is in use, and disk errors. A damaged
+ * copy is fetched again from the peers. If `peers` is a list without other nodes, throws `JournalCorruptError` instead.
+ */
 export async function createReplicatedMap<Value>(
   host: Host,
   options: ReplicatedMapOptions<Value>,
 ): Promise<ReplicatedMap<Value>> {
   const settings = mapSettings(options);
+  const isAlone = typeof settings.peers !== "function" && settings.peers.every((peer) => peer === host.id);
   const { journal, found } = settings.durable
     ? await openCompactingJournal(host.disk, {
         folder: `gossip/${settings.name}`,
@@ -87,6 +92,9 @@ export async function createReplicatedMap<Value>(
         recordBytesMax: settings.keyLengthMax * 3 + settings.valueBytesMax + recordOverheadBytes,
         onFailure: (error) => host.fail(error),
         writer: new FastWriter(),
+        extent: journalExtent(host),
+        // The intact records are of no use: without a lost tombstone, a deleted key could return.
+        healing: { health: host.health, atOpen: isAlone ? "refuse" : "discard" },
       })
     : { journal: undefined, found: [] };
   try {
@@ -203,9 +211,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
 
   async #persist(records: readonly ReplicaRecord[]): Promise<void> {
     const { replica } = this.#core;
-    const now = this.#host.clock.now();
     // The state is written in one part. A later part could contain changes whose records have not been appended yet.
-    const parts = (): ReplicaRecord[][] => [[...replica.records(now)]];
+    const parts = (): ReplicaRecord[][] => [[...replica.records(this.#host.clock.now())]];
     await this.#journal?.append(records, { size: replica.stored, parts });
   }
 

@@ -38,6 +38,16 @@ export async function createMutex(host: Host, options: MutexOptions): Promise<Mu
   return new MutexNode(host, settings, new TokenRingCore({ ...common, joined }), file);
 }
 
+/** Writes the token's generation again if its file was damaged, because the node could not start from that file. */
+async function* verify({ health }: Host, file: AtomicFile): AsyncIterable<number> {
+  const damage = await file.repair?.();
+  if (damage) {
+    health?.damaged(`${damage.message}.`);
+    health?.repaired("The generation of the lock's token was written again from memory.");
+  }
+  yield file.value?.length ?? 0;
+}
+
 class MutexNode implements Mutex {
   readonly #host: Host;
   readonly #core: MutexCore;
@@ -61,6 +71,7 @@ class MutexNode implements Mutex {
 
   constructor(host: Host, { name, timeoutMs }: Chosen<MutexOptions>, core: MutexCore, file?: AtomicFile) {
     this.#host = host;
+    let endScrub: (() => void) | undefined;
     this.#core = core;
     this.#timeoutMs = timeoutMs;
     this.#waiting = new Waiting(host.clock);
@@ -73,10 +84,12 @@ class MutexNode implements Mutex {
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
       stopped: (error) => {
+        endScrub?.();
         this.#waiting.refuseAll(() => error);
         this.#held?.abort(error);
       },
     });
+    if (file) endScrub = host.health?.scrub(() => verify(host, file));
   }
 
   #perform(effect: OwnEffect): void {

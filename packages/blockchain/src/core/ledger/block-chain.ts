@@ -58,6 +58,11 @@ export class BlockChain {
     return this.headers.get(hash) !== undefined;
   }
 
+  /** All stored blocks, each after its parent. */
+  get blocks(): readonly Uint8Array[] {
+    return [...this.#blocks.values()];
+  }
+
   bytesOf(hash: Hash): Uint8Array | undefined {
     return this.#blocks.get(hash);
   }
