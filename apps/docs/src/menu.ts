@@ -22,7 +22,7 @@ const contents: readonly Item[] = [
       "shared-list-in-react collaborative-editor durable-objects transactions state-machine testing",
     ),
   ),
-  group("Concepts", within("concepts", "quorums writes errors leases glossary")),
+  group("Concepts", within("concepts", "quorums writes errors leases context glossary")),
   group(
     "Operations",
     within(

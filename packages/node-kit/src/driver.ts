@@ -1,4 +1,5 @@
 import type { Channel } from "@coterie/ports";
+import { withoutContext } from "#context";
 import { Alarm } from "./alarm.ts";
 import type { Core, Effect, Persist, Send } from "./core.ts";
 import { errorText, StoppedError } from "./errors.ts";
@@ -88,7 +89,7 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
     if (this.#touched || this.#stopped) return;
     this.#touched = true;
     // `queueMicrotask` would also create an async resource, which takes several times as long.
-    if (!this.#pumping) void resolved.then(this.#pump);
+    if (!this.#pumping) void resolved.then(this.#pumpForAll);
   }
 
   demandRunning(): void {
@@ -98,6 +99,9 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
   #stoppedError(): StoppedError {
     return new StoppedError(undefined, { cause: this.#host.failed.reason, mayCommit: true });
   }
+
+  /** One caller starts the turn, but the effects belong to all callers. */
+  readonly #pumpForAll = (): void => withoutContext(this.#pump);
 
   readonly #pump = (): void => {
     if (this.#stopped) return;

@@ -1,3 +1,4 @@
+import { withoutContext } from "#context";
 import { errorText } from "./errors.ts";
 
 /**
@@ -11,12 +12,12 @@ export class ListenerError extends Error {
 }
 
 /**
- * Calls an application's function. If the function throws, the other listeners and the node continue. Node.js then emits a
+ * Calls an application's function in the empty context. If the function throws, the other listeners and the node continue. Node.js then emits a
  * process warning, a `ListenerError` with the error as its cause. A browser reports an uncaught error.
  */
 export function guarded(about: string, act: () => void): void {
   try {
-    act();
+    withoutContext(act);
   } catch (cause) {
     const error = new ListenerError(`${about} threw: ${errorText(cause, "stack")}`, { cause });
     const { process, reportError } = globalThis as Partial<typeof globalThis> & {

@@ -1,4 +1,5 @@
 import type { Cancel, Clock } from "@coterie/ports";
+import { withoutContext } from "#context";
 
 /** Node fires a timer of more than 2^31 - 1 ms immediately. Longer waits use several timers of this length. */
 const timerMsMax = 0x4000_0000;
@@ -38,7 +39,8 @@ export function systemClock(options: SystemClockOptions = {}): Clock {
           if (!keepAlive) immediate.unref();
         }
       };
-      if (at < Infinity) arm();
+      // One wake-up often serves many callers.
+      if (at < Infinity) withoutContext(arm);
       return () => {
         clearTimeout(timer);
         clearImmediate(immediate);

@@ -1,3 +1,5 @@
+import { withoutContext } from "@coterie/host";
+
 export interface BatcherOptions<Item> {
   /** Sends a batch. `earlier` resolves once the previous batch is sent. Must not throw. */
   readonly send: (batch: Item[], earlier: Promise<void> | undefined) => Promise<void>;
@@ -27,7 +29,7 @@ export class Batcher<Item> {
 
   add(...items: readonly Item[]): void {
     this.#waiting.push(...items);
-    this.#running ??= this.#run();
+    this.#running ??= withoutContext(() => this.#run());
   }
 
   clear(): void {

@@ -1,4 +1,12 @@
-import { type Clock, chooseOptions, guarded, OptionError, StoppedError, type Wait } from "@coterie/host";
+import {
+  type Clock,
+  chooseOptions,
+  guarded,
+  OptionError,
+  StoppedError,
+  type Wait,
+  withoutContext,
+} from "@coterie/host";
 import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
 import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import type { Report } from "./assignment/controller.ts";
@@ -146,12 +154,12 @@ export class AssignedWorker<Body> implements Consumer {
     if (this.#isInterrupted) return void message.requeue().catch(() => {});
     this.#started.add(message);
     try {
-      const result = await this.#handler(message);
+      const result = await withoutContext(() => this.#handler(message));
       message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
       // A promise of `onError` that rejects must not end the process.
-      (async () => this.#onError?.(error, message))().catch((thrown) =>
+      withoutContext(async () => this.#onError?.(error, message)).catch((thrown) =>
         guarded("onError", () => {
           throw thrown;
         }),

@@ -1,4 +1,4 @@
-import { type Cancel, type Host, type NodeId, OptionError } from "@coterie/host";
+import { type Cancel, type Host, type NodeId, OptionError, withoutContext } from "@coterie/host";
 import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-kit";
 import { type Channel, jsonCodec } from "@coterie/transport";
@@ -118,7 +118,7 @@ export class Assigner implements Disposable {
   #send(to: NodeId, message: Message): void {
     if (to !== this.#host.id) this.#channel.send(to, message);
     // Delivered after the current call, like messages from other nodes.
-    else void Promise.resolve().then(() => this.#receive(to, message));
+    else void Promise.resolve().then(() => withoutContext(() => this.#receive(to, message)));
   }
 
   #receive(from: NodeId, message: Message): void {

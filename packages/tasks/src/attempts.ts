@@ -1,4 +1,4 @@
-import { StoppedError } from "@coterie/host";
+import { StoppedError, withoutContext } from "@coterie/host";
 import type { Delivery } from "@coterie/queue";
 import { type ChildResult, childResultOf } from "./flows.ts";
 import type { Replies } from "./replies.ts";
@@ -50,7 +50,9 @@ class AttemptSignal {
   stop(): void {
     const { id, queue } = this.#message;
     this.#isStopped = true;
-    this.#stopped?.abort(new StoppedError(`The worker stops. Task ${id} of ${queue} will be done again.`));
+    withoutContext(() =>
+      this.#stopped?.abort(new StoppedError(`The worker stops. Task ${id} of ${queue} will be done again.`)),
+    );
   }
 }
 

@@ -7,6 +7,7 @@ import {
   TimeoutError,
   type Wait,
   Waiting,
+  withoutContext,
 } from "@coterie/host";
 import { Assignment } from "./assignment/assignment.ts";
 import { checkedPolicy } from "./assignment/controller.ts";
@@ -37,6 +38,8 @@ interface Call {
   readonly number: number;
   readonly act: Act<unknown>;
   readonly controller: AbortController;
+  /** Resolves with the worker. */
+  readonly assigned: PromiseWithResolvers<string>;
   hasBegun: boolean;
 }
 
@@ -67,7 +70,7 @@ class AssigningBalancer implements Balancer {
     );
     this.#assignment = new Assignment(checked, random.fork("balancer"), (call, worker) => {
       call.hasBegun = true;
-      void this.#do(call, worker);
+      call.assigned.resolve(worker);
     });
   }
 
@@ -100,7 +103,15 @@ class AssigningBalancer implements Balancer {
       throw new BusyError(
         `${this.#waitingMax} calls wait for a worker: add workers, or try again later. This call was not started.`,
       );
-    const call: Call = { number: ++this.#last, act, controller: new AbortController(), hasBegun: false };
+    const call: Call = {
+      number: ++this.#last,
+      act,
+      controller: new AbortController(),
+      assigned: Promise.withResolvers(),
+      hasBegun: false,
+    };
+    // `act` runs in this caller's context, and not inside the call that has made room for it.
+    void call.assigned.promise.then((worker) => this.#do(call, worker));
     this.#calls.set(call.number, call);
     const { timeoutMs = Number.POSITIVE_INFINITY } = wait;
     const answer = this.#answers.wait(call.number, wait, timeoutMs, {
@@ -122,14 +133,12 @@ class AssigningBalancer implements Balancer {
   #drop(call: Call, reason: unknown): void {
     this.#calls.delete(call.number);
     if (!call.hasBegun) this.#assignment.remove(call);
-    call.controller.abort(reason);
+    withoutContext(() => call.controller.abort(reason));
   }
 
   async #do(call: Call, worker: string): Promise<void> {
     const { number, act, controller } = call;
     try {
-      // `act` must not run inside the function that has just made room for this call.
-      await Promise.resolve();
       controller.signal.throwIfAborted();
       this.#answers.answer(number, await act(worker, controller.signal));
     } catch (error) {

@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/node-kit";
+import { errorText, withoutContext } from "@coterie/node-kit";
 import type { Channel, ChannelOptions, Codec, NodeId, Receiver } from "@coterie/ports";
 import { ChannelInUseError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
@@ -99,6 +99,11 @@ export class Channels {
    * malformed records and receiver exceptions are counted and skipped.
    */
   deliver(from: NodeId, frame: Uint8Array, lent: readonly Uint8Array[] = []): boolean {
+    // The connection may have been opened within a request.
+    return withoutContext(() => this.#deliver(from, frame, lent));
+  }
+
+  #deliver(from: NodeId, frame: Uint8Array, lent: readonly Uint8Array[]): boolean {
     const counters = this.#counters;
     const end = frame.length;
     counters.framesReceived++;

@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/node-kit";
+import { errorText, withoutContext } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 
 /** A peer that this node has refused, or that has refused this node. */
@@ -37,7 +37,7 @@ export class RefusedPeers {
     if (last === undefined && this.#reported.size >= rememberedMax) return;
     this.#reported.set(refused.peer, refused);
     try {
-      this.#listener(refused);
+      withoutContext(() => this.#listener(refused));
     } catch (error) {
       process.emitWarning(`onRefused threw: ${errorText(error)}`, "CoterieRefusedWarning");
     }

@@ -1,3 +1,4 @@
+import { withoutContext } from "@coterie/host";
 /**
  * A signal that aborts as soon as one of the given signals aborts, until it is disposed of. `AbortSignal.any` would keep its
  * signal and the listeners as long as the caller's signal exists, possibly until the process ends.
@@ -9,7 +10,7 @@ export function anySignal(
   const ignore: (() => void)[] = [];
   for (const signal of signals) {
     if (signal === undefined) continue;
-    const abort = (): void => own.abort(signal.reason);
+    const abort = (): void => withoutContext(() => own.abort(signal.reason));
     if (signal.aborted) abort();
     signal.addEventListener("abort", abort, { once: true });
     ignore.push(() => signal.removeEventListener("abort", abort));

@@ -1,4 +1,4 @@
-import { type Clock, Waiting } from "@coterie/host";
+import { type Clock, Waiting, withoutContext } from "@coterie/host";
 import { SessionRequests } from "@coterie/service-kit";
 import type { Grant } from "../core/locks.ts";
 import type { Claims } from "../core/sessions.ts";
@@ -138,7 +138,8 @@ export class Locker {
   }
 
   onLapsed(): void {
-    for (const { name, token, lost } of this.#held.values()) lost.abort(new LockLostError(name, token));
+    for (const { name, token, lost } of this.#held.values())
+      withoutContext(() => lost.abort(new LockLostError(name, token)));
   }
 
   /** Ends a request, and releases the lock if it is held. Never throws: if the command is lost, the next renewal repeats it. */
@@ -154,7 +155,7 @@ export class Locker {
   /** Ends all waits, and aborts all work that needs a lock. */
   stop(error: Error): void {
     this.#tokens.refuseAll(() => error);
-    for (const { lost } of this.#held.values()) lost.abort(error);
+    for (const { lost } of this.#held.values()) withoutContext(() => lost.abort(error));
   }
 }
 

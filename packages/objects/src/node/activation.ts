@@ -1,4 +1,4 @@
-import { errorText, StoppedError, TimeoutError, type Waiting } from "@coterie/host";
+import { errorText, StoppedError, TimeoutError, type Waiting, withoutContext } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
 import { endsWithin } from "@coterie/service-kit";
 import { StoreLimitError } from "@coterie/store";
@@ -91,14 +91,14 @@ export class Activation {
     this.#queue.push(job);
     if (this.isBusy) return;
     this.isBusy = true;
-    // The method must not run within its caller's stack.
+    // The method must not run within its caller's stack. The loop also runs the jobs of later callers.
     Promise.resolve()
-      .then(() => this.#work())
+      .then(() => withoutContext(() => this.#work()))
       .catch((error: Error) => this.#parts.host.fail(error));
   }
 
   abortWorks(reason: string): void {
-    for (const work of this.#works) work.abort(new StoppedError(reason));
+    for (const work of this.#works) withoutContext(() => work.abort(new StoppedError(reason)));
     this.#works.clear();
     this.#memory = undefined;
   }
@@ -177,7 +177,7 @@ export class Activation {
     const turn = new Turn(this.#parts, this.#parts.caller, this.#type, draft, request);
     let ending: Ending;
     try {
-      const value = turn.run(() => (this.#memory ??= new Map()));
+      const value = withoutContext(() => turn.run(() => (this.#memory ??= new Map())));
       if (typeof (value as PromiseLike<unknown> | null)?.then === "function")
         return this.#await(job, turn, Promise.resolve(value));
       ending = { value };
@@ -323,7 +323,7 @@ export class Activation {
     this.#parts.counters.works++;
     const run = async (): Promise<void> => {
       try {
-        await work(signal, objects);
+        await withoutContext(() => work(signal, objects));
       } catch (error) {
         if (!signal.aborted)
           host.warn?.(`Background work of ${this.keys.type}/${this.keys.name} failed: ${errorText(error)}`);

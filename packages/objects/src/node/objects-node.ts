@@ -1,5 +1,13 @@
 import { murmur3 } from "@coterie/hashing";
-import { type Channel, chooseOptions, type Host, jsonCodec, StoppedError, type Wait } from "@coterie/host";
+import {
+  type Channel,
+  chooseOptions,
+  type Host,
+  jsonCodec,
+  StoppedError,
+  type Wait,
+  withoutContext,
+} from "@coterie/host";
 import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import type { Store } from "@coterie/store";
 import { ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
@@ -84,7 +92,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       node.stop(error);
       throw error;
     }
-    for (const alarms of node.#alarms.values()) void alarms.run();
+    for (const alarms of node.#alarms.values()) void withoutContext(() => alarms.run());
     return node;
   }
 

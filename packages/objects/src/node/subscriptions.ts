@@ -1,4 +1,4 @@
-import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
+import { BusyError, StoppedError, TimeoutError, withoutContext } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
 import type { Entry } from "@coterie/store";
 import { decode } from "../core/json.ts";
@@ -28,7 +28,8 @@ export class Subscriptions {
     options.signal?.throwIfAborted();
     if (this.#watching === undefined) {
       this.#watching = new AbortController();
-      void this.#watch(this.#watching.signal);
+      const { signal } = this.#watching;
+      void withoutContext(() => this.#watch(signal));
     }
     const subscribers = this.#byObject.get(keys.record) ?? new Set();
     const subscriber: Subscriber = new Subscriber(this.#parts, keys, options, () => {

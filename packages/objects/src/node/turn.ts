@@ -1,5 +1,5 @@
 import { murmur3 } from "@coterie/hashing";
-import type { Wait } from "@coterie/host";
+import { type Wait, withoutContext } from "@coterie/host";
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
 import { decode, encode } from "../core/json.ts";
 import { numberOf } from "../core/keys.ts";
@@ -108,7 +108,7 @@ export class Turn implements Origin {
     this.#isOver = true;
     if (reason === undefined) return;
     this.#abandoned ??= new AbortController();
-    this.#abandoned.abort(reason);
+    withoutContext(() => this.#abandoned?.abort(reason));
   }
 
   get sequence(): number {

@@ -1,3 +1,4 @@
+import { withoutContext } from "@coterie/host";
 import type { Objects } from "../definition.ts";
 import type { Ending, RunObject } from "./state.ts";
 
@@ -55,7 +56,7 @@ export class Jobs {
 
   drop(key: string, job: Job | undefined = this.#jobs.get(key), reason?: unknown): void {
     if (this.#jobs.get(key) === job) this.#jobs.delete(key);
-    if (job?.ending === undefined) job?.controller.abort(reason);
+    if (job?.ending === undefined) withoutContext(() => job?.controller.abort(reason));
   }
 }
 

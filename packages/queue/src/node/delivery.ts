@@ -1,4 +1,4 @@
-import { StoppedError, type Wait } from "@coterie/host";
+import { StoppedError, type Wait, withoutContext } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
@@ -157,7 +157,9 @@ export class HeldMessage<Body> implements Delivery<Body> {
     const requeued = this.requeue(wait);
     this.#isInterrupted = true;
     this.#lost ??= new AbortController();
-    this.#lost.abort(new StoppedError(`The work on message ${this.id} of ${this.queue} was interrupted.`));
+    withoutContext(() =>
+      this.#lost?.abort(new StoppedError(`The work on message ${this.id} of ${this.queue} was interrupted.`)),
+    );
     return requeued;
   };
 
@@ -206,7 +208,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   lose(): void {
     this.#isLost = true;
-    this.#lost?.abort(this.#error());
+    withoutContext(() => this.#lost?.abort(this.#error()));
   }
 
   timeOut(): void {

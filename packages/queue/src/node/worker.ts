@@ -1,4 +1,12 @@
-import { type Cancel, chooseOptions, guarded, OptionError, StoppedError, type Wait } from "@coterie/host";
+import {
+  type Cancel,
+  chooseOptions,
+  guarded,
+  OptionError,
+  StoppedError,
+  type Wait,
+  withoutContext,
+} from "@coterie/host";
 import { endsWithin } from "@coterie/service-kit";
 import { hasLimits } from "../core/queue.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
@@ -165,7 +173,7 @@ export class Worker<Body> implements Consumer {
     // While the message waited on this node, it may have been redelivered to another node.
     if (message.isLost || !this.#inbox.isAlive) return void message.requeue().catch(() => {});
     try {
-      const result = await this.#handler(message);
+      const result = await withoutContext(() => this.#handler(message));
       if (!message.isSettled) message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
@@ -178,7 +186,7 @@ export class Worker<Body> implements Consumer {
     const onError = this.#onError;
     // A promise of `onError` that rejects must not end the process.
     if (onError !== undefined)
-      return void (async () => onError(error, message))().catch((thrown) =>
+      return void withoutContext(async () => onError(error, message)).catch((thrown) =>
         guarded("onError", () => {
           throw thrown;
         }),

@@ -1,4 +1,4 @@
-import type { Cancel, Clock, Wait } from "@coterie/host";
+import { type Cancel, type Clock, type Wait, withoutContext } from "@coterie/host";
 import { LeaseDeadline } from "@coterie/service-kit";
 import type { Command } from "../core/commands.ts";
 import { LeaseLostError } from "../errors.ts";
@@ -61,7 +61,7 @@ export class LeaseKeeper implements Lease {
   #lose(): void {
     if (this.#isClosed) return;
     this.stop();
-    this.#lost.abort(new LeaseLostError(this.id));
+    withoutContext(() => this.#lost.abort(new LeaseLostError(this.id)));
   }
 
   /** Stops renewing the lease, which then expires. */

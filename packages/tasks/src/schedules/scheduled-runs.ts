@@ -1,4 +1,11 @@
-import { BusyError, type Cancel, type Clock, StoppedError, TimeoutError } from "@coterie/host";
+import {
+  BusyError,
+  type Cancel,
+  type Clock,
+  StoppedError,
+  TimeoutError,
+  withoutContext,
+} from "@coterie/host";
 import { type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-kit";
 import type { ChosenSchedule } from "../options.ts";
@@ -62,7 +69,7 @@ export class ScheduledRuns {
   #onDue(at: number): void {
     if (this.#due !== undefined) return;
     this.#due = at;
-    this.idle = this.#addDue();
+    this.idle = withoutContext(() => this.#addDue());
   }
 
   async #addDue(): Promise<void> {

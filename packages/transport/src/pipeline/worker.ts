@@ -1,3 +1,4 @@
+import { withoutContext } from "@coterie/node-kit";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { failureOf } from "../failure.ts";
@@ -64,7 +65,7 @@ export function createWorker<Task>(
     tasks.add(id);
     const done = { ...empty, kind: PipelineKind.DONE, incarnation, id };
     try {
-      await handler(codec.decode(body), from);
+      await withoutContext(() => handler(codec.decode(body), from));
       channel.send(from, done);
     } catch (error) {
       channel.send(from, { ...done, ...failureOf(error) });

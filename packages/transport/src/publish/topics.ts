@@ -1,3 +1,4 @@
+import { withoutContext } from "@coterie/node-kit";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PublishKind, PublishMessage } from "../gen/publish.ts";
@@ -99,7 +100,7 @@ export function createTopics<Message>(
     for (const { prefix, receiver } of [...heard.subscriptions]) {
       if (!topic.startsWith(prefix)) continue;
       try {
-        receiver(content, { topic, from, missed });
+        withoutContext(() => receiver(content, { topic, from, missed }));
       } catch (error) {
         errors.push(error);
       }

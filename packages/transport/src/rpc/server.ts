@@ -1,3 +1,4 @@
+import { withoutContext } from "@coterie/node-kit";
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { MethodInUseError } from "../errors.ts";
 import { failureOf } from "../failure.ts";
@@ -48,7 +49,7 @@ class Serving implements IncomingCall {
   abort(): void {
     this.aborted = true;
     this.finish();
-    this.#controller?.abort();
+    if (this.#controller) withoutContext(() => this.#controller?.abort());
   }
 
   finish(): void {
@@ -123,7 +124,7 @@ export class Server {
     const serving = new Serving(from, deadline, trace === "" ? undefined : trace, this.#clock);
     let result: unknown;
     try {
-      result = served.handler(message, serving);
+      result = withoutContext(() => served.handler(message, serving));
     } catch (error) {
       serving.finish();
       this.#failWith(from, request, error);

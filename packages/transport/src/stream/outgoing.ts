@@ -1,3 +1,4 @@
+import { withoutContext } from "@coterie/node-kit";
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { failureOf } from "../failure.ts";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
@@ -44,7 +45,7 @@ export class OutgoingStream {
 
   /** The reader has stopped. */
   cancel(): void {
-    this.#abort.abort();
+    withoutContext(() => this.#abort.abort());
     this.#creditGrown?.();
   }
 

@@ -1,3 +1,4 @@
+import { withoutContext } from "@coterie/node-kit";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../errors.ts";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
@@ -78,7 +79,7 @@ export function createStreams(
     const key = `${from} ${id}`;
     const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs });
     outgoing.set(key, stream);
-    void stream.run(source, offset).then(() => outgoing.delete(key));
+    void withoutContext(() => stream.run(source, offset)).then(() => outgoing.delete(key));
   };
 
   channel.receive((from, message) => {
