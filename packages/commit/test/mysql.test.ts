@@ -7,7 +7,7 @@ import { participantContract } from "../src/contract.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { type MysqlOptions, type MysqlPool, type MysqlSession, mysql } from "../src/index.ts";
 import { isConflict } from "../src/node/task-runner.ts";
-import { namesOf, prefixOf } from "../src/participants/mysql/xid.ts";
+import { databasePrefixOf, namesOf, prefixOf } from "../src/participants/mysql/xid.ts";
 import { diskHost } from "./support/disk-host.ts";
 import { hasMariadb, MariadbServer } from "./support/mariadb-server.ts";
 import { runExample } from "./support/run-example.ts";
@@ -54,6 +54,7 @@ function breakingAt(statement: RegExp, arrives: boolean): MysqlPool {
 
 test("XA ids keep their format, because servers store them", (t) => {
   t.is(namesOf(prefixOf("shop", "stock"), "a:log:rs:1").xid, "'vd04it6sj25d:a:log:rs:1', '', 1668248677");
+  t.is(databasePrefixOf("shop", "stock", "production"), "3mpgev2upuyt2:");
 });
 
 if (!hasMariadb)
@@ -200,6 +201,70 @@ else {
       await rows("SET GLOBAL read_only = 0");
     },
   );
+
+  test.serial(
+    "a participant with the same names does not see the transactions of another database",
+    async (t) => {
+      await rows("CREATE DATABASE IF NOT EXISTS staging");
+      const { participant, on } = await open(pool, "orders");
+      const id = next();
+      await on(id).query(add(90));
+      await participant.prepare(id, []);
+      t.deepEqual((await open(server.pool({ database: "staging" }), "orders")).found, []);
+      t.deepEqual((await open(pool, "orders")).found, [id]);
+      await participant.commit(id);
+      t.is(await moneyOf(90), 101);
+    },
+  );
+
+  for (const [row, end, money] of [
+    [91, "commit", 101],
+    [92, "abort", 100],
+  ] as const)
+    test.serial(
+      `a transaction of an earlier release is found in its own database, and can ${end}`,
+      async (t) => {
+        await rows("CREATE DATABASE IF NOT EXISTS staging");
+        const id = next();
+        const { xid, lock } = namesOf(prefixOf("a", "earlier"), id);
+        const session = await server.pool().getConnection();
+        for (const sql of [
+          `DO GET_LOCK(${lock}, 0)`,
+          `XA START ${xid}`,
+          add(row),
+          `XA END ${xid}`,
+          `XA PREPARE ${xid}`,
+        ])
+          await session.query(sql);
+        t.deepEqual((await open(server.pool({ database: "staging" }), "earlier")).found, []);
+        t.deepEqual((await open(pool, "earlier")).found, [id]);
+        session.destroy();
+        const { participant, found, warnings } = await open(pool, "earlier");
+        t.deepEqual(found, [id]);
+        t.regex(warnings.join(), /an earlier release has prepared/);
+        await participant[end](id);
+        t.deepEqual([await moneyOf(row), (await open(pool, "earlier")).found], [money, []]);
+      },
+    );
+
+  test.serial("MySQL's answer to a user who may not list transactions names the privilege", async (t) => {
+    const refusal = Object.assign(new Error("XAER_RMERR: Fatal error occurred"), {
+      errno: 1401,
+      sqlState: "XAE03",
+    });
+    const refusing: MysqlPool = {
+      async getConnection() {
+        const connection = await pool.getConnection();
+        return {
+          query: (options, values) =>
+            options.sql === "XA RECOVER" ? Promise.reject(refusal) : connection.query(options, values),
+          release: () => connection.release(),
+          destroy: () => connection.destroy(),
+        };
+      },
+    };
+    await t.throwsAsync(open(refusing), { message: /GRANT XA_RECOVER_ADMIN/ });
+  });
 
   test.serial("settings and tables that break atomicity are reported", async (t) => {
     t.deepEqual((await open()).warnings, []);

@@ -1,6 +1,6 @@
 import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
-import type { TransactionId } from "../../core/transaction-id.ts";
+import { originOf, type TransactionId } from "../../core/transaction-id.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
@@ -10,7 +10,7 @@ import type { MysqlCallbackPool, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlResult, type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { XaBranch } from "./xa-branch.ts";
 import { XaServer } from "./xa-server.ts";
-import { namesOf, prefixOf } from "./xid.ts";
+import { databasePrefixOf, namesOf, prefixOf } from "./xid.ts";
 
 export interface MysqlOptions {
   /** The participant's name on its node: 1 to 64 characters of `[A-Za-z0-9._-]`. Must never change for a database. */
@@ -38,7 +38,11 @@ class Mysql implements Participant<MysqlSession> {
   readonly recoversAgain = true;
   readonly #pool: MysqlPool;
   readonly #branches: Map<TransactionId, XaBranch> = new Map();
+  #node = "";
+  /** Empty until the server has named the database. */
   #prefix = "";
+  /** Whether the operator was told about transactions of an earlier release. */
+  #hasWarned = false;
   #server: XaServer | undefined;
   #schedule: RecoverySchedule | undefined;
 
@@ -48,16 +52,44 @@ class Mysql implements Participant<MysqlSession> {
   }
 
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
-    const prefix = prefixOf(host.id, this.name);
-    this.#prefix = prefix;
+    this.#node = host.id;
     this.#server ??= new XaServer(this.name, this.#pool, host.clock);
     this.#schedule ??= new RecoverySchedule(host.clock);
     const server = this.#server;
     return this.#schedule.search(async (isFirst) => {
+      const prefix = await this.#ownPrefix();
       const names = await server.prepared();
       if (isFirst) for (const warning of await server.inspect()) host.warn?.(warning);
-      return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+      return [...idsOf(names, prefix), ...(await this.#ofEarlierRelease(names, host))];
     });
+  }
+
+  /** `XA RECOVER` lists the whole server, where another deployment may use the same node id and participant name. */
+  async #ownPrefix(): Promise<string> {
+    this.#prefix ||= databasePrefixOf(this.#node, this.name, await this.#server!.database());
+    return this.#prefix;
+  }
+
+  get #earlierPrefix(): string {
+    return prefixOf(this.#node, this.name);
+  }
+
+  /** The ids of earlier releases do not name their database. Only a session that is still connected shows it. */
+  async #ofEarlierRelease(names: readonly string[], host: ParticipantHost): Promise<TransactionId[]> {
+    const server = this.#server!;
+    const candidates = new Set<TransactionId>();
+    for (const id of idsOf(names, this.#earlierPrefix))
+      if (!(await server.isOfOtherDatabase(namesOf(this.#earlierPrefix, id)))) candidates.add(id);
+    if (candidates.size === 0) return [];
+    // A transaction that has ended in the meantime has no session either.
+    const found = idsOf(await server.prepared(), this.#earlierPrefix).filter((id) => candidates.has(id));
+    if (found.length > 0 && !this.#hasWarned) {
+      this.#hasWarned = true;
+      host.warn?.(
+        `${this.name} has found transactions that an earlier release has prepared, such as ${found[0]}. If they stay in doubt, they may belong to another database on the same server. Check this before you call decide.`,
+      );
+    }
+    return found;
   }
 
   async perform(id: TransactionId, operation: unknown): Promise<MysqlResult<unknown>> {
@@ -101,7 +133,8 @@ class Mysql implements Participant<MysqlSession> {
     branch?.close();
     if (branch === undefined || branch.hasSession) {
       this.#schedule!.searchSoon();
-      await this.#server!.finish(namesOf(this.#prefix, id), verb);
+      await this.#server!.finish(namesOf(await this.#ownPrefix(), id), verb);
+      if (branch === undefined) await this.#server!.finish(namesOf(this.#earlierPrefix, id), verb);
     }
     this.#forget(id);
   }
@@ -131,4 +164,9 @@ class Mysql implements Participant<MysqlSession> {
     this.#branches.delete(id);
     this.#schedule!.ended(id);
   }
+}
+
+function idsOf(names: readonly string[], prefix: string): TransactionId[] {
+  const ids = names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+  return ids.filter((id) => originOf(id) !== undefined);
 }

@@ -5,7 +5,7 @@ import { formatId, type Names } from "./xid.ts";
 
 type Ask = (sql: string) => Promise<(string | null)[][]>;
 
-const errors = { noSuchThread: 1094, unknownXid: 1397, rolledBack: 1402 } as const;
+const errors = { noSuchThread: 1094, unknownXid: 1397, resourceManager: 1401, rolledBack: 1402 } as const;
 
 /** Uses another connection of the pool to inspect the server, and to end transactions that have lost their connection. */
 export class XaServer extends TimeLimits {
@@ -73,6 +73,18 @@ export class XaServer extends TimeLimits {
     return this.#connected(listPrepared);
   }
 
+  /** Returns the pool's default database; empty if it has none. */
+  database(): Promise<string> {
+    return this.#connected(async (ask) => (await ask("SELECT DATABASE()"))[0]![0] ?? "");
+  }
+
+  /** Returns whether the transaction's session is still connected, and uses another database or is hidden from this user. */
+  isOfOtherDatabase({ lock }: Names): Promise<boolean> {
+    const sql = `SELECT 1 FROM DUAL WHERE IS_USED_LOCK(${lock}) IS NOT NULL AND NOT EXISTS (
+      SELECT 1 FROM information_schema.processlist WHERE id = IS_USED_LOCK(${lock}) AND BINARY db <=> BINARY DATABASE())`;
+    return this.#connected(async (ask) => (await ask(sql)).length > 0);
+  }
+
   /** Returns whether the transaction's session is executing a statement; false if the server cannot be asked. */
   isBusy({ lock }: Names): Promise<boolean> {
     const sql = `SELECT 1 FROM information_schema.processlist WHERE id = IS_USED_LOCK(${lock}) AND command <> 'Sleep'`;
@@ -121,7 +133,14 @@ export class XaServer extends TimeLimits {
 }
 
 async function listPrepared(ask: Ask): Promise<string[]> {
-  const rows = await ask("XA RECOVER");
+  const rows = await ask("XA RECOVER").catch((cause: unknown) => {
+    // MySQL reports the missing privilege as a fatal error, and advises checking the data.
+    if (errorNumberOf(cause) !== errors.resourceManager) throw cause;
+    throw new OptionError(
+      "The server refuses XA RECOVER. On MySQL 8 and later, run GRANT XA_RECOVER_ADMIN ON *.* for the pool's user.",
+      { cause },
+    );
+  });
   return rows.filter(([format]) => Number(format) === formatId).map((row) => row[3]!);
 }
 

@@ -19,6 +19,11 @@ export interface Names {
 }
 
 /** Returns the prefix of a participant's XA ids. It is a hash, because the names and a transaction id could be too long. */
+export function databasePrefixOf(node: string, participant: string, database: string): string {
+  return `${hash(`${node}:${participant}:${database}`)}:`;
+}
+
+/** Returns the prefix that earlier releases use. It is the same for all databases of a server. */
 export function prefixOf(node: string, participant: string): string {
   return `${hash(`${node}:${participant}`)}:`;
 }

@@ -84,7 +84,7 @@ class Postgres implements Participant<PostgresSession> {
       if (isFirst) {
         // A PREPARE TRANSACTION from before a restart may still be running and holding locks. Terminates its session.
         await server.ask(
-          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'active' AND left(query, length($1)) = $1",
+          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND state = 'active' AND left(query, length($1)) = $1",
           [`PREPARE TRANSACTION '${prefix}`],
         );
         await server.probe();
