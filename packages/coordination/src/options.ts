@@ -51,7 +51,7 @@ export interface CoordinationOptions {
    * 0.1.
    */
   readonly clockDriftMax?: number;
-  /** The default timeout for calls. Default: 10,000. */
+  /** The default timeout for calls. Default: 10,000, and for `withLock` at least twice `leaseMs`. */
   readonly timeoutMs?: number;
 }
 
@@ -99,7 +99,7 @@ const delayMsMax = 60_000;
 
 /** Options of a lock. `signal` ends the wait. Once the lock is held, `signal` also aborts the signal that the work gets. */
 export interface LockOptions extends Wait {
-  /** How long to wait for the lock; 0 fails at once if another node holds it. Default: the service's `timeoutMs`. */
+  /** How long to wait for the lock; 0 fails at once if another node holds it. Default: the service's `timeoutMs` if it is set, otherwise twice `leaseMs` and at least 10,000. */
   readonly timeoutMs?: number | undefined;
   /**
    * How many holders the lock may have at once, including this one. The lowest value of all holders applies. `Infinity` makes a

@@ -5,18 +5,25 @@ import { type Coordination, createCoordination } from "../src/index.ts";
 
 const ids = ["n1", "n2", "n3"];
 
+type Lease = { readonly leaseMs?: number };
+
 /** Three nodes in virtual time, and `n4`, which has no vote. */
 export class Group {
   readonly world: World<Coordination>;
 
   /** With all nodes up, and perhaps no leader yet. */
-  static async open(seed: string, rights = false, voters = ids): Promise<Group> {
-    const group = new Group(seed, rights, voters);
+  static async open(
+    seed: string,
+    rights = false,
+    voters = ids,
+    lease: Lease = { leaseMs: 3_000 },
+  ): Promise<Group> {
+    const group = new Group(seed, rights, voters, lease);
     await group.world.until(() => voters.every((id) => group.world.node(id) !== undefined), 10_000);
     return group;
   }
 
-  private constructor(seed: string, rights: boolean, voters: readonly NodeId[]) {
+  private constructor(seed: string, rights: boolean, voters: readonly NodeId[], lease: Lease) {
     this.world = new World({
       seed,
       nodes: 4,
@@ -26,7 +33,7 @@ export class Group {
           voters,
           votes: voters.includes(host.id),
           rights,
-          leaseMs: 3_000,
+          ...lease,
         }),
     });
   }

@@ -222,3 +222,15 @@ test("the default timeout does not end while the node's earlier calls get the lo
   t.like(ends[3], { reason: { name: "LockTimeoutError" } });
   t.true((ends[4] as PromiseFulfilledResult<number>).value < 15_000);
 });
+
+test("with all defaults, a caller gets the lock of a leader that has just crashed", async (t) => {
+  const group = await Group.open("defaults", false, undefined, {});
+  await group.world.until(() => group.leader !== null, 20_000);
+  const holder = group.leader!;
+  const holdings: Holding[] = [];
+  group.start(holder, hold("x", holdings));
+  await group.world.until(() => holdings.length === 1, 20_000);
+  await group.world.runFor(3_400);
+  group.world.crash(holder);
+  t.is(await group.ask("n4", (node) => node.withLock("x", () => "held")), "held");
+});

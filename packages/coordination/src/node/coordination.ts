@@ -119,7 +119,7 @@ export class CoordinationNode implements Coordination {
     host: Host,
     log: CoordinationLog,
     longPoll: LongPoll,
-    options: Chosen<CoordinationOptions>,
+    options: Chosen<CoordinationOptions> & { readonly lockTimeoutMs: number },
     followers?: Disposable,
   ) {
     this.#followers = followers;
@@ -163,7 +163,7 @@ export class CoordinationNode implements Coordination {
       isFinal,
       repeatsLostRenewals: true,
     });
-    this.#locker = new Locker(log, clock, timeoutMs, this.#sessions);
+    this.#locker = new Locker(log, clock, options, this.#sessions);
     const caches = new Caches(log, timeoutMs, this.#sessions, () => this.#locker.newNumber());
     this.#caches = caches;
     this.#sessions.start();

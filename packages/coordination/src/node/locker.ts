@@ -13,6 +13,13 @@ export interface HeldLock {
   readonly lost: AbortController;
 }
 
+interface Timeouts {
+  /** For one command. */
+  readonly timeoutMs: number;
+  /** The default wait for a lock. */
+  readonly lockTimeoutMs: number;
+}
+
 interface LockRequest {
   readonly name: string;
   readonly mayWait: boolean;
@@ -30,6 +37,7 @@ export class Locker {
   readonly #log: CoordinationLog;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #lockTimeoutMs: number;
   readonly #sessions: Sessions;
   readonly #requests: SessionRequests<LockRequest>;
   readonly #tokens: Waiting<number>;
@@ -40,10 +48,16 @@ export class Locker {
   #grantedAt = Number.NEGATIVE_INFINITY;
   #last = 0;
 
-  constructor(log: CoordinationLog, clock: Clock, timeoutMs: number, sessions: Sessions) {
+  constructor(
+    log: CoordinationLog,
+    clock: Clock,
+    { timeoutMs, lockTimeoutMs }: Timeouts,
+    sessions: Sessions,
+  ) {
     this.#log = log;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
+    this.#lockTimeoutMs = lockTimeoutMs;
     this.#sessions = sessions;
     this.#tokens = new Waiting(clock);
     this.#requests = new SessionRequests(
@@ -59,7 +73,7 @@ export class Locker {
 
   /** Waits for a lock. Throws `LockBusyError`, `LockTimeoutError`, `FullError` or the signal's reason. */
   async acquire(name: string, options: LockOptions): Promise<HeldLock> {
-    const { signal, timeoutMs = this.#timeoutMs, holders = 1, delayMs = 0 } = options;
+    const { signal, timeoutMs = this.#lockTimeoutMs, holders = 1, delayMs = 0 } = options;
     signal?.throwIfAborted();
     const number = this.newNumber();
     const mayWait = timeoutMs > 0;

@@ -14,10 +14,13 @@ import { RemoteLog } from "./remote-log.ts";
 export async function createCoordination(host: Host, options: CoordinationOptions): Promise<Coordination> {
   const chosen = chooseOptions("createCoordination", options, coordinationTable);
   const { log: openLog, voters, votes, group, timeoutMs } = chosen;
+  // A waiting caller must outlast the lease of a holder that has crashed, and an election.
+  const lockTimeoutMs = options.timeoutMs ?? Math.max(timeoutMs, 2 * chosen.leaseMs);
+  const settings = { ...chosen, lockTimeoutMs };
   const isMember = membersOf(host.id, chosen);
   if (isMember?.(host.id) === false) {
     const log = new RemoteLog(host, group, voters, timeoutMs);
-    const client = new CoordinationNode(host, log, log, chosen);
+    const client = new CoordinationNode(host, log, log, settings);
     log.listen(() => client.session, client.listener);
     return client;
   }
@@ -46,6 +49,6 @@ export async function createCoordination(host: Host, options: CoordinationOption
       return clientRequests(member, host.clock, longPoll, isMember);
     },
   );
-  node = new CoordinationNode(host, log, longPoll ?? new LocalLongPoll(log, host.clock), chosen, followers);
+  node = new CoordinationNode(host, log, longPoll ?? new LocalLongPoll(log, host.clock), settings, followers);
   return node;
 }
