@@ -144,3 +144,27 @@ test("giving up a commit quorum needs a joint configuration, also with a change 
   change(cores.run(200), { voters: voters("a", "b"), commitQuorum: 0 });
   t.true(cores.leader.is.members.isJoint);
 });
+
+for (const forgottenStarts of [1, 2])
+  test(`a follower's commands are accepted after its disk has forgotten ${forgottenStarts} starts`, (t) => {
+    const cores = new RunningCores(abc).start();
+    for (let i = 0; i < 2; i++) cores.restart("c");
+    cores.run(200).put("c", "1");
+    cores.rollBackStarts("c", forgottenStarts);
+    cores.run(200).put("c", "2");
+    t.deepEqual(commands(cores.get("a")), ["1", "2"]);
+  });
+
+test("answers to the read survey of an earlier process with higher tickets confirm no read", (t) => {
+  const cores = new RunningCores(abc).start();
+  cores.down.add("a").add("b");
+  const { core } = cores.get("c");
+  const ticket = core.read(cores.now);
+  const answer = (number) => {
+    const value = { ticket: number, index: 0, surveyed: true };
+    cores.receive({ from: "b", to: "c", message: { term: 1, body: { $case: "readResponse", value } } });
+    return cores.run(50).effects("c", "read-ready").length;
+  };
+  cores.run(50);
+  t.deepEqual([answer(ticket + 2 ** 32), answer(ticket)], [0, 1]);
+});

@@ -64,6 +64,13 @@ export class RunningCores extends Cores {
     this.restart(id);
   }
 
+  /** A disk snapshot takes the count of starts back, and the node does not notice. The new process has its own randomness. */
+  rollBackStarts(id, count) {
+    this.#disks[id] = { number: (this.#disks[id]?.number ?? 0) + 1 };
+    this.get(id).epoch -= count;
+    this.restart(id);
+  }
+
   replaceDisk(id) {
     this.#disks[id] = { number: (this.#disks[id]?.number ?? 0) + 1 };
     this.join(id);

@@ -31,7 +31,7 @@ export const planted: readonly PlantedBug[] = [
     "A task is acknowledged when it starts.",
     "assigned-worker.ts",
     {
-      find: "await this.#handler(message);",
+      find: "await withoutContext(() => this.#handler(message));",
       replace: "void (async () => this.#handler(message))().catch(() => {});",
     },
     10,

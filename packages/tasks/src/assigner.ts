@@ -41,7 +41,7 @@ export class Assigner implements Disposable {
   readonly #changes: Batcher<true> = new Batcher({ send: () => this.#updateControllers() });
   readonly #unwatch: () => void;
   #cancel: Cancel = () => {};
-  #last = 0;
+  #last: number;
   /** Ticks since the last message from a controller. */
   #silentTicks = 0;
   #isClosed = false;
@@ -50,6 +50,8 @@ export class Assigner implements Disposable {
     this.#host = host;
     this.#queues = queues;
     this.#assign = assign;
+    // The epoch begins again with an empty disk, and stays the same if the tasks are created again.
+    this.#last = host.random.fork(`assigner ${host.clock.now()}`).between(0, 2 ** 29);
     this.#channel = host.transport.open(`tasks:${queues.log.status().group}`, jsonCodec<Message>());
     this.#channel.receive((from, message) => this.#receive(from, message));
     this.#unwatch = queues.onChange(() => this.#changes.add(true));

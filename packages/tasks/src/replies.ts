@@ -48,6 +48,12 @@ const outputs = values<unknown>();
 /** Calls are numbered per host. Otherwise, a call could get the output of a task from before `createTasks` was called again. */
 const lastCalls: WeakMap<Host, number> = new WeakMap();
 
+/** The epoch begins again with an empty disk, so only the numbers distinguish these calls from those of a replaced node. */
+function randomStart(host: Host): number {
+  const random = host.random.fork("tasks/calls");
+  return random.between(0, 2 ** 20 - 1) * 2 ** 32 + random.uint32();
+}
+
 const lostReason = "it was dropped before it was done, or its output was lost.";
 
 /** Sends progress and outputs back to the callers. Each process has a queue for replies. */
@@ -87,7 +93,7 @@ export class Replies {
       await time.wait(this.#consumer);
     }
     if (this.#closed) throw this.#closed();
-    const call = (lastCalls.get(this.#host) ?? 0) + 1;
+    const call = (lastCalls.get(this.#host) ?? randomStart(this.#host)) + 1;
     lastCalls.set(this.#host, call);
     const timedOut = (): Error =>
       new TimeoutError(`${task} was not done within ${time.timeoutMs} ms. The task continues.`, {

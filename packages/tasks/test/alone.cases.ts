@@ -85,9 +85,9 @@ test("replies for an earlier process of the node are ignored, and errors of list
   await ask(async ({ host, queues }) => {
     const replies = await queues.open("replies.n1");
     await sleep(host, 200);
-    for (const epoch of [host.epoch - 1, host.epoch + 1])
-      await replies.put({ epoch, call: 1, output: "wrong" });
-    await replies.put({ epoch: host.epoch, call: 99, output: "of an earlier call" });
+    const { call } = (await queues.existing("job").list()).messages[0].body.replyTo;
+    for (const epoch of [host.epoch - 1, host.epoch + 1]) await replies.put({ epoch, call, output: "wrong" });
+    await replies.put({ epoch: host.epoch, call: call - 1, output: "of an earlier call" });
   });
   await world.until(() => output.isOver, 5_000);
   t.is(output.value, "right");
@@ -307,4 +307,25 @@ test("after createTasks is called again, a call does not get the output of an ea
     return later;
   });
   t.is(output, "later");
+});
+
+test("a node that is replaced with an empty disk does not get the output of its predecessor's task", async (t) => {
+  const { world, begin, ask, sleep } = await start({}, 2);
+  const started = [];
+  await ask(({ host, tasks }) =>
+    tasks.work("invoice", async ({ input }) => {
+      started.push(input);
+      await sleep(host, 10_000);
+      return input;
+    }),
+  );
+  begin(({ tasks }) => tasks.run("invoice", "ann"), "n2");
+  await world.until(() => started.length === 1, 5_000);
+  const { epoch } = world.host("n2");
+  world.crash("n2");
+  world.wipe("n2");
+  world.start("n2");
+  await world.until(() => world.node("n2") !== undefined, 5_000);
+  t.is(world.host("n2").epoch, epoch);
+  t.is(await ask(({ tasks }) => tasks.run("invoice", "bob"), "n2"), "bob");
 });

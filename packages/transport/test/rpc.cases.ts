@@ -14,6 +14,7 @@ import {
 } from "@coterie/transport";
 import test, { type ExecutionContext } from "ava";
 import { envelope, envelopeCodec, kinds } from "../src/rpc/envelope.ts";
+import { methodId } from "../src/rpc/method.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { text, textMethod } from "./support/text.ts";
 
@@ -319,11 +320,20 @@ test("responses to an earlier process, from another node, or repeated are ignore
   t.is(await rpc.call("b", echo, "y"), "the right one");
 });
 
-test("a caller that restarts with an earlier wall clock is answered, once its previous calls have ended", async (t) => {
+test("a caller that restarts with an earlier wall clock is answered, even while a previous call is being served", async (t) => {
   const { a, client, server, clock } = pair(t);
-  server.serve(echo, async (request) => request);
-  t.is(await client.call("b", echo, "x"), "x");
+  server.serve(echo, async (request) => (request === "x" ? new Promise<string>(() => {}) : request));
   client[Symbol.dispose]();
+  // A process that crashes does not cancel its calls.
+  const body = { codec: echo.request, message: "x" };
+  const crashed = a.open("rpc", envelopeCodec);
+  crashed.send(
+    "b",
+    envelope(kinds.request, Math.floor(clock.wall()) >>> 0, 1, { method: methodId(echo.name), body }),
+  );
+  await travel();
+  t.is(server.metrics().serving, 1);
+  crashed[Symbol.dispose]();
   const setBack = {
     now: () => clock.now(),
     wall: () => clock.wall() - 60_000,

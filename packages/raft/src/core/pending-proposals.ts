@@ -27,6 +27,8 @@ interface Proposal extends Forwarded {
 const givenUp = -1;
 /** The waiting list is cleaned up once at least this many of its proposals, and more than half, are abandoned. */
 const givenUpMin = 64;
+/** A leader recognizes repeated requests from this many processes of a follower. */
+const processesMax = 64;
 
 /**
  * This node's commands on their way into the log. While this process runs, every command takes effect at most once, regardless
@@ -43,10 +45,16 @@ export class Proposals {
   /** Forwards to the leader of the latest term in which this node forwarded anything. */
   #forwarding: Forwarding | null = null;
   #nextId: number;
+  /** Identifies this process towards leaders. */
+  readonly #process: number;
+  /** For each follower, the sequence numbers of its latest processes. The process that appeared last comes last. */
+  readonly #processes: Map<NodeId, Map<number, Pick<Taken, "next">>> = new Map();
+  /** The same for followers of earlier releases, which name only their epoch. */
   readonly #taken: Map<NodeId, Taken> = new Map();
 
   constructor(firstId: number) {
     this.#nextId = firstId;
+    this.#process = firstId;
   }
 
   add(data: Uint8Array): number {
@@ -91,6 +99,7 @@ export class Proposals {
   becomeLeader(): void {
     this.#forwarding = null;
     this.#taken.clear();
+    this.#processes.clear();
   }
 
   /** Called for entries that are about to be applied. This node's commands among them are no longer pending. */
@@ -141,7 +150,7 @@ export class Proposals {
   /** Passes the waiting proposals to another leader. */
   forward(s: Forwarder, leader: NodeId): void {
     if (this.#givenUp > 0) this.#clean();
-    if (this.#forwarding?.term !== s.term) this.#forwarding = new Forwarding(s.term);
+    if (this.#forwarding?.term !== s.term) this.#forwarding = new Forwarding(s.term, this.#process);
     for (const proposal of this.#waiting) {
       this.#bind(proposal, s.term);
       this.#forwarding.add(proposal);
@@ -167,6 +176,17 @@ export class Proposals {
     if (known !== undefined && known.epoch >= epoch) return known.epoch === epoch ? known : undefined;
     const taken = { epoch, next: 1, isUnconfirmed };
     this.#taken.set(from, taken);
+    return taken;
+  }
+
+  /** The proposals that this leader has accepted from one process of a follower. */
+  takenFromProcess(from: NodeId, process: number): Pick<Taken, "next"> {
+    const processes = this.#processes.get(from) ?? new Map();
+    const known = processes.get(process);
+    if (known !== undefined) return known;
+    const taken = { next: 1 };
+    this.#processes.set(from, processes.set(process, taken));
+    if (processes.size > processesMax) processes.delete(processes.keys().next().value);
     return taken;
   }
 

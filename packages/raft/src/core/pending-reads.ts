@@ -40,6 +40,11 @@ export class Reads {
     return this.#open;
   }
 
+  /** Whether this process has not reached the ticket yet. An earlier process with another disk may have used it. */
+  isAhead(ticket: number): boolean {
+    return ticket >= this.#nextTicket;
+  }
+
   /** Called when the caller has stopped waiting for this ticket. */
   forget(ticket: number): void {
     this.asked.delete(ticket);

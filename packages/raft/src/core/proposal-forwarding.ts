@@ -35,6 +35,7 @@ const smallBytes = 4_096;
  */
 export class Forwarding {
   readonly term: number;
+  readonly #process: number | undefined;
   readonly #unacknowledged: Forwarded[] = [];
   /** The sequence number of the first unacknowledged command. */
   #sequence = 1;
@@ -52,7 +53,8 @@ export class Forwarding {
   /** A smoothed value that rises faster than it falls. 0 before the first response. */
   #roundTripMs = 0;
 
-  constructor(term: number) {
+  constructor(term: number, process?: number) {
+    this.#process = process;
     this.term = term;
   }
 
@@ -125,13 +127,13 @@ export class Forwarding {
     this.#timed ??= { request, at: s.now };
     const proposals = commands.map(({ id, data }) => ({ id, data }));
     const sequence = this.#sequence + at;
-    const value = { epoch: s.options.epoch, sequence, proposals, request };
+    const value = { epoch: s.options.epoch, sequence, proposals, request, process: this.#process };
     s.send(leader, { $case: "proposeRequest", value });
   }
 
   /** Called when the leader has accepted every command before `next`. */
-  acknowledge(s: Forwarder, { epoch, next, request = 0 }: ProposeResponse): void {
-    if (epoch !== s.options.epoch) return;
+  acknowledge(s: Forwarder, { epoch, next, request = 0, process = this.#process }: ProposeResponse): void {
+    if (epoch !== s.options.epoch || process !== this.#process) return;
     this.#measure(s.now, request);
     const count = Math.min(next - this.#sequence, this.#unacknowledged.length);
     if (count < 0 || this.isEmpty) return;

@@ -23,11 +23,14 @@ export function flushProposals(s: ReplicationState): void {
 export function onProposeRequest(
   s: ReplicationState,
   from: NodeId,
-  { epoch, sequence, proposals, request }: ProposeRequest,
+  { epoch, sequence, proposals, request, process }: ProposeRequest,
   isUnconfirmed: boolean,
 ): void {
   if (s.role !== "leader") return;
-  const taken = s.proposals.takenFrom(from, epoch, isUnconfirmed);
+  const taken =
+    process === undefined
+      ? s.proposals.takenFrom(from, epoch, isUnconfirmed)
+      : s.proposals.takenFromProcess(from, process);
   if (taken === undefined) return;
   for (const [i, { id, data }] of proposals.entries()) {
     if (sequence + i !== taken.next) continue;
@@ -35,5 +38,5 @@ export function onProposeRequest(
     appendOwn(s, EntryKind.COMMAND, from, id, data);
     taken.next++;
   }
-  s.send(from, { $case: "proposeResponse", value: { epoch, next: taken.next, request } });
+  s.send(from, { $case: "proposeResponse", value: { epoch, next: taken.next, request, process } });
 }

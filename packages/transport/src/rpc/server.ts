@@ -14,7 +14,9 @@ interface Served {
 
 /** The calls from one peer that are being served. */
 interface Caller {
-  incarnation: number;
+  readonly incarnation: number;
+  /** The incarnation whose calls were aborted when this one appeared. */
+  readonly replaced: number | undefined;
   readonly calls: Map<number, Serving>;
 }
 
@@ -172,15 +174,18 @@ export class Server {
     );
   }
 
-  /** Aborts calls from the caller's earlier incarnation. Returns undefined if this call itself is from an earlier one. */
+  /**
+   * Aborts calls from the caller's earlier incarnation. Returns undefined if this call itself is from that incarnation. The
+   * numbers have no order, because they come from a wall clock and wrap around.
+   */
   #caller(from: NodeId, incarnation: number): Caller | undefined {
     const known = this.#callers.get(from);
     if (known?.incarnation === incarnation) return known;
     if (known !== undefined) {
-      if (((incarnation - known.incarnation) | 0) < 0) return undefined;
+      if (incarnation === known.replaced) return undefined;
       for (const serving of known.calls.values()) serving.abort();
     }
-    const caller: Caller = { incarnation, calls: new Map() };
+    const caller: Caller = { incarnation, replaced: known?.incarnation, calls: new Map() };
     this.#callers.set(from, caller);
     return caller;
   }
