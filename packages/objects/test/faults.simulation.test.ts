@@ -272,3 +272,20 @@ test.serial("idle objects sleep, and background work keeps its object awake unti
   await end(begin(owner, (objects) => objects[Symbol.asyncDispose]()));
   t.deepEqual([awake(), runs], [0, ["aborted"]]);
 });
+
+test("an alarm does not fire by a clock that is wrong for three seconds, but by a clock that stays ahead", async (t) => {
+  const { world, runs } = await cluster();
+  const jump = (ms) => {
+    for (const id of world.ids) world.jump(id, ms);
+  };
+  world.on("n1", (objects) => void objects.get("box", "a").ringIn(3_600_000));
+  await world.runFor(2_000);
+  jump(8 * 3_600_000);
+  await world.runFor(3_000);
+  jump(-8 * 3_600_000);
+  await world.runFor(10_000);
+  t.is(runs.length, 0);
+  jump(3_600_000);
+  await world.runFor(8_000);
+  t.is(runs.length, 1);
+});

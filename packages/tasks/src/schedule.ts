@@ -1,8 +1,10 @@
 import { type Cancel, type Clock, OptionError } from "@coterie/host";
+import { ClockJumps } from "@coterie/service-kit";
 import { Cron } from "croner";
 
 /** The wall clock is checked at least this often, because it may be adjusted while a schedule waits. */
 const checkMs = 60_000;
+const doubtCheckMs = 250;
 
 /**
  * Calls `act` at the times of a cron pattern, with the scheduled time. If several times have passed, because the process was
@@ -15,18 +17,33 @@ export function schedule(
   act: (at: Date) => void,
 ): Cancel {
   const times = new CronTimes(pattern, timeZone);
+  const jumps = new ClockJumps(clock);
   let cancel: Cancel = () => {};
   let last: number | undefined;
+  const wake = (at: number, next: () => void): void => {
+    cancel = clock.wake(at, next);
+  };
   const wait = (now: number): void => {
     const at = times.after(now);
     if (at === undefined) return;
-    cancel = clock.wake(clock.now() + Math.min(at - now, checkMs), () => {
+    const began = clock.now();
+    const check = (): void => {
+      if (jumps.isInDoubt()) return wake(clock.now() + doubtCheckMs, check);
       const later = clock.wall();
+      // If the clock was set back, the corrected clock may have passed another time during the wait.
+      const due = later >= at ? at : times.after(Math.ceil(later - (clock.now() - began)));
       wait(later);
       // A clock that was set back reaches the same time again.
-      if (later < at || at === last) return;
-      last = at;
-      act(new Date(at));
+      if (due === undefined || later < due || due === last) return;
+      last = due;
+      act(new Date(due));
+    };
+    const end = began + Math.min(at - now, checkMs);
+    if (end - began <= ClockJumps.doubtMs) return wake(end, check);
+    // With an earlier look, a jump that has already lasted long enough does not delay the run.
+    wake(end - ClockJumps.doubtMs, () => {
+      jumps.isInDoubt();
+      wake(end, check);
     });
   };
   wait(clock.wall());

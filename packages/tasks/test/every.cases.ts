@@ -310,3 +310,81 @@ test("closing waits for a run that is being added, and a schedule ends with its 
   t.is(warnings.length, 1);
   t.regex(warnings[0], /was stopped before its run/);
 });
+
+const hour = 60 * minute;
+const year = 365 * 24 * hour;
+
+/** A schedule for every second, whose runs are listed by their scheduled times. */
+async function everySecond(catchUp, nodes = 1) {
+  const small = await startIdle(nodes);
+  const runs = [];
+  const declare = async (at = "n1", more = {}) => {
+    await small.every(at, "* * * * * *", 1, { catchUp, ...more });
+    await small.ask(
+      ({ tasks }) => tasks.work("job", ({ scheduledAt }) => void runs.push(Number(scheduledAt))),
+      at,
+    );
+  };
+  const runsIn = async (ms) => {
+    const before = runs.length;
+    await small.world.runFor(ms);
+    return runs.length - before;
+  };
+  return { ...small, runs, declare, runsIn };
+}
+
+for (const catchUp of ["none", "latest", "all"])
+  test(`with catchUp "${catchUp}", a clock that is wrong for three seconds neither adds nor stops runs`, async (t) => {
+    const { world, runs, declare, runsIn, warnings } = await everySecond(catchUp);
+    await declare();
+    for (const wrongMs of [3 * minute, 8 * hour, year, -3 * minute, -8 * hour, -year]) {
+      await world.runFor(2_000);
+      world.jump("n1", wrongMs);
+      await world.runFor(3_000);
+      world.jump("n1", -wrongMs);
+      await world.runFor(1_000);
+      t.is(await runsIn(2_000), 2);
+    }
+    t.true(runs.length <= 6 * 8 + 1);
+    t.deepEqual(warnings, []);
+  });
+
+for (const [wrongMs, options] of [[3 * minute], [8 * hour], [8 * hour, { id: "x" }], [year], [-8 * hour]])
+  for (const hasRunBefore of [true, false])
+    test(`a schedule goes on after a start with a clock that is off by ${wrongMs} ms (${JSON.stringify({ ...options, hasRunBefore })})`, async (t) => {
+      const { world, declare, runsIn, restartAfter } = await everySecond("latest");
+      if (hasRunBefore) await declare("n1", options);
+      await world.runFor(2_000);
+      await restartAfter(wrongMs);
+      await declare("n1", options);
+      await world.runFor(3_000);
+      world.jump("n1", -wrongMs);
+      await world.runFor(7_000);
+      t.is(await runsIn(2_000), 2);
+      await restartAfter(0);
+      await declare("n1", options);
+      await world.runFor(2_000);
+      t.is(await runsIn(2_000), 2);
+    });
+
+test("a process whose clock stays ahead neither stops the runs of others nor makes them repeat", async (t) => {
+  const { world, runs, declare } = await everySecond("latest", 2);
+  await declare("n1");
+  await declare("n2");
+  world.jump("n2", 8 * hour);
+  await world.runFor(20_000);
+  const now = world.host("n1").clock.wall();
+  t.true(runs.some((at) => at > now + hour));
+  t.true(runs.filter((at) => at <= now).length >= 19);
+  t.is(new Set(runs).size, runs.length);
+});
+
+test("if the clock is set back behind runs that were added on time, catchUp waits and warns", async (t) => {
+  const { world, messages, every, warnings } = await startIdle();
+  await every("n1", "*/5 * * * *", 1, { catchUp: "all" });
+  await world.runFor(21 * minute);
+  world.jump("n1", -18 * minute);
+  await world.runFor(3 * minute);
+  t.is((await messages()).length, 4);
+  t.regex(warnings.join("\n"), /has already added its runs up to 2020-01-01T00:20:00/);
+});

@@ -1,4 +1,4 @@
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter, type ClockJumps } from "@coterie/service-kit";
 import type { Keys } from "@coterie/store";
 import { duePrefix, parseDue } from "../core/keys.ts";
 import type { Activations } from "./activations.ts";
@@ -16,6 +16,7 @@ export class Alarms {
   readonly #registry: Registry;
   readonly #activations: Activations;
   readonly #type: string;
+  readonly #jumps: ClockJumps | undefined;
   readonly #changes: ChangeWaiter;
   readonly #ends: ChangeWaiter;
   /** The names of the objects that were woken and have not finished. */
@@ -25,11 +26,18 @@ export class Alarms {
   /** The wall clock of the next reading; infinite during a reading. */
   #next = Number.POSITIVE_INFINITY;
 
-  constructor(parts: Parts, registry: Registry, activations: Activations, type: string) {
+  constructor(
+    parts: Parts,
+    registry: Registry,
+    activations: Activations,
+    type: string,
+    jumps: ClockJumps | undefined,
+  ) {
     this.#parts = parts;
     this.#registry = registry;
     this.#activations = activations;
     this.#type = type;
+    this.#jumps = jumps;
     this.#changes = new ChangeWaiter(parts.host.clock);
     this.#ends = new ChangeWaiter(parts.host.clock);
   }
@@ -54,6 +62,8 @@ export class Alarms {
   /** Returns the time of the first entry that is not due yet. */
   async #startDue(): Promise<number> {
     const { host, store, options, stopped } = this.#parts;
+    // An alarm that fires by a wrong clock would also set its successor by that clock.
+    if (this.#jumps?.isInDoubt()) return Number.POSITIVE_INFINITY;
     const now = host.clock.wall();
     let rest: Keys | null = { prefix: duePrefix(options.prefix, this.#type) };
     while (rest !== null && !stopped.aborted) {

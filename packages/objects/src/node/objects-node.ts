@@ -8,7 +8,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
+import { ChangeWaiter, ClockJumps, endsWithin } from "@coterie/service-kit";
 import type { Store } from "@coterie/store";
 import { ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
 import { isMessage, type Message } from "../core/messages.ts";
@@ -71,13 +71,13 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   #unmeasure: (() => void) | undefined;
   #closed: Promise<void> | undefined;
 
-  /** Methods see `wrapper` as `object.objects`, if there is one. */
+  /** In a test, methods see `testObjects` as `object.objects`. */
   static async start<Types extends Definitions>(
     host: Host,
     store: Store,
     definitions: Types,
     given: ObjectsOptions & Pick<Wait, "signal">,
-    wrapper?: Objects,
+    testObjects?: Objects,
   ): Promise<ObjectsNode<Types>> {
     if (typeof host?.clock?.now !== "function" || typeof store?.txn !== "function")
       throw new ObjectOptionError(
@@ -85,7 +85,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       );
     checkWait("createObjects", given, Object.keys(objectsTable));
     const { signal, ...options } = given;
-    const node = new ObjectsNode(host, store, definitions, options, wrapper);
+    const node = new ObjectsNode(host, store, definitions, options, testObjects);
     try {
       await node.#registry.start({ signal, timeoutMs: options.timeoutMs ?? objectsTable.timeoutMs.default });
     } catch (error) {
@@ -101,7 +101,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     store: Store,
     definitions: Types,
     given: ObjectsOptions,
-    wrapper: Objects | undefined,
+    testObjects: Objects | undefined,
   ) {
     const options = chooseOptions("createObjects", given, objectsTable, ObjectOptionError);
     const types = typesOf(definitions);
@@ -122,7 +122,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       alarm_failures: 0,
     };
     const parts: Parts = {
-      objects: wrapper ?? this,
+      objects: testObjects ?? this,
       host,
       store,
       types,
@@ -151,8 +151,10 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       onDue: (type, at) => this.#alarms.get(type)!.wakeBy(at),
     });
     this.#subscriptions = new Subscriptions(parts);
+    // The clock of a test jumps on purpose.
+    const jumps = testObjects ? undefined : new ClockJumps(host.clock);
     for (const type of types.keys())
-      this.#alarms.set(type, new Alarms(parts, registry, this.activations, type));
+      this.#alarms.set(type, new Alarms(parts, registry, this.activations, type, jumps));
     this.#channel.receive((from, message) => {
       if (isMessage(message)) this.#receive(from, message);
     });

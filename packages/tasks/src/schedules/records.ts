@@ -8,6 +8,8 @@ export interface LastRun {
   /** The pattern and time zone of the process that wrote the record. Records of older code have neither. */
   readonly pattern?: string;
   readonly timeZone?: string | undefined;
+  /** The clock's time when the schedule was declared, or when it last caught up after a gap. Records of older code lack it. */
+  readonly steadySince?: number;
 }
 
 /** The records of each schedule, with the numbers of their messages. */
@@ -17,6 +19,16 @@ const ownersQueue = "coterie.schedules";
 const lastRunsQueue = "coterie.last-runs";
 const dayMs = 86_400_000;
 const pageMax = 1_000;
+/** How far the clocks of two processes may differ. */
+export const skewMsMax = 300_000;
+
+/**
+ * A record from the future counts only if the schedule has really passed through the time `now`. If the schedule has jumped over
+ * that time, a clock was ahead, and the record must not silence the schedule.
+ */
+function isPlausible({ at, steadySince = at - skewMsMax }: LastRun, now: number): boolean {
+  return at <= now || (steadySince <= now && at <= now + dayMs);
+}
 
 /** What the schedules of all processes share. The records are messages in two queues that have no consumers. */
 export class ScheduleRecords {
@@ -49,10 +61,10 @@ export class ScheduleRecords {
   /** The latest record of a schedule. Also deletes the older records. */
   async lastRunOf(schedule: string): Promise<LastRun | undefined> {
     const records = (await this.#read()).get(schedule) ?? [];
-    // A process whose clock was far ahead must not silence the schedule until that date.
-    const plausible = records.filter(({ at }) => at <= this.#clock.wall() + dayMs);
+    const plausible = records.filter((record) => isPlausible(record, this.#clock.wall()));
     const latest = plausible.sort((a, b) => b.at - a.at || b.id - a.id)[0];
-    if (latest !== undefined) for (const { id } of records) if (id < latest.id) this.#outdated.add(id);
+    // Records from the future stay, because this process's clock may be the wrong one.
+    for (const { id } of plausible) if (id < latest!.id) this.#outdated.add(id);
     void this.#deleteOutdated();
     return latest;
   }

@@ -12,7 +12,7 @@ import type { ChosenSchedule } from "../options.ts";
 import { CronTimes, schedule } from "../schedule.ts";
 import type { TaskMessage } from "../stored-tasks.ts";
 import { fingerprintOf } from "./identity.ts";
-import type { LastRun, ScheduleRecords } from "./records.ts";
+import { type LastRun, type ScheduleRecords, skewMsMax } from "./records.ts";
 
 /** The arguments of `every`. */
 export interface Declaration extends ChosenSchedule {
@@ -32,6 +32,8 @@ export interface ScheduleParts {
 
 /** A run that is at most this late is added, whatever the queue's `rememberMs`. */
 const lateMsMin = 60_000;
+/** A run that is later than this follows a gap: the processes were down, or a clock has jumped. */
+const gapMs = 5_000;
 const retryMs = 1_000;
 const catchUpMax = { latest: 1, all: 1_000 } as const;
 /** The queue's limit for an id, less the other parts of a shared id. */
@@ -49,6 +51,9 @@ export class ScheduledRuns {
   readonly #stopping: AbortController = new AbortController();
   /** The earliest run that has not been added. With `catchUp`: the time from which the records must be checked. */
   #due: number | undefined;
+  /** This process has no runs to add up to this time. */
+  #reached: number;
+  #hasWarnedOfWait = false;
   /** Resolves when no task is being added. */
   idle: Promise<void> = Promise.resolve();
 
@@ -60,6 +65,7 @@ export class ScheduledRuns {
     this.times = new CronTimes(pattern, timeZone);
     this.identity = fingerprintOf(id === undefined ? [name, pattern, input, timeZone, key] : [name, id]);
     this.#declaredAt = parts.clock.wall();
+    this.#reached = this.#declaredAt;
     this.#cancel = schedule(parts.clock, pattern, timeZone, (at) => this.#onDue(at.getTime()));
     if (catchUp !== "none") this.#onDue(this.#declaredAt);
     if (this.times.after(this.#declaredAt) === undefined)
@@ -67,9 +73,18 @@ export class ScheduledRuns {
   }
 
   #onDue(at: number): void {
+    if (at < this.#reached) this.#onSetBack(at);
     if (this.#due !== undefined) return;
     this.#due = at;
     this.idle = withoutContext(() => this.#addDue());
+  }
+
+  #onSetBack(at: number): void {
+    if (at < this.#reached - gapMs)
+      this.#warn(
+        `had reached ${iso(this.#reached)} when the clock was set back to ${iso(at)}. It continues, but may skip runs that it has already added.`,
+      );
+    this.#reached = at - 1;
   }
 
   async #addDue(): Promise<void> {
@@ -80,6 +95,7 @@ export class ScheduledRuns {
       try {
         const { catchUp } = this.declaration;
         const doneUntil = await (catchUp === "none" ? this.#addIfRecent(this.#due) : this.#catchUp(catchUp));
+        this.#reached = doneUntil;
         const next = this.times.after(doneUntil);
         this.#due = next !== undefined && next <= clock.wall() ? next : undefined;
       } catch (error) {
@@ -118,8 +134,11 @@ export class ScheduledRuns {
   async #catchUp(catchUp: keyof typeof catchUpMax): Promise<number> {
     const { clock, queues, records } = this.#parts;
     const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
-    let last = await this.#catchUpFrom();
+    const record = await records.lastRunOf(this.identity);
+    let last = await this.#catchUpFrom(record);
     const now = clock.wall();
+    const isGap = now - (this.times.after(last) ?? now) > gapMs;
+    const steadySince = isGap ? now : (record?.steadySince ?? last);
     const runs = this.times.between(last, now, catchUpMax[catchUp]);
     if (catchUp === "all" && runs.length > 0 && runs[0] !== this.times.after(last))
       this.#warn(`catches up on its last ${runs.length} runs, and skips those before ${iso(runs[0]!)}.`);
@@ -127,10 +146,15 @@ export class ScheduledRuns {
       if (this.#stopping.signal.aborted) break;
       if (at <= last) continue;
       await this.#add(queue, await this.#idOf(at), { scheduledAt: new Date(at) });
-      await records.recordRun(this.#recordOf(at));
+      await records.recordRun(this.#recordOf(at, steadySince));
       // Other processes may be further by now.
       last = (await records.lastRunOf(this.identity))?.at ?? at;
     }
+    if (last > now + skewMsMax && !this.#hasWarnedOfWait)
+      this.#warn(
+        `has already added its runs up to ${iso(last)}, and waits for that time. Check the clocks of all processes.`,
+      );
+    this.#hasWarnedOfWait = last > now + skewMsMax;
     return now;
   }
 
@@ -138,23 +162,23 @@ export class ScheduledRuns {
    * The time of the last recorded run. A changed pattern starts when it was first declared instead, unless the previous pattern
    * had missed a run by then.
    */
-  async #catchUpFrom(): Promise<number> {
+  async #catchUpFrom(last: LastRun | undefined): Promise<number> {
     const { records } = this.#parts;
     const { id, pattern, timeZone } = this.declaration;
-    const last = await records.lastRunOf(this.identity);
-    if (last === undefined) await records.recordStart(this.#recordOf(this.#declaredAt));
-    if (id === undefined) return last?.at ?? this.#declaredAt;
+    const reached = this.#reached;
+    if (last === undefined) await records.recordStart(this.#recordOf(reached, reached));
+    if (id === undefined) return last?.at ?? reached;
     const slot = fingerprintOf([this.identity, pattern, timeZone]);
     const first = Number((await records.ownerOf(slot, String(this.#declaredAt))) ?? 0);
-    if (last === undefined) return this.#declaredAt;
-    // The clock of the first process may have been ahead.
-    const since = Math.min(first, this.#declaredAt);
+    if (last === undefined) return reached;
+    // The clock may have been ahead at the declaration.
+    const since = Math.min(first, this.#declaredAt, reached);
     return since <= last.at || mayHaveMissedRun(last, since) ? last.at : since;
   }
 
-  #recordOf(at: number): LastRun {
+  #recordOf(at: number, steadySince: number): LastRun {
     const { pattern, timeZone } = this.declaration;
-    return { schedule: this.identity, at, pattern, timeZone };
+    return { schedule: this.identity, at, pattern, timeZone, steadySince };
   }
 
   async #add(queue: Queue<TaskMessage<unknown>>, id: string, about: { scheduledAt?: Date }): Promise<void> {
