@@ -187,7 +187,7 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
     this.#stopped = true;
     this.#alarm.clear();
     this.#soon.clear();
-    this.#parts.stopped?.(this.#stoppedError());
+    withoutContext(() => this.#parts.stopped?.(this.#stoppedError()));
   };
 
   [Symbol.dispose](): void {
