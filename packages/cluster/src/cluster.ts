@@ -95,6 +95,12 @@ export interface ClusterEvents {
   readonly removed: undefined;
 }
 
+/** Options of `ready`. */
+export interface ReadyOptions extends Wait {
+  /** Also waits until all other voters are up. Use this before you stop a node, but not for a load balancer. Default: false. */
+  readonly allVoters?: boolean | undefined;
+}
+
 /** Options of `transferLeadership`. */
 export interface TransferOptions extends Wait {
   /** Default: all groups. */
@@ -130,10 +136,11 @@ export interface Cluster extends AsyncDisposable {
   /** Asks all nodes for their status. Nodes that do not answer within `timeoutMs` (default: 1,000) are missing in the result. */
   reports(wait?: Wait): Promise<ReadonlyMap<NodeId, NodeReport>>;
   /**
-   * Resolves once this node has caught up with all services and its vote counts, so that the next node may be restarted. For
-   * readiness probes, use a short `timeoutMs`. Throws `TimeoutError`, and `StoppedError` if the node was closed or removed.
+   * Resolves once this node has caught up with all services and its vote counts, so that the next node may be restarted. A spare
+   * that has not been ready before also waits until it has taken the vote of a voter that is missing. For readiness probes, use a
+   * short `timeoutMs`. Throws `TimeoutError`, and `StoppedError` if the node was closed or removed.
    */
-  ready(wait?: Wait): Promise<void>;
+  ready(options?: ReadyOptions): Promise<void>;
   /**
    * Permanently removes this node from the cluster. Resolves once other nodes have its votes and data, so that it can be stopped. A
    * node that is only restarted must not leave. Throws `ClusterMemberError` for the last node, and `TimeoutError`, by default

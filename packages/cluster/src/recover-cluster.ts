@@ -1,7 +1,8 @@
 import { folderOwner } from "@coterie/host";
-import { type GroupsRecoveryReport, recoverGroups } from "@coterie/raft";
+import type { GroupsRecoveryReport } from "@coterie/raft";
 import { fileDisk, lockFolder } from "@coterie/storage";
 import { ClusterOptionError } from "./errors.ts";
+import { recoverOn } from "./node/recovery.ts";
 import { settingsOf } from "./settings.ts";
 
 /** Options of `recoverCluster`. */
@@ -13,8 +14,10 @@ export interface RecoverOptions {
 }
 
 /**
- * Makes a stopped node the only voter, after most voters were lost for good. All other nodes must then start with empty folders.
- * Throws `ClusterOptionError` if no node has used the folder, and `FolderInUseError` if the node is running.
+ * Makes a stopped node the only voter, after most voters were lost for good. The node then refuses all other nodes of its cluster
+ * until they start with empty folders. If the call is interrupted, the node does not start until you repeat the call.
+ *
+ * Throws `ClusterOptionError` if no node has used the folder, `FolderInUseError` if the node is running, and `NewerDataError`.
  */
 export async function recoverCluster(options: RecoverOptions = {}): Promise<GroupsRecoveryReport> {
   const { directory } = settingsOf(options);
@@ -22,5 +25,5 @@ export async function recoverCluster(options: RecoverOptions = {}): Promise<Grou
   if (owner === undefined)
     throw new ClusterOptionError(`No node has used the folder ${directory}. Is it the right one?`);
   await using _lock = await lockFolder(directory);
-  return await recoverGroups(fileDisk(directory), { id: owner.id, acceptLoss: options.acceptLoss });
+  return await recoverOn(fileDisk(directory), owner.id, options.acceptLoss === true);
 }

@@ -8,8 +8,10 @@ import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 import "./backup.cases.ts";
 import "./first-start.cases.ts";
 import "./in-memory.cases.ts";
+import "./newer-data.cases.ts";
 import "./next-change.cases.ts";
 import "./operations.cases.ts";
+import "./readiness.cases.ts";
 import "./restore-everywhere.cases.ts";
 
 test("one process with data becomes three, and then any of them may fail", async (t) => {

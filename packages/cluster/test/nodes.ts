@@ -30,7 +30,7 @@ export class Nodes {
     for (const id of ids) this.world.crash(id);
   }
 
-  async start(id, settings) {
+  async start(id: string, settings?: object) {
     if (settings) this.settings.set(id, settings);
     this.world.start(id);
   }

@@ -9,6 +9,7 @@ import { openCluster, recoverCluster } from "../src/index.ts";
 import { settingsOf } from "../src/settings.ts";
 import "./empty-nodes.cases.ts";
 import "./metrics.cases.ts";
+import "./recovery.cases.ts";
 
 const counter = { initial: 0, methods: { add: (object) => ++object.state } };
 

@@ -2,4 +2,4 @@
 export * from "@coterie/node-kit";
 export { FolderInUseError, FolderLockError } from "@coterie/storage/errors";
 export { FastWriter, jsonCodec } from "@coterie/transport/codecs";
-export { ForeignFolderError, HostOptionError, WornFolderError } from "./errors.ts";
+export { ForeignFolderError, HostOptionError, NewerDataError, WornFolderError } from "./errors.ts";

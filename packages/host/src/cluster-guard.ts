@@ -7,6 +7,7 @@ import {
   isBound,
   isSameCluster,
   meet,
+  refusalAfterRecovery,
 } from "./cluster-identity.ts";
 
 /** What a node tells the peer about itself on each new link, as JSON. */
@@ -166,6 +167,8 @@ export class ClusterGuard implements Greeting {
       if (how !== "found" && !(undecided && this.#isUndecided)) this.#learn(verdict.identity);
       return undefined;
     }
+    const recovery = cluster === own ? refusalAfterRecovery(this.#identity, lineage) : undefined;
+    if (recovery !== undefined) return recovery;
     const why = "why" in verdict ? verdict.why : "they have different names";
     // Both nodes report this text, each from its own point of view.
     return `${id} belongs to cluster ${own} of ${founderIds(this.#identity)}, and ${peer} to another, cluster ${cluster} of ${founderIds(lineage)}: ${why}. Correct the address; or, if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;

@@ -20,6 +20,8 @@ export interface ClusterIdentity {
    * founders are those of the original cluster, with each mark replaced by its hash, so that all copies agree.
    */
   readonly copied: boolean;
+  /** How often the cluster was recovered from one survivor. Used only to explain a refusal. */
+  readonly recoveries?: number;
 }
 
 /** The result of `meet`: whether a peer belongs to the same cluster. */
@@ -53,6 +55,21 @@ export function identityOfCopy(identity: ClusterIdentity): ClusterIdentity {
 /** The identity of a copy that founds its own cluster. It is the same on all folders with the same `seed`. */
 export function identityOfBranch(identity: ClusterIdentity, seed: string): ClusterIdentity {
   return { ...identity, founders: hashed(identity.founders, seed), settled: true, copied: false };
+}
+
+/** The identity of the only survivor of a cluster. `random` makes it differ from that of any other survivor or copy. */
+export function identityOfRecovery(identity: ClusterIdentity, random: string): ClusterIdentity {
+  return { ...identityOfBranch(identity, random), recoveries: (identity.recoveries ?? 0) + 1 };
+}
+
+/** Explains why two nodes of different clusters refuse each other, if a recovery is the likely reason. */
+export function refusalAfterRecovery(own: ClusterIdentity, theirs: ClusterIdentity): string | undefined {
+  const [here, there] = [own.recoveries ?? 0, theirs.recoveries ?? 0];
+  if (here + there === 0 || commonNodes(own.founders, theirs.founders) === 0) return undefined;
+  const [newer, older] = (here >= there ? [own, theirs] : [theirs, own]).map(({ mark }) => nodeOf(mark));
+  return here === there
+    ? `${newer} and ${older} were recovered separately, and are two clusters now. Keep the cluster whose data you need, and start the nodes of the other one with empty folders`
+    : `the cluster of ${newer} was recovered, and ${older} belongs to the cluster from before the recovery. Stop all nodes of that cluster, and then start them with empty folders. If ${older} belongs to an unrelated cluster, correct the address instead`;
 }
 
 function hashed(marks: readonly string[], seed = ""): string[] {
@@ -92,7 +109,14 @@ export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: bo
   if (own.settled && theirs.settled) return other("both have decided things on their own");
   if ((own.settled || theirs.settled) && commonNodes(own.founders, theirs.founders) > 1)
     return other("they have nodes of the same names");
-  return same({ ...own, founders: merged(own, theirs), settled: own.settled || theirs.settled });
+  // A node that joins a recovered cluster explains refusals in the same way.
+  const recoveries = theirs.settled && theirs.recoveries && { recoveries: theirs.recoveries };
+  return same({
+    ...own,
+    founders: merged(own, theirs),
+    settled: own.settled || theirs.settled,
+    ...recoveries,
+  });
 }
 
 /** Whether the identity includes the marks of more than half of these nodes. */

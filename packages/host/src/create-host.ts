@@ -22,6 +22,7 @@ import {
   type ZmqTransportOptions,
 } from "@coterie/transport";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
+import { demandKnownFormat } from "./data-format.ts";
 import { HostOptionError } from "./errors.ts";
 import { birthOf, type Claim, claim } from "./folder.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
@@ -82,13 +83,14 @@ function checkOptions(options: HostOptions): void {
 
 /**
  * Creates a host on this machine: ZeroMQ, the files of one folder, the monotonic clock. Throws `HostOptionError`,
- * `InvalidNodeIdError`, `FolderInUseError`, `ForeignFolderError`, and errors of the transport (such as `AddressInUseError`) and
+ * `InvalidNodeIdError`, `FolderInUseError`, `ForeignFolderError`, `NewerDataError`, and errors of the transport (such as `AddressInUseError`) and
  * the disk. If it throws, nothing stays open.
  */
 export async function createHost(options: HostOptions): Promise<Host> {
   checkOptions(options);
   const { id, directory, cluster = "coterie", peers = {} } = options;
   const files = fileDisk(directory);
+  await demandKnownFormat(files, directory);
   await files.createFolder("host");
   let host: RealHost | undefined;
   const lock = await lockFolder(directory, (error) => host?.fail(error));

@@ -1,8 +1,16 @@
+import { randomBytes } from "node:crypto";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isNodeId, type NodeId } from "@coterie/ports";
 import { type AtomicFile, type Disk, fileDisk, lockFolder, openAtomicFile } from "@coterie/storage";
-import { type ClusterIdentity, identityOfBranch, identityOfCopy, newIdentity } from "./cluster-identity.ts";
+import {
+  type ClusterIdentity,
+  identityOfBranch,
+  identityOfCopy,
+  identityOfRecovery,
+  newIdentity,
+} from "./cluster-identity.ts";
+import { demandKnownFormat } from "./data-format.ts";
 import { ForeignFolderError, HostOptionError, WornFolderError } from "./errors.ts";
 
 /** Which node the folder belongs to, and how often it has started. Optional members are missing in older folders. */
@@ -17,6 +25,8 @@ interface FolderOwner {
   readonly adopted?: boolean;
   /** The epoch in which the folder was last found to be a copy. */
   readonly restoredAt?: number | undefined;
+  /** Whether `noteRecovery` was called since the last start. */
+  readonly recovered?: boolean;
 }
 
 const path = "host/identity";
@@ -92,6 +102,7 @@ export async function folderOwner(
 ): Promise<{ readonly cluster: string; readonly id: NodeId } | undefined> {
   const disk = fileDisk(directory);
   if ((await disk.list("host")).length === 0) return undefined;
+  await demandKnownFormat(disk, directory);
   const found = read(await openAtomicFile(disk, path));
   return found && { cluster: found.cluster, id: found.id };
 }
@@ -113,6 +124,7 @@ export async function adoptFolder(
   directory: string,
   names: { readonly cluster?: string; readonly id?: NodeId } = {},
 ): Promise<void> {
+  await demandKnownFormat(fileDisk(directory), directory);
   await using _lock = await lockFolder(directory);
   const file = await openAtomicFile(fileDisk(directory), path);
   const found = read(file);
@@ -126,4 +138,17 @@ export async function adoptFolder(
   const lineage = found.lineage ?? { ...newIdentity(id, "unknown"), founders: [`${former}/unknown`] };
   const born = await birthOf(directory);
   await write(file, { cluster, id, epoch, lineage: identityOfBranch(lineage, cluster), born, adopted: true });
+}
+
+/**
+ * Gives the folder of the only survivor of a cluster a new identity, so that the node refuses the nodes from before the recovery.
+ * Call this before the recovery changes any data, and hold the folder's lock. Throws disk errors.
+ */
+export async function noteRecovery(disk: Disk): Promise<void> {
+  const file = await openAtomicFile(disk, path);
+  const found = read(file);
+  if (found === undefined || found.recovered) return;
+  const drawn = randomBytes(8).toString("base64url");
+  const lineage = identityOfRecovery(found.lineage ?? newIdentity(found.id, drawn), drawn);
+  await write(file, { ...found, lineage, recovered: true });
 }

@@ -3,7 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileDisk, openAtomicFile, openJournal } from "@coterie/storage";
 import test from "ava";
-import { createHost, FolderInUseError, ForeignFolderError, type HostOptions } from "../src/index.ts";
+import {
+  adoptFolder,
+  createHost,
+  FolderInUseError,
+  ForeignFolderError,
+  folderOwner,
+  type HostOptions,
+} from "../src/index.ts";
 import { encrypted } from "./support/encrypted.ts";
 
 const listen = "tcp://127.0.0.1:*";
@@ -36,6 +43,24 @@ test("a folder belongs to one node of one cluster", (t) =>
     await t.throwsAsync(createHost({ id: "a", listen, directory, cluster: "two" }), {
       instanceOf: ForeignFolderError,
     });
+  }));
+
+test("a folder of a later format is refused with the release that it needs, and is not changed", (t) =>
+  folder(async (directory) => {
+    const start = async (): Promise<void> =>
+      (await createHost({ id: "a", listen, directory }))[Symbol.asyncDispose]();
+    const host = join(directory, "host");
+    await start();
+    await writeFile(join(host, "format-1-needs-0.1.0"), "");
+    await start();
+    for (const name of ["format-2-needs-0.3.0", "format-10-needs-1.4.0"])
+      await writeFile(join(host, name), "");
+    const contents = async (): Promise<unknown> =>
+      Promise.all((await readdir(host)).map(async (name) => [name, await readFile(join(host, name))]));
+    const before = await contents();
+    for (const use of [start, () => folderOwner(directory), () => adoptFolder(directory)])
+      await t.throwsAsync(use, { code: "HOST_NEWER_DATA", message: /has format 10.*Coterie 1\.4\.0/ });
+    t.deepEqual(await contents(), before);
   }));
 
 test("an invalid id does not take a folder, and a folder that earlier versions gave to such an id can be used", (t) =>

@@ -4,6 +4,7 @@ import "./arguments.simulation.cases.ts";
 import "./first-members.simulation.cases.ts";
 import "./groups/groups.simulation.cases.ts";
 import "./groups/recover-groups.simulation.cases.ts";
+import "./old-nodes.simulation.cases.ts";
 import "./groups/copies.simulation.cases.ts";
 import "./groups/replace-when-quiet.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";

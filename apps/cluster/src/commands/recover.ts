@@ -1,4 +1,5 @@
-import { adoptFolder, lockFolder } from "@coterie/host";
+import { folderOwner, lockFolder } from "@coterie/host";
+import { noteRecovery } from "@coterie/host/clusters";
 import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft/leader";
 import { fileDisk } from "@coterie/storage";
@@ -27,6 +28,8 @@ async function recoverFolder(
   { directory, id, voters, acceptLoss }: RecoverOptions,
   say: (text: string) => void,
 ): Promise<QuorumRecoveryReport> {
+  // Refuses the folder of a later release.
+  await folderOwner(directory);
   await using _lock = await lockFolder(directory);
   const disk = fileDisk(directory);
   const stored = await storedConsensus(disk);
@@ -42,6 +45,9 @@ async function recoverFolder(
   // Reports problems with the keys before anything is changed.
   const report = await recoverQuorum(disk, { ...recovery, group: groupName, acceptLoss: false });
   if (!acceptLoss) return report;
+  // A single survivor becomes a new cluster, which refuses lost nodes that come back. Several survivors must still recognise
+  // each other, so they keep the old identity, and only their groups refuse the lost nodes.
+  if (report.voters.length === 1) await noteRecovery(disk);
   // All groups that share the keys have the same members, so they are recovered with the same voters.
   if ((await disk.list(`${consensus}-groups/journal`)).length > 0) {
     const { refused } = await recoverGroups(disk, { id, survivors: voters, acceptLoss });
@@ -63,9 +69,6 @@ async function recoverFolder(
 export async function recover(options: RecoverOptions, say: (text: string) => void): Promise<void> {
   const report = await recoverFolder(options, say);
   const { before, last, committed, term, done } = report;
-  // A single survivor becomes a new cluster, which refuses lost nodes that come back. Several survivors must still recognise
-  // each other, so they keep the old identity.
-  if (done && report.voters.length === 1) await adoptFolder(options.directory);
   say(
     table(
       ["", ""],

@@ -1,4 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
+import { canRead, type DataFormat } from "@coterie/host/clusters";
 import type { StateCopy } from "@coterie/log-engine";
 import { SnapshotFormatError, SnapshotReader } from "@coterie/state-machine";
 import { ClusterBackupError } from "../errors.ts";
@@ -6,7 +7,8 @@ import { ClusterBackupError } from "../errors.ts";
 /*
  * A backup has a line of text with the format's version, a header, its parts, an empty frame, and the SHA-256 hash of all bytes
  * before the hash. A frame is a length (32 bits, little endian) and that many bytes. The header is a frame with JSON. A part is a
- * frame with JSON, any number of frames with data, and an empty frame.
+ * frame with JSON, any number of frames with data, and an empty frame. Later versions keep the first line and the header, whose
+ * field `needs` then names the release that can read them.
  */
 const title = "coterie cluster backup ";
 const format = 1;
@@ -68,8 +70,13 @@ export async function readBackup(
   const source = new SnapshotReader(chunks);
   const reader = new Frames(source);
   try {
-    await reader.title();
-    const header = await reader.json<BackupHeader>();
+    const isNewer = !(await reader.title());
+    const header = await reader
+      .json<BackupHeader & { readonly needs?: DataFormat }>()
+      .catch((error: unknown) => {
+        throw isNewer ? newerBackup() : error;
+      });
+    if (isNewer || (header?.needs && !canRead(header.needs))) throw newerBackup(header?.needs?.release);
     if (!Array.isArray(header?.services)) throw damaged();
     for (let about = await reader.json<object>(); about !== undefined; about = await reader.json()) {
       const data = reader.data();
@@ -95,6 +102,12 @@ export function checkBackup(
   return readBackup(chunks, async () => {});
 }
 
+/** The error for a backup that this release cannot read. */
+export const newerBackup = (release?: string, what = "A newer version has written this backup"): Error =>
+  new ClusterBackupError(
+    `${what}. Update @coterie/cluster to ${release ?? "the release that wrote the backup"} or later.`,
+  );
+
 const damaged = (): Error => new ClusterBackupError("The backup is damaged. Use another copy.");
 
 class Frames {
@@ -113,15 +126,16 @@ class Frames {
     return bytes;
   }
 
-  async title(): Promise<void> {
-    const line = await this.#take(title.length + 2).then(String, (error: unknown) => {
+  /** Resolves with whether the backup has the version that this release writes. */
+  async title(): Promise<boolean> {
+    let line = await this.#take(title.length + 2).then(String, (error: unknown) => {
       if (error instanceof SnapshotFormatError) return "";
       throw error;
     });
     if (!line.startsWith(title))
       throw new ClusterBackupError("This is not a backup that cluster.backup() has written.");
-    if (line !== `${title}${format}\n`)
-      throw new ClusterBackupError("A newer version has written this backup. Update @coterie/cluster first.");
+    while (/ \d{2,5}$/.test(line)) line += await this.#take(1);
+    return line === `${title}${format}\n`;
   }
 
   async #frame(): Promise<Buffer> {

@@ -2,8 +2,8 @@ import { serveDocuments } from "@coterie/crdt-sync";
 import type { Host } from "@coterie/host";
 import type { GroupCopies, RaftGroups } from "@coterie/raft";
 import type { Origin } from "../node/origin.ts";
-import type { ServicesOptions } from "../node/services.ts";
-import { type BackupHeader, checkBackup, readBackup } from "./backup-file.ts";
+import { type ServicesOptions, unknownService, versionOfService } from "../node/services.ts";
+import { type BackupHeader, newerBackup, readBackup } from "./backup-file.ts";
 
 /** Opens a backup for reading. It is read twice. */
 export type BackupSource = () => AsyncIterable<Uint8Array>;
@@ -29,7 +29,16 @@ export async function restoreBackup(
       yield chunk;
     }
   };
-  const { services } = await checkBackup(read());
+  const versions = new Map<string, number>();
+  const { services } = await readBackup(read(), async (part) => {
+    if ("group" in part) versions.set(part.group, part.version);
+  });
+  const unknown = unknownService(services);
+  if (unknown !== undefined)
+    throw newerBackup(undefined, `The backup has the service ${unknown}, which this release does not have`);
+  for (const [service, version] of versions)
+    if (version > (await versionOfService(host, service)))
+      throw newerBackup(undefined, `The backup needs version ${version} of the service ${service}`);
   await origin.update({ restored: services, isFromBackup: true });
   await using documents = services.includes("documents")
     ? await serveDocuments(host, options.documents)

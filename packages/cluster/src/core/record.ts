@@ -1,29 +1,45 @@
-import type { NodeId } from "@coterie/host";
+import { NewerDataError, type NodeId } from "@coterie/host";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 
 /** What all nodes of a cluster agree on. */
 export interface ClusterRecord {
   /** The first voters of each service that was ever opened, by the service's name. */
   readonly services: Readonly<Record<string, readonly NodeId[]>>;
+  /** The first release that has each service, for services that were added after 0.1.0. */
+  readonly releases?: Readonly<Record<string, string>>;
   /** Nodes that were told to leave, each with the number of its process. A node that starts again joins again. */
   readonly leaving: Readonly<Record<NodeId, number>>;
 }
 
 export type RecordCommand =
   /** Opens a service on all nodes. If it is open already, its first voters stay the same. */
-  | { readonly type: "found"; readonly service: string; readonly voters: readonly NodeId[] }
+  | {
+      readonly type: "found";
+      readonly service: string;
+      readonly voters: readonly NodeId[];
+      readonly release?: string;
+    }
   /** A negative `epoch` removes the node from `leaving`. */
   | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number };
 
-type Writable = { services: Record<string, readonly NodeId[]>; leaving: Record<NodeId, number> };
+type Writable = {
+  services: Record<string, readonly NodeId[]>;
+  leaving: Record<NodeId, number>;
+  releases?: Record<string, string>;
+};
 
 /** Calls `onChange` after each change, on every node. */
 export function clusterRecord(onChange: () => void): StateMachine<RecordCommand, null, null, ClusterRecord> {
   return stateMachine<Writable, RecordCommand, null, null, ClusterRecord>({
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {
-      if (command.type === "found") record.services[command.service] ??= command.voters;
-      else if (command.epoch < 0) delete record.leaving[command.node];
+      if (command.type === "found") {
+        record.services[command.service] ??= command.voters;
+        if (command.release) record.releases = { ...record.releases, [command.service]: command.release };
+      } else if (command.type !== "leave") {
+        const { type, release } = command as { readonly type: string; readonly release?: string };
+        throw new NewerDataError(`The cluster's log has the unknown command ${type}`, release);
+      } else if (command.epoch < 0) delete record.leaving[command.node];
       else record.leaving[command.node] = command.epoch;
       onChange();
       return null;

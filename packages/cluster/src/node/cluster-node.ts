@@ -26,6 +26,7 @@ import type {
   ClusterStatus,
   ClusterWithObjects,
   NodeReport,
+  ReadyOptions,
   ServiceName,
   TransferOptions,
 } from "../cluster.ts";
@@ -35,13 +36,14 @@ import type { VotingOptions } from "../options.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
 import { Deadline } from "./deadline.ts";
 import type { DecisionLog } from "./decision-log.ts";
-import { patienceMs, warnOfWait } from "./first-start.ts";
+import { patienceMs, warnOfNoLeader } from "./first-start.ts";
 import { awaitsVote, type Group, recordGroup, statusOfAll } from "./groups.ts";
 import { collectReports, moveLeader, serveGroups } from "./leaders.ts";
 import { hasDisk, MemberKeeper, processOf } from "./member-keeper.ts";
 import type { Origin } from "./origin.ts";
 import { prometheusText } from "./prometheus.ts";
-import { addGroup, Services, type ServicesOptions } from "./services.ts";
+import { Readiness } from "./readiness.ts";
+import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
 
 const defaultWaitMs = 30_000;
 const leaveMs = 120_000;
@@ -74,6 +76,7 @@ export class ClusterNode implements ClusterWithObjects {
   readonly #services: Services;
   readonly #objects: ClusterObjects;
   readonly #keeper: MemberKeeper;
+  readonly #readiness: Readiness;
   readonly #events: Events<ClusterEvents> = new Events();
   /** The services with which this node has caught up once. */
   readonly #caughtUp: Map<ServiceName, AsyncDisposable> = new Map();
@@ -105,6 +108,9 @@ export class ClusterNode implements ClusterWithObjects {
       decided: (decision) => this.#events.emit("decision", decision),
       left: (group) => this.#onLeft(group),
     });
+    const isLeaving = (id: NodeId): boolean => this.#keeper.isLeaving(id);
+    const demandOpen = (): void => this.#demandOpen();
+    this.#readiness = new Readiness({ host, membership, rpc, groups, voting, isLeaving, demandOpen });
   }
 
   /** Waits until this node is a member of the cluster and has its record. */
@@ -116,12 +122,11 @@ export class ClusterNode implements ClusterWithObjects {
         break;
       } catch (error) {
         if (!(error instanceof TimeoutError)) throw error;
-        const { voters } = record.status();
-        const needed = `Most of ${voters.length > 0 ? voters.join(", ") : "the voters"} must be up. If they are lost for good, see recoverCluster.`;
-        if (tries % 6 === 0) warnOfWait(this.host, this.membership, needed);
+        if (tries % 6 === 0) warnOfNoLeader(this.host, this.membership, record.status().voters);
       }
     }
     await this.#update();
+    demandKnownServices(this.#record);
     if (origin.earlierServices !== undefined) return;
     await origin.update({ earlierServices: Object.keys(this.#record.services) });
     await this.#update();
@@ -198,6 +203,7 @@ export class ClusterNode implements ClusterWithObjects {
   async #catchUpWithAll(deadline: Deadline): Promise<ServiceName[]> {
     await this.#parts.record.barrier(deadline.rest());
     await this.#update();
+    demandKnownServices(this.#record);
     const names = this.#used();
     await Promise.all(names.map((name) => this.#catchUp(name, deadline)));
     return names;
@@ -273,7 +279,7 @@ export class ClusterNode implements ClusterWithObjects {
     return collectReports(this.#parts.rpc, this.#alive(), this.#begin(wait, 1_000).rest());
   }
 
-  async ready(wait: Wait = {}): Promise<void> {
+  async ready({ allVoters = false, ...wait }: ReadyOptions = {}): Promise<void> {
     const deadline = this.#begin(wait);
     const { id } = this.host;
     this.#demandMember();
@@ -282,7 +288,8 @@ export class ClusterNode implements ClusterWithObjects {
     for (;;) {
       const [counted, groups] = [counts(), this.#groups.size];
       await this.#catchUpWithAll(deadline);
-      if (counted && groups === this.#groups.size && counts()) break;
+      const hasCounted = counted && groups === this.#groups.size && counts();
+      if (hasCounted && !(await this.#readiness.waitForVoters(deadline, allVoters))) break;
       if (!counts()) await deadline.pause(`Node ${id} has caught up, but its vote does not count yet.`);
     }
     if (!this.#hasAllDocuments) await this.#synchronizeDocuments(deadline);
@@ -394,6 +401,7 @@ export class ClusterNode implements ClusterWithObjects {
       ...this.host.metrics?.(),
       ...Object.fromEntries(ofGroups),
       ...this.#services.metrics(),
+      cluster_ready: Number(!this.#closed && !this.#isRemoved && this.#readiness.isWorking()),
       cluster_voters: votersOf(members),
       cluster_voters_up: votersOf(up),
       cluster_spares_up: up.filter(({ votes, isLeaving }) => !votes && !isLeaving).length,

@@ -126,11 +126,21 @@ async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction 
 }
 
 /** Tells the operator why this node has not started yet. */
-export function warnOfWait(host: Host, membership: Membership, reason: string): void {
+function warnOfWait(host: Host, membership: Membership, reason: string): void {
   const others = membership.alive().flatMap(({ id }) => (id === host.id ? [] : [id]));
   const found =
     others.length > 0
       ? `It has found ${others.join(", ")}.`
       : "It has found no other node: are the seeds and the secret right?";
   host.warn?.(`Node ${host.id} is still waiting for its cluster. ${found} ${reason}`.trimEnd());
+}
+
+/** Tells the operator why a node that has a cluster has not started yet. */
+export function warnOfNoLeader(host: Host, membership: Membership, voters: readonly NodeId[]): void {
+  const up = membership.alive().filter(({ id }) => voters.includes(id));
+  const reason =
+    up.length * 2 > voters.length
+      ? "Most voters are up, but they have no leader. Read their warnings. If most of their folders were moved or copied, stop all nodes, call adoptFolder for each node's folder, and start them. If most of their folders are lost for good, see recoverCluster."
+      : `Most of ${voters.join(", ") || "the voters"} must be up. If they are lost for good, see recoverCluster.`;
+  warnOfWait(host, membership, reason);
 }

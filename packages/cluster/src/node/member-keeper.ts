@@ -43,7 +43,7 @@ export function publishNoDisk(membership: Membership): void {
   membership.update({ ...membership.self.metadata, disk: "none" });
 }
 
-const reportsLoss = (member: Member | undefined, group: string): boolean =>
+export const reportsLoss = (member: Member | undefined, group: string): boolean =>
   (member?.metadata["lost"] ?? "").split(" ").includes(group);
 
 const isUp = (member: Member | undefined): boolean =>

@@ -1,6 +1,6 @@
 import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
 import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
-import { errorText, type Host, type NodeId, type Wait } from "@coterie/host";
+import { errorText, type Host, NewerDataError, type NodeId, type Wait } from "@coterie/host";
 import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
@@ -8,6 +8,7 @@ import type { GroupOptions } from "@coterie/service-kit";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
 import type { ClusterServices, ServiceName } from "../cluster.ts";
+import type { ClusterRecord } from "../core/record.ts";
 import type { Group } from "./groups.ts";
 
 /** Options that are passed on to the services, for all nodes alike. */
@@ -30,6 +31,27 @@ export interface ServicesParts {
   readonly options: ServicesOptions;
   /** Returns the other nodes that are up. */
   readonly peers: () => readonly NodeId[];
+}
+
+const serviceNames: readonly string[] = [
+  "coordination",
+  "store",
+  "queues",
+  "documents",
+] satisfies ServiceName[];
+
+/** The first of these services that only a later release has. */
+export const unknownService = (names: readonly string[]): string | undefined =>
+  names.find((name) => !serviceNames.includes(name));
+
+/** Throws `NewerDataError` if the cluster uses a service that only a later release has. */
+export function demandKnownServices({ services, releases }: ClusterRecord): void {
+  const name = unknownService(Object.keys(services));
+  if (name !== undefined)
+    throw new NewerDataError(
+      `The cluster uses the service ${name}, which this release does not have`,
+      releases?.[name],
+    );
 }
 
 const storeMetrics: ReadonlySet<string> = new Set([
@@ -76,6 +98,7 @@ export class Services implements AsyncDisposable {
         () => this.#names.add(name),
         (error: unknown) => {
           this.#opening.delete(name);
+          if (error instanceof NewerDataError) return this.#parts.host.fail(error);
           if (!this.#failed.has(name))
             this.#parts.host.warn?.(`The service ${name} did not open: ${errorText(error)}`);
           this.#failed.add(name);
@@ -136,4 +159,20 @@ export function addGroup(groups: Map<string, Group>, name: string, member: Group
   groups.set(name, member);
   // The leader restores the vote of a member with an empty disk, so the member's own advice to the operator is not needed.
   member.on("lost-disk", () => {});
+}
+
+/** The version of a replicated service's state machine in this release. Opens nothing. */
+export async function versionOfService(host: Host, name: string): Promise<number> {
+  const create = { coordination: createCoordination, store: createStore, queues: createQueues }[name];
+  let version = 0;
+  // A service shows its state machine only to the function that opens its log.
+  const log = async (
+    _: Host,
+    options: { readonly stateMachine: { readonly version?: number } },
+  ): Promise<never> => {
+    version = options.stateMachine.version ?? 0;
+    throw new Error("Only the version is needed.");
+  };
+  await create?.(host, { log, voters: [host.id] }).catch(() => {});
+  return version;
 }

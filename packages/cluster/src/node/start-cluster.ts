@@ -21,6 +21,7 @@ import { type FirstStartParts, type Intent, introduction, meetOthers } from "./f
 import { recordGroup } from "./groups.ts";
 import { publishNoDisk } from "./member-keeper.ts";
 import { Origin } from "./origin.ts";
+import { demandCompleteRecovery } from "./recovery.ts";
 import { type SeedAddresses, SeedSearch } from "./seed-search.ts";
 import type { ServicesOptions } from "./services.ts";
 
@@ -85,6 +86,7 @@ export async function startCluster(
   const founders = checkIds("founders", options.founders);
   const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
   if (options.inMemory) publishNoDisk(membership);
+  await demandCompleteRecovery(host.disk);
   const origin = await Origin.open(host);
   const raft = await createRaftGroups(host, timing);
   const rpc = createRpc(host, { channel: "cluster/calls" });

@@ -5,6 +5,7 @@ import { bootstrap } from "../core/bootstrap.ts";
 import { StateMachineError } from "../errors.ts";
 import { SnapshotMessage } from "../gen/log.ts";
 import { segmentBytesFor } from "../journal/group-journal.ts";
+import { removeRequiredVersion } from "../journal/required-version.ts";
 import type { Pause, StateCopy } from "../node/apply-pause.ts";
 import type { Protocol } from "../protocol.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
@@ -309,6 +310,7 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
     const names = await this.#disk.list(snapshots);
     for (const name of names) await this.#disk.remove(`${snapshots}/${name}`);
     if (names.length > 0) await this.#disk.syncFolder(snapshots);
+    await removeRequiredVersion(this.#disk, `${this.#parts.protocol.name}/${group}`);
     this.#journal.forget(group);
   }
 

@@ -1,4 +1,5 @@
 import { type Disk, openAtomicFile } from "@coterie/storage";
+import { removeRequiredVersion } from "./required-version.ts";
 
 // A destroyed log leaves one small file with the number of times it was opened here. If the log is created again, the count
 // must continue, because other members may know earlier numbers.
@@ -22,6 +23,7 @@ async function removeParts(disk: Disk, folder: string): Promise<void> {
     for (const name of names) await disk.remove(`${folder}/${part}/${name}`);
     if (names.length > 0) await disk.syncFolder(`${folder}/${part}`);
   }
+  await removeRequiredVersion(disk, folder);
 }
 
 /** Completes an interrupted deletion. Returns how often the log was opened before its destruction, or 0. */

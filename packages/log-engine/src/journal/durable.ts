@@ -10,6 +10,7 @@ import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import { epochBefore, removeEpoch } from "./destroyed.ts";
 import { GroupJournal } from "./group-journal.ts";
 import { refuseOtherProtocols } from "./other-protocols.ts";
+import { RequiredVersion, tooOld } from "./required-version.ts";
 import { refuseSharedJournal } from "./shared-elsewhere.ts";
 
 /** A member's data on disk. */
@@ -17,9 +18,10 @@ export interface Durable {
   readonly journal: GroupJournal;
   readonly snapshots: GroupSnapshots;
   readonly recovered: RecoveredLog;
+  readonly required: RequiredVersion;
 }
 
-/** Opens a group's folder and restores the state machine. Throws `GroupStateError` and the disk's errors. */
+/** Opens a group's folder and restores the state machine. Throws `GroupStateError`, `NewerDataError` and the disk's errors. */
 export async function openDurable<Command, Result, Query, Answer>(
   host: Host,
   protocol: Protocol,
@@ -41,6 +43,10 @@ export async function openDurable<Command, Result, Query, Answer>(
   // A shared journal knows which groups were destroyed.
   const destroyedEpoch = open ? 0 : await epochBefore(host.disk, folder);
   const snapshots = await GroupSnapshots.open(host, protocol, bootstrap.group, replica.isOnDisk);
+  const required = await RequiredVersion.read(host, folder);
+  const needed = Math.max(required.version, snapshots.latest?.meta.version ?? 0);
+  const refusal = bootstrap.witness ? undefined : tooOld(bootstrap.group, replica.version, needed);
+  if (refusal) throw refusal;
   const sizes = { segmentBytes, commandBytesMax, writesMax, destroyedEpoch };
   const opened = await GroupJournal.open(host, protocol, bootstrap, sizes, open);
   const { journal, recovery, configuration } = opened;
@@ -54,7 +60,7 @@ export async function openDurable<Command, Result, Query, Answer>(
     const applied = replica.isOnDisk
       ? await openOnDisk(replica, recovered, snapshots, protocol.errors)
       : await restoreInMemory(replica, recovered, snapshots, protocol.errors);
-    return { journal, snapshots, recovered: { ...recovered, applied } };
+    return { journal, snapshots, required, recovered: { ...recovered, applied } };
   } catch (error) {
     await replica.close();
     await journal.close();

@@ -3,6 +3,7 @@ import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";
 import type { Entry } from "../gen/log.ts";
+import { tooOld } from "../journal/required-version.ts";
 import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog } from "../replicated-log.ts";
 import { Snapshots } from "../snapshots/exchange.ts";
@@ -167,8 +168,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   }
 
   #restore(): void {
-    const { durable, options, protocol } = this.#opened;
+    const { durable, options, protocol, replica, isWitness } = this.#opened;
     const snapshot = durable.snapshots.latest!;
+    const refusal = isWitness ? undefined : tooOld(options.group, replica.version, snapshot.meta.version);
+    if (refusal) return this.fail(refusal);
     this.#counters.restored++;
     let unread: { readonly error: unknown } | undefined;
     const read = async function* (): AsyncIterable<Uint8Array> {
@@ -203,6 +206,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   };
 
   readonly #onDone = (index: number): void => {
+    this.#opened.durable.required.raise(this.#opened.replica.level);
     this.#ordering.core.applied(index);
     this.touch();
     this.#policy.applied();
@@ -386,6 +390,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     host.failed.removeEventListener("abort", this.#stop);
     this.#driver[Symbol.dispose]();
     await Promise.all([this.#policy.close(), this.#applier.close(), this.#snapshots.close()]);
+    await durable.required.close();
     await replica.close();
     await durable.journal.close();
   }

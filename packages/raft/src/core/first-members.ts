@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { tally } from "@coterie/log-engine";
 import { isUnconfirmed } from "./disk-identity.ts";
+import { withoutRecovery } from "./recovered-group.ts";
 import type { ReplicationState } from "./replication-state.ts";
 
 // Members that were started with different lists of first members would count different votes, and two members could lead the
@@ -9,8 +10,8 @@ import type { ReplicationState } from "./replication-state.ts";
 
 /** Whether another member's list of first members differs from this member's list. */
 export function hasOtherFirstMembers(s: ReplicationState, there: string | undefined): there is string {
-  const here = s.members.configuration.firstMembers;
-  return here !== undefined && there !== undefined && here !== there;
+  const [ours, theirs] = [withoutRecovery(s.members.configuration.firstMembers), withoutRecovery(there)];
+  return ours !== undefined && theirs !== undefined && ours !== theirs;
 }
 
 /**

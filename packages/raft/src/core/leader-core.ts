@@ -29,6 +29,7 @@ import {
 import { flushProposals, onProposeRequest } from "./proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
 import { flushReads, freshAt, leaseIndex, onQuorumRead, onReadRequest, onReadResponse } from "./reads.ts";
+import { isFromBeforeRecovery } from "./recovered-group.ts";
 import {
   advanceCommit,
   noteWhetherItCounts,
@@ -153,6 +154,7 @@ export abstract class LeaderCore<
     s.now = now;
     const { body, term } = message;
     if (body === undefined || this.#isFromAnotherGroup(from, body)) return;
+    if (isFromBeforeRecovery(s, from, message)) return;
     if (onGreetingMessage(s, from, message) || onQuorumRead(s, from, body)) return;
     wakeOnMessage(s, from, message);
     if (this.isDisloyal(from, term, body)) return;

@@ -68,6 +68,8 @@ export type LeaderEffect =
   | { readonly type: "configuration"; readonly configuration: Configuration }
   /** The leadership was not transferred. This node continues to lead. */
   | { readonly type: "handover-failed"; readonly to: NodeId; readonly reason: HandoverFailure }
+  /** A node that is not a member has sent a message, and its log is from before the group's recovery. */
+  | { readonly type: "before-recovery"; readonly from: NodeId }
   /** Another member has a different list of first members. `stops`: this node must stop. */
   | {
       readonly type: "disagreement";

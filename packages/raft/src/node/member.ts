@@ -28,7 +28,7 @@ import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } f
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { Membership } from "./member-changes.ts";
 import { MemberHealth } from "./member-health.ts";
-import { NoLeaderWarning, restoredFolderWarning } from "./operator-warnings.ts";
+import { NoLeaderWarning, oldNodeWarning, restoredFolderWarning } from "./operator-warnings.ts";
 import { RemovalNotice } from "./removal-notice.ts";
 
 /** A journal that several groups share, and the function that deletes a member's records from the journal. */
@@ -77,6 +77,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #removal: RemovalNotice;
   readonly #removeMetrics: (() => void) | undefined;
   readonly #destroy: () => Promise<void>;
+  /** The nodes from before a recovery that the operator was warned of. */
+  readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
   #hasReportedLostDisk = false;
 
@@ -297,6 +299,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         if (stops) this.#log.fail(new this.#protocol.errors.FirstMembersError(member, here, there));
         return;
       }
+      case "before-recovery":
+        return this.#warnOfOldNode(effect.from);
       case "stranger":
         if (effect.wentBack) return this.#health.wentBack(effect.to);
         if (effect.waits === undefined) return this.#reportLostDisk(effect.to);
@@ -304,6 +308,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       case "role":
         return this.#onRole(effect);
     }
+  }
+
+  #warnOfOldNode(id: NodeId): void {
+    if (!this.#oldNodes.has(id)) this.#host.warn?.(oldNodeWarning(this.#group, this.#host.id, id));
+    this.#oldNodes.add(id);
   }
 
   #onRole({ role, term, leader }: Extract<LeaderEffect, { type: "role" }>): void {

@@ -84,3 +84,8 @@ export function restoredFolderWarning(
     return `${why} They cannot: the folder of ${unsure.join(", ")} is a copy as well. If the copies lack nothing, or to go on without what they lack, stop all nodes, call adoptFolder for the folder of each, and start them.`;
   return `${why} They have not elected a leader yet.`;
 }
+
+/** The warning when a node returns that a recovery has removed from the group. */
+export function oldNodeWarning(group: string, id: NodeId, old: NodeId): string {
+  return `Group "${group}" was recovered, and ${id} refuses ${old}, whose folder is from before the recovery. The old nodes may serve outdated data as a group of their own. Stop ${old}, start it with an empty folder and voters: [], and add it to the group.`;
+}

@@ -11,6 +11,7 @@ import {
   type StoredGroup,
 } from "@coterie/log-engine";
 import { type Disk, openJournal } from "@coterie/storage";
+import { withRecovery } from "../core/recovered-group.ts";
 import { storedVoteIn } from "../core/replication-state.ts";
 import { HardState } from "../gen/leader.ts";
 
@@ -129,7 +130,7 @@ function forced(
     voters: members,
     outgoing: [],
     learners: [],
-    firstMembers: before.firstMembers,
+    firstMembers: withRecovery(before.firstMembers, term),
   }).finish();
   const { index, time } = log.last;
   const kind = EntryKind.CONFIGURATION;
