@@ -21,6 +21,11 @@ program.showHelpAfterError("Add --help to list the options.").addHelpText(
 Exits with 0 on success, 1 on failure, 130 after Ctrl-C; lock exits as its program does.
 Begin with: coterie start`,
 );
+program.hook("preSubcommand", async (_, command) => {
+  // Most client commands have no variables, and start faster without this module.
+  if (command.options.some(({ envVar = "" }) => process.env[envVar]))
+    (await import("./command-line/variables.ts")).tidyVariables(command, process.env);
+});
 startCommand(program);
 nodeCommands(program, labOptions);
 keyCommands(program);

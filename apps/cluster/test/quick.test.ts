@@ -16,3 +16,4 @@ import "./many-keys.cases.ts";
 import "./migration.cases.ts";
 import "./promises.cases.ts";
 import "./settings.cases.ts";
+import "./variables.cases.ts";

@@ -1,5 +1,11 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createHost } from "@coterie/host";
 import test from "ava";
+import { dataFolderOf } from "../src/run/data-folder.ts";
 import { parseFlags } from "../src/run/flags.ts";
+import { ignoredVariables } from "../src/run/ignored-variables.ts";
 
 const parse = (line: string) => parseFlags(line.split(" ").filter((word) => word !== ""));
 
@@ -30,4 +36,39 @@ test("only a management port that a flag asks for is required, and it listens on
 test("the message size is a flag", (t) => {
   t.is(parse("--message-bytes-max 134217728").messageBytesMax, 134_217_728);
   t.throws(() => parse("--message-bytes-max 128MB"), { message: /--message-bytes-max must be/ });
+});
+
+test("flags and variables that are probably not meant as they are read cause a warning", (t) => {
+  t.deepEqual(parse("--user ada:s3$cret --vhost shop --id a --peers a=a:1,b=b:1").notices, []);
+  for (const args of [
+    ["--user", '"ada:s3cret"'],
+    ["--user", "ada:s3cret\n"],
+    ["--user", "ada:$(PASSWORD)"],
+    ["--user", "ada:changeme"],
+    ["--vhost", "a,b"],
+    ["--peers", ""],
+    ["--id", "a", "--peers", "a=a:1,b=b:1,b=c:1"],
+  ])
+    t.is(parseFlags(args).notices.length, 1, args.join(" "));
+  t.deepEqual(ignoredVariables({ RABBITMQ_DEFAULT_PASS: "s3cret", RABBITMQ_PORT: "tcp://10.0.0.1:5672" }), [
+    "The variable RABBITMQ_DEFAULT_PASS is ignored. Use --user-file instead.",
+  ]);
+});
+
+test("the data folder is read without quotes and comments, unless the data is already there", async (t) => {
+  const parent = await mkdtemp(join(tmpdir(), "coterie-folders-"));
+  t.teardown(() => rm(parent, { recursive: true, force: true }));
+  const warnings: string[] = [];
+  const read = (given: string) => dataFolderOf(given, (text) => warnings.push(text));
+  const path = join(parent, "data");
+  for (const given of [path, `"${path}"`, `${path} # volume`, `${path}\r`])
+    t.deepEqual(read(given), { path, isNew: true });
+  t.is(warnings.length, 3);
+  for (const given of ["", '""', `"${path}`, "$(DATA)/a"])
+    t.throws(() => read(given), { message: /Set it to a full path/ });
+
+  const directory = `${path} # volume`;
+  await using _ = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
+  t.deepEqual(read(directory), { path: directory, isNew: false });
+  t.regex(warnings.at(-1)!, /Move that folder/);
 });

@@ -146,3 +146,26 @@ test("a flag that would be unsafe to ignore stops the start", (t) => {
     t.throws(() => configurationOf(words(args)), { message: named }, args);
   t.throws(() => configurationOf([], { ETCD_AUTO_TLS: "true" }), { message: /--auto-tls/ });
 });
+
+test("quotes around a value are dropped, unless a running cluster may depend on them", (t) => {
+  const variables = {
+    ETCD_NAME: '"a"',
+    ETCD_ADVERTISE_CLIENT_URLS: '"http://h:1,http://h:2"\r',
+    ETCD_ROOT_PASSWORD: "s3cret\n",
+    ETCD_INITIAL_CLUSTER_TOKEN: '"one"',
+  };
+  const given = configurationOf(['--port="23"'], variables)!;
+  t.like(given, { id: "a", port: 23, advertise: ["http://h:1", "http://h:2"] });
+  t.like(given, { rootPassword: "s3cret\n", cluster: '"one"' });
+  t.regex(given.notices.join(), /^--root-password has white space.*--initial-cluster-token has/);
+  t.is(configurationOf(["--config-file", "f"], {}, () => "root-password: 0123")!.rootPassword, "0123");
+});
+
+test("a misspelled variable and a placeholder as the password cause a warning", (t) => {
+  const noticesOf = (variables: Record<string, string>): string => configurationOf([], variables)!.notices.join();
+  t.regex(noticesOf({ ETCD_DATADIR: "/data" }), /"ETCD_DATADIR" is ignored. Did you mean ETCD_DATA_DIR\?/);
+  t.regex(noticesOf({ "\uFEFFETCD_NAME": "a" }), /Did you mean ETCD_NAME\?/);
+  t.regex(noticesOf({ COTERIE_SECRET: "s3cret" }), /Use --secret-file/);
+  t.regex(noticesOf({ ETCD_ROOT_PASSWORD: "change-me" }), /is a placeholder/);
+  t.is(noticesOf({ ETCD_SERVICE_HOST: "h", ETCD_PEERS_PORT: "tcp://h:1", ETCDCTL_API: "3", ETCD_NAME: "a" }), "");
+});

@@ -145,3 +145,43 @@ test("stores in PEM and PKCS12 give the same keys, and other stores get advice",
   ])
     await t.throwsAsync(secure(...lines), { message });
 });
+
+test("variables in quotes mean what they mean in a shell", async (t) => {
+  const variables = {
+    ZOO_SERVERS: '"server.1=a:2888:3888;2181 server.2=b:2888:3888;2181"',
+    ZOO_MY_ID: '"2"\r',
+    ZOO_DATA_DIR: '"/no/such/data"',
+    ZOO_TICK_TIME: "'500'",
+  };
+  t.like(await plan(null, [], variables), {
+    id: "2",
+    data: "/no/such/data",
+    options: { voters: ["1", "2"], tickMs: 500 },
+  });
+});
+
+test("files may be UTF-16, and a JAAS file may have comments after its values", async (t) => {
+  const utf16 = (text) => Buffer.from(`\uFEFF${text}\r\n`, "utf16le");
+  const files = {
+    "/conf/zoo.cfg": utf16("dataDir=/data\r\nserver.1=a:1:2\r\nserver.2=b:1:2"),
+    "/data/myid": utf16("2"),
+    "/jaas": utf16(`Server {\n user_ann="a//b/*c" // user_old="x"\n user_bob=plain user_cid="*/";\n};`),
+  };
+  const { id, options } = await plan([], ["--jaas", "/jaas"], {}, files);
+  t.deepEqual([id, options.users], ["2", { ann: "a//b/*c", bob: "plain", cid: "*/" }]);
+});
+
+test("settings that are ignored, or probably not meant as they are read, cause a warning", async (t) => {
+  for (const [pattern, ...given] of [
+    [/^$/, ["tickTime=2000", "tickTime=2000"], [], { ZOO_PORT: "tcp://h:1", ZOO_INIT_LIMIT: "5" }],
+    [/server.1 is set more than once/, ["server.1=a:1:2", "server.1=b:1:2"], ["--id", "1"]],
+    [/reconfigEnabled is neither true nor false/, ["reconfigEnabled=yes"]],
+    [/whitelist has quotes/, ["4lw.commands.whitelist=ruok # probes"]],
+    [/Did you mean ZOO_SERVERS/, null, [], { ZOO_SERVER: "server.1=a:1:2" }],
+    [/ZOO_DATA_DIR is ignored/, null, [], { ZOO_DATA_DIR: "/data" }],
+    [/JVMFLAGS is in quotes/, null, [], { JVMFLAGS: '"-Xmx1g -Dzookeeper.enforceQuota=true"' }],
+    [/--servers is empty/, null, ["--servers", ""]],
+    [/--servers repeats/, null, ["--id", "1", "--servers", "1=a:1,1=b:1"]],
+  ])
+    t.regex((await plan(...given)).notices.join(), pattern);
+});

@@ -46,7 +46,11 @@ export function nodeCommands(program: Command, extension: ExtensionOptions): voi
   extension.addTo(nodeCommand);
   nodeCommand.action(async (options) => {
     const { node } = await import("../commands/node.ts");
-    return node(options, interrupted(), await extension.load(options));
+    const { warnOfVariables } = await import("./variables.ts");
+    const running = node(options, interrupted(), await extension.load(options));
+    // The node now writes warnings to its log.
+    warnOfVariables(nodeCommand, process.env);
+    return running;
   });
 
   program

@@ -1,7 +1,9 @@
+import { resolve } from "node:path";
 import { type Logger, pino } from "pino";
 import { aborted } from "../command-line/terminal.ts";
 import { NodeStartError } from "../errors.ts";
 import { explainError } from "../explain-error.ts";
+import { dataFolderOf } from "../node/data-folder.ts";
 import type { NodeExtension } from "../node/extension.ts";
 import { startNode } from "../node/node.ts";
 import { type NodeFlags, parseSettings } from "../node/settings.ts";
@@ -27,7 +29,12 @@ export async function node(flags: NodeFlags, signal: AbortSignal, extension: Nod
   const logger = pino({ base: { node: flags.id } });
   logWarnings(logger);
   const running = await Promise.resolve(flags)
-    .then((given) => startNode(parseSettings(given), logger, extension))
+    .then((given) => {
+      const settings = parseSettings(given);
+      const { path: directory, isNew } = dataFolderOf(settings.directory, (text) => logger.warn(text));
+      if (isNew) logger.info({ directory: resolve(directory) }, "starting with a new data folder");
+      return startNode({ ...settings, directory }, logger, extension);
+    })
     .catch((error: Error) => {
       const reason = explainError(error);
       logger.fatal(`did not start: ${reason}`);

@@ -8,9 +8,10 @@ export async function readDefinitions(file: string): Promise<unknown> {
   const text = await readText("--definitions", file);
   try {
     return JSON.parse(text);
-  } catch {
+  } catch (error) {
     // The parser's message quotes the text, which may hold passwords.
-    throw new Error(`--definitions ${file} is not JSON.`);
+    const place = / \(line \d+ column \d+\)$/.exec((error as Error).message)?.[0] ?? "";
+    throw new Error(`--definitions ${file} is not JSON${place}. JSON allows no comments and no trailing commas.`);
   }
 }
 

@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { unexpandedVariable, unquote } from "@coterie/host";
 
 export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1] [--data FOLDER] [--user NAME:PASSWORD]... [--vhost NAME]...
                [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]
@@ -41,7 +42,7 @@ const options = {
   key: { type: "string" },
   "client-ca": { type: "string" },
   id: { type: "string", default: "default" },
-  peers: { type: "string", default: "" },
+  peers: { type: "string" },
   "listen-peers": { type: "string" },
   advertise: { type: "string" },
   insecure: { type: "boolean", default: false },
@@ -81,6 +82,8 @@ export interface Flags extends Membership {
   readonly cert: string | undefined;
   readonly key: string | undefined;
   readonly clientCa: string | undefined;
+  /** Warnings about values that are probably not meant as they are read. */
+  readonly notices: readonly string[];
 }
 
 /** Parses the command line. Throws an error that names the invalid flag. */
@@ -92,7 +95,7 @@ export function parseFlags(args: readonly string[]): Flags {
   const size = values["message-bytes-max"];
   return {
     ...{ help, id, data, address, insecure, vhosts, definitions, cert, key },
-    ...membershipOf(id, values.peers, values["listen-peers"], values.advertise),
+    ...membershipOf(id, values.peers ?? "", values["listen-peers"], values.advertise),
     clientCa: values["client-ca"],
     port: portOf("--port", values.port),
     users: usersOf("--user", values.user ?? []),
@@ -103,7 +106,41 @@ export function parseFlags(args: readonly string[]): Flags {
     mqttPort: values.mqtt === undefined ? undefined : portOf("--mqtt", values.mqtt),
     httpPort: values.http === undefined ? undefined : portOf("--http", values.http),
     messageBytesMax: size === undefined ? undefined : messageBytesOf(size),
+    notices: [
+      ...Object.entries(usersOf("--user", values.user ?? [])).flatMap(([name, password]) =>
+        flawsOfUser(name, password).map((flaw) => `--user ${flaw}`),
+      ),
+      ...vhosts
+        .filter((name) => name !== unquote(name) || name.includes(","))
+        .map((name) => `--vhost <${name}> is one name, with all of these characters.`),
+      ...flawsOfPeers(values.peers),
+    ],
   };
+}
+
+/** What is probably not meant as a part of the name or the password. The texts contain neither. */
+export function flawsOfUser(name: string, password: string): string[] {
+  const flaws: readonly (readonly [boolean, string])[] = [
+    [name !== name.trim(), "has white space around the name. It is part of the name."],
+    [password !== password.trim(), "has white space around the password. It is part of the password."],
+    [/\s#/.test(password), "seems to end with a comment. It is part of the password."],
+    [
+      /^["']/.test(name) || unquote(password) !== password.trim(),
+      "has quotes. They are part of the name or the password.",
+    ],
+    [unexpandedVariable(password) === password, "has a variable as its password, instead of the variable's value."],
+    [/^(change|replace)[\W_]?(me|this)|^<.+>$|^password$/i.test(password), "has a placeholder as its password."],
+    [(name + password).includes("\uFFFD"), "is not valid UTF-8."],
+  ];
+  return flaws.flatMap(([isSo, flaw]) => (isSo ? [flaw] : []));
+}
+
+function flawsOfPeers(list: string | undefined): string[] {
+  if (list === undefined) return [];
+  const peers = peersOf(list);
+  if (peers.size === 0) return ["--peers is empty, so this node runs alone."];
+  const count = list.split(",").filter((entry) => entry.trim() !== "").length;
+  return new Set(peers.values()).size < count ? ["--peers repeats a name or an address. Each node needs its own."] : [];
 }
 
 const allInterfaces = /^tcp:\/\/(0\.0\.0\.0|\*|\[::\]):/;

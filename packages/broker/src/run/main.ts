@@ -9,10 +9,15 @@ import type { Broker } from "../node/broker.ts";
 import { createBroker } from "../node/create-broker.ts";
 import type { Server } from "../node/server.ts";
 import type { TlsOptions } from "../options.ts";
+import { dataFolderOf } from "./data-folder.ts";
 import { loadDefinitions, readDefinitions } from "./definitions.ts";
 import { type Flags, parseFlags, usage } from "./flags.ts";
+import { ignoredVariables } from "./ignored-variables.ts";
 import { showQueues } from "./page.ts";
 import { configuredUsers, warnOfGuest } from "./users.ts";
+
+const emptyFolderAdvice =
+  'The folder was empty. If most nodes of an earlier cluster have lost their folders, stop and follow "Loss of a majority" in docs/management.md.';
 
 async function tlsOf(
   cert: string | undefined,
@@ -71,8 +76,11 @@ async function startManagement(broker: Broker, { management }: Flags): Promise<M
 }
 
 async function main(args: readonly string[]): Promise<void> {
-  const flags = parseFlags(args);
-  if (flags.help) return console.log(usage);
+  const given = parseFlags(args);
+  if (given.help) return console.log(usage);
+  for (const text of [...given.notices, ...ignoredVariables(process.env)]) warn(text);
+  const folder = dataFolderOf(given.data, warn);
+  const flags = { ...given, data: folder.path };
   const { id, listen, advertise, peers, insecure, voters, port, address, vhosts } = flags;
   const { httpPort, mqttPort, messageBytesMax, secretFile } = flags;
   const definitions = flags.definitions === undefined ? undefined : await readDefinitions(flags.definitions);
@@ -118,6 +126,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (page !== undefined) console.log(`The queues are shown at ${page.url}`);
   if (management !== undefined) console.log(`The HTTP API is at ${management.url}`);
   console.log(`The data is in ${resolve(flags.data)}`);
+  if (folder.isNew && voters.length > 1) console.log(emptyFolderAdvice);
 }
 
 try {

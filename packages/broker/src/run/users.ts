@@ -1,7 +1,7 @@
 import { folderOwner } from "@coterie/host";
 import { fileDisk, openAtomicFile } from "@coterie/storage";
 import type { BrokerAdmin } from "../node/admin-types.ts";
-import { type Flags, usersOf } from "./flags.ts";
+import { type Flags, flawsOfUser, usersOf } from "./flags.ts";
 import { readText } from "./text-file.ts";
 
 type Warn = (text: string) => void;
@@ -17,12 +17,7 @@ export function usersOfFile(file: string, text: string, warn: Warn): Flags["user
     const place = `Line ${index + 1} of --user-file ${file}`;
     const [name, password] = Object.entries(usersOf(place, [line]))[0]!;
     if (/^\s*#/.test(name)) warn(`${place} is not a comment: it defines a user whose name begins with #.`);
-    else if (name !== name.trim()) warn(`${place} has white space around the name. It is part of the name.`);
-    if (password !== password.trim())
-      warn(`${place} has white space around the password. It is part of the password.`);
-    if (/^["']/.test(name) || /^(["']).*\1$/.test(password))
-      warn(`${place} has quotes. They are part of the name or the password.`);
-    if (line.includes("\uFFFD")) warn(`${place} is not valid UTF-8. Save the file as UTF-8.`);
+    for (const flaw of flawsOfUser(name, password)) warn(`${place} ${flaw}`);
     if (users.has(name)) warn(`${place} repeats a user. The last password counts.`);
     users.set(name, password);
   }

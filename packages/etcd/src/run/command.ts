@@ -1,18 +1,25 @@
 import { resolve } from "node:path";
 import { version } from "../version.ts";
+import { dataFolderOf } from "./data-folder.ts";
 import { configurationOf } from "./flags.ts";
 import { startMember } from "./member.ts";
 import { usage } from "./usage.ts";
 import { limitYoungHeap } from "./young-heap.ts";
 
+const emptyFolderAdvice =
+  'The folder was empty. If most members of an earlier cluster have lost their folders, stop and follow "Loss of a majority" in docs/operating.md.';
+
 async function serve(args: readonly string[]): Promise<void> {
   const configuration = configurationOf(args, process.env);
   if (configuration === null) return console.log(usage);
-  for (const notice of configuration.notices) console.error(`coterie-etcd: ${notice}`);
+  const warn = (text: string): void => console.error(`coterie-etcd: ${text}`);
+  for (const notice of configuration.notices) warn(notice);
+  const folder = dataFolderOf(configuration.data, warn);
   limitYoungHeap();
-  const member = await startMember(configuration);
+  const member = await startMember({ ...configuration, data: folder.path });
   console.log(`etcd clients can connect to ${member.address}.`);
-  console.log(`The data is in ${resolve(configuration.data)}`);
+  console.log(`The data is in ${resolve(folder.path)}`);
+  if (folder.isNew && !configuration.joins && configuration.members.size > 1) console.log(emptyFolderAdvice);
   for (const signal of ["SIGINT", "SIGTERM"] as const)
     process.once(signal, () => void member[Symbol.asyncDispose]());
   member.failed.addEventListener("abort", () => {

@@ -1,4 +1,5 @@
 import { createRequire } from "node:module";
+import { unquote } from "@coterie/host";
 import { EtcdOptionError } from "../errors.ts";
 import { isKnown, switches } from "./flag-table.ts";
 
@@ -16,13 +17,23 @@ const unitMs: Readonly<Record<string, number>> = {
 
 const plainName = (name: string): string => name.replace(/^experimental-/, "");
 
+export const flagOfVariable = (variable: string): string =>
+  plainName(variable.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"));
+
+/** A running cluster may depend on the quotes in these values. */
+const literal = ["data", "data-dir", "root-password", "initial-cluster-token"];
+
+/** `docker run --env-file` and the lists of arguments in YAML keep the quotes that a shell would remove. */
+const tidy = (entries: Iterable<Entry>): Entry[] =>
+  Array.from(entries, ([name, value]) => [name, literal.includes(name) ? value : unquote(value)]);
+
 /** The flags of a server. Arguments override the configuration file, which overrides environment variables. */
 export class FlagValues {
   /** Empty values and switches that are off are included. */
   readonly #values: Map<string, string>;
 
   constructor(args: readonly string[], variables: Variables, readText: (file: string) => string) {
-    const [inherited, given] = [[...ofVariables(variables)], [...ofArguments(args)]];
+    const [inherited, given] = [tidy(ofVariables(variables)), tidy(ofArguments(args))];
     const file = new Map([...inherited, ...given]).get("config-file");
     this.#values = new Map([...inherited, ...(file ? ofFile(file, readText) : []), ...given]);
   }
@@ -113,7 +124,7 @@ function* ofArguments(args: readonly string[]): Iterable<Entry> {
 function* ofVariables(variables: Variables): Iterable<Entry> {
   for (const [variable, value] of Object.entries(variables)) {
     if (!variable.startsWith("ETCD_") || !value) continue;
-    const name = plainName(variable.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"));
+    const name = flagOfVariable(variable);
     // Kubernetes sets ETCD_PORT to the URL of a Service that is named etcd.
     if (isKnown(name) && !(name === "port" && value.includes("://"))) yield [name, value];
   }
@@ -130,7 +141,11 @@ function* ofFile(file: string, readText: (file: string) => string): Iterable<Ent
   try {
     // Most servers start without a file, and need not load the parser.
     const { parse } = createRequire(import.meta.url)("yaml") as typeof import("yaml");
-    settings = parse(readText(file)) ?? {};
+    const text = readText(file);
+    settings = parse(text) ?? {};
+    // YAML would read the password 0123 as the number 123.
+    if (isMapping(settings) && typeof settings["root-password"] === "number")
+      settings["root-password"] = parse(text, { schema: "failsafe" })["root-password"];
   } catch (cause) {
     throw new EtcdOptionError(`--config-file ${file} cannot be read: ${(cause as Error).message}`, { cause });
   }

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { decodeText } from "@coterie/host";
 import { EtcdOptionError } from "../errors.ts";
 import type { CompactionOptions, EtcdOptions } from "../options.ts";
 import { defaultBump, revisionMax } from "../snapshot/importing.ts";
@@ -7,6 +8,7 @@ import type { Restore } from "./first-start.ts";
 import { refused, withoutEffect } from "./flag-table.ts";
 import { FlagValues, type Variables } from "./flag-values.ts";
 import { type PeerConfiguration, peersOf } from "./peer-flags.ts";
+import { settingNotices } from "./setting-notices.ts";
 
 /** The configuration of a server. It comes from this command's own flags or from etcd's flags. */
 export interface Configuration extends PeerConfiguration {
@@ -52,7 +54,7 @@ function defined<Values extends object>(
 export function configurationOf(
   args: readonly string[],
   variables: Variables = {},
-  readText: (file: string) => string = (file) => readFileSync(file, "utf8"),
+  readText: (file: string) => string = (file) => decodeText(readFileSync(file)),
 ): Configuration | null {
   const flags = new FlagValues(args, variables, readText);
   if (flags.isOn("help")) return null;
@@ -98,6 +100,7 @@ export function configurationOf(
       ...(peers.closedAdvice
         ? [`This server admits no other members. Before you add one: ${peers.closedAdvice}`]
         : []),
+      ...settingNotices(flags, variables),
     ],
   };
 }

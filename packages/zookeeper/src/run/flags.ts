@@ -64,6 +64,8 @@ export interface Flags {
   readonly jaas: string | undefined;
   readonly importFrom: string | undefined;
   readonly auths: readonly string[];
+  /** Warnings about arguments that are ignored. */
+  readonly notices: readonly string[];
 }
 
 /** Returns null for `--help`. Throws `ZooKeeperOptionError`, and errors of `parseArgs`. */
@@ -75,6 +77,8 @@ export function parseFlags(args: readonly string[]): Flags | null {
   const { protocol = "raft" } = values;
   if (protocol !== "raft" && protocol !== "zab")
     throw new ZooKeeperOptionError(`--protocol must be raft or zab, not ${JSON.stringify(protocol)}.`);
+  const servers = values.servers ? serversOf(values.servers) : undefined;
+  const isRepeated = servers && new Set(servers.values()).size < values.servers!.split(",").length;
   return {
     file: positionals[0],
     jvmFlags: args.filter(isJvmFlag),
@@ -84,7 +88,7 @@ export function parseFlags(args: readonly string[]): Flags | null {
     address: values.address || undefined,
     data: values.data || undefined,
     id: values.id,
-    servers: values.servers ? serversOf(values.servers) : undefined,
+    servers,
     listenPeers: endpointOf("--listen-peers", values["listen-peers"]),
     advertise: endpointOf("--advertise", values.advertise),
     secretFile: values["secret-file"],
@@ -94,6 +98,11 @@ export function parseFlags(args: readonly string[]): Flags | null {
     jaas: values.jaas,
     importFrom: values.import,
     auths: values.auth ?? [],
+    notices: [
+      ...(positionals.length > 1 ? [`Only the first argument without a flag counts: ${positionals[0]}.`] : []),
+      ...(["data", "servers"] as const).flatMap((name) => (values[name] === "" ? [`--${name} is empty, and is ignored.`] : [])),
+      ...(isRepeated ? ["--servers repeats an id or an address. Each server needs its own."] : []),
+    ],
   };
 }
 

@@ -19,6 +19,9 @@ const protocols = {
   zab: { log: createZab, epochs: true },
 } as const;
 
+const emptyFolderAdvice =
+  'The folder was empty. If most servers of an earlier cluster have lost their folders, stop and follow "Loss of a majority" in docs/reference.md.';
+
 async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   if (flags === null) return console.log(usage);
@@ -28,6 +31,7 @@ async function main(args: readonly string[]): Promise<void> {
     read: (file) => readFile(file),
   });
   const { id, data, peers, listen, advertise, observers, ignored } = plan;
+  for (const notice of plan.notices) console.error(`coterie-zookeeper: ${notice}`);
   if (ignored.length > 0)
     console.error(`${flags.file ?? "coterie-zookeeper"}: ignored keys: ${ignored.join(", ")}`);
   if (existsSync(join(data, "version-2")))
@@ -53,6 +57,7 @@ async function main(args: readonly string[]): Promise<void> {
     console.log(`The admin server is at http://${server.adminAddress}${options.admin?.path}`);
   if (server.prometheusAddress) console.log(`Metrics are at http://${server.prometheusAddress}/metrics`);
   console.log(`The data is in ${resolve(data)}`);
+  if (plan.isNew && options.voters.length > 1) console.log(emptyFolderAdvice);
   // Saves compiled code for a faster next start.
   module.flushCompileCache?.();
   const stop = async (): Promise<void> => {

@@ -1,7 +1,9 @@
 import { join } from "node:path";
+import { decodeText, unquote } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { configurationOf } from "./configuration.ts";
+import { dataFolderOf } from "./data-folder.ts";
 import type { Flags } from "./flags.ts";
 import { portsOf } from "./ports.ts";
 import { authenticationOf, refuseUnsupported } from "./security.ts";
@@ -11,6 +13,8 @@ import { type Machine, readSources } from "./sources.ts";
 export interface Plan {
   readonly id: string;
   readonly data: string;
+  /** Whether no server has started on the data folder yet. */
+  readonly isNew: boolean;
   /** Addresses of the transport, such as `tcp://10.0.0.1:2888`. */
   readonly peers: Readonly<Record<string, string>>;
   readonly listen: string;
@@ -19,6 +23,8 @@ export interface Plan {
   readonly options: Omit<ZooKeeperOptions, "log">;
   /** Keys that have no effect. */
   readonly ignored: readonly string[];
+  /** Warnings about settings that are probably not meant as they are read. */
+  readonly notices: readonly string[];
 }
 
 const wildcard = /^(0\.0\.0\.0|\[::\]):/;
@@ -27,7 +33,7 @@ const wildcard = /^(0\.0\.0\.0|\[::\]):/;
 export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
   const { properties, isZooCfg } = await readSources(flags.file, flags.jvmFlags, machine);
   const written = configurationOf(properties);
-  const data = flags.data ?? written.data;
+  const { path: data, isNew } = dataFolderOf(flags.data ?? written.data, (text) => properties.notices.add(text));
   const servers = flags.servers ?? written.servers;
   const id = servers.size === 0 ? "1" : (flags.id ?? (await idOf(data, machine)));
   const own = servers.get(id);
@@ -49,6 +55,7 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
   return {
     id,
     data,
+    isNew,
     peers: Object.fromEntries([...servers].map(([other, at]) => [other, `tcp://${at}`])),
     listen: `tcp://${listen ?? "127.0.0.1:*"}`,
     advertise: advertise === undefined || advertise === listen ? undefined : `tcp://${advertise}`,
@@ -61,6 +68,7 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
       ...(flags.join ? { voters: [], weights: [] } : { voters }),
     },
     ignored: refuseUnsupported(properties, ports.tls !== null),
+    notices: [...flags.notices, ...properties.notices],
   };
 }
 
@@ -68,9 +76,9 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
 async function idOf(data: string, machine: Machine): Promise<string> {
   const file = join(data, "myid");
   try {
-    return String(await machine.read(file)).trim();
+    return unquote(decodeText(await machine.read(file)));
   } catch (cause) {
-    if (machine.variables.ZOO_MY_ID) return machine.variables.ZOO_MY_ID;
+    if (machine.variables.ZOO_MY_ID) return unquote(machine.variables.ZOO_MY_ID);
     throw new ZooKeeperOptionError(`The id of this server is missing: set --id N, or write N into ${file}.`, {
       cause,
     });

@@ -1,12 +1,21 @@
+import { unquote } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 /** Settings by their keys in `zoo.cfg`. Remembers which keys were read, so that no other key is ignored silently. */
 export class Properties {
   readonly #entries: Map<string, { readonly value: string; readonly source: string }> = new Map();
   readonly #read: Set<string> = new Set();
+  /** Warnings about settings that are probably not meant as they are read. They contain no values. */
+  readonly notices: Set<string> = new Set();
 
   /** A later value replaces an earlier one. `source` is the file or the variable, for errors. */
   set(key: string, value: string, source: string): void {
+    const earlier = this.#entries.get(key);
+    if (earlier?.source === source && earlier.value !== value)
+      this.notices.add(`${source}: ${key} is set more than once. The last value counts.`);
+    // The data folder has its own check.
+    if (key !== "dataDir" && (value !== unquote(value) || /\s#/.test(value)))
+      this.notices.add(`${source}: ${key} has quotes, white space or a comment. They are part of the value.`);
     this.#entries.set(key, { value, source });
   }
 
@@ -56,7 +65,10 @@ export class Properties {
   /** As in Java, every value other than `true` is false. */
   flag(key: string): boolean | undefined {
     const value = this.text(key);
-    return value === undefined ? undefined : value.toLowerCase() === "true";
+    if (value === undefined) return undefined;
+    if (!/^(true|false)$/i.test(value))
+      this.notices.add(this.error(key, "is neither true nor false, and counts as false.").message);
+    return value.toLowerCase() === "true";
   }
 
   /** A flag that turns on a protection. A misspelled value must not turn it off. */

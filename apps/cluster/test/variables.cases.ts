@@ -1,0 +1,23 @@
+import { Command, Option } from "commander";
+import test from "ava";
+import { tidyVariables, warnOfVariables } from "../src/command-line/variables.ts";
+
+const command = new Command();
+for (const name of ["id", "seeds", "directory"])
+  command.addOption(new Option(`--${name} <value>`).env(`COTERIE_${name.toUpperCase()}`));
+
+test("variables lose their quotes and comments, except the folder, which has its own check", (t) => {
+  const variables = { COTERIE_ID: '"n1" # first', COTERIE_DIRECTORY: '"/data"', OTHER: '"x"' };
+  tidyVariables(command, variables);
+  t.deepEqual(variables, { COTERIE_ID: "n1", COTERIE_DIRECTORY: '"/data"', OTHER: '"x"' });
+});
+
+test.serial("variables that a node does not read cause a warning", async (t) => {
+  const warnings: string[] = [];
+  const listener = ({ message }: Error): number => warnings.push(message);
+  process.on("warning", listener);
+  t.teardown(() => void process.off("warning", listener));
+  warnOfVariables(command, { COTERIE_ID: "n1", COTERIE_SEED: "tcp://a:1", COTERIE_DATA: "/data" });
+  await new Promise(setImmediate);
+  t.regex(warnings.join(), /COTERIE_SEED\. Did you mean COTERIE_SEEDS\?.*COTERIE_DATA\. Use COTERIE_DIRECTORY/);
+});

@@ -1,0 +1,25 @@
+/** Variables of `openCluster` and of RabbitMQ's images, each with the flag that replaces it. */
+const flagOfVariable: Readonly<Record<string, string>> = {
+  COTERIE_DATA: "--data",
+  COTERIE_SECRET: "--secret-file",
+  COTERIE_SEEDS: "--peers",
+  RABBITMQ_DEFAULT_USER: "--user-file",
+  RABBITMQ_DEFAULT_PASS: "--user-file",
+  RABBITMQ_DEFAULT_VHOST: "--vhost",
+  RABBITMQ_USERNAME: "--user-file",
+  RABBITMQ_PASSWORD: "--user-file",
+  RABBITMQ_ERLANG_COOKIE: "--secret-file",
+  RABBITMQ_MNESIA_BASE: "--data",
+  RABBITMQ_MNESIA_DIR: "--data",
+  RABBITMQ_NODE_PORT: "--port",
+  RABBITMQ_NODE_IP_ADDRESS: "--address",
+  RABBITMQ_NODENAME: "--id",
+  RABBITMQ_CONFIG_FILE: "the flags that --help lists",
+};
+
+/** The broker reads no environment variables. Returns a warning for each one that was probably meant for it. */
+export function ignoredVariables(variables: Readonly<Record<string, string | undefined>>): string[] {
+  return Object.entries(flagOfVariable)
+    .filter(([name]) => variables[name])
+    .map(([name, flag]) => `The variable ${name} is ignored. Use ${flag} instead.`);
+}

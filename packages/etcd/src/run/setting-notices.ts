@@ -1,0 +1,42 @@
+import { nearest, unquote } from "@coterie/host";
+import { whyGuessable } from "@coterie/transport";
+import { followed, isKnown } from "./flag-table.ts";
+import { type FlagValues, flagOfVariable, type Variables } from "./flag-values.ts";
+
+/** The variables of `openCluster`, each with the flag that replaces it. */
+const ofOpenCluster: Readonly<Record<string, string>> = {
+  COTERIE_DATA: "--data-dir",
+  COTERIE_SECRET: "--secret-file",
+  COTERIE_SEEDS: "--initial-cluster",
+};
+
+/** Kubernetes and Docker's links set these variables for a service whose name begins with `etcd`. */
+const injected = /_SERVICE_(HOST$|PORT)|_PORT_\d+_(TCP|UDP)|_ENV_/;
+
+function adviceFor(name: string, value: string): string | undefined {
+  if (Object.hasOwn(ofOpenCluster, name)) return `Use ${ofOpenCluster[name]} instead.`;
+  // `trim` also removes a byte order mark, which some programs take for a part of the file's first name.
+  const tidy = name.trim().toUpperCase().replace(/^EXPORT\s+/, "");
+  if (!/^ETCD[_-]/.test(tidy) || injected.test(name) || /^tcp:\/\//.test(value)) return undefined;
+  if (name.startsWith("ETCD_") && isKnown(flagOfVariable(name))) return undefined;
+  const meant = nearest(flagOfVariable(tidy), [...followed]);
+  return meant === undefined
+    ? "--help lists the flags."
+    : `Did you mean ETCD_${meant.toUpperCase().replaceAll("-", "_")}?`;
+}
+
+/** Warnings about settings that are ignored, or that are probably not meant as they are read. They contain no values. */
+export function settingNotices(flags: FlagValues, variables: Variables): string[] {
+  const notices = Object.entries(variables).flatMap(([name, value]) => {
+    const advice = value ? adviceFor(name, value) : undefined;
+    return advice === undefined ? [] : [`The variable ${JSON.stringify(name)} is ignored. ${advice}`];
+  });
+  for (const name of ["root-password", "initial-cluster-token"]) {
+    const text = flags.text(name) ?? "";
+    if (text !== unquote(text)) notices.push(`--${name} has white space or quotes around it. They are part of it.`);
+  }
+  const reason = whyGuessable(flags.text("root-password") ?? "");
+  if (reason !== undefined)
+    notices.push(`--root-password ${reason}, so others can guess it. Change it with "etcdctl user passwd root".`);
+  return notices;
+}
