@@ -37,3 +37,23 @@ export class BrokerRefusedError extends Error {
 export class BrokerOptionError extends OptionError {
   override readonly code = "BROKER_OPTION";
 }
+
+/**
+ * A file of queued messages is damaged. The broker delivers none of the damaged messages.
+ * - May have happened: not applicable
+ * - What to do: Check the disk. A node in a cluster fetches a good copy by itself. If a single node cannot rebuild the
+ *   messages from its log, restore its folder from a backup.
+ */
+export class BrokerCorruptError extends Error {
+  readonly code = "BROKER_CORRUPT";
+  override readonly name = "BrokerCorruptError";
+  readonly file: string;
+  /** The byte offset of the damaged group of messages. */
+  readonly offset: number;
+
+  constructor(file: string, offset: number) {
+    super(`${file} is damaged at byte ${offset}: queued messages do not match their checksum.`);
+    this.file = file;
+    this.offset = offset;
+  }
+}

@@ -5,7 +5,7 @@ export type {
   Policy,
   TopicPermission,
 } from "./core/access/records.ts";
-export { BrokerOptionError, BrokerRefusedError, type RefusalReason } from "./errors.ts";
+export { BrokerCorruptError, BrokerOptionError, BrokerRefusedError, type RefusalReason } from "./errors.ts";
 export { type Management, type ManagementOptions, serveManagement } from "./management/listener.ts";
 export type {
   BrokerAdmin,

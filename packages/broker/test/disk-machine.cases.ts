@@ -132,16 +132,65 @@ test("on a full disk messages are still delivered, and saved once there is space
   t.is((await Member.start(disk)).take(), all("b"));
 });
 
-test("a message that was damaged on the disk stops the node", async (t) => {
+async function flipBit(disk: Disk, path: string, at: number): Promise<void> {
+  await using file = await disk.open(path);
+  await file.write(at, [(await file.read(at, 1)).map((byte) => byte ^ 1)]);
+}
+
+async function verifiedBytes({ machine }: Member): Promise<number> {
+  let sum = 0;
+  for await (const bytes of machine.verify()) sum += bytes;
+  return sum;
+}
+
+async function* snapshotOf({ machine }: Member): AsyncIterable<Uint8Array> {
+  yield* machine.snapshot();
+}
+
+test("a damaged message is found, is never delivered or skipped, and is replaced by a snapshot", async (t) => {
   const disk = memoryDisk();
+  const [member, other] = [await Member.start(disk), await Member.start(memoryDisk())];
+  for (const one of [member, other]) one.put("a");
+  await member.keep(1);
+  t.true((await verifiedBytes(member)) > 8_000);
+  await flipBit(disk, "broker/waiting", 4_100);
+  const damage = { code: "BROKER_CORRUPT", message: /broker\/waiting is damaged at byte 4096/ };
+  await t.throwsAsync(verifiedBytes(member), damage);
+  t.throws(() => [...member.machine.snapshot()], damage);
+  t.throws(() => member.take(), damage);
+  t.throws(() => member.machine.state.vhost("/").queues.get("long")!.peek(count), damage);
+  await member.machine.restore(snapshotOf(other), new Map());
+  await t.notThrowsAsync(verifiedBytes(member));
+  t.is((await Member.start(disk)).take(), all("a"));
+});
+
+test("a running node writes a damaged checkpoint again, and a starting node can replace it", async (t) => {
+  const disk = memoryDisk();
+  const damage = async (): Promise<void> =>
+    flipBit(disk, `broker/checkpoints/${(await disk.list("broker/checkpoints"))[0]}`, 200);
   const member = await Member.start(disk);
   member.put("a");
   await member.keep(1);
-  const waiting = await disk.open("broker/waiting");
-  await waiting.write(4_100, [Uint8Array.of(1, 2, 3)]);
-  t.throws(() => member.take(), {
-    message: /broker\/waiting is damaged at byte 4096: wipe this node's folder/,
-  });
+  await damage();
+  await verifiedBytes(member);
+  t.is((await Member.start(disk)).take(), all("a"));
+
+  await damage();
+  const overflow = (await DiskOverflow.open(disk, 2_000))!;
+  const machine = new Harness((heard) => new DiskMachine(disk, overflow, heard)).machine as DiskMachine;
+  await t.throwsAsync(machine.open(), { code: "SNAPSHOT_CORRUPT" });
+  await machine.clear();
+  t.is(await (await disk.open("broker/waiting")).size(), 0);
+  t.deepEqual([...(await Member.start(disk)).records], []);
+});
+
+test("a segment that differs from what was written to the temporary file is refused", async (t) => {
+  await using overflow = new TemporaryOverflow(tmpdir());
+  const [first, second] = [overflow.write(Buffer.from("1000")), overflow.write(Buffer.from("1100"))];
+  t.is(Buffer.from(overflow.read(first)).toString(), "1000");
+  // The file has no name, so the test points the segment at other bytes, and then beyond the end.
+  for (const page of [(second as unknown as { page: number }).page, 9])
+    t.throws(() => overflow.read(Object.assign(first, { page })), { code: "BROKER_CORRUPT" });
 });
 
 test("a snapshot replaces the state while a checkpoint is being saved", async (t) => {

@@ -103,10 +103,12 @@ export class Lane {
   /** Returns the front. If the front is empty, refills it from the first segment, or from the tail if there is no segment. */
   #refill(): Fifo<Message> {
     if (this.#front.size > 0) return this.#front;
-    const next = this.#packed.shift();
+    const next = this.#packed.first;
     if (next !== undefined) {
-      this.#packedCount -= next.count;
+      // Reads first, so that a damaged segment is not skipped.
       for (const message of unpackMessages(this.#overflow.read(next.segment))) this.#front.push(message);
+      this.#packed.shift();
+      this.#packedCount -= next.count;
       this.#overflow.release(next.segment);
     } else if (this.#back.length > 0) {
       for (const message of this.#back) this.#front.push(message);
@@ -166,6 +168,10 @@ export class Lane {
       packed: this.#packed.toArray(),
       back: [...this.#back],
     };
+  }
+
+  get segments(): readonly Segment[] {
+    return this.#packed.toArray().map(({ segment }) => segment);
   }
 
   /** Appends a segment that is already in the overflow store. */

@@ -14,6 +14,7 @@ const failed = (reason: string, details: object = {}): Reply => ({
 
 /** Passes if a majority answers, and this node votes and has applied all that the majority has committed. */
 export async function readiness(server: Server): Promise<Reply> {
+  if (server.problems.length > 0) return failed(server.problems.join(" "));
   if (server.leader === null) return failed("The cluster has no leader.");
   try {
     await server.admin.catchUp({ timeoutMs: readyMs });

@@ -44,7 +44,10 @@ export interface Broker extends AsyncDisposable {
   readonly address: string;
   /** All queues, from this node's copy of the state. */
   queues(): readonly QueueReport[];
-  /** The first messages of a queue, from this node's copy of the state. Does not remove them. Default `limit`: 100. */
+  /**
+   * The first messages of a queue, from this node's copy of the state. Does not remove them. Default `limit`: 100.
+   * Throws `BrokerCorruptError`.
+   */
   messages(queue: string, place?: QueuePlace & { readonly limit?: number }): readonly MessageReport[];
   /** Deletes the undelivered messages of a queue and returns their number. Throws `BrokerRefusedError` and `TimeoutError`. */
   purge(queue: string, place?: QueuePlace & Wait): Promise<number>;

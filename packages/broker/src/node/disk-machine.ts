@@ -1,11 +1,12 @@
-import type { Host } from "@coterie/host";
+import { errorText, type Host } from "@coterie/host";
 import {
+  type LogPosition,
   type OnDiskStateMachine,
   type ReplicaChanges,
   type ReplicaRecords,
   values,
 } from "@coterie/state-machine";
-import { openSnapshots, type SnapshotStore } from "@coterie/storage";
+import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import type { Entry } from "../core/entries.ts";
 import { BrokerMachine } from "../core/machine.ts";
 import type { ClientOutput } from "../core/model.ts";
@@ -19,26 +20,40 @@ const inFlightMax = 67_108_864;
 
 const allRecords = values<ReplicaRecords>();
 
+function releaseSegments({ vhosts }: State): void {
+  for (const { queues } of vhosts.values()) for (const queue of queues.values()) queue.clear();
+}
+
 /** Keeps queued messages on disk and the rest in checkpoints, so that a restart replays only the latest log entries. */
 export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Entry, null, null, null> {
   readonly isOnDisk = true;
+  readonly path = "broker";
   readonly #disk: Host["disk"];
   readonly #overflow: DiskOverflow;
   readonly #output: ClientOutput;
+  readonly #health: Host["health"];
   #checkpoints!: SnapshotStore;
   readonly #records: Map<string, Uint8Array> = new Map();
   /** Resolves when the latest checkpoint is saved. */
   #syncing: Promise<boolean> = Promise.resolve(true);
+  /** Whether the records describe the state, so that a checkpoint can be taken. */
+  #isStored = false;
+  #hasFailedToOpen = false;
+  /** Tells the log about damage that was found outside its calls. */
+  onDamage: (error: Error) => void = () => {};
 
-  constructor(disk: Host["disk"], overflow: DiskOverflow, output: ClientOutput) {
+  constructor(disk: Host["disk"], overflow: DiskOverflow, output: ClientOutput, health?: Host["health"]) {
     super(new State(overflow, output));
     this.#disk = disk;
     this.#overflow = overflow;
     this.#output = output;
+    this.#health = health;
   }
 
-  async open(): Promise<ReplicaRecords> {
+  async open(damaged?: (error: Error) => void): Promise<ReplicaRecords> {
+    if (damaged !== undefined) this.onDamage = damaged;
     this.#checkpoints = await openSnapshots(this.#disk, { folder: "broker/checkpoints", keep: 1 });
+    this.#hasFailedToOpen = true;
     const latest = await this.#checkpoints.latest();
     if (latest !== undefined) {
       const chunks = this.#checkpoints.read(latest);
@@ -46,11 +61,19 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
       this.#note(allRecords.decode(latest.metadata));
     }
     this.#overflow.freeUnclaimed();
+    this.#hasFailedToOpen = false;
+    this.#isStored = true;
     return this.#records;
+  }
+
+  override apply(entry: Entry, position: LogPosition): null {
+    this.#isStored = false;
+    return super.apply(entry, position);
   }
 
   store(changes: ReplicaChanges): void | Promise<void> {
     this.#note(changes);
+    this.#isStored = true;
     if (this.#overflow.bytesInFlight > inFlightMax) return this.#overflow.written();
   }
 
@@ -67,7 +90,10 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
       for (const { lanes } of queues.values()) for (const lane of lanes) lane.packTail();
     const records = allRecords.encode(this.#records);
     const chunks = writeCheckpoint(this.state, this.#overflow);
+    const earlier = this.#syncing;
     this.#syncing = this.#overflow.sync(async () => {
+      // An earlier checkpoint must not replace this one.
+      await earlier;
       await using writer = await this.#checkpoints.begin(records);
       for (const chunk of chunks) await writer.write(chunk);
       await writer.commit();
@@ -75,18 +101,55 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
     return this.#syncing;
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>, records: ReplicaRecords): Promise<void> {
+  /** Checks the checkpoint and all queued messages on the disk. Throws `BrokerCorruptError` and `SnapshotCorruptError`. */
+  async *verify(): AsyncIterable<number> {
+    yield* this.#verifyCheckpoint();
+    for (const { queues } of [...this.state.vhosts.values()])
+      for (const { lanes } of [...queues.values()])
+        for (const lane of lanes) for (const segment of lane.segments) yield this.#overflow.verify(segment);
+  }
+
+  /** The state in memory is still good, so a new checkpoint repairs a damaged one. */
+  async *#verifyCheckpoint(): AsyncIterable<number> {
+    try {
+      yield* this.#checkpoints.verify?.() ?? [];
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.#health?.damaged(`The broker's checkpoint must be written again. ${errorText(error)}`);
+      // Otherwise, the next pass tries again.
+      if (this.#isStored && (await this.sync())) this.#health?.repaired("The broker has written a new checkpoint.");
+    }
+  }
+
+  restore(chunks: AsyncIterable<Uint8Array>, records: ReplicaRecords): Promise<void> {
+    return this.#replace((empty) => readSnapshot(this.#paced(chunks), empty), records);
+  }
+
+  clear(): Promise<void> {
+    return this.#replace(async (empty) => empty, new Map());
+  }
+
+  async #replace(fill: (empty: State) => Promise<State>, records: ReplicaRecords): Promise<void> {
+    this.#isStored = false;
+    if (this.#hasFailedToOpen) {
+      await this.#overflow.written();
+      this.#overflow.freeAll();
+      this.#hasFailedToOpen = false;
+    }
+    const next = new State(this.#overflow, this.#output);
     const previous = this.state;
-    this.state = await readSnapshot(this.#paced(chunks), new State(this.#overflow, this.#output));
-    for (const { queues } of previous.vhosts.values()) for (const queue of queues.values()) queue.clear();
+    this.state = await fill(next).catch((error) => {
+      releaseSegments(next);
+      throw error;
+    });
+    releaseSegments(previous);
     this.#records.clear();
     this.#note(records);
-    // Waits for a checkpoint of the previous state that is still being saved, because it must not replace the new checkpoint.
-    await this.#syncing;
     if (!(await this.sync()))
       throw new Error(
         "The disk is full: there is no room for the snapshot that another node has sent. Free some space.",
       );
+    this.#isStored = true;
     this.#output.stateReplaced();
     this.onChange();
   }
@@ -99,6 +162,9 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
     }
   }
 
-  /** Needs no action: the log has already waited for pending writes, and replays later entries after a restart. */
-  async close(): Promise<void> {}
+  /** Saves nothing: the log replays later entries after a restart. */
+  async close(): Promise<void> {
+    this.#isStored = false;
+    await this.#syncing.catch(() => {});
+  }
 }

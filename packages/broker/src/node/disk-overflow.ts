@@ -3,6 +3,7 @@ import type { Host } from "@coterie/host";
 import type { Reader } from "../amqp/reader.ts";
 import type { Writer } from "../amqp/writer.ts";
 import { type DurableOverflow, defaultSegmentBytes, type Segment } from "../core/overflow.ts";
+import { BrokerCorruptError } from "../errors.ts";
 import { PageAllocator } from "./page-allocator.ts";
 
 type Disk = Host["disk"];
@@ -71,7 +72,7 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
   readonly #file: ReadableFile;
   /** The same file, opened again so that writes do not wait for syncs. */
   readonly #synced: File;
-  readonly #pages: PageAllocator;
+  #pages: PageAllocator;
   /** Length of the file in pages. */
   #length: number;
   #released: StoredSegment[] = [];
@@ -152,10 +153,13 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
     if (bytes !== undefined) return bytes;
     const read = this.#file.readNow(page * pageBytes, length);
     if (read.length < length || crc32(read) !== sum)
-      throw new Error(
-        `${this.#file.path} is damaged at byte ${page * pageBytes}: wipe this node's folder and let it catch up with the other nodes, or restore the folder from a backup.`,
-      );
+      throw new BrokerCorruptError(this.#file.path, page * pageBytes);
     return read;
+  }
+
+  /** Checks a segment, unless its pages may have been reused. Returns the number of bytes read. Throws `BrokerCorruptError`. */
+  verify(segment: Segment): number {
+    return (segment as StoredSegment).references > 0 ? this.read(segment).length : 0;
   }
 
   retain(segment: Segment): void {
@@ -189,6 +193,13 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
   /** Frees the pages that no segment of the latest checkpoint uses. Call this after the checkpoint was read. */
   freeUnclaimed(): void {
     this.#pages.freeUnclaimed();
+  }
+
+  /** Frees all pages. Call this if the checkpoint could not be read, so that no state refers to any segment. */
+  freeAll(): void {
+    this.#pages = new PageAllocator(0);
+    this.#released = [];
+    this.#unwritten.clear();
   }
 
   /** Resolves once all segments are written. */

@@ -8,6 +8,7 @@ import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
 import { leaseMs, MemoryMachine } from "../core/machine.ts";
 import type { Channel, ClientOutput, Connection as ConnectionState, Content, Node } from "../core/model.ts";
 import { latestRules } from "../core/rules.ts";
+import { BrokerCorruptError } from "../errors.ts";
 import type { BrokerLog, BrokerOptions } from "../options.ts";
 import { Admin } from "./admin.ts";
 import {
@@ -83,7 +84,7 @@ export class Server implements BrokerNode, ClientOutput {
     this.#overflow = overflow;
     this.machine =
       overflow instanceof DiskOverflow
-        ? new DiskMachine(host.disk, overflow, this)
+        ? new DiskMachine(host.disk, overflow, this, host.health)
         : new MemoryMachine(overflow, this);
     this.logins = new Logins(this);
     this.#internalClient = new InternalClient(this);
@@ -306,6 +307,11 @@ export class Server implements BrokerNode, ClientOutput {
     return this.#log?.status().leader ?? null;
   }
 
+  /** Why this node cannot do its work at the moment, such as a hanging disk or a repair. */
+  get problems(): readonly string[] {
+    return this.#host.health?.problems ?? [];
+  }
+
   /** Whether this node has no vote yet, after a start with an empty or a restored folder. */
   get awaitsVote(): boolean {
     return this.#votes?.awaitsVote === true;
@@ -379,7 +385,12 @@ export class Server implements BrokerNode, ClientOutput {
     { vhost = "/", limit = 100 }: QueuePlace & { readonly limit?: number } = {},
   ): readonly MessageReport[] {
     const found = this.machine.state.vhosts.get(vhost)?.queues.get(queue);
-    return found?.peek(limit).map(reportOf) ?? [];
+    try {
+      return found?.peek(limit).map(reportOf) ?? [];
+    } catch (error) {
+      if (error instanceof BrokerCorruptError && this.machine instanceof DiskMachine) this.machine.onDamage(error);
+      throw error;
+    }
   }
 
   /** Sends AMQP requests from this process, on one channel. Throws `BrokerRefusedError` and `TimeoutError`. */

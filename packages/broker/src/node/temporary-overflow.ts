@@ -1,6 +1,8 @@
 import { closeSync, mkdirSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import { defaultSegmentBytes, type Overflow, type Segment } from "../core/overflow.ts";
+import { BrokerCorruptError } from "../errors.ts";
 import { PageAllocator } from "./page-allocator.ts";
 
 const pageBytes = 65_536;
@@ -8,6 +10,7 @@ const pageBytes = 65_536;
 interface StoredSegment extends Segment {
   /** The segment's first page in the file. */
   readonly page: number;
+  readonly sum: number;
   references: number;
 }
 
@@ -36,7 +39,7 @@ export class TemporaryOverflow implements Overflow, AsyncDisposable {
 
   write(bytes: Uint8Array): Segment {
     const page = this.#pages.allocate(Math.ceil(bytes.length / pageBytes));
-    const stored: StoredSegment = { page, length: bytes.length, references: 1 };
+    const stored: StoredSegment = { page, length: bytes.length, sum: crc32(bytes), references: 1 };
     try {
       for (let done = 0; done < bytes.length; )
         done += writeSync(this.#file, bytes, done, bytes.length - done, page * pageBytes + done);
@@ -51,14 +54,12 @@ export class TemporaryOverflow implements Overflow, AsyncDisposable {
   read(segment: Segment): Uint8Array {
     if (!isStored(segment)) return segment as Uint8Array;
     const bytes = Buffer.allocUnsafeSlow(segment.length);
-    for (let done = 0; done < bytes.length; ) {
-      const read = readSync(this.#file, bytes, done, bytes.length - done, segment.page * pageBytes + done);
-      if (read === 0)
-        throw new Error(
-          "The temporary file of queued messages was truncated. Restart the broker: the log has all messages.",
-        );
-      done += read;
-    }
+    const offset = segment.page * pageBytes;
+    let done = 0;
+    for (let read = 1; read > 0 && done < bytes.length; done += read)
+      read = readSync(this.#file, bytes, done, bytes.length - done, offset + done);
+    if (done < bytes.length || crc32(bytes) !== segment.sum)
+      throw new BrokerCorruptError(join(this.#folder, "waiting"), offset);
     return bytes;
   }
 
