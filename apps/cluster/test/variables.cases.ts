@@ -1,5 +1,5 @@
-import { Command, Option } from "commander";
 import test from "ava";
+import { Command, Option } from "commander";
 import { tidyVariables, warnOfVariables } from "../src/command-line/variables.ts";
 
 const command = new Command();
@@ -19,5 +19,8 @@ test.serial("variables that a node does not read cause a warning", async (t) => 
   t.teardown(() => void process.off("warning", listener));
   warnOfVariables(command, { COTERIE_ID: "n1", COTERIE_SEED: "tcp://a:1", COTERIE_DATA: "/data" });
   await new Promise(setImmediate);
-  t.regex(warnings.join(), /COTERIE_SEED\. Did you mean COTERIE_SEEDS\?.*COTERIE_DATA\. Use COTERIE_DIRECTORY/);
+  t.regex(
+    warnings.join(),
+    /COTERIE_SEED\. Did you mean COTERIE_SEEDS\?.*COTERIE_DATA\. Use COTERIE_DIRECTORY/,
+  );
 });

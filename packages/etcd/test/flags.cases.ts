@@ -162,10 +162,14 @@ test("quotes around a value are dropped, unless a running cluster may depend on 
 });
 
 test("a misspelled variable and a placeholder as the password cause a warning", (t) => {
-  const noticesOf = (variables: Record<string, string>): string => configurationOf([], variables)!.notices.join();
+  const noticesOf = (variables: Record<string, string>): string =>
+    configurationOf([], variables)!.notices.join();
   t.regex(noticesOf({ ETCD_DATADIR: "/data" }), /"ETCD_DATADIR" is ignored. Did you mean ETCD_DATA_DIR\?/);
   t.regex(noticesOf({ "\uFEFFETCD_NAME": "a" }), /Did you mean ETCD_NAME\?/);
   t.regex(noticesOf({ COTERIE_SECRET: "s3cret" }), /Use --secret-file/);
   t.regex(noticesOf({ ETCD_ROOT_PASSWORD: "change-me" }), /is a placeholder/);
-  t.is(noticesOf({ ETCD_SERVICE_HOST: "h", ETCD_PEERS_PORT: "tcp://h:1", ETCDCTL_API: "3", ETCD_NAME: "a" }), "");
+  t.is(
+    noticesOf({ ETCD_SERVICE_HOST: "h", ETCD_PEERS_PORT: "tcp://h:1", ETCDCTL_API: "3", ETCD_NAME: "a" }),
+    "",
+  );
 });

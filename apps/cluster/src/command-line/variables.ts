@@ -29,5 +29,6 @@ export function warnOfVariables(command: Command, variables: Variables): void {
   const known = variablesOf(command).map((name) => name.slice("COTERIE_".length));
   warnOfUnknownVariables("coterie node", variables, known);
   for (const [name, meant] of Object.entries(ofOpenCluster))
-    if (variables[name]) warnOfSetting(`coterie node ignores the environment variable ${name}. Use ${meant}.`);
+    if (variables[name])
+      warnOfSetting(`coterie node ignores the environment variable ${name}. Use ${meant}.`);
 }

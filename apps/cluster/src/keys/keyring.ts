@@ -1,6 +1,6 @@
 import { readFile, rename, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { decodeText } from "@coterie/host";
+import { decodeTextFile } from "@coterie/host";
 import { generateKeys, type KeyPair, type NodeId, type SecurityOptions } from "@coterie/transport";
 import { KeyFileError } from "../errors.ts";
 import { makeFolder } from "../folders.ts";
@@ -16,7 +16,7 @@ const secretFile = (id: NodeId): string => `${id}.secret.json`;
 async function readJson(file: string, hint: string): Promise<unknown> {
   let text: string;
   try {
-    text = decodeText(await readFile(file));
+    text = decodeTextFile(await readFile(file));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw new KeyFileError(code === "ENOENT" ? `${file} does not exist: ${hint}` : `${file}: ${code}`, {

@@ -117,7 +117,8 @@ export class DiskMachine extends BrokerMachine implements OnDiskStateMachine<Ent
       if (!isDamage(error)) throw error;
       this.#health?.damaged(`The broker's checkpoint must be written again. ${errorText(error)}`);
       // Otherwise, the next pass tries again.
-      if (this.#isStored && (await this.sync())) this.#health?.repaired("The broker has written a new checkpoint.");
+      if (this.#isStored && (await this.sync()))
+        this.#health?.repaired("The broker has written a new checkpoint.");
     }
   }
 

@@ -388,7 +388,8 @@ export class Server implements BrokerNode, ClientOutput {
     try {
       return found?.peek(limit).map(reportOf) ?? [];
     } catch (error) {
-      if (error instanceof BrokerCorruptError && this.machine instanceof DiskMachine) this.machine.onDamage(error);
+      if (error instanceof BrokerCorruptError && this.machine instanceof DiskMachine)
+        this.machine.onDamage(error);
       throw error;
     }
   }

@@ -11,7 +11,9 @@ export async function readDefinitions(file: string): Promise<unknown> {
   } catch (error) {
     // The parser's message quotes the text, which may hold passwords.
     const place = / \(line \d+ column \d+\)$/.exec((error as Error).message)?.[0] ?? "";
-    throw new Error(`--definitions ${file} is not JSON${place}. JSON allows no comments and no trailing commas.`);
+    throw new Error(
+      `--definitions ${file} is not JSON${place}. JSON allows no comments and no trailing commas.`,
+    );
   }
 }
 

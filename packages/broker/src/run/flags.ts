@@ -128,8 +128,14 @@ export function flawsOfUser(name: string, password: string): string[] {
       /^["']/.test(name) || unquote(password) !== password.trim(),
       "has quotes. They are part of the name or the password.",
     ],
-    [unexpandedVariable(password) === password, "has a variable as its password, instead of the variable's value."],
-    [/^(change|replace)[\W_]?(me|this)|^<.+>$|^password$/i.test(password), "has a placeholder as its password."],
+    [
+      unexpandedVariable(password) === password,
+      "has a variable as its password, instead of the variable's value.",
+    ],
+    [
+      /^(change|replace)[\W_]?(me|this)|^<.+>$|^password$/i.test(password),
+      "has a placeholder as its password.",
+    ],
     [(name + password).includes("\uFFFD"), "is not valid UTF-8."],
   ];
   return flaws.flatMap(([isSo, flaw]) => (isSo ? [flaw] : []));
@@ -140,7 +146,9 @@ function flawsOfPeers(list: string | undefined): string[] {
   const peers = peersOf(list);
   if (peers.size === 0) return ["--peers is empty, so this node runs alone."];
   const count = list.split(",").filter((entry) => entry.trim() !== "").length;
-  return new Set(peers.values()).size < count ? ["--peers repeats a name or an address. Each node needs its own."] : [];
+  return new Set(peers.values()).size < count
+    ? ["--peers repeats a name or an address. Each node needs its own."]
+    : [];
 }
 
 const allInterfaces = /^tcp:\/\/(0\.0\.0\.0|\*|\[::\]):/;

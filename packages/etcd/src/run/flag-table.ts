@@ -63,7 +63,8 @@ export const refused: ReadonlyMap<string, Refusal> = new Map(
     "auth-token-ttl": { except: /^300$/, advice: "Remove it: tokens expire after 300 seconds without use." },
     "bcrypt-cost": { except: /^([4-9]|10)$/, advice: "Remove it: passwords are hashed with scrypt." },
     "force-new-cluster": {
-      advice: 'Follow "Loss of a majority" in docs/operating.md, or start a new cluster with --initial-snapshot.',
+      advice:
+        'Follow "Loss of a majority" in docs/operating.md, or start a new cluster with --initial-snapshot.',
     },
     "enable-v2": { advice: "Remove it, and use clients of the API v3." },
     proxy: { except: /^off$/, advice: "Connect clients to the members." },

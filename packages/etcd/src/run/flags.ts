@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { decodeText } from "@coterie/host";
+import { decodeTextFile } from "@coterie/host";
 import { EtcdOptionError } from "../errors.ts";
 import type { CompactionOptions, EtcdOptions } from "../options.ts";
 import { defaultBump, revisionMax } from "../snapshot/importing.ts";
@@ -54,7 +54,7 @@ function defined<Values extends object>(
 export function configurationOf(
   args: readonly string[],
   variables: Variables = {},
-  readText: (file: string) => string = (file) => decodeText(readFileSync(file)),
+  readText: (file: string) => string = (file) => decodeTextFile(readFileSync(file)),
 ): Configuration | null {
   const flags = new FlagValues(args, variables, readText);
   if (flags.isOn("help")) return null;

@@ -16,7 +16,10 @@ const injected = /_SERVICE_(HOST$|PORT)|_PORT_\d+_(TCP|UDP)|_ENV_/;
 function adviceFor(name: string, value: string): string | undefined {
   if (Object.hasOwn(ofOpenCluster, name)) return `Use ${ofOpenCluster[name]} instead.`;
   // `trim` also removes a byte order mark, which some programs take for a part of the file's first name.
-  const tidy = name.trim().toUpperCase().replace(/^EXPORT\s+/, "");
+  const tidy = name
+    .trim()
+    .toUpperCase()
+    .replace(/^EXPORT\s+/, "");
   if (!/^ETCD[_-]/.test(tidy) || injected.test(name) || /^tcp:\/\//.test(value)) return undefined;
   if (name.startsWith("ETCD_") && isKnown(flagOfVariable(name))) return undefined;
   const meant = nearest(flagOfVariable(tidy), [...followed]);
@@ -33,10 +36,13 @@ export function settingNotices(flags: FlagValues, variables: Variables): string[
   });
   for (const name of ["root-password", "initial-cluster-token"]) {
     const text = flags.text(name) ?? "";
-    if (text !== unquote(text)) notices.push(`--${name} has white space or quotes around it. They are part of it.`);
+    if (text !== unquote(text))
+      notices.push(`--${name} has white space or quotes around it. They are part of it.`);
   }
   const reason = whyGuessable(flags.text("root-password") ?? "");
   if (reason !== undefined)
-    notices.push(`--root-password ${reason}, so others can guess it. Change it with "etcdctl user passwd root".`);
+    notices.push(
+      `--root-password ${reason}, so others can guess it. Change it with "etcdctl user passwd root".`,
+    );
   return notices;
 }

@@ -99,8 +99,12 @@ export function parseFlags(args: readonly string[]): Flags | null {
     importFrom: values.import,
     auths: values.auth ?? [],
     notices: [
-      ...(positionals.length > 1 ? [`Only the first argument without a flag counts: ${positionals[0]}.`] : []),
-      ...(["data", "servers"] as const).flatMap((name) => (values[name] === "" ? [`--${name} is empty, and is ignored.`] : [])),
+      ...(positionals.length > 1
+        ? [`Only the first argument without a flag counts: ${positionals[0]}.`]
+        : []),
+      ...(["data", "servers"] as const).flatMap((name) =>
+        values[name] === "" ? [`--${name} is empty, and is ignored.`] : [],
+      ),
       ...(isRepeated ? ["--servers repeats an id or an address. Each server needs its own."] : []),
     ],
   };

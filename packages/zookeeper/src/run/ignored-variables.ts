@@ -26,7 +26,10 @@ export function ignoredVariables(variables: Variables, known: readonly string[])
     // `\s` includes a byte order mark, which some programs take for a part of the file's first name.
     const [, rest] = /^\s*(?:export\s+)?ZOO_(.*?)\s*$/i.exec(name) ?? [];
     if (rest === undefined) return [];
-    const meant = nearest(rest, known.map((one) => one.slice("ZOO_".length)));
+    const meant = nearest(
+      rest,
+      known.map((one) => one.slice("ZOO_".length)),
+    );
     return [`${ignored} ${meant === undefined ? "Use the keys of zoo.cfg." : `Did you mean ZOO_${meant}?`}`];
   });
 }

@@ -18,5 +18,7 @@ export function usersOf(text: string, name = "Server"): Readonly<Record<string, 
     throw new ZooKeeperOptionError(
       `The JAAS file has no users. Add user_NAME="PASSWORD" to its section ${name} { ... };`,
     );
-  return Object.fromEntries(users.map(([, user, double, single, plain]) => [user, double ?? single ?? plain]));
+  return Object.fromEntries(
+    users.map(([, user, double, single, plain]) => [user, double ?? single ?? plain]),
+  );
 }

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { decodeText, unquote } from "@coterie/host";
+import { decodeTextFile, unquote } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { configurationOf } from "./configuration.ts";
@@ -33,7 +33,9 @@ const wildcard = /^(0\.0\.0\.0|\[::\]):/;
 export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
   const { properties, isZooCfg } = await readSources(flags.file, flags.jvmFlags, machine);
   const written = configurationOf(properties);
-  const { path: data, isNew } = dataFolderOf(flags.data ?? written.data, (text) => properties.notices.add(text));
+  const { path: data, isNew } = dataFolderOf(flags.data ?? written.data, (text) =>
+    properties.notices.add(text),
+  );
   const servers = flags.servers ?? written.servers;
   const id = servers.size === 0 ? "1" : (flags.id ?? (await idOf(data, machine)));
   const own = servers.get(id);
@@ -76,7 +78,7 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
 async function idOf(data: string, machine: Machine): Promise<string> {
   const file = join(data, "myid");
   try {
-    return unquote(decodeText(await machine.read(file)));
+    return unquote(decodeTextFile(await machine.read(file)));
   } catch (cause) {
     if (machine.variables.ZOO_MY_ID) return unquote(machine.variables.ZOO_MY_ID);
     throw new ZooKeeperOptionError(`The id of this server is missing: set --id N, or write N into ${file}.`, {

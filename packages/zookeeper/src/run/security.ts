@@ -1,4 +1,4 @@
-import { decodeText } from "@coterie/host";
+import { decodeTextFile } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { usersOf } from "./jaas.ts";
@@ -75,7 +75,7 @@ export async function authenticationOf(
     .keys(/^(X509AuthenticationProvider\.superUser|superUser(\..+)?)$/)
     .map((key) => `${key.startsWith("X509") ? "x509" : "sasl"}:${properties.text(key)}`);
   return {
-    users: file === undefined ? {} : usersOf(decodeText(await machine.read(file)), section),
+    users: file === undefined ? {} : usersOf(decodeTextFile(await machine.read(file)), section),
     superUsers,
     requiredSchemes: needsSasl ? ["sasl"] : isEnforced ? schemes : [],
   };

@@ -1,6 +1,6 @@
 // Collects settings from all places where ZooKeeper and its container images look for them.
 import { dirname, join } from "node:path";
-import { decodeText, unquote } from "@coterie/host";
+import { decodeTextFile, unquote } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
 import { ignoredVariables } from "./ignored-variables.ts";
 import { Properties } from "./properties.ts";
@@ -61,13 +61,14 @@ export async function readSources(
   const isImage = file === undefined && Boolean(variables.ZOO_SERVERS);
   if (isImage) {
     for (const [name, key] of Object.entries(imageKeys))
-      if (variables[name]) properties.set(key, key === "dataDir" ? variables[name] : unquote(variables[name]), name);
+      if (variables[name])
+        properties.set(key, key === "dataDir" ? variables[name] : unquote(variables[name]), name);
     properties.parse(wordsOf(unquote(variables.ZOO_SERVERS!)).join("\n"), "ZOO_SERVERS");
   }
   properties.parse(wordsOf(variables.ZOO_CFG_EXTRA ?? "").join("\n"), "ZOO_CFG_EXTRA");
-  if (file !== undefined) properties.parse(decodeText(await machine.read(file)), file);
+  if (file !== undefined) properties.parse(decodeTextFile(await machine.read(file)), file);
   const dynamic = properties.text("dynamicConfigFile");
-  if (dynamic) properties.parse(decodeText(await machine.read(dynamic)), dynamic);
+  if (dynamic) properties.parse(decodeTextFile(await machine.read(dynamic)), dynamic);
   for (const notice of noticesOf(variables, isImage)) properties.notices.add(notice);
   return { properties, isZooCfg: file !== undefined || isImage };
 }
@@ -75,13 +76,18 @@ export async function readSources(
 function noticesOf(variables: Variables, isImage: boolean): string[] {
   const ofImage = ["ZOO_SERVERS", ...Object.keys(imageKeys)];
   const unused = isImage ? [] : ofImage.filter((name) => variables[name]);
-  const isOneWord = (text: string): boolean => unquote(text) !== text.trim() && /\s(-|\S+=)/.test(unquote(text));
+  const isOneWord = (text: string): boolean =>
+    unquote(text) !== text.trim() && /\s(-|\S+=)/.test(unquote(text));
   return [
     ...ignoredVariables(variables, [...ofImage, "ZOO_MY_ID", "ZOO_CFG_EXTRA"]),
-    ...unused.map((name) => `The variable ${name} is ignored. It counts only with ZOO_SERVERS, and without a zoo.cfg.`),
+    ...unused.map(
+      (name) => `The variable ${name} is ignored. It counts only with ZOO_SERVERS, and without a zoo.cfg.`,
+    ),
     ...[...jvmVariables, "ZOO_CFG_EXTRA"]
       .filter((name) => isOneWord(variables[name] ?? ""))
-      .map((name) => `The variable ${name} is in quotes, so it is read as a single setting. Remove the quotes.`),
+      .map(
+        (name) => `The variable ${name} is in quotes, so it is read as a single setting. Remove the quotes.`,
+      ),
   ];
 }
 
@@ -97,7 +103,7 @@ function refuseSecurityVariables(variables: Variables): void {
 
 async function readIfPresent(file: string, machine: Machine): Promise<string> {
   try {
-    return decodeText(await machine.read(file));
+    return decodeTextFile(await machine.read(file));
   } catch (error) {
     if (["ENOENT", "EISDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) return "";
     throw error;

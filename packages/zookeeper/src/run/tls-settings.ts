@@ -1,6 +1,6 @@
-import { decodeText } from "@coterie/host";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { getCiphers } from "node:tls";
+import { decodeTextFile } from "@coterie/host";
 import type { ZooKeeperTlsOptions } from "../options.ts";
 import { OldCipherError, readPkcs12, type Store } from "../tls/pkcs12.ts";
 import type { Properties } from "./properties.ts";
@@ -45,7 +45,9 @@ async function storeOf(name: string, properties: Properties, machine: Machine): 
   // The contents show the format. Java also opens PKCS12 files whose type is given as JKS.
   properties.text(`${name}.type`);
   if (!file) return undefined;
-  const password = passwordFile ? decodeText(await machine.read(passwordFile)).replace(/\r?\n$/, "") : written;
+  const password = passwordFile
+    ? decodeTextFile(await machine.read(passwordFile)).replace(/\r?\n$/, "")
+    : written;
   const bytes = await machine.read(file);
   const convert = `Convert it with Java 11.0.12 or newer: keytool -importkeystore -srckeystore ${file} -destkeystore ${file}.p12 -deststoretype PKCS12`;
   if (javaFormats.includes(bytes.toString("hex", 0, 4)))
