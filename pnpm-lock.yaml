@@ -335,6 +335,9 @@ importers:
       '@coterie/objects':
         specifier: workspace:^
         version: link:../../packages/objects
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/service-kit
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -411,6 +414,9 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../packages/raft
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../packages/state-machine
@@ -603,6 +609,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../packages/host
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/service-kit
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../packages/storage
@@ -852,6 +861,9 @@ importers:
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../service-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
@@ -1433,6 +1445,9 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../service-kit
       '@coterie/store':
         specifier: workspace:^
         version: link:../store
@@ -2108,6 +2123,9 @@ importers:
 
   tools/browser:
     dependencies:
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../packages/service-kit
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2

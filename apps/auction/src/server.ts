@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { openCluster } from "@coterie/cluster";
 import { serveObjects } from "@coterie/objects/gateway";
+import { isRebound } from "@coterie/service-kit/page-server";
 import { build } from "esbuild";
 import { definitions } from "./auction.ts";
 
@@ -20,8 +21,9 @@ const page = await readFile(`${import.meta.dirname}/page/index.html`);
 const cluster = await openCluster();
 const gateway = serveObjects(await cluster.objects(definitions), {
   origins: addresses,
-  // A real site would verify the token. Here, the token is the user's name.
-  authorize: ({ token }) => (/^.{1,20}$/u.test(token) ? { rights: "write", user: token } : undefined),
+  // A real site would verify the token. Here, the token is the user's name, which the page of any site could send.
+  authorize: ({ token, request }) =>
+    /^.{1,20}$/u.test(token) && !isRebound(request) ? { rights: "write", user: token } : undefined,
 });
 const server = createServer(({ url }, response) => {
   const [type, body] = url === "/main.js" ? ["javascript", outputFiles[0]!.text] : ["html", page];

@@ -440,3 +440,16 @@ test("a server that closes answers the write under way, and refuses new requests
   t.deepEqual(await (await put).json(), { revision: 1 });
   await closed;
 });
+
+test("pages of other sites can neither write nor read, and programs may use any host name", async (t) => {
+  const { server } = serve();
+  const body = JSON.stringify({ put: { a: "1" } });
+  for (const origin of ["http://shop.example", "null"]) {
+    const refused = await server.inject({ method: "POST", url: "/txn", body, headers: { origin } });
+    t.like(refused.json(), { error: { code: "FOREIGN_ORIGIN" } });
+  }
+  const read = (agent: string) =>
+    server.inject({ url: "/keys", headers: { host: "n1.example:7101", "user-agent": agent } });
+  t.like((await read("Mozilla/5.0")).json(), { error: { code: "FOREIGN_HOST" } });
+  t.is((await read("curl/8.0")).statusCode, 200);
+});

@@ -2,6 +2,7 @@ import type { RequestListener } from "node:http";
 import { servePage } from "@coterie/browser/page";
 import { serveDocuments } from "@coterie/crdt-sync";
 import { createHost } from "@coterie/host";
+import { isRebound } from "@coterie/service-kit/page-server";
 import { list } from "./list.ts";
 import { Accounts } from "./server/accounts.ts";
 import { Lists, roleIn, type Shares } from "./server/lists.ts";
@@ -21,6 +22,8 @@ export async function serveNotes(directory: string, port: number): Promise<Notes
     content: list,
     history: true,
     authorize({ document, token, request }) {
+      // Guests need no cookie, so the page of another site could be a guest through DNS rebinding.
+      if (isRebound(request)) return undefined;
       // The token is the key of a session. Guests have none.
       if (token === "") return roleIn(shares, document, undefined) && "write";
       const session = accounts.sessionOf(secretOf(request, token));

@@ -44,6 +44,10 @@ test("the server checks passwords, sessions and owners, also after a crash", asy
   t.is(await statusOf(post("sign-up", { user: "eve", password: "1234567" })), 400);
   t.is(await statusOf(post("sign-up", { user: "eve", password: "x".repeat(5_000) })), 413);
 
+  const fromOtherSite = { method: "POST", headers: { origin: "http://shop.example" } };
+  t.is(await statusOf(fetch(`http://127.0.0.1:${port}/api/lists`, fromOtherSite)), 403);
+  t.is(await statusOf(fetch(`http://127.0.0.1:${port}//`)), 404, "a path that is no valid URL");
+
   t.is(await statusOf(ann("lists", {}, "")), 401, "the key without the cookie");
   t.is(await statusOf(ann("lists", { key: "" })), 401, "the cookie without the key");
   t.is(await statusOf(ann("sign-out")), 200);

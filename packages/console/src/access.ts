@@ -1,4 +1,10 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
+import {
+  hidesAddress,
+  isCrossOrigin,
+  isLocalRequest,
+  type RequestHead,
+} from "@coterie/service-kit/page-server";
 
 /** What a user may do: see everything, or also act. `actions` names actions that a reader may use. Undefined: nothing. */
 export type Access =
@@ -13,27 +19,14 @@ export interface ConsoleRequest {
   readonly query: URLSearchParams;
   /** Returns a header; undefined if the request does not have it. */
   readonly header: (name: string) => string | undefined;
-  /** The address of the other end of the connection; undefined if the server does not tell it. */
-  readonly remoteAddress: string | undefined;
+  readonly head: RequestHead;
   /** Returns the body as text. Throws if it is too long. */
   readonly body: () => Promise<string>;
 }
 
-const loopback = /^(?:127\.\d+\.\d+\.\d+|::1|::ffff:127\.\d+\.\d+\.\d+)$/;
-const localHost = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])(?::\d+)?$/i;
-const proxyHeaders = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
-
-/**
- * The access without `authorize`: everything for requests from this machine, and nothing for others. A request that came through
- * a proxy may be from anywhere. The host name is checked because a page of another site could otherwise use a name that points
- * to this machine.
- */
-export function localAccess({ remoteAddress, header }: ConsoleRequest): Access {
-  const isLocal = remoteAddress !== undefined && loopback.test(remoteAddress);
-  const isDirect = proxyHeaders.every((name) => header(name) === undefined);
-  const [host = "", origin] = [header("host"), header("origin")];
-  const isSameOrigin = origin === undefined || origin === `http://${host}` || origin === `https://${host}`;
-  return isLocal && isDirect && isSameOrigin && localHost.test(host) ? "write" : undefined;
+/** The access without `authorize`: everything for direct requests from this machine, and nothing for others. */
+export function localAccess({ head }: ConsoleRequest): Access {
+  return isLocalRequest(head) ? "write" : undefined;
 }
 
 const cookieName = "coterie-console";
@@ -49,13 +42,17 @@ export function formToken({ header }: ConsoleRequest): { readonly token: string;
 
 export const cookieOf = (token: string): string => `${cookieName}=${token}; HttpOnly; SameSite=Lax`;
 
-/** Whether a form was sent by a page of this console. */
-export function isOwnForm(request: ConsoleRequest, repeated: string | null): boolean {
+/** Pages on other ports and subdomains can set the cookie, so the token alone does not show where a form comes from. */
+export function isFromOwnPage({ head, header }: ConsoleRequest): boolean {
+  // A page of another origin cannot add the script's header to a request.
+  return !isCrossOrigin(head) || (hidesAddress(head) && header("x-console-script") !== undefined);
+}
+
+/** Whether a form repeats the token of the cookie. */
+export function hasToken(request: ConsoleRequest, repeated: string | null): boolean {
   const { token, isNew } = formToken(request);
   const [a, b] = [Buffer.from(token), Buffer.from(repeated ?? "")];
-  // Pages on other ports and subdomains can set the cookie, but the browser says where a form comes from.
-  const isSameOrigin = ["same-origin", "none"].includes(request.header("sec-fetch-site") ?? "none");
-  return isSameOrigin && !isNew && a.length === b.length && timingSafeEqual(a, b);
+  return !isNew && a.length === b.length && timingSafeEqual(a, b);
 }
 
 /** What a user who has access may do. */

@@ -1,11 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { type Clock, errorText } from "@coterie/host";
+import { FOREIGN_ORIGIN } from "@coterie/service-kit/page-server";
 import {
   type Access,
   type ConsoleRequest,
   cookieOf,
   formToken,
-  isOwnForm,
+  hasToken,
+  isFromOwnPage,
   mayUse,
   rightsOf,
 } from "./access.ts";
@@ -66,7 +68,7 @@ export class Pages {
     const rights = rightsOf(access);
     if (rights === undefined) {
       const text =
-        "Your login does not allow you to see this page. Without a login, it can only be opened on the machine itself.";
+        "Your login does not allow you to see this page. Without a login, it can only be opened on the machine itself, as localhost and not through a proxy. To add a login, set the console's option authorize.";
       const frame = renderFrame({ title: this.#title, content: renderMessage("No access", text) });
       return { status: 403, body: frame.text, headers };
     }
@@ -93,13 +95,18 @@ export class Pages {
   }
 
   async #act(request: ConsoleRequest, visit: Visit, panel: Panel): Promise<Answer> {
-    const form = new URLSearchParams(await request.body());
-    const order = orderOf(form, panel);
     // The script shows the result in the page that is open. Other callers get a whole page.
     const isScript = request.header("x-console-script") !== undefined;
     const reply = (status: number, content: Html): Answer =>
       isScript ? { status, body: content.text, headers } : this.#page(status, visit, panel, content);
-    if (!isOwnForm(request, form.get("token")) || !mayUse(visit.rights, order.action?.label ?? "")) {
+    if (!isFromOwnPage(request))
+      return reply(
+        403,
+        renderNotice({ state: "failed", result: `Nothing was changed. ${FOREIGN_ORIGIN.message}` }),
+      );
+    const form = new URLSearchParams(await request.body());
+    const order = orderOf(form, panel);
+    if (!hasToken(request, form.get("token")) || !mayUse(visit.rights, order.action?.label ?? "")) {
       const result =
         "Not allowed, so nothing was changed. Open the page again, and check that you may make changes.";
       return reply(403, renderNotice({ state: "failed", result }));

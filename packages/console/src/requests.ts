@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import { readBody, readChunks } from "@coterie/service-kit/page-server";
 import type { ConsoleRequest } from "./access.ts";
 
 /** The longest form. A page has at most 100 rows that can be selected. */
@@ -6,6 +7,11 @@ const bodyBytesMax = 256 * 1024;
 
 export class LongFormError extends RangeError {
   override readonly message = "The form is too long, so nothing was changed.";
+}
+
+function formText(body: Buffer | undefined): string {
+  if (body === undefined) throw new LongFormError();
+  return body.toString();
 }
 
 /** A request of node:http, Express or Fastify. Express may have read the body already. */
@@ -18,21 +24,14 @@ export function fromNode(request: IncomingMessage & { readonly body?: unknown })
       const value = request.headers[name];
       return Array.isArray(value) ? value.join(", ") : value;
     },
-    remoteAddress: request.socket.remoteAddress,
+    head: request,
     async body() {
       const { body, readableEnded } = request;
       if (typeof body === "string" || body instanceof Buffer) return body.toString();
       // The JSON parser of Express 4 sets an empty object even if it has not read the body.
       if (typeof body === "object" && body !== null && (readableEnded || Object.keys(body).length > 0))
         return encoded(body);
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      for await (const chunk of request as AsyncIterable<Buffer>) {
-        bytes += chunk.length;
-        if (bytes > bodyBytesMax) throw new LongFormError();
-        chunks.push(chunk);
-      }
-      return Buffer.concat(chunks).toString();
+      return formText(await readBody(request, bodyBytesMax));
     },
   };
 }
@@ -48,15 +47,12 @@ function encoded(fields: object): string {
 
 /** A request of the Fetch API, as in Hono and Next. These servers do not tell who is connected. */
 export function fromFetch(request: Request): ConsoleRequest {
+  const { host, searchParams } = new URL(request.url);
   return {
     method: request.method,
-    query: new URL(request.url).searchParams,
+    query: searchParams,
     header: (name) => request.headers.get(name) ?? undefined,
-    remoteAddress: undefined,
-    async body() {
-      const text = await request.text();
-      if (text.length > bodyBytesMax) throw new LongFormError();
-      return text;
-    },
+    head: { method: request.method, headers: { host, ...Object.fromEntries(request.headers) } },
+    body: async () => formText(await readChunks(request.body ?? [], bodyBytesMax)),
   };
 }

@@ -97,6 +97,8 @@ test("without `authorize`, only direct requests from this machine and origin are
   t.is((await send({ host: "localhost:80", origin: "http://localhost:80" })).status, 200);
   for (const headers of [
     { "x-forwarded-for": "10.0.0.1" },
+    { "x-forwarded-host": "shop.example" },
+    { connection: "upgrade" },
     { host: "evil.example" },
     { origin: "http://localhost:1" },
   ])
@@ -117,6 +119,36 @@ test("an odd path, a long form and an error of `authorize` get an answer that re
     createConsole({ authorize: () => Promise.reject(new Error("secret")) }),
   ).open();
   t.deepEqual([failing.status, failing.text.includes("secret")], [500, false]);
+});
+
+test("without Sec-Fetch-Site, a form must come from the address that the browser has connected to", async (t) => {
+  const panel = createConsole({ panels: [own], authorize: () => "write" });
+  const isSent = async (headers: Record<string, string>): Promise<boolean> => {
+    const user = await new Visitor(panel).open("Invoices");
+    Object.assign(user.headers, headers);
+    return /Send 7\./.test((await user.press("Send secret")).text);
+  };
+  const [origin, script] = ["http://ops.example", { "x-console-script": "1" }];
+  t.true(await isSent({ origin: "http://host" }));
+  t.true(await isSent({ origin, "x-forwarded-host": "ops.example" }));
+  t.true(await isSent({ origin, "x-real-ip": "10.0.0.1", ...script }), "the proxy hides the address");
+  t.false(await isSent({ origin, "x-real-ip": "10.0.0.1" }));
+  t.false(await isSent({ origin, "x-forwarded-host": "shop.example", ...script }));
+  t.false(await isSent({ referer: `${origin}/` }));
+  for (const other of [origin, "http://host:81", "null"])
+    t.false(await isSent({ origin: other, ...script }), other);
+});
+
+test("a long form is refused before it has been read, whatever length it states", async (t) => {
+  let pulled = 0;
+  const body = new ReadableStream({
+    pull: (stream) => (++pulled < 100 ? stream.enqueue(new Uint8Array(65_536)) : stream.close()),
+  });
+  const sent = { method: "POST", body, duplex: "half", headers: { "content-length": "1" } } as const;
+  const panel = createConsole({ panels: [own], authorize: () => "read" });
+  t.is((await panel.fetch(new Request("http://host/?panel=Invoices", sent))).status, 413);
+  t.true(pulled < 10);
+  t.is((await (await served(t))({}, "x".repeat(1 << 20))).status, 413);
 });
 
 test("a form arrives whether or not a middleware has parsed it", async (t) => {

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { isFromPage, readBody } from "@coterie/service-kit/page-server";
 import type { Calls, ServerCall } from "./calls.ts";
 import { type StatusName, statusNames } from "./grpc/status.ts";
 
@@ -94,14 +95,9 @@ const httpStatuses: Readonly<Partial<Record<StatusName, number>>> = {
 const bodyBytesMax = 8 << 20;
 
 async function bodyOf(request: IncomingMessage): Promise<unknown> {
-  const parts: Buffer[] = [];
-  let bytes = 0;
-  for await (const part of request as AsyncIterable<Buffer>) {
-    bytes += part.length;
-    if (bytes > bodyBytesMax) throw new RangeError(`a request can have at most ${bodyBytesMax} bytes`);
-    parts.push(part);
-  }
-  return bytes === 0 ? {} : named(JSON.parse(Buffer.concat(parts).toString(), exactly));
+  const body = await readBody(request, bodyBytesMax);
+  if (body === undefined) throw new RangeError(`a request can have at most ${bodyBytesMax} bytes`);
+  return body.length === 0 ? {} : named(JSON.parse(body.toString(), exactly));
 }
 
 /** Keeps the digits of an integer that is too large for a number, such as the id of a lease or a member. */
@@ -195,7 +191,7 @@ export function handleJson(calls: Calls, request: IncomingMessage, response: Ser
     await calls.serve(call);
   };
   // Rejects requests from web pages, which could otherwise access a server on the user's machine.
-  if (request.headers.origin !== undefined)
+  if (isFromPage(request))
     fail(statusNames.indexOf("PermissionDenied"), "requests from web pages are rejected");
   else answer().catch((error: Error) => fail(3, error.message));
   return true;

@@ -89,6 +89,9 @@ test.serial("HTTP/1 is served on the same port", async (t) => {
   t.like(told.responses[0], { response_range: { kvs: [{ key, value, create_revision: "2" }] } } as object);
   t.is((await post("kv/put", { value }))[0], 400);
   t.is((await post("kv/put", { key, value }, { origin: "http://elsewhere" }))[0], 403);
+  t.like(await post("kv/put", { key, value: "A".repeat(9 << 20) }), [400, { code: 3 }]);
+  const fromOtherSite = { headers: { origin: "http://elsewhere" } };
+  t.is((await fetch(`http://${server.address}/metrics`, fromOtherSite)).status, 403);
 });
 
 const hasEtcdctl = spawnSync("etcdctl", ["version"]).status === 0;

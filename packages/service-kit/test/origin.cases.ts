@@ -79,6 +79,7 @@ test("a request is local only if it shows no sign of a proxy", (t) => {
     arrived({ connection: "upgrade" }),
     arrived({}, { httpVersion: "1.0" }),
     arrived({ host: "backend" }),
+    arrived({ origin: "https://ops.example", "sec-fetch-site": "same-origin" }),
     arrived({ host: undefined }),
     arrived({}, { socket: { remoteAddress: "10.0.0.2" } }),
     arrived({}, { socket: undefined }),

@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
+import { refusalOf } from "@coterie/service-kit/page-server";
 import { build } from "esbuild";
 
 /** Bundles a program into one script. */
@@ -43,8 +44,11 @@ export async function servePage(
   const worker = new URL("service-worker.ts", folder);
   if (existsSync(worker))
     files.set("/service-worker.js", { type: "text/javascript", body: await script(worker) });
-  const server = createServer(({ method, url = "/" }, response) => {
-    const found = method === "GET" ? files.get(new URL(url, "http://here").pathname) : undefined;
+  const server = createServer((request, response) => {
+    const refusal = refusalOf(request);
+    if (refusal) return void response.writeHead(403, { "content-type": "text/plain" }).end(refusal.message);
+    const { method, url = "/" } = request;
+    const found = method === "GET" ? files.get(url.split("?")[0]!) : undefined;
     const { type, body } = found ?? { type: "text/plain", body: "Not found" };
     response.writeHead(found ? 200 : 404, { "content-type": `${type}; charset=utf-8`, ...headers });
     response.end(body);

@@ -1,4 +1,5 @@
 import { Problem } from "@coterie/console/api";
+import { refusalOf } from "@coterie/service-kit/page-server";
 import type { FastifyBaseLogger, FastifyInstance, FastifyRequest } from "fastify";
 import type { Members } from "../node/members.ts";
 import { type ReplicatedStore, restoringMessage } from "../node/replicated-store.ts";
@@ -54,6 +55,11 @@ const routes =
  */
 export function createServer(store: ReplicatedStore, options: ServerOptions): FastifyInstance {
   const server = createBareServer(options.logger);
+  // The API has no login, so a page of another site must not reach it through the user's browser.
+  server.addHook("onRequest", ({ raw }, _reply, done) => {
+    const refusal = refusalOf(raw);
+    done(refusal && new Problem(403, refusal.code, refusal.message));
+  });
   traceRequests(server);
   traceStore(store);
   drainOnClose(server);

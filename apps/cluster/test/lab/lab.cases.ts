@@ -67,6 +67,7 @@ test("requests from other sites' pages, or to other host names, are rejected", a
     t.like(await ask("POST", "/lab/cut/n1", headers), { status: 403, code: "FOREIGN_ORIGIN" });
   for (const host of ["shop.example", "localhost.shop.example:7100"])
     t.like(await ask("POST", "/lab/cut/n1", { host }), { status: 403, code: "FOREIGN_HOST" });
+  t.like(await ask("POST", "/lab/cut/n1", { "x-forwarded-host": "a.example" }), { status: 403 });
   t.deepEqual(supervisor.cuts, []);
   for (const host of ["localhost:7100", "127.0.0.1:7100", "[::1]:7100"])
     t.is((await ask("POST", "/lab/cut/n1", { host, origin: `http://${host}` })).status, 200, host);

@@ -1,5 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { DocumentServer } from "@coterie/crdt-sync";
+import { readBody, refusalOf } from "@coterie/service-kit/page-server";
 import { ApiError, type Session } from "../api.ts";
 import { type Accounts, type Secret, sessionMs } from "./accounts.ts";
 import type { Lists } from "./lists.ts";
@@ -19,9 +20,8 @@ async function fieldsOf(request: IncomingMessage): Promise<(name: string) => str
   // Pages of other sites cannot send this type.
   if (!request.headers["content-type"]?.startsWith("application/json"))
     throw new ApiError(415, "Send the request as application/json.");
-  let bytes = Buffer.alloc(0);
-  for await (const chunk of request) if (bytes.length <= bodyBytesMax) bytes = Buffer.concat([bytes, chunk]);
-  if (bytes.length > bodyBytesMax) throw new ApiError(413, `A request may have ${bodyBytesMax} bytes.`);
+  const bytes = await readBody(request, bodyBytesMax);
+  if (bytes === undefined) throw new ApiError(413, `A request may have ${bodyBytesMax} bytes.`);
   let body: Record<string, unknown> | null;
   try {
     body = JSON.parse(bytes.toString());
@@ -38,6 +38,8 @@ async function fieldsOf(request: IncomingMessage): Promise<(name: string) => str
 /** Handles `POST /api/ACTION`. */
 export function apiOf(accounts: Accounts, lists: Lists, documents: DocumentServer): RequestListener {
   async function act(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+    const refusal = refusalOf(request);
+    if (refusal) throw new ApiError(403, refusal.message);
     const field = await fieldsOf(request);
     const user = (): string => field("user").trim().toLowerCase();
     const secret = (): Secret => secretOf(request, field("key"));

@@ -1,5 +1,6 @@
 import type { Cluster } from "@coterie/cluster";
 import { errorText, OptionError } from "@coterie/host";
+import { isFromPage } from "@coterie/service-kit/page-server";
 import { type Access, type ConsoleRequest, rightsOf } from "../access.ts";
 import { clusterRoutes } from "./cluster-routes.ts";
 import { keyRoutes } from "./key-routes.ts";
@@ -36,9 +37,9 @@ function problemOf(error: unknown, isChange: boolean): Problem {
 }
 
 /** Throws `Problem`. */
-async function checkAccess({ method, header, access }: Arrival): Promise<void> {
+async function checkAccess({ method, head, access }: Arrival): Promise<void> {
   // A browser adds the user's cookies to the requests of any site's page, so `authorize` alone would accept them.
-  if (header("origin") !== undefined || !["none", "same-origin"].includes(header("sec-fetch-site") ?? "none"))
+  if (isFromPage(head))
     throw new Problem(403, "FOREIGN_ORIGIN", "This API is for programs: web pages cannot use it.");
   let given: Access;
   try {

@@ -47,23 +47,14 @@ export async function stream(type: string, chunks: AsyncIterable<Uint8Array>): P
   return { status: 200, headers: { "content-type": type }, body };
 }
 
-const bodyBytesMax = 1024 * 1024;
+export const bodyBytesMax: number = 1024 * 1024;
 
-/** Throws `Problem`. */
-export async function readBody(
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): Promise<Uint8Array> {
-  const all: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of chunks) {
-    bytes += chunk.length;
-    if (bytes > bodyBytesMax)
-      throw new Problem(
-        413,
-        "VALUE_TOO_LARGE",
-        `A value or a transaction has at most ${bodyBytesMax} bytes. Split it over several keys.`,
-      );
-    all.push(chunk);
-  }
-  return Buffer.concat(all);
+/** Throws `Problem` if the body was too long to be read. */
+export function demandBody(body: Uint8Array | undefined): Uint8Array {
+  if (body !== undefined) return body;
+  throw new Problem(
+    413,
+    "VALUE_TOO_LARGE",
+    `A value or a transaction has at most ${bodyBytesMax} bytes. Split it over several keys.`,
+  );
 }

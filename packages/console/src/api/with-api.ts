@@ -1,19 +1,19 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import type { Cluster } from "@coterie/cluster";
+import { readBody, readChunks } from "@coterie/service-kit/page-server";
 import { localAccess } from "../access.ts";
 import type { ConsoleOptions } from "../options.ts";
 import { fromFetch, fromNode } from "../requests.ts";
 import type { Handler } from "../serve.ts";
 import { Api, type Arrival } from "./api.ts";
 import { Problem } from "./problem.ts";
-import { readBody } from "./request.ts";
+import { bodyBytesMax, demandBody } from "./request.ts";
 
 /** The bytes of a body, which a middleware of Express may have read already. */
 async function nodeBody(request: IncomingMessage & { readonly body?: unknown }): Promise<Uint8Array> {
-  // The connection must stay open for the response, even if the body is too long.
-  if (!request.readableDidRead) return readBody(request.iterator({ destroyOnReturn: false }));
-  if (request.body instanceof Uint8Array) return readBody([request.body]);
+  if (!request.readableDidRead) return demandBody(await readBody(request, bodyBytesMax));
+  if (request.body instanceof Uint8Array) return demandBody(await readChunks([request.body], bodyBytesMax));
   throw new Problem(
     400,
     "BODY_PARSED",
@@ -52,7 +52,7 @@ export function withApi(pages: Handler, cluster: Cluster, authorize: ConsoleOpti
     const arrival: Arrival = {
       ...own,
       path: new URL(request.url).pathname,
-      body: () => readBody(request.body ?? []),
+      body: async () => demandBody(await readChunks(request.body ?? [], bodyBytesMax)),
       signal: request.signal,
       access: () => (authorize ? authorize(request) : localAccess(own)),
     };

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { refusalOf } from "@coterie/service-kit/page-server";
 import { clusterVersion, version } from "../version.ts";
 import type { HttpAnswer } from "./health.ts";
 import { type MetricsSources, metricsText } from "./metrics.ts";
@@ -7,8 +8,10 @@ const notFound: HttpAnswer = { status: 404, type: "text/plain", text: "404 page 
 
 /** Serves metrics, health checks and the version. `metricsPaths`: the paths of the metrics. */
 export function monitoringHandler(sources: MetricsSources, metricsPaths: readonly string[]) {
-  const answer = async (url: string): Promise<HttpAnswer> => {
-    const [path = "", ...query] = url.split("?");
+  const answer = async (request: IncomingMessage): Promise<HttpAnswer> => {
+    const refusal = refusalOf(request);
+    if (refusal) return { status: 403, type: "text/plain", text: `${refusal.message}\n` };
+    const [path = "", ...query] = (request.url ?? "").split("?");
     if (metricsPaths.includes(path))
       return { status: 200, type: "text/plain; version=0.0.4", text: metricsText(sources) };
     if (path !== "/version")
@@ -21,7 +24,7 @@ export function monitoringHandler(sources: MetricsSources, metricsPaths: readonl
     return { status: 200, type: "application/json", text };
   };
   return (request: IncomingMessage, response: ServerResponse): void => {
-    void answer(request.url ?? "")
+    void answer(request)
       .catch((error: Error) => ({ status: 500, type: "text/plain", text: `${error.message}\n` }))
       .then(({ status, type, text }) => response.writeHead(status, { "content-type": type }).end(text));
   };

@@ -88,7 +88,10 @@ export function isLocalRequest(request: RequestHead): boolean {
   const name = nameOf(request);
   // Clients copy the address on which a server listens.
   const isLocalName = isLoopback(name) || name === "0.0.0.0" || name === "[::]";
-  return isLocalName && isLoopback(request.socket?.remoteAddress ?? "") && !isProxied(request);
+  if (!isLocalName || !isLoopback(request.socket?.remoteAddress ?? "") || isProxied(request)) return false;
+  // Another origin belongs to another site, or to a proxy that shows no other sign.
+  const { origin } = request.headers;
+  return origin === undefined || isOwnOrigin(request, origin);
 }
 
 /** Over plain HTTP, a browser marks the GET requests of a page only by the headers that it always sends. */

@@ -1,11 +1,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { Problem } from "@coterie/console/api";
+import { FOREIGN_ORIGIN, isCrossOrigin, isLink, isLocalRequest } from "@coterie/service-kit/page-server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-
-/** Whether a host name refers to this machine only. */
-export function isLoopback(host: string): boolean {
-  return /^(localhost|127(\.\d+){3}|\[?::1\]?)$/.test(host);
-}
 
 const cookie = "coterie-token";
 
@@ -22,17 +18,20 @@ function tokenOf({ headers }: FastifyRequest): string {
 
 /**
  * Protects the fault-injection routes from pages of other sites in the user's browser (CSRF and DNS rebinding). Without a
- * token, the server must listen on loopback, and accepts only loopback names as `Host`. With a token, every request must
+ * token, the server must listen on loopback, and accepts only direct local requests. With a token, every request must
  * contain the token. A browser gets it from an address with `?token=`, and stores it as a cookie.
  */
 export function guard(server: FastifyInstance, token: string | undefined): void {
   server.addHook("onRequest", async (request, reply) => {
-    const { host = "", origin } = request.headers;
-    if (origin !== undefined && URL.parse(origin)?.host !== host)
-      throw new Problem(403, "FOREIGN_ORIGIN", "Requests from pages of other sites are not allowed.");
+    if (isCrossOrigin(request.raw) && !isLink(request.raw))
+      throw new Problem(403, FOREIGN_ORIGIN.code, FOREIGN_ORIGIN.message);
     if (token === undefined) {
-      if (isLoopback(URL.parse(`http://${host}`)?.hostname ?? "")) return;
-      throw new Problem(403, "FOREIGN_HOST", "This server is for this machine only: open it as localhost.");
+      if (isLocalRequest(request.raw)) return;
+      throw new Problem(
+        403,
+        "FOREIGN_HOST",
+        "This server is for this machine only: open it as localhost. For a proxy, start it with --page 0.0.0.0:PORT, which adds a token.",
+      );
     }
     const { pathname, searchParams } = new URL(request.url, "http://any");
     const given = searchParams.get("token");

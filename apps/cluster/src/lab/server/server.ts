@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import { Problem, wholeNumber } from "@coterie/console/api";
+import { isLoopback } from "@coterie/service-kit/page-server";
 import type { FastifyInstance } from "fastify";
 import { NodeStartError, RequestRefusedError, SettingsError } from "../../errors.ts";
 import { createBareServer, listen, refuseUnknownRoutes } from "../../http/bare.ts";
@@ -13,7 +14,7 @@ import type { Member } from "../supervisor/member.ts";
 import { freePorts } from "../supervisor/ports.ts";
 import { labTraceRoutes } from "../trace/lab-routes.ts";
 import { forward } from "./forward.ts";
-import { guard, isLoopback } from "./guard.ts";
+import { guard } from "./guard.ts";
 
 const routes =
   "POST /lab/kill/NODE, /lab/pause/NODE, /lab/resume/NODE, /lab/restart/NODE, /lab/add, /lab/remove/NODE, /lab/cut/NODE[/OTHER], /lab/heal[/NODE[/OTHER]], /lab/slow/NODE/OTHER/MS, /lab/part[/NODE,NODE], /lab/rumor/NODE, /lab/load/on and off, /lab/bank/on and off; GET /live and /trace";
