@@ -164,7 +164,12 @@ export class Pages {
       const all = (problems ?? []).map((one) => (typeof one === "string" ? { text: one } : one));
       return { panel, problems: all, figures: figures ?? [] };
     });
-    return renderOverview(visit, this.#subject.summary(), await Promise.all(reports));
+    return renderOverview(
+      visit,
+      this.#subject.summary(),
+      await Promise.all(reports),
+      this.#subject.decisions(),
+    );
   }
 
   #page(status: number, { place, rights }: Visit, panel: Panel | undefined, content: Html): Answer {

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { openCluster } from "@coterie/cluster";
+import { type Cluster, openCluster } from "@coterie/cluster";
 import test from "ava";
 import { createConsole } from "../src/index.ts";
 import { clusterSubject } from "../src/panels/cluster.ts";
@@ -19,6 +19,42 @@ test("looking opens no service, and creates no queue", async (t) => {
   const queues = await cluster.queues();
   await lookEverywhere();
   t.deepEqual([await queues.names(), cluster.status().services], [[], ["queues"]]);
+});
+
+test("the overview lists each node's problems with advice, and then the repair", async (t) => {
+  const { cluster, user } = await visited(t);
+  const cure = cluster.host.health!.impair("A sync hangs.");
+  t.regex(
+    (await user.open()).text,
+    /needs attention.*The node a is not ready\. A sync hangs\. If this lasts/,
+  );
+  t.regex((await user.open("Members")).rows[0]!, /not ready/);
+  cure();
+  t.notRegex((await user.open()).text, /not ready/);
+
+  const status = cluster.status();
+  const other = (id: string, state: string) => ({
+    ...status.members[0]!,
+    id,
+    state,
+    problems: [`${id} is stuck.`],
+  });
+  const repair = { leader: "b", text: "b has repaired a file.", isProblem: false };
+  const now = cluster.host.clock.wall();
+  const reported = {
+    ...status,
+    members: [...status.members, other("b", "alive"), other("c", "failed")],
+    decisions: [
+      { ...repair, at: now - 3_700_000, text: "Long ago." },
+      { ...repair, at: now },
+    ],
+  };
+  const panel = createConsole({ host: cluster.host, status: () => reported } as unknown as Cluster, {
+    authorize: () => "read",
+  });
+  const { text } = await new Visitor(panel).open();
+  t.regex(text, /1 node is not ready.*The node b is not ready\. b is stuck\..*b has repaired a file/);
+  t.notRegex(text, /All is well|c is stuck|Long ago/);
 });
 
 test("keys are listed in pages, also if they are not text", async (t) => {

@@ -1,5 +1,5 @@
 import type { Cluster, ClusterMember, ClusterStatus } from "@coterie/cluster";
-import { counted } from "../format.ts";
+import { counted, shortened } from "../format.ts";
 import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
 import { historyTitle } from "./history.ts";
 
@@ -20,6 +20,15 @@ function roleOf({ id, votes }: ClusterMember, { groups }: ClusterStatus): Pictur
   return groups[mainGroup]?.leader === id ? "leader" : votes ? "voter" : "spare";
 }
 
+/** Why a node that runs cannot do its work. The last report of a node that does not answer is out of date. */
+function problemsOf(
+  cluster: Cluster,
+  member: ClusterMember & { readonly problems?: readonly string[] },
+): readonly string[] {
+  if (member.id === cluster.host.id) return cluster.host.health?.problems ?? [];
+  return member.state === "alive" ? (member.problems ?? []) : [];
+}
+
 /** The sentence under the heading of the first page. */
 export function healthOf(cluster: Cluster): string {
   const status = cluster.status();
@@ -28,16 +37,21 @@ export function healthOf(cluster: Cluster): string {
   const alive = members.filter(({ state }) => state === "alive");
   const voters = members.filter(({ votes }) => votes).length;
   const margin = alive.filter(({ votes }) => votes).length - (Math.floor(voters / 2) + 1);
+  const impaired = alive.filter((member) => problemsOf(cluster, member).length > 0).length;
+  const seen = `${alive.length} of ${members.length} nodes answer, seen from ${status.id}.`;
+  // Such a node may be unable to vote, so the margin is unknown.
+  if (impaired > 0 && margin >= 0) return `${seen} ${counted(impaired, "node is", "nodes are")} not ready.`;
   const outlook =
     margin < 0
       ? "Too few voters are left, so changes wait"
       : margin === 0
         ? "If a voter fails, changes will wait"
         : `The cluster keeps working if ${counted(margin, "voter fails", "voters fail")}`;
-  return `${alive.length} of ${members.length} nodes answer, seen from ${status.id}. ${outlook}.`;
+  return `${seen} ${outlook}.`;
 }
 
-function stateCell(member: ClusterMember): Cell {
+function stateCell(member: ClusterMember, isImpaired: boolean): Cell {
+  if (isImpaired) return { text: "not ready", tone: "bad" };
   if (member.isLeaving && member.state === "alive") return { text: "leaving", tone: "warn" };
   const tone = ({ alive: "good", suspect: "warn", failed: "bad", left: "bad" } as const)[member.state];
   return {
@@ -69,6 +83,19 @@ function memberProblems(status: ClusterStatus): Problem[] {
   return versions.length > 1 ? [...away, mixed] : away;
 }
 
+function healthProblems(cluster: Cluster, status: ClusterStatus): Problem[] {
+  const members = present(status);
+  const advice =
+    members.length > 1
+      ? "If this lasts, check the node's log and disk, and keep the other nodes running."
+      : "If this lasts, check the node's log and disk.";
+  return members.flatMap((member) =>
+    problemsOf(cluster, member).map((text) => ({
+      text: `The node ${member.id} is not ready. ${shortened(text, 600)} ${advice}`,
+    })),
+  );
+}
+
 export function membersPanel(cluster: Cluster): Panel {
   return {
     title: "Members",
@@ -83,7 +110,8 @@ export function membersPanel(cluster: Cluster): Panel {
         const role = roleOf(member, status);
         const leads = groups.flatMap(([name, { leader }]) => (leader === id ? [name] : []));
         const behind = reports.get(id)?.behind;
-        const canLead = votes && state === "alive" && leads.length < groups.length;
+        const isImpaired = problemsOf(cluster, member).length > 0;
+        const canLead = votes && state === "alive" && !isImpaired && leads.length < groups.length;
         return {
           id,
           cells: [
@@ -93,13 +121,13 @@ export function membersPanel(cluster: Cluster): Panel {
               as: "badge",
               tone: role === "leader" ? "lead" : role === "spare" ? "quiet" : undefined,
             },
-            stateCell(member),
+            stateCell(member, isImpaired),
             leads.length > 1 && leads.length === groups.length ? "all groups" : leads.join(", "),
             version,
             behind === undefined ? null : { text: behind },
             { text: address, as: "code" },
           ],
-          isProblem: isAway(member),
+          isProblem: isAway(member) || isImpaired,
           actions: [
             ...(canLead ? ["Make leader"] : []),
             ...(members.length > 1 && !isLeaving ? ["Take out"] : []),
@@ -135,9 +163,12 @@ export function membersPanel(cluster: Cluster): Panel {
       const status = cluster.status();
       const last = status.decisions.at(-1);
       const isStuck = last?.isProblem === true && cluster.host.clock.wall() - last.at < recentMs;
+      const ofHealth = healthProblems(cluster, status);
+      const isListed = last !== undefined && ofHealth.some(({ text }) => text.includes(last.text));
       return [
+        ...ofHealth,
         ...memberProblems(status),
-        ...(isStuck ? [{ text: last.text, link: { panel: historyTitle }, isMinor: true }] : []),
+        ...(isStuck && !isListed ? [{ text: last.text, link: { panel: historyTitle }, isMinor: true }] : []),
       ];
     },
     picture() {

@@ -3,6 +3,7 @@ import { linkTo } from "../address.ts";
 import { counted, numberText, shortened } from "../format.ts";
 import { type Html, html } from "../html.ts";
 import type { Figure, Panel, Problem } from "../panel.ts";
+import { type Decision, historyTitle } from "../panels/history.ts";
 import { noAnswer } from "./cells.ts";
 import { renderButton } from "./list.ts";
 import { renderPicture } from "./picture.ts";
@@ -16,6 +17,8 @@ export interface Reported {
 }
 
 const problemsMax = 20;
+const decisionsMax = 3;
+const recentMs = 3_600_000;
 
 function renderProblem(visit: Visit, panel: Panel, problem: Problem): Html {
   const { text, link = { panel: panel.title }, action: offer, isMinor } = problem;
@@ -26,7 +29,7 @@ function renderProblem(visit: Visit, panel: Panel, problem: Problem): Html {
     html`<form method="post" action="${linkTo({ panel: panel.title })}">${formFields(visit)}${hidden("from", "overview")}${renderButton(action, targets)}</form>`;
   // The numbers in the text change while the problem stays the same.
   const key = JSON.stringify([link, offer, text.replaceAll(/[\d,]+ /g, "")]);
-  return html`<li data-key="${key}"${isMinor && html` class="minor"`}><a href="${linkTo(link)}">${shortened(text, 400)}</a><div class="acts">${form}</div></li>`;
+  return html`<li data-key="${key}"${isMinor && html` class="minor"`}><a href="${linkTo(link)}">${shortened(text, 800)}</a><div class="acts">${form}</div></li>`;
 }
 
 function renderFigure(
@@ -38,7 +41,25 @@ function renderFigure(
 <strong>${value === null ? noAnswer : numberText(value)}</strong><span class="trend" aria-hidden="true" data-still></span></a>`;
 }
 
-export function renderOverview(visit: Visit, summary: string, reports: readonly Reported[]): Html {
+/** What the cluster has just done by itself, such as a repair. */
+function renderDecisions({ now }: Visit, decisions: readonly Decision[]): Html {
+  const lines = decisions
+    .filter(({ at, isProblem }) => !isProblem && now - at < recentMs)
+    .slice(-decisionsMax)
+    .reverse()
+    .map(
+      ({ text }) =>
+        html`<p class="quiet"><a href="${linkTo({ panel: historyTitle })}">In the last hour</a>: ${shortened(text, 400)}</p>`,
+    );
+  return html`<div>${lines}</div>`;
+}
+
+export function renderOverview(
+  visit: Visit,
+  summary: string,
+  reports: readonly Reported[],
+  decisions: readonly Decision[],
+): Html {
   const problems = reports
     .flatMap(({ panel, problems }) => problems.map((problem) => ({ panel, problem })))
     .sort((a, b) => Number(a.problem.isMinor ?? false) - Number(b.problem.isMinor ?? false));
@@ -62,6 +83,6 @@ export function renderOverview(visit: Visit, summary: string, reports: readonly 
     drawn &&
     html`<a class="picture" href="${linkTo({ panel: drawn.title })}">${renderPicture(drawn.picture!())}</a>`;
   return html`<section class="card health" data-live><div><h2 class="${tone}">${heading}</h2><p class="about">${summary}</p>
-<ul class="problems" data-hold data-rows>${list}</ul>${more}</div>${picture}</section>
+<ul class="problems" data-hold data-rows>${list}</ul>${more}${renderDecisions(visit, decisions)}</div>${picture}</section>
 <div class="figures">${figures}</div>`;
 }
