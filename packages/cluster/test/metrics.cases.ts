@@ -4,16 +4,27 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { openCluster } from "../src/index.ts";
+import { counters, gauges } from "../src/node/metric-descriptions.ts";
 
 const page = readFileSync(new URL("../../../docs/reference/metrics.md", import.meta.url), "utf8");
-const documented = page.split(/^## /m).flatMap((section) =>
-  Array.from(section.matchAll(/^\| `(\w+)` +\| (counter|gauge) /gm), ([, name, type]) => ({
+const rows = page.split(/^## /m).flatMap((section) =>
+  Array.from(section.matchAll(/^\| `(\w+)` +\| (counter|gauge) +\| (.+?) +\|$/gm), ([, name, type, text]) => ({
     name,
     type,
+    help: text.replaceAll(/\[(.+?)\]\(.+?\)/g, "$1").replaceAll("`", ""),
     hasGroup: section.startsWith("Replicated groups"),
   })),
 );
+const documented = rows.filter(({ name }) => !name.startsWith("outbox_"));
 const groups = ["cluster", "store", "queues", "coordination"];
+
+test("the metrics reference has the types and descriptions that Prometheus gets", (t) => {
+  for (const [kind, descriptions] of Object.entries({ counter: counters, gauge: gauges }))
+    t.deepEqual(
+      Object.fromEntries(rows.filter(({ type }) => type === kind).map(({ name, help }) => [name, help])),
+      descriptions,
+    );
+});
 
 test("the metrics reference lists exactly the metrics of a node with all services", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
@@ -32,10 +43,8 @@ test("the metrics reference lists exactly the metrics of a node with all service
     (name, group) => `coterie_${name}{group="${group}"}`,
   );
   t.deepEqual(text.match(/^coterie_\S+/gm).sort(), series);
-  for (const { name, type } of documented) {
-    const declared = /^(transport|queue|objects)_/.test(name) ? "untyped" : type;
-    t.true(text.includes(`# TYPE coterie_${name} ${declared}\n`), name);
-  }
+  for (const { name, type, help } of documented)
+    t.true(text.includes(`# HELP coterie_${name} ${help}\n# TYPE coterie_${name} ${type}\n`), name);
 
   const keys = expected(String, (name, group) => name.replace("raft_", `raft_${group}_`));
   t.deepEqual(Object.keys(cluster.metrics()).sort(), keys);
