@@ -8,12 +8,15 @@ import { counters, gauges } from "../src/node/metric-descriptions.ts";
 
 const page = readFileSync(new URL("../../../docs/reference/metrics.md", import.meta.url), "utf8");
 const rows = page.split(/^## /m).flatMap((section) =>
-  Array.from(section.matchAll(/^\| `(\w+)` +\| (counter|gauge) +\| (.+?) +\|$/gm), ([, name, type, text]) => ({
-    name,
-    type,
-    help: text.replaceAll(/\[(.+?)\]\(.+?\)/g, "$1").replaceAll("`", ""),
-    hasGroup: section.startsWith("Replicated groups"),
-  })),
+  Array.from(
+    section.matchAll(/^\| `(\w+)` +\| (counter|gauge) +\| (.+?) +\|$/gm),
+    ([, name, type, text]) => ({
+      name,
+      type,
+      help: text.replaceAll(/\[(.+?)\]\(.+?\)/g, "$1").replaceAll("`", ""),
+      hasGroup: section.startsWith("Replicated groups"),
+    }),
+  ),
 );
 const documented = rows.filter(({ name }) => !name.startsWith("outbox_"));
 const groups = ["cluster", "store", "queues", "coordination"];

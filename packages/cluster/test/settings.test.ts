@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
-import { createHost, type Host } from "@coterie/host";
+import { createHost, type Host, keysFromSecretFile } from "@coterie/host";
 import { keysFromSecret } from "@coterie/transport";
 import test from "ava";
 import { type NodeOptions, openCluster } from "../src/index.ts";
@@ -181,6 +181,24 @@ test.serial(
     await using running = await earlierNode("running", secret);
     t.like(await start({ directory: "new", secret, seeds: [running.transport.address] }), { secret });
     t.like(await start({ directory: "new", secret }), { secret });
+  },
+);
+
+test.serial(
+  "a secret file gives the same keys as before, with a warning if its other copies may differ",
+  async (t) => {
+    enter("files");
+    for (const [content, warning] of [
+      [`\uFEFF${trimmed}\r\n`, /^$/],
+      [`# The secret\r\n${trimmed}`, /several lines/],
+      [Buffer.from(trimmed, "utf16le"), /UTF-16/],
+    ] as const) {
+      said = [];
+      writeFileSync("secret", content);
+      const keys = await keysFromSecretFile("secret");
+      t.regex(said.join(), warning);
+      t.deepEqual(keys, keysFromSecret(content.toString().trim()));
+    }
   },
 );
 

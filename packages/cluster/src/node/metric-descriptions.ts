@@ -33,7 +33,8 @@ export const gauges: Readonly<Record<string, string>> = {
   queue_messages: "Number of stored messages in any state, including dead letters.",
   queue_bytes: "Total size of the stored messages, in bytes.",
   queue_bytes_max: "The limit for queue_bytes.",
-  queue_fullest_ratio: "Size of the fullest queue as a fraction of that queue's size limit. When the value reaches 1, put calls on that queue wait or fail.",
+  queue_fullest_ratio:
+    "Size of the fullest queue as a fraction of that queue's size limit. When the value reaches 1, put calls on that queue wait or fail.",
   queue_sessions: "Number of processes that have a session for consuming messages.",
   queue_held: "Messages that have been delivered but not yet acknowledged.",
   queue_held_here: "Unacknowledged messages that this node holds.",
@@ -45,8 +46,10 @@ export const gauges: Readonly<Record<string, string>> = {
   sync_documents: "Number of documents that are open on this node.",
   membership_members: "Number of members that are considered up, including this node.",
   membership_gone: "Number of failed or departed members that are still in this node's member list.",
-  membership_incarnation: "This node's incarnation number, which increases when the node refutes a suspicion that it has failed.",
-  membership_health_multiplier: "Factor by which this node extends its probe timeouts. A value above 1 suggests that the node itself is slow or poorly connected.",
+  membership_incarnation:
+    "This node's incarnation number, which increases when the node refutes a suspicion that it has failed.",
+  membership_health_multiplier:
+    "Factor by which this node extends its probe timeouts. A value above 1 suggests that the node itself is slow or poorly connected.",
   membership_news_waiting: "Membership updates that are waiting to be gossiped.",
   membership_queries: "Queries from this node that are still collecting responses.",
   transport_peers: "Number of known peers.",
@@ -80,31 +83,41 @@ export const counters: Readonly<Record<string, string>> = {
   queue_died: "Messages that failed permanently.",
   objects_calls: "Calls made on this node.",
   objects_retries: "Number of times a call was retried.",
-  objects_commits: "Store transactions that saved changes to objects. One transaction can cover several calls.",
+  objects_commits:
+    "Store transactions that saved changes to objects. One transaction can cover several calls.",
   objects_conflicts: "Commits that failed because the stored object had changed in the meantime.",
   objects_works: "Background jobs started by objects.",
   objects_alarms: "Alarms that have run.",
   objects_alarm_failures: "Alarms that have failed.",
-  membership_stalls_total: "Number of times this node detected that it had been paused, for example by a blocked event loop.",
+  membership_stalls_total:
+    "Number of times this node detected that it had been paused, for example by a blocked event loop.",
   membership_probes_total: "Probes sent to check whether a member is alive.",
   membership_indirect_probes_total: "Requests asking another member to probe on this node's behalf.",
   membership_failed_probes_total: "Probes that received no reply, either directly or indirectly.",
   membership_suspicions_total: "Number of times a member was suspected of having failed.",
   membership_failures_total: "Number of times a member was declared dead.",
-  membership_refutations_total: "Number of times this node corrected a false or outdated report about itself.",
-  membership_conflicts_total: "Number of reports that another live node is using this node's id at a different address.",
+  membership_refutations_total:
+    "Number of times this node corrected a false or outdated report about itself.",
+  membership_conflicts_total:
+    "Number of reports that another live node is using this node's id at a different address.",
   membership_packets_sent_total: "Gossip packets sent.",
   membership_news_dropped_total: "Membership updates that were dropped because the gossip queue was full.",
   membership_strangers_total: "Messages ignored because they came from another cluster.",
-  membership_refused_total: "Membership records and messages that were rejected because they were invalid or because the member list was full.",
-  membership_unbelievable_total: "Membership records rejected because their incarnation number was implausibly high.",
+  membership_refused_total:
+    "Membership records and messages that were rejected because they were invalid or because the member list was full.",
+  membership_unbelievable_total:
+    "Membership records rejected because their incarnation number was implausibly high.",
   membership_events_received_total: "New application events received through gossip.",
   membership_events_repeated_total: "Duplicate application events received.",
   membership_events_refused_total: "Application events rejected as invalid.",
-  membership_comparisons_total: "Number of times this node started to compare its full member list with a peer's.",
-  membership_comparisons_agreed_total: "Member list comparisons requested by a peer in which the two lists were identical.",
-  membership_comparisons_referred_total: "Requests to compare member lists that this node redirected to another member.",
-  membership_comparisons_cut_short_total: "Member list comparisons that stopped early because of the bandwidth limit.",
+  membership_comparisons_total:
+    "Number of times this node started to compare its full member list with a peer's.",
+  membership_comparisons_agreed_total:
+    "Member list comparisons requested by a peer in which the two lists were identical.",
+  membership_comparisons_referred_total:
+    "Requests to compare member lists that this node redirected to another member.",
+  membership_comparisons_cut_short_total:
+    "Member list comparisons that stopped early because of the bandwidth limit.",
   transport_records_sent: "Messages sent.",
   transport_records_received: "Messages received.",
   transport_frames_sent: "Frames sent. A frame contains one or more messages.",
@@ -112,7 +125,8 @@ export const counters: Readonly<Record<string, string>> = {
   transport_bytes_sent: "Bytes sent.",
   transport_bytes_received: "Bytes received.",
   transport_reconnects: "Links that were re-established.",
-  transport_link_failures: "Connection attempts that could not be started. A process warning gives the reason.",
+  transport_link_failures:
+    "Connection attempts that could not be started. A process warning gives the reason.",
   transport_frames_in_doubt: "Frames that were in transit when a link broke and may have been lost.",
   transport_dropped_outbox_full: "Outgoing messages dropped because the peer's outbox was full.",
   transport_dropped_unknown_peer: "Outgoing messages dropped because the peer was unknown.",
@@ -122,15 +136,19 @@ export const counters: Readonly<Record<string, string>> = {
   transport_oversized: "Incoming messages that were too large.",
   transport_unclaimed: "Incoming messages for a channel that has no receiver.",
   transport_misdirected: "Incoming messages that were addressed to another node.",
-  transport_fenced: "Incoming messages from a peer's previous process, or from a process whose node id is already in use.",
+  transport_fenced:
+    "Incoming messages from a peer's previous process, or from a process whose node id is already in use.",
   transport_receiver_errors: "Errors thrown by message receivers.",
-  transport_refused_here: "Links that this node rejected, for example because the peer belongs to another cluster.",
+  transport_refused_here:
+    "Links that this node rejected, for example because the peer belongs to another cluster.",
   transport_refused_there: "Links that a peer rejected.",
   transport_refused_peers: "Peers that were ignored because peersMax was reached.",
   transport_refused_keys: "Connections rejected because the peer's public key was unknown.",
-  transport_refused_handshakes: "Incoming connections whose handshake failed, for example because of a wrong or missing secret.",
+  transport_refused_handshakes:
+    "Incoming connections whose handshake failed, for example because of a wrong or missing secret.",
   transport_unproven: "Frames received on connections whose node id had not been verified.",
-  transport_strange_challenges: "Identity challenges received for links that this node did not open. These challenges indicate that another process is using this node's id.",
+  transport_strange_challenges:
+    "Identity challenges received for links that this node did not open. These challenges indicate that another process is using this node's id.",
   outbox_polls: "Number of times the relay looked for rows to deliver.",
   outbox_delivered: "Rows delivered to their queue.",
   outbox_postponed: "Deliveries that were put off until a later attempt.",
