@@ -1,6 +1,8 @@
 // The `# HELP` text of each metric, by type. A test compares these tables with docs/reference/metrics.md.
 
 export const gauges: Readonly<Record<string, string>> = {
+  cluster_ready:
+    "1 if this node can do its work, otherwise 0. A scrape starts a read in each group, and later scrapes show the result.",
   cluster_voters: "Number of voters.",
   cluster_voters_up: "Number of voters that are up. Writes require a majority of the voters.",
   cluster_spares_up: "Number of non-voting nodes that are up and could replace a voter.",
