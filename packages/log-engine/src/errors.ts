@@ -184,7 +184,8 @@ export class MembersBehindError extends Error {
 
 /**
  * This member has stopped because its state differs from that of most other members. Either the state machine is not
- * deterministic, or the member's memory or disk is faulty.
+ * deterministic, or the member's memory or disk is faulty. A member of Raft, Paxos or Zab first repairs its state with a snapshot
+ * from another member, and stops only at the fourth divergence within an hour.
  * - May have happened: not applicable
  * - What to do: Make sure that the state machine depends only on its commands. Then empty this member's data folder so
  *   that the member copies the state from its peers.
@@ -198,6 +199,23 @@ export class DivergedError extends GroupError {
       `The state of group ${group} on this member differs after entry ${index} from that of ${others.join(", ")}. This member of the group has stopped: wipe its folder, so that it receives the data of the others.`,
     );
     this.index = index;
+  }
+}
+
+/**
+ * This member has stopped because its state on disk is damaged, and there is no good copy: the log is no longer complete, and no
+ * other member can send a snapshot. The message names the file. Nothing was deleted.
+ * - May have happened: not applicable
+ * - What to do: Restore the node from a backup.
+ */
+export class StateCorruptError extends GroupError {
+  readonly code = "LOG_STATE_CORRUPT";
+  override readonly name = "StateCorruptError";
+  constructor(group: string, cause: Error) {
+    super(
+      `The state of group ${group} cannot be used, and this member has no source for a good copy. Restore the node from a backup. ${cause.message}`,
+      { cause },
+    );
   }
 }
 

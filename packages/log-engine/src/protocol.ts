@@ -57,5 +57,7 @@ export interface Protocol {
   readonly name: string;
   /** The smallest difference between the terms of two leaders. Default: 1. */
   readonly termStep?: number;
+  /** Whether a member may replace its state with the snapshot of any other member. Default: false. */
+  readonly trustsMembers?: boolean;
   readonly errors: LogErrors;
 }

@@ -15,6 +15,8 @@ export interface LogStatus {
   readonly snapshotIndex: number;
   /** The highest version of the state machine that an applied command has required, if it is above 0. */
   readonly requiredVersion?: number;
+  /** Set while this member replaces a damaged or diverged state. Calls on this member wait until then. */
+  readonly isRepairing?: boolean;
 }
 
 export interface LogEvents {
@@ -26,7 +28,7 @@ export interface LogEvents {
   failed: { readonly error: Error };
   /**
    * Members that have applied the same entries have different states, according to their state machines' digests. A member that
-   * differs from most stops with `DivergedError`.
+   * differs from most repairs its state. If that is not possible or does not help, the member stops with `DivergedError`.
    */
   diverged: { readonly index: number; readonly members: readonly NodeId[] };
   /** A snapshot of this member's state is durable, or its state machine on disk was synced. */

@@ -176,7 +176,7 @@ test("a member that is interrupted while it installs a copy, and has lost its ol
   await scene.agree(t);
 });
 
-test("a state machine on disk whose files are lost is replayed from the log, or refused if the log was compacted", async (t) => {
+test("a state machine on disk whose files are lost is replayed from the log, or fetched if the log was compacted", async (t) => {
   const scene = new Scene(4);
   const { world } = scene;
   await scene.write(t, 10);
@@ -189,17 +189,41 @@ test("a state machine on disk whose files are lost is replayed from the log, or 
   await scene.write(t, 100);
   scene.machineOf = (host) => new Counted(host.disk, "nowhere");
   world.crash(second);
-  t.regex(await scene.refusal(t, second), /is at entry 0, but the log begins after \d+/);
+  world.start(second);
+  await scene.write(t, 5);
+  await scene.agree(t);
+  t.is(scene.counted(second).openedAt, 0);
+  t.is(world.node(second)!.metrics().restored_total, 1);
+  t.deepEqual(world.failures, []);
 });
 
-test("a state machine on disk that is ahead of the log is rejected, because log entries were lost", async (t) => {
+test("a state machine on disk that is ahead of the log is not served, and is kept until another member sends its state", async (t) => {
   const scene = new Scene(5);
   const { world } = scene;
   await scene.write(t, 60);
   const [first] = world.ids as [NodeId, NodeId, NodeId];
   world.crash(first, "process");
   scene.group = "another";
-  t.regex(await scene.refusal(t, first), /is at entry \d+, but the log ends at 0/);
+  world.start(first);
+  await world.runFor(1_000);
+  let refusal = "";
+  world.on(first, (member) =>
+    member.read("k1", { consistency: "stale", timeoutMs: 100 }).catch((error: Error) => {
+      refusal = error.message;
+    }),
+  );
+  await world.runFor(200);
+  t.regex(refusal, /still repairing its state.*is at entry \d+, but the log ends at 0/);
+  t.true(scene.counted(first).history.index > 20);
+  scene.machineOf = (host) => new Counted(host.disk, host.id === first ? "registers" : "new");
+  for (const id of world.ids.slice(1)) {
+    world.crash(id);
+    world.start(id);
+  }
+  await scene.write(t, 5);
+  await world.runFor(5_000);
+  await scene.agree(t);
+  t.true(scene.counted(first).history.index < 20);
 });
 
 test("a state machine on disk cannot be replaced by an empty one in memory", async (t) => {

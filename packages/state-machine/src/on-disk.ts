@@ -26,6 +26,9 @@ export type ReplicaChanges = ReadonlyMap<string, Uint8Array | null>;
  *
  * Calls do not overlap, except that `query` and `apply` may be called during a `sync` and while the chunks of a `snapshot` are
  * read.
+ *
+ * A method that finds damaged data throws an error whose `code` ends with `_CORRUPT`, and whose message names the file. The member
+ * then stops using the state and replaces it with a good copy.
  */
 export interface OnDiskStateMachine<Command, Result, Query = never, Answer = never> {
   /** Distinguishes this interface from a state machine in memory. */
@@ -34,9 +37,27 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   readonly results: ByteCodec<Result>;
   /**
    * Opens the stored state and resolves with the records that were stored with it. The map is empty if nothing is stored, or if
-   * a `restore` was interrupted after it had removed the old state.
+   * a `restore` was interrupted after it had removed the old state. Call `damaged` if you find damage outside the methods of this
+   * interface, for example when the application reads the database directly.
    */
-  open(): Promise<ReplicaRecords>;
+  open(damaged?: (error: Error) => void): Promise<ReplicaRecords>;
+  /** The file or folder of the state, for messages to the operator. */
+  readonly path?: string;
+  /**
+   * Reads the whole stored state and checks it, while further commands are applied. After each short step, yields the number of
+   * bytes that the step has read. The host calls this regularly in the background, and limits the rate.
+   */
+  verify?(): Iterable<number> | AsyncIterable<number>;
+  /**
+   * Called when the member stops using the state, because it is damaged, differs from the other members or does not match the log.
+   * If the application reads the database directly, refuse such reads until the next `restore` or `clear`.
+   */
+  suspend?(): void;
+  /**
+   * Replaces the state with the initial state and removes the records, so that the member can apply its log again. If this method
+   * exists, then `clear`, `restore` and `close` must also work after `open` has found damage.
+   */
+  clear?(): Promise<void>;
   /** Changes the state, which `query` and the next `apply` see at once. Durable only after `store` and `sync`. */
   apply(command: Command, at: LogPosition): Result;
   /** As in a `StateMachine`. */

@@ -26,12 +26,16 @@ export type Outcome<Result> =
  */
 export class Replica<Command, Result, Query, Answer> {
   readonly #machine: AnyStateMachine<Command, Result, Query, Answer>;
-  readonly #sessions: Sessions;
+  readonly #sessionOptions: SessionOptions;
+  #sessions: Sessions;
   #isOpen = false;
   #level = 0;
+  /** Called when a state machine on disk has found damage by itself. */
+  onDamage: (error: Error) => void = () => {};
 
   constructor(machine: AnyStateMachine<Command, Result, Query, Answer>, options: SessionOptions = {}) {
     this.#machine = (machine.isOnDisk ? undefined : machine.fresh?.()) ?? machine;
+    this.#sessionOptions = options;
     this.#sessions = new Sessions(options, machine.isOnDisk);
   }
 
@@ -46,12 +50,41 @@ export class Replica<Command, Result, Query, Answer> {
    */
   async open(): Promise<AppliedPosition | null> {
     if (!this.#machine.isOnDisk) return null;
-    const records = await this.#machine.open();
+    // A member rebuilds such a state machine after a failed `open`, so the state machine must be closed in any case.
+    this.#isOpen = this.canClear;
+    const records = await this.#machine.open((error) => this.onDamage(error));
     this.#isOpen = true;
     const position = records.get(positionKey);
     if (position === undefined) return null;
     this.#sessions.loadRecords(records);
     return decodePosition(position);
+  }
+
+  /** The file or folder of a state on disk, if the state machine names it. */
+  get path(): string | undefined {
+    return this.#machine.isOnDisk ? this.#machine.path : undefined;
+  }
+
+  /** Tells a state machine on disk that its state must not be used. */
+  suspend(): void {
+    if (this.#machine.isOnDisk) this.#machine.suspend?.();
+  }
+
+  /** Whether `clear` is possible. */
+  get canClear(): boolean {
+    return this.#machine.isOnDisk === true && this.#machine.clear !== undefined;
+  }
+
+  /** Returns a state on disk to its initial state, without sessions. */
+  async clear(): Promise<void> {
+    if (!this.#machine.isOnDisk) return;
+    await this.#machine.clear?.();
+    this.#sessions = new Sessions(this.#sessionOptions, true);
+  }
+
+  /** The check of a state on disk; undefined if the state machine has none. */
+  get verify(): (() => Iterable<number> | AsyncIterable<number>) | undefined {
+    return this.#machine.isOnDisk ? this.#machine.verify?.bind(this.#machine) : undefined;
   }
 
   /** The version of the state machine, which defines which commands it can apply. */

@@ -48,8 +48,8 @@ export interface StateMachine<Command, Result, Query = never, Answer = never> {
   versionOf?(command: Command): number;
   /**
    * Returns a digest of the state. The digest must be equal on all members that have applied the same commands. Members compare
-   * their digests every `digestEntries` entries, and a member that differs from the majority stops. `digest` is called often,
-   * so update the digest with each command instead of reading the whole state.
+   * their digests every `digestEntries` entries, and a member that differs from the majority fetches the state from
+   * another member. `digest` is called often, so update the digest with each command instead of reading the whole state.
    */
   digest?(): string | number;
   /** Reads the state without changing it. */

@@ -55,7 +55,9 @@ export class Feed<Command, Result, Query, Answer> {
       snapshot: () => inner.snapshot(),
       restore: (chunks) => {
         this.#forget();
-        this.#replacedAt = this.#log?.status().appliedIndex;
+        const status = this.#log?.status();
+        // A repair may end at the position at which it began.
+        this.#replacedAt = status?.isRepairing ? undefined : status?.appliedIndex;
         return inner.restore(chunks);
       },
     };
@@ -74,8 +76,8 @@ export class Feed<Command, Result, Query, Answer> {
 
   /** The position of the state; undefined while it is being replaced. */
   get #position(): number | undefined {
-    const position = this.#log?.status().appliedIndex;
-    if (position === this.#replacedAt) return undefined;
+    const { appliedIndex: position, isRepairing } = this.#log?.status() ?? {};
+    if (isRepairing || position === this.#replacedAt) return undefined;
     this.#replacedAt = undefined;
     return position;
   }

@@ -1,7 +1,7 @@
 import type { Host } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import type { openJournal } from "@coterie/storage";
-import { logStart, type Position, positionOf } from "../core/log.ts";
+import { logStart, type Position } from "../core/log.ts";
 import type { RecoveredLog } from "../core/recovery.ts";
 import { type Bootstrap, Configuration } from "../gen/log.ts";
 import type { Limits } from "../options.ts";
@@ -12,6 +12,7 @@ import { GroupJournal } from "./group-journal.ts";
 import { refuseOtherProtocols } from "./other-protocols.ts";
 import { RequiredVersion, tooOld } from "./required-version.ts";
 import { refuseSharedJournal } from "./shared-elsewhere.ts";
+import { openOnDisk } from "./state-on-disk.ts";
 
 /** A member's data on disk. */
 export interface Durable {
@@ -19,6 +20,8 @@ export interface Durable {
   readonly snapshots: GroupSnapshots;
   readonly recovered: RecoveredLog;
   readonly required: RequiredVersion;
+  /** Why the state on disk cannot be used. The member must fetch a good copy before it applies entries. */
+  readonly unusable?: Error | undefined;
 }
 
 /** Opens a group's folder and restores the state machine. Throws `GroupStateError`, `NewerDataError` and the disk's errors. */
@@ -57,10 +60,10 @@ export async function openDurable<Command, Result, Query, Answer>(
     const recovered = recovery.finish(meta ?? logStart, members, meta?.configurationIndex ?? 0);
     const warning = otherVoters(bootstrap, configuration, recovered);
     if (warning !== undefined) host.warn?.(warning);
-    const applied = replica.isOnDisk
-      ? await openOnDisk(replica, recovered, snapshots, protocol.errors)
-      : await restoreInMemory(replica, recovered, snapshots, protocol.errors);
-    return { journal, snapshots, required, recovered: { ...recovered, applied } };
+    const { applied, unusable } = replica.isOnDisk
+      ? await openOnDisk(host, protocol, bootstrap.group, replica, { journal, snapshots, recovered })
+      : { applied: await restoreInMemory(replica, recovered, snapshots, protocol.errors) };
+    return { journal, snapshots, required, recovered: { ...recovered, applied }, unusable };
   } catch (error) {
     await replica.close();
     await journal.close();
@@ -97,33 +100,4 @@ async function restoreInMemory(
     );
   if (latest) await replica.restore(latest.read(0), latest.meta);
   return snapshot;
-}
-
-/**
- * Opens a state machine on disk so that the log can continue from there, and returns its position. A member only applies
- * entries that are durable in its own log, so the state is never ahead of the log unless one of the two was replaced.
- */
-async function openOnDisk(
-  replica: AnyReplica,
-  { log }: RecoveredLog,
-  { latest }: GroupSnapshots,
-  { GroupStateError }: LogErrors,
-): Promise<Position> {
-  const found = (await replica.open()) ?? logStart;
-  if (found.index < log.base.index) {
-    // The log is only compacted up to a durable state. So either the state was lost, or a crash interrupted a restore.
-    if (latest === null || latest.meta.index < log.base.index)
-      throw new GroupStateError(
-        `The state machine on disk is at entry ${found.index}, but the log begins after ${log.base.index}: its files are missing, or older than the log. Restore them, or wipe this node's folder and these files and let the node catch up.`,
-      );
-    await replica.restore(latest.read(0), latest.meta);
-    return positionOf(latest.meta);
-  }
-  if (log.term(found.index) !== found.term)
-    throw new GroupStateError(
-      found.index > log.lastIndex
-        ? `The state machine on disk is at entry ${found.index}, but the log ends at ${log.lastIndex}: entries that this node had are lost, or the files of the state machine are not this node's. Wipe both and let the node catch up.`
-        : `The state machine on disk has applied entry ${found.index} of term ${found.term}, which the log does not hold: its files are not this node's. Wipe both and let the node catch up.`,
-    );
-  return found;
 }

@@ -13,6 +13,8 @@ export interface AgreementParts {
   readonly send: (to: NodeId, report: MachineWord) => void;
   /** Called when members with the same applied entries have different states. `isHere`: this member is in the minority. */
   readonly differs: (index: number, members: readonly NodeId[], isHere: boolean) => void;
+  /** Called when all members have reported their digests, and no state has a majority. */
+  readonly split?: (index: number) => void;
 }
 
 /** The time between two requests to members that have not reported yet which commands they can apply. */
@@ -103,6 +105,11 @@ export class Agreement {
     this.#compare(index, "", digest);
   }
 
+  /** Called when this member's state was replaced, so that its earlier digests no longer count. */
+  forgetOwn(): void {
+    for (const digests of this.#digests.values()) digests.delete("");
+  }
+
   #compare(index: number, member: NodeId, digest: string): void {
     const digests = this.#digests.get(index) ?? new Map<NodeId, string>();
     this.#digests.set(index, digests.set(member, digest));
@@ -112,7 +119,10 @@ export class Agreement {
     const membersWith = (one: string): NodeId[] =>
       [...digests.keys()].filter((id) => digests.get(id) === one);
     const most = (this.#parts.others().length + 1) / 2;
-    for (const other of new Set(digests.values())) {
+    const states = new Set(digests.values());
+    if (digests.size >= 2 * most && [...states].every((one) => membersWith(one).length <= most))
+      this.#parts.split?.(index);
+    for (const other of states) {
       if (other === own || !(member === "" || digest === other || digest === own)) continue;
       const members = membersWith(other);
       if (members.length > most) this.#parts.differs(index, members, true);

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
-import { type Position, positionOf } from "../core/log.ts";
+import { logStart, type Position, positionOf } from "../core/log.ts";
 import { StoppedError } from "../errors.ts";
 import { type Entry, EntryKind } from "../gen/log.ts";
 import type { LogErrors } from "../protocol.ts";
@@ -45,6 +45,7 @@ export class Applier {
   #whenStored: (() => void)[] = [];
   /** Counts the requests to restore a snapshot. */
   #restores = 0;
+  #isSuspended = false;
   #closed = false;
   /** Ordered by index. */
   readonly #reads: { readonly index: number; readonly answer: () => void }[] = [];
@@ -83,6 +84,8 @@ export class Applier {
         if (this.#count % 16 === 0 && this.#spentMs + clock.now() - began >= turnMs) return this.#yield();
         this.#one(this.#slice[this.#count++]!);
       }
+      // The state machine has reported damage.
+      if (this.#restoring) return;
       storing = replica.store(this.#position);
       this.#spentMs += clock.now() - began;
       this.#answerReads();
@@ -97,7 +100,7 @@ export class Applier {
 
   #await(storing: Promise<void>): void {
     const awaited = storing.then(() => {
-      this.#storing = null;
+      if (this.#storing === awaited) this.#storing = null;
       // If a snapshot is waiting, it will replace this state.
       if (!this.#closed && !this.#restoring) this.#sliceDone();
     });
@@ -112,8 +115,31 @@ export class Applier {
 
   /** Calls `take` once the state machine has stored all applied changes, and before it applies more entries. */
   whenStored(take: () => void): void {
-    if (this.#slice.length > 0 || this.#storing || this.#restoring) this.#whenStored.push(take);
+    const isBusy = this.#slice.length > 0 || this.#storing || this.#restoring;
+    if (isBusy && !this.#isSuspended) this.#whenStored.push(take);
     else take();
+  }
+
+  /**
+   * Stops using the state, which must then be replaced by `restore` or `clear`. Reads wait until `resume`. `whenStored` calls its
+   * callbacks at once, so they must check `isSuspended`.
+   */
+  suspend(): void {
+    this.#isSuspended = true;
+    this.#dropSlice();
+    this.#restores++;
+    this.#restoring = Promise.allSettled([this.#restoring, this.#storing]);
+    this.#storing = null;
+    for (const take of this.#whenStored.splice(0)) take();
+  }
+
+  resume(): void {
+    this.#isSuspended = false;
+    this.#answerReads();
+  }
+
+  get isSuspended(): boolean {
+    return this.#isSuspended;
   }
 
   #yield(): void {
@@ -141,6 +167,16 @@ export class Applier {
    * snapshot has superseded this one. Rejects if the snapshot cannot be read.
    */
   restore(to: Position, read: () => AsyncIterable<Uint8Array>): Promise<boolean> {
+    const position = positionOf(to);
+    return this.#replace(position, () => this.#parts.replica.restore(this.#whileOpen(read()), position));
+  }
+
+  /** Like `restore`, but returns to the state before the first entry. */
+  clear(): Promise<boolean> {
+    return this.#replace(logStart, () => this.#parts.replica.clear());
+  }
+
+  #replace(position: Position, replace: () => Promise<void>): Promise<boolean> {
     this.#dropSlice();
     const before = this.#restoring ?? this.#storing ?? Promise.resolve();
     const turn = ++this.#restores;
@@ -148,8 +184,7 @@ export class Applier {
     const restore = async (): Promise<boolean> => {
       // The file of a superseded snapshot may have been deleted.
       if (!isLast()) return false;
-      const position = positionOf(to);
-      await this.#parts.replica.restore(this.#whileOpen(read()), position);
+      await replace();
       if (!isLast()) return false;
       this.#position = position;
       this.#restoring = null;
@@ -170,18 +205,19 @@ export class Applier {
   }
 
   get isRestoring(): boolean {
-    return this.#restoring !== null;
+    return this.#restoring !== null || this.#isSuspended;
   }
 
   /** Calls `answer` once everything up to `index` is applied. */
   whenApplied(index: number, answer: () => void): void {
-    if (index <= this.#position.index && !this.#restoring) return answer();
+    if (index <= this.#position.index && !this.isRestoring) return answer();
     let at = this.#reads.length;
     while (at > 0 && this.#reads[at - 1]!.index > index) at--;
     this.#reads.splice(at, 0, { index, answer });
   }
 
   #answerReads(): void {
+    if (this.#isSuspended) return;
     let count = 0;
     while (count < this.#reads.length && this.#reads[count]!.index <= this.#position.index) count++;
     if (count > 0) for (const { answer } of this.#reads.splice(0, count)) answer();

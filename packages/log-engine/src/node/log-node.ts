@@ -1,11 +1,13 @@
-import { type Driver, drive, type Events, type NodeId, type Wait } from "@coterie/host";
+import { type Cancel, type Driver, drive, type Events, type NodeId, type Wait } from "@coterie/host";
 import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-machine";
+import { isDamage } from "@coterie/storage";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";
 import type { Entry } from "../gen/log.ts";
 import { tooOld } from "../journal/required-version.ts";
 import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog } from "../replicated-log.ts";
+import { sleepUntil } from "../sleep-until.ts";
 import { Snapshots } from "../snapshots/exchange.ts";
 import { SnapshotPolicy } from "../snapshots/policy.ts";
 import { Agreement } from "./agreement.ts";
@@ -14,6 +16,7 @@ import { ApplyPause, type Pause } from "./apply-pause.ts";
 import type { Opened } from "./open.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
+import { Repair } from "./repair.ts";
 import { Session } from "./session.ts";
 
 /** The parts that a protocol adds to the log. */
@@ -24,9 +27,13 @@ export interface Ordering<Message, Own extends { readonly type: string }> {
   readonly perform: (effect: Own) => void;
   /** Called when an entry that is not a command was applied. */
   readonly applied?: (entry: Entry) => void;
+  /** Gives the leadership to another member, if this member leads. Called repeatedly while the state is being repaired. */
+  readonly handOver?: () => void;
   /** Called when the member has stopped, so that the protocol can reject its own pending calls. */
   readonly stopped?: (error: (mayCommit: boolean) => Error) => void;
 }
+
+const none: readonly Entry[] = [];
 
 /** One member of a group: the core with its driver, the parts that carry out its effects, and the callers that wait. */
 export class LogNode<Message, Own extends { readonly type: string }, Command, Result, Query, Answer>
@@ -42,7 +49,13 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #snapshots: Snapshots;
   readonly #agreement: Agreement;
   readonly #policy: SnapshotPolicy;
+  readonly #repair: Repair;
   readonly #driver: Driver;
+  readonly #endScrub: Cancel | undefined;
+  /** The last index that the core has passed on, and the last slice until it is applied. */
+  #passedIndex: number;
+  #slice: readonly Entry[] = none;
+  #hasWarnedOfSplit = false;
   readonly #counters = { reads: 0, restored: 0 };
   #isClosed = false;
   /** The error that stopped this member, if it only concerns the group. */
@@ -56,7 +69,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     const { errors } = protocol;
     const { journal } = durable;
     const touch = (): void => this.touch();
-    const failed = (error: Error): void => this.fail(error);
+    const failed = (error: Error): void => {
+      if (!this.#repairs(error)) this.fail(error);
+    };
     this.#opened = opened;
     this.#ordering = ordering;
     this.#checks = new Checks(errors);
@@ -72,10 +87,24 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
       durable.recovered.applied,
     );
+    this.#passedIndex = durable.recovered.applied.index;
     this.#pausing = new ApplyPause(this.#applier, () => ({
       version: replica.level,
-      chunks: replica.snapshot(),
+      chunks: this.#noticingDamage(replica.snapshot()),
     }));
+    this.#repair = new Repair(opened, {
+      core,
+      applier: this.#applier,
+      replica,
+      sources: () => (protocol.trustsMembers ? this.#others(core.inspection.log.lastIndex) : []),
+      request: (from, index) => this.#snapshots.request(from, index),
+      handOver: () => ordering.handOver?.(),
+      idle: () => this.#policy.idle(),
+      passed: (entry) => ordering.applied?.(entry),
+      touch,
+      ended: this.#onRepaired,
+      failed: (error) => this.fail(error),
+    });
     this.#proposer = new Proposer(opened, core);
     this.#readers = new Readers(opened, { core, applier: this.#applier, touch });
     this.#snapshots = new Snapshots(opened, {
@@ -84,7 +113,14 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       reported: (from, report) => this.#agreement.reported(from, report),
       latest: () => this.#policy.latest,
       served: () => this.#policy.release(),
-      capture: replica.isOnDisk ? () => this.#policy.capture() : undefined,
+      capture: () => this.#policy.capture(),
+      failed,
+      requested: (from, index) => {
+        const isMember = this.#others(core.inspection.log.lastIndex).includes(from);
+        if (protocol.trustsMembers && isMember && !this.#isClosed && this.#applier.position.index >= index)
+          this.#snapshots.offer(from, index);
+      },
+      repair: this.#repair,
     });
     this.#agreement = new Agreement({
       clock,
@@ -94,8 +130,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       send: (to, report) => this.#snapshots.report(to, report),
       differs: (index, members, isHere) => {
         events.emit("diverged", { index, members });
-        if (isHere) this.fail(new errors.DivergedError(options.group, index, members));
+        if (isHere) this.#onDiverged(index, members);
       },
+      split: (index) => this.#warnOfSplit(index),
     });
     this.#policy = new SnapshotPolicy(opened, {
       core,
@@ -115,6 +152,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       persist: (records) => journal.persist(records),
       perform: (effect) => this.#perform(effect as LogEffect),
     });
+    replica.onDamage = (error) => this.#beginRepair(error);
+    this.#endScrub = replica.verify && host.health?.scrub(() => this.#scrub());
+    if (durable.unusable) this.#beginRepair(durable.unusable);
     host.failed.addEventListener("abort", this.#stop, { once: true });
     if (host.failed.aborted) this.#stop();
   }
@@ -125,10 +165,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   }
 
   /** All other members except the witness, which has no state. */
-  #others(): NodeId[] {
-    const { voters, outgoing, learners } = this.#ordering.core.membersAt(
-      this.#applier.position.index,
-    ).configuration;
+  #others(index: number = this.#applier.position.index): NodeId[] {
+    const { voters, outgoing, learners } = this.#ordering.core.membersAt(index).configuration;
     const full = [...voters, ...outgoing, ...learners].filter(({ witness }) => !witness);
     return [...new Set(full.map(({ id }) => id))].filter((id) => id !== this.#opened.host.id);
   }
@@ -141,7 +179,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       case "fetch":
         return this.#fetch(effect);
       case "apply":
-        return this.#pausing.apply(effect.entries);
+        return this.#apply(effect.entries);
       case "read-ready":
         return this.#applier.whenApplied(effect.index, () => this.#readers.answer(effect.ticket));
       case "transfer":
@@ -152,6 +190,93 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         return this.#proposer.unknown(effect.ids);
       default:
         return perform(effect as never);
+    }
+  }
+
+  #apply(entries: readonly Entry[]): void {
+    this.#passedIndex = entries.at(-1)?.index ?? this.#passedIndex;
+    if (this.#repair.isActive) return this.#repair.take(entries);
+    this.#slice = entries;
+    this.#pausing.apply(entries);
+  }
+
+  /** Begins a repair if the error reports damage to a state on disk. Returns whether the error does. */
+  #repairs(error: unknown): boolean {
+    const isOfState = this.#opened.replica.isOnDisk && isDamage(error);
+    if (isOfState) this.#beginRepair(error as Error);
+    return isOfState;
+  }
+
+  #beginRepair(error: Error): void {
+    if (this.#isClosed) return;
+    const slice = this.#slice;
+    this.#slice = none;
+    if (!this.#repair.isActive) {
+      this.#opened.replica.suspend();
+      this.#pausing.stop();
+      this.#pausing.restoring();
+      this.#agreement.forgetOwn();
+      this.#snapshots.withdraw();
+    }
+    // A `StateMachineError` would tell the operator that the member has stopped.
+    const reason = error instanceof GroupError && error.cause instanceof Error ? error.cause : error;
+    this.#repair.begin(reason, this.#passedIndex, slice);
+  }
+
+  readonly #onRepaired = (held: readonly Entry[], proposals: readonly number[]): void => {
+    const { index } = this.#applier.position;
+    this.#counters.restored++;
+    this.#proposer.unknown(proposals);
+    if (held.length > 0) this.#apply(held);
+    this.#pausing.done();
+    this.#policy.release();
+    this.#ordering.events.emit("restored", { index });
+  };
+
+  #onDiverged(index: number, members: readonly NodeId[]): void {
+    const { protocol, options } = this.#opened;
+    if (!this.#repair.admitsDivergence())
+      return this.fail(new protocol.errors.DivergedError(options.group, index, members));
+    this.#beginRepair(
+      new Error(
+        `After entry ${index}, the state differs from that of ${members.join(", ")}. Check that the state machine depends only on its commands.`,
+      ),
+    );
+  }
+
+  #warnOfSplit(index: number): void {
+    const { host, options } = this.#opened;
+    if (this.#hasWarnedOfSplit) return;
+    this.#hasWarnedOfSplit = true;
+    const text = `The members of group ${options.group} have different states after entry ${index}. No state has a majority, so none can be repaired. Check that the state machine depends only on its commands.`;
+    if (host.health) host.health.damaged(text);
+    else host.warn?.(text);
+  }
+
+  async *#noticingDamage<Item>(items: Iterable<Item> | AsyncIterable<Item>): AsyncIterable<Item> {
+    try {
+      yield* items;
+    } catch (error) {
+      this.#repairs(error);
+      throw error;
+    }
+  }
+
+  /** Verifies a state on disk. The pass ends when the state is replaced. */
+  async *#scrub(): AsyncIterable<number> {
+    const { host, replica } = this.#opened;
+    const { restored } = this.#counters;
+    const goesOn = (): boolean =>
+      !this.#isClosed && !this.#applier.isRestoring && restored === this.#counters.restored;
+    try {
+      if (!goesOn()) return;
+      for await (const bytes of replica.verify!()) {
+        yield bytes;
+        await sleepUntil(host.clock, host.clock.now(), undefined);
+        if (!goesOn()) return;
+      }
+    } catch (error) {
+      if (goesOn() && !this.#repairs(error)) throw error;
     }
   }
 
@@ -172,6 +297,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     const snapshot = durable.snapshots.latest!;
     const refusal = isWitness ? undefined : tooOld(options.group, replica.version, snapshot.meta.version);
     if (refusal) return this.fail(refusal);
+    this.#passedIndex = snapshot.meta.index;
+    this.#slice = none;
+    if (this.#repair.isActive) return this.#repair.replaced(snapshot);
     this.#counters.restored++;
     let unread: { readonly error: unknown } | undefined;
     const read = async function* (): AsyncIterable<Uint8Array> {
@@ -192,21 +320,30 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         this.#policy.release();
         this.#ordering.events.emit("restored", { index: snapshot.meta.index });
       },
-      (error: Error) => this.fail(unread ? error : thrown(error)),
+      (error: Error) => {
+        if (isDamage(error) && protocol.trustsMembers) this.#beginRepair(error);
+        else this.fail(unread ? error : thrown(error));
+      },
     );
   }
 
   readonly #onApplied = (entry: Entry, outcome?: Outcome<unknown>): void => {
-    if (entry.index % this.#opened.limits.digestEntries === 0) this.#agreement.applied(entry.index);
+    // A repair applies entries that the protocol has already seen.
+    const isRepeated = this.#repair.isActive;
     if (outcome === undefined) {
+      if (isRepeated) return;
       this.#ordering.applied?.(entry);
       this.#agreement.askEarly();
     } else if (entry.origin === this.#opened.host.id)
       this.#proposer.answer(entry.id, outcome as Outcome<Result>);
+    if (!isRepeated && entry.index % this.#opened.limits.digestEntries === 0)
+      this.#agreement.applied(entry.index);
   };
 
   readonly #onDone = (index: number): void => {
     this.#opened.durable.required.raise(this.#opened.replica.level);
+    if (this.#repair.isActive) return this.#repair.applied();
+    if (index >= this.#passedIndex) this.#slice = none;
     this.#ordering.core.applied(index);
     this.touch();
     this.#policy.applied();
@@ -284,6 +421,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   #submit(command: LoggedCommand, options: ProposeOptions): Promise<Outcome<Result>> {
     const data = encodeCommand(command);
     this.#demandState("take commands");
+    // The result of a command is lost if the repair skips the command.
+    if (this.#repair.isActive)
+      return this.#afterRepair("A proposal", options).then((left) => this.#submit(command, left));
     const outcome = this.#proposer.submit(data, options);
     this.touch();
     return outcome;
@@ -291,9 +431,28 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
 
   async read(query: Query, options: ReadOptions = {}): Promise<Answer> {
     this.#demandState("read");
-    await this.#readers.ready(options);
-    this.#counters.reads++;
-    return this.#opened.replica.query(query);
+    const began = this.#opened.host.clock.now();
+    for (let left = options; ; left = await this.#afterRepair("A read", options, began)) {
+      if (!this.#repair.isActive) await this.#readers.ready(left);
+      if (this.#repair.isActive) continue;
+      try {
+        this.#counters.reads++;
+        return this.#opened.replica.query(query);
+      } catch (error) {
+        if (!this.#repairs(error)) throw error;
+      }
+    }
+  }
+
+  /** Waits for the end of a repair, and returns the options with the remaining time. */
+  async #afterRepair<Options extends Wait>(
+    what: string,
+    options: Options,
+    began: number = this.#opened.host.clock.now(),
+  ): Promise<Options> {
+    this.demandOpen();
+    this.#checks.wait(options);
+    return { ...options, timeoutMs: await this.#repair.wait(what, options, began) };
   }
 
   async barrier(wait: Wait = {}): Promise<void> {
@@ -336,6 +495,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       lastIndex: log.lastIndex,
       snapshotIndex: this.#policy.index,
       ...(level > 0 && { requiredVersion: level }),
+      ...(this.#repair.isActive && { isRepairing: true }),
     };
   }
 
@@ -368,6 +528,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #stop = (): void => {
     this.#isClosed = true;
     this.#pausing.stop();
+    this.#endScrub?.();
+    this.#repair.stop(() => this.#stopped(false));
     void this.#policy.close();
     this.#proposer.refuseAll(() => this.#stopped(true));
     this.#ordering.stopped?.((mayCommit) => this.#stopped(mayCommit));

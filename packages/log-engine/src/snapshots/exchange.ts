@@ -1,8 +1,10 @@
 import type { Cancel, Channel, NodeId } from "@coterie/host";
+import { FileNotFoundError, isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StoppedError } from "../errors.ts";
 import { type MachineWord, SnapshotMessage, type SnapshotMeta } from "../gen/log.ts";
 import type { OpenedLog } from "../node/open.ts";
+import type { Repair } from "../node/repair.ts";
 import { ofMembers } from "../outsiders.ts";
 import type { GroupSnapshots } from "./group-snapshots.ts";
 import { SnapshotReceiver } from "./receiver.ts";
@@ -25,11 +27,13 @@ export interface SnapshotsParts {
   readonly served: () => void;
   /** The position up to which this member's state is durable, in a snapshot or on disk, with the members at that position. */
   readonly latest: () => SnapshotMeta | null;
-  /**
-   * Captures the state of a state machine on disk. This is only done when a follower needs a snapshot. Resolves with null if it
-   * is not possible now. Undefined for a state machine in memory.
-   */
-  readonly capture: (() => Promise<CapturedState | null>) | undefined;
+  /** Captures the state for a member that no stored snapshot can serve. Resolves with null if this is not possible now. */
+  readonly capture: () => Promise<CapturedState | null>;
+  /** Called when the state could not be copied. */
+  readonly failed: (error: Error) => void;
+  /** Called when a member asks for a snapshot that includes `index`. */
+  readonly requested: (from: NodeId, index: number) => void;
+  readonly repair: Pick<Repair, "isActive" | "wants" | "received">;
 }
 
 const windowBytes = 1_048_576;
@@ -49,10 +53,16 @@ export class Snapshots {
   readonly #senders: Map<NodeId, SnapshotSender> = new Map();
   /** Followers whose transfer has not begun, and whether they need the state. */
   readonly #queue: Map<NodeId, boolean> = new Map();
+  /** For each member that repairs its state: the index that its snapshot must include. */
+  readonly #floors: Map<NodeId, number> = new Map();
+  /** A stored snapshot that must not be sent, because its file is damaged. */
+  #unusable: ReadableSnapshot | null = null;
   /** How many times in a row each follower has refused a snapshot. */
   readonly #refused: Map<NodeId, number> = new Map();
   /** Followers that get no snapshot for a while, after they have refused one. */
   readonly #pausing: Map<NodeId, Cancel> = new Map();
+  /** The members that this member has asked for a snapshot. */
+  readonly #asked: Set<NodeId> = new Set();
   readonly #rateLimit: RateLimit;
   #nextTransfer: number;
   #taking: Promise<void> = Promise.resolve();
@@ -92,17 +102,30 @@ export class Snapshots {
       channel: this.#transferChannel,
       term: this.#term,
       now: () => host.clock.now(),
-      isNeeded: ({ index }) => index > core.inspection.commitIndex,
+      isNeeded: (meta, from) =>
+        parts.repair.wants(from, meta) ||
+        // During a repair, several members may be sending. The leader's snapshot is the only one that the log may need.
+        (meta.index > core.inspection.commitIndex &&
+          (!this.#asked.has(from) || from === core.inspection.leader)),
       judge: (meta) => core.judge?.(meta),
-      begin: async (meta) => (store.isWriting ? null : store.begin(meta)),
+      begin: async (meta) => {
+        const { leader, commitIndex } = core.inspection;
+        // A leader's log must not be replaced. The sender tries again, and by then the entries are committed or the leader has changed.
+        const isEarly = parts.repair.isActive && leader === host.id && meta.index > commitIndex;
+        return store.isWriting || isEarly ? null : store.begin(meta);
+      },
       install: (from, meta) => {
-        core.install(from, meta, host.clock.now());
+        const { leader, commitIndex } = core.inspection;
+        const isForLog = !parts.repair.isActive || (leader !== host.id && meta.index > commitIndex);
+        if (isForLog) core.install(from, meta, host.clock.now());
         parts.touch();
+        if (store.latest) parts.repair.received(store.latest);
       },
     });
     this.#channel.receive((from, { body }) => {
       if (body?.$case === "ack") this.#senders.get(from)?.receive(body.value);
       else if (body?.$case === "machine") parts.reported(from, body.value);
+      else if (body?.$case === "request") parts.requested(from, body.value.index);
       else if (body?.$case === "chunk")
         this.#receiver.receive(from, body.value).catch((error: Error) => host.fail(error));
     });
@@ -111,6 +134,26 @@ export class Snapshots {
   /** Sends a report about this member's state machine. Like snapshots, the report is not urgent. */
   report(to: NodeId, value: MachineWord): void {
     this.#channel.send(to, { term: this.#term(), body: { $case: "machine", value } });
+  }
+
+  /** Asks a member for a snapshot that includes `index`. */
+  request(from: NodeId, index: number): void {
+    this.#asked.add(from);
+    this.#channel.send(from, { term: this.#term(), body: { $case: "request", value: { index } } });
+  }
+
+  /** Sends a snapshot that includes `index` to a member that has asked for it. */
+  offer(to: NodeId, index: number): void {
+    if (this.#senders.has(to) || this.#pausing.has(to)) return;
+    this.#floors.set(to, index);
+    this.send(to, true);
+  }
+
+  /** Called when this member's state cannot be trusted. Ends all transfers, and reports them to the core as failed. */
+  withdraw(): void {
+    const waiting = [...this.#queue.keys(), ...this.#pausing.keys()];
+    this.stopSending();
+    for (const to of waiting) this.#transferred(to, null);
   }
 
   /** Drops an incomplete snapshot whose leader has stopped sending, so that this member can write its own. */
@@ -149,20 +192,18 @@ export class Snapshots {
   /** Sends a follower the latest snapshot, unless a transfer is already in progress. `hasState` is false for a witness. */
   send(to: NodeId, hasState: boolean): void {
     if (this.#senders.has(to)) return;
+    if (hasState && this.#parts.repair.isActive) return this.#transferred(to, null);
     if (this.#senders.size >= this.#opened.limits.snapshotTransfersMax) {
       this.#queue.set(to, hasState);
       return;
     }
     if (!hasState) return this.#sendWithoutState(to);
     const { latest } = this.#store;
-    if (
-      this.#parts.capture !== undefined &&
-      (latest === null || latest.meta.index < this.#parts.core.inspection.log.base.index)
-    ) {
-      this.#queue.set(to, hasState);
-      this.#copying ??= this.#copy(this.#parts.capture);
-    } else if (latest === null) this.#transferred(to, null);
-    else this.#begin(to, latest);
+    const floor = Math.max(this.#floors.get(to) ?? 0, this.#parts.core.inspection.log.base.index);
+    if (latest !== null && latest !== this.#unusable && latest.meta.index >= floor)
+      return this.#begin(to, latest);
+    this.#queue.set(to, hasState);
+    this.#copying ??= this.#copy();
   }
 
   #sendWithoutState(to: NodeId): void {
@@ -171,20 +212,27 @@ export class Snapshots {
     else this.#begin(to, withoutState({ meta }));
   }
 
-  /** Makes one copy of a state machine on disk for all followers that need one. */
-  async #copy(capture: () => Promise<CapturedState | null>): Promise<void> {
+  /** Makes one copy of the state for all members that need one. */
+  async #copy(): Promise<void> {
     let state: CapturedState | null = null;
     try {
-      // This member leads, so it does not wait for a snapshot from another leader.
-      await this.#receiver.abandonStale(0);
-      state = await capture();
+      // A leader does not wait for a snapshot from another leader.
+      const leads = this.#parts.core.inspection.leader === this.#host.id;
+      await this.#receiver.abandonStale(leads ? 0 : retryMs * retriesMax);
+      state = await this.#parts.capture();
       if (state && !this.#store.isWriting && !this.#closed) await this.take(state.meta, state.chunks);
       else state = null;
     } catch (error) {
-      if (!this.#closed) this.#host.fail(error as Error);
+      if (!this.#closed) this.#parts.failed(error as Error);
       state = null;
     }
     this.#copying = null;
+    if (state && this.#unusable) {
+      this.#unusable = null;
+      this.#host.health?.repaired(
+        `This node has written a new snapshot of group ${this.#opened.options.group}.`,
+      );
+    }
     if (state) return this.#sendNext();
     const waiting = [...this.#queue.keys()];
     this.#queue.clear();
@@ -213,7 +261,7 @@ export class Snapshots {
       .catch((error: Error) => {
         // A snapshot that has been replaced may already be deleted, and the next attempt sends the new snapshot. Otherwise the
         // disk has failed.
-        if (this.#store.latest === snapshot) this.#host.fail(error);
+        if (this.#store.latest === snapshot) this.#unreadable(snapshot, error);
         return false;
       })
       .then((installed) => {
@@ -227,6 +275,16 @@ export class Snapshots {
       })
       .finally(() => this.#sending.delete(sending));
     this.#sending.add(sending);
+  }
+
+  /** The next transfer replaces a damaged snapshot with a new copy of the state. */
+  #unreadable(snapshot: ReadableSnapshot, error: Error): void {
+    if (!isDamage(error) && !(error instanceof FileNotFoundError)) return this.#host.fail(error);
+    if (this.#unusable !== snapshot)
+      this.#host.health?.damaged(
+        `A snapshot cannot be sent, so this node writes a new one. ${error.message}`,
+      );
+    this.#unusable = snapshot;
   }
 
   /** Delays the next attempt, which would fail again right now. Warns once, and waits longer each time. */
@@ -248,6 +306,7 @@ export class Snapshots {
   }
 
   #transferred(to: NodeId, index: number | null): void {
+    this.#floors.delete(to);
     this.#parts.core.transferred(to, index, this.#host.clock.now());
     this.#parts.touch();
   }
@@ -263,6 +322,7 @@ export class Snapshots {
   /** Called when this member no longer leads. */
   stopSending(): void {
     this.#queue.clear();
+    this.#floors.clear();
     for (const cancel of this.#pausing.values()) cancel();
     this.#pausing.clear();
     for (const sender of this.#senders.values()) sender.stop();

@@ -78,13 +78,17 @@ export class SnapshotPolicy {
     const { applier } = this.#parts;
     if (!replica.isOnDisk) return;
     applier.whenStored(() => {
-      if (durable.snapshots.latest && !this.#closed && applier.position.index >= this.index)
-        this.#beginMark();
+      if (this.#closed || applier.isSuspended) return;
+      if (durable.snapshots.latest && applier.position.index >= this.index) this.#beginMark();
     });
   }
 
   #beginMark(): void {
-    this.#marking ??= this.#mark().catch(this.#parts.failed);
+    this.#marking ??= this.#mark().catch((error: Error) => {
+      this.#parts.failed(error);
+      // After a repair, the new state is marked again.
+      if (this.#parts.applier.isSuspended) this.#marking = null;
+    });
   }
 
   /** The position of the current state, with the group's members at that position. */
@@ -104,7 +108,8 @@ export class SnapshotPolicy {
     const { name } = protocol;
     const meta = this.#meta();
     host.reach(`${name}:before-sync`);
-    if (!(await replica.trySync())) {
+    // A repair may need the log.
+    if (!(await replica.trySync()) || this.#parts.applier.isSuspended) {
       this.#marking = null;
       return;
     }
@@ -116,13 +121,13 @@ export class SnapshotPolicy {
     this.#taken(meta.index);
   }
 
-  /** Captures the state of a state machine on disk; null while its position is before the known configurations. */
+  /** Captures the state; null during a repair, and while its position is before the known configurations. */
   capture(): Promise<CapturedState | null> {
     const { applier } = this.#parts;
     return new Promise((resolve, reject) =>
       applier.whenStored(() => {
         try {
-          const isKnown = applier.position.index >= this.index;
+          const isKnown = !applier.isSuspended && applier.position.index >= this.index;
           resolve(isKnown ? { meta: this.#meta(), chunks: this.#opened.replica.snapshot() } : null);
         } catch (error) {
           reject(error);
@@ -153,6 +158,11 @@ export class SnapshotPolicy {
       log.bytesBetween(from, index) >=
       Math.max(limits.snapshotBytes, replica.isOnDisk ? 0 : snapshots.takenBytes)
     );
+  }
+
+  /** Resolves once the current sync has ended, if there is one. */
+  async idle(): Promise<void> {
+    await this.#marking;
   }
 
   /** Resolves once the state machine and the journal are no longer used here. */

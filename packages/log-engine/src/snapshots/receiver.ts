@@ -15,8 +15,8 @@ export interface ReceiverParts {
   readonly channel: Pick<Channel<SnapshotMessage>, "send">;
   readonly term: () => number;
   readonly now: () => number;
-  /** Whether the snapshot contains entries that are not committed here yet. */
-  readonly isNeeded: (meta: SnapshotMeta) => boolean;
+  /** Whether the snapshot contains entries that are not committed here yet, or a repair needs the snapshot. */
+  readonly isNeeded: (meta: SnapshotMeta, from: NodeId) => boolean;
   /** Resolves with null while another snapshot is being written. The sender will try again. */
   readonly begin: (meta: SnapshotMeta) => Promise<SnapshotWriter | null>;
   /** In protocols that trust no peer: verifies the whole snapshot before it is installed. */
@@ -74,7 +74,7 @@ export class SnapshotReceiver {
   async #take(from: NodeId, chunk: SnapshotChunk): Promise<void> {
     const { meta, sum, transfer } = chunk;
     if (meta === undefined || sum === undefined) return;
-    if (!this.#parts.isNeeded(meta)) {
+    if (!this.#parts.isNeeded(meta, from)) {
       await this.#dropIncoming(from, transfer);
       return this.#ack(from, chunk, { offset: 0, done: true });
     }
@@ -134,7 +134,8 @@ export class SnapshotReceiver {
   async abandonStale(idleMs: number): Promise<void> {
     const incoming = this.#incoming;
     if (incoming === null || this.#working) return;
-    if (this.#parts.isNeeded(incoming.meta) && this.#parts.now() - incoming.at < idleMs) return;
+    if (this.#parts.isNeeded(incoming.meta, incoming.from) && this.#parts.now() - incoming.at < idleMs)
+      return;
     this.#incoming = null;
     await incoming.writer.abort();
   }

@@ -50,10 +50,16 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
   // For groups that share a host, the option names were already checked.
   if (shared === undefined) warnOfUnknown(creatorOf(protocol), options, consensusOptionNames);
   new ConsensusChecks(protocol.errors).firstMembers(host.id, options);
-  const { messages } = protocol;
+  const { name, errors, termStep = 1, messages } = protocol;
   return openLog(
     host,
-    { protocol, options, messages, bootstrap: bootstrap(host.id, options), openJournal: shared?.open },
+    {
+      protocol: { name, errors, termStep, trustsMembers: true },
+      options,
+      messages,
+      bootstrap: bootstrap(host.id, options),
+      openJournal: shared?.open,
+    },
     (opened) => new ConsensusNode(protocol, opened, options, shared?.destroy),
   );
 }
@@ -144,6 +150,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         events: this.#events,
         perform: (effect) => this.#perform(effect),
         applied: (entry) => this.#membership.applied(entry),
+        handOver: () => void this.#stepAside(),
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
           this.#health.stop();

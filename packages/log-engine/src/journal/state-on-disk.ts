@@ -1,0 +1,120 @@
+import type { Host } from "@coterie/host";
+import type { Replica } from "@coterie/state-machine";
+import { isDamage } from "@coterie/storage";
+import { logStart, type Position, positionOf } from "../core/log.ts";
+import type { RecoveredLog } from "../core/recovery.ts";
+import { StateCorruptError } from "../errors.ts";
+import { Configuration } from "../gen/log.ts";
+import type { Protocol } from "../protocol.ts";
+import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
+import type { GroupJournal } from "./group-journal.ts";
+
+type DiskReplica = Pick<
+  Replica<never, unknown, never, unknown>,
+  "open" | "restore" | "clear" | "canClear" | "path"
+>;
+
+interface Stored {
+  readonly journal: GroupJournal;
+  readonly snapshots: GroupSnapshots;
+  readonly recovered: RecoveredLog;
+}
+
+interface OpenedState {
+  /** The position from which the log continues. */
+  readonly applied: Position;
+  /** Set if the member must first fetch the state from another member. */
+  readonly unusable?: Error | undefined;
+}
+
+/**
+ * Opens a state machine on disk so that the log can continue from there. Rebuilds a state that is damaged or does not match the
+ * log, if this member's own files suffice. Throws `GroupStateError` or `StateCorruptError` if no member can have a good copy.
+ */
+export async function openOnDisk(
+  host: Host,
+  protocol: Protocol,
+  group: string,
+  replica: DiskReplica,
+  { journal, snapshots, recovered }: Stored,
+): Promise<OpenedState> {
+  const { log } = recovered;
+  const name = `The state machine on disk${replica.path === undefined ? "" : ` (${replica.path})`}`;
+  const rebuilt = (applied: Position, reason: string, source: string): OpenedState => {
+    const text = `This node rebuilds its state of group ${group} from its ${source}.`;
+    if (host.health) {
+      host.health.damaged(reason);
+      host.health.repaired(text);
+    } else host.warn?.(`${reason} ${text}`);
+    return { applied };
+  };
+  let found = logStart;
+  let damage: Error | undefined;
+  try {
+    found = (await replica.open()) ?? logStart;
+  } catch (error) {
+    if (!isDamage(error) || !replica.canClear) throw error;
+    damage = error as Error;
+  }
+  const mismatch = mismatchOf(found, recovered);
+  if (!damage && !mismatch) {
+    const synced = journal.marked?.index ?? 0;
+    if (found.index >= synced) return { applied: found };
+    return rebuilt(found, `${name} is at entry ${found.index}, but was synced up to entry ${synced}.`, "log");
+  }
+  const reason = damage?.message ?? `${name} ${mismatch!.what}`;
+  const members = membersOf(recovered);
+  // A state that the log does not lead to may be the only copy of lost entries. So only other members' data may replace it.
+  const isForeign = !damage && found.index >= log.base.index;
+  const { latest } = snapshots;
+  if (!isForeign && latest !== null && latest.meta.index >= log.base.index)
+    try {
+      await replica.restore(latest.read(0), latest.meta);
+      const applied = positionOf(latest.meta);
+      // Without damage, a crash has interrupted a restore.
+      return damage ? rebuilt(applied, reason, "snapshot") : { applied };
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      damage ??= error as Error;
+    }
+  // A node without members waits to be added, and then receives all its data from the others.
+  if (replica.canClear && log.base.index === 0 && (!isForeign || members.length === 0)) {
+    await replica.clear();
+    return rebuilt(logStart, reason, "log");
+  }
+  if (protocol.trustsMembers && (members.length === 0 || members.some((id) => id !== host.id)))
+    return { applied: recovered.snapshot, unusable: damage ?? new protocol.errors.GroupStateError(reason) };
+  throw damage
+    ? new StateCorruptError(group, damage)
+    : new protocol.errors.GroupStateError(`${reason} ${mismatch!.advice}`);
+}
+
+/**
+ * A member only applies entries that are durable in its own log, and only compacts the log up to a durable state. So the state
+ * is within the log, unless one of the two was replaced.
+ */
+function mismatchOf(
+  { index, term }: Position,
+  { log }: RecoveredLog,
+): { readonly what: string; readonly advice: string } | undefined {
+  if (index < log.base.index)
+    return {
+      what: `is at entry ${index}, but the log begins after ${log.base.index}: its files are missing, or older than the log.`,
+      advice: "Restore them, or wipe this node's folder and these files and let the node catch up.",
+    };
+  if (log.term(index) === term) return undefined;
+  return {
+    what:
+      index > log.lastIndex
+        ? `is at entry ${index}, but the log ends at ${log.lastIndex}: entries that this node had are lost, or the files of the state machine are not this node's.`
+        : `has applied entry ${index} of term ${term}, which the log does not hold: its files are not this node's.`,
+    advice: "Wipe both and let the node catch up.",
+  };
+}
+
+/** The latest members that hold a state. */
+function membersOf({ configuration, configurations }: RecoveredLog): string[] {
+  const latest = configurations.at(-1);
+  const { voters, outgoing, learners } = latest ? Configuration.decode(latest.data) : configuration;
+  return [...voters, ...outgoing, ...learners].filter(({ witness }) => !witness).map(({ id }) => id);
+}

@@ -1,0 +1,311 @@
+import { type Cancel, errorText, type NodeId, type Wait, Waiting } from "@coterie/host";
+import type { Replica } from "@coterie/state-machine";
+import { isDamage } from "@coterie/storage";
+import type { AnyOrderingCore } from "../core/ordering-core.ts";
+import { StateCorruptError } from "../errors.ts";
+import { type Entry, EntryKind, type SnapshotMeta } from "../gen/log.ts";
+import type { ReadableSnapshot } from "../snapshots/sender.ts";
+import type { Applier } from "./applier.ts";
+import type { OpenedLog } from "./open.ts";
+
+export interface RepairParts {
+  readonly core: AnyOrderingCore;
+  readonly applier: Applier;
+  readonly replica: Pick<Replica<never, unknown, never, unknown>, "canClear" | "raise">;
+  /** The members that may have a good copy of the state. */
+  readonly sources: () => readonly NodeId[];
+  /** Asks a member for a snapshot that includes the entry at `index`. */
+  readonly request: (from: NodeId, index: number) => void;
+  /** Gives the leadership to another member, if this member leads. */
+  readonly handOver: () => void;
+  /** Resolves once the state machine is not being synced. */
+  readonly idle: () => Promise<unknown>;
+  /** Called for each skipped entry that is not a command. */
+  readonly passed: (entry: Entry) => void;
+  /** Must be called after each direct call to the core, so that the effects of the call are carried out. */
+  readonly touch: () => void;
+  /** Called when the state is good again. `held` follows the state. `proposals`: this member's commands that were skipped. */
+  readonly ended: (held: readonly Entry[], proposals: readonly number[]) => void;
+  readonly failed: (error: Error) => void;
+}
+
+/** One repair, from the discovery of the fault to its end. */
+interface Fault {
+  readonly error: Error;
+  readonly endProblem: Cancel | undefined;
+  readonly proposals: number[];
+  /** The core regards all entries up to this index as applied. */
+  skipped: number;
+  /** A snapshot must include this index, because callers may have seen the state at this index. */
+  floor: number;
+  /** Whether the own log may still be able to rebuild the state. */
+  triesLog: boolean;
+  requests: number;
+  /** The member whose snapshot is arriving. */
+  sender?: { readonly id: NodeId; readonly heardAt: number } | undefined;
+  received?: ReadableSnapshot | undefined;
+  rebuild?: Rebuild | undefined;
+}
+
+interface Rebuild {
+  /** The slice that the core has passed on during the rebuild. */
+  held: readonly Entry[];
+  /** Continues the rebuild after the applier has finished a slice. */
+  wake?: () => void;
+}
+
+/** The pause between two requests for a snapshot doubles from the first value to the second value. */
+const requestMs = [250, 4_000] as const;
+/** A sender repeats its chunks every second, so a longer silence means that the transfer has ended. */
+const silentMs = 2_500;
+const sliceBytes = 65_536;
+/** A member that diverges more often than this in an hour stops, because its state machine is not deterministic. */
+const divergencesMax = 3;
+const hourMs = 3_600_000;
+
+/**
+ * Replaces a damaged or diverged state while the member keeps running. The core is not involved: it keeps voting and storing
+ * entries, and the repair skips the entries that the core passes on. The log is not compacted in the meantime. Once there is a
+ * good starting point, the repair reads the skipped entries from the journal and applies them. A starting point is another
+ * member's snapshot, or the empty state if the log is complete.
+ */
+export class Repair {
+  readonly #opened: OpenedLog;
+  readonly #parts: RepairParts;
+  readonly #waiting: Waiting<void>;
+  #fault: Fault | undefined;
+  #divergedAt: readonly number[] = [];
+  #cancel: Cancel = () => {};
+  #nextWaiter = 1;
+  #isStopped = false;
+
+  constructor(opened: OpenedLog, parts: RepairParts) {
+    this.#opened = opened;
+    this.#parts = parts;
+    this.#waiting = new Waiting(opened.host.clock);
+  }
+
+  get isActive(): boolean {
+    return this.#fault !== undefined;
+  }
+
+  /** Whether a member whose state differs from the majority should repair it. Counts the divergence. */
+  admitsDivergence(): boolean {
+    const now = this.#opened.host.clock.now();
+    this.#divergedAt = [...this.#divergedAt.filter((at) => now - at < hourMs), now];
+    return this.#divergedAt.length <= divergencesMax && this.#parts.sources().length > 0;
+  }
+
+  /**
+   * Stops using the state, and begins its repair. `open` is the part of the core's last slice that may not be applied yet.
+   * `index` is the last index that the core has passed on.
+   */
+  begin(error: Error, index: number, open: readonly Entry[]): void {
+    if (this.#isStopped) return;
+    if (this.#fault) return this.#giveUpRebuild(this.#fault, error);
+    const { host, options } = this.#opened;
+    const { applier, replica } = this.#parts;
+    const what = `This node's state of group ${options.group}`;
+    applier.suspend();
+    const fault: Fault = {
+      error,
+      endProblem: host.health?.impair(`${what} is being repaired. Calls on this node wait until then.`),
+      proposals: [],
+      skipped: index,
+      floor: Math.max(1, index),
+      // Applying the log again would repeat a divergence.
+      triesLog: replica.canClear && isDamage(error),
+      requests: 0,
+    };
+    this.#fault = fault;
+    const text = `${what} cannot be used, so the node rebuilds it from a good copy. ${errorText(error)}`;
+    if (host.health) host.health.damaged(text);
+    else host.warn?.(text);
+    this.#skip(fault, open, applier.position.index);
+    this.#seekIn(fault, 0);
+  }
+
+  /** Takes the core's next slice. */
+  take(entries: readonly Entry[]): void {
+    const fault = this.#fault!;
+    // Otherwise a rebuild would never catch up with a busy log.
+    if (fault.rebuild) fault.rebuild.held = entries;
+    else this.#skip(fault, entries, 0);
+  }
+
+  #skip(fault: Fault, entries: readonly Entry[], applied: number): void {
+    const { core, passed, touch } = this.#parts;
+    for (const entry of entries) {
+      if (entry.kind !== EntryKind.COMMAND) {
+        if (entry.index > applied) passed(entry);
+      } else if (entry.origin === this.#opened.host.id) fault.proposals.push(entry.id);
+    }
+    fault.skipped = Math.max(fault.skipped, entries.at(-1)?.index ?? 0);
+    core.applied(fault.skipped);
+    touch();
+    this.#useReceived(fault);
+  }
+
+  /** Called when the core has replaced its log with a snapshot. */
+  replaced(snapshot: ReadableSnapshot): void {
+    const fault = this.#fault!;
+    const held = this.#endRebuild(fault);
+    fault.floor = snapshot.meta.index;
+    fault.skipped = snapshot.meta.index;
+    fault.received = snapshot;
+    this.#skip(fault, held, 0);
+  }
+
+  /** Whether the repair needs this snapshot. Only one member's snapshot is accepted at a time. */
+  wants(from: NodeId, { index }: SnapshotMeta): boolean {
+    const fault = this.#fault;
+    if (!fault || fault.received || fault.rebuild || index < fault.floor) return false;
+    if (this.#isReceiving(fault) && fault.sender!.id !== from) return false;
+    fault.sender = { id: from, heardAt: this.#opened.host.clock.now() };
+    return true;
+  }
+
+  #isReceiving({ sender }: Fault): boolean {
+    return sender !== undefined && this.#opened.host.clock.now() - sender.heardAt < silentMs;
+  }
+
+  /** Called when another member's snapshot is durable here. */
+  received(snapshot: ReadableSnapshot): void {
+    const fault = this.#fault;
+    if (!fault || snapshot.meta.index < fault.floor) return;
+    fault.received = snapshot;
+    this.#useReceived(fault);
+  }
+
+  #useReceived(fault: Fault): void {
+    const { received, rebuild, skipped } = fault;
+    // The state must not be ahead of the log.
+    if (received && !rebuild && received.meta.index <= skipped) void this.#rebuild(fault, received);
+  }
+
+  #seekIn(fault: Fault, ms: number): void {
+    const { clock } = this.#opened.host;
+    this.#cancel();
+    this.#cancel = clock.wake(clock.now() + ms, () => this.#seek(fault));
+  }
+
+  /** Looks for a good copy. Runs regularly until the repair has ended. */
+  #seek(fault: Fault): void {
+    const { core, sources, request, handOver, failed } = this.#parts;
+    this.#seekIn(fault, Math.min(requestMs[0] * 2 ** fault.requests, requestMs[1]));
+    handOver();
+    if (fault.rebuild || fault.received || this.#isReceiving(fault)) return;
+    const members = sources();
+    const { log } = core.inspection;
+    if (fault.triesLog && log.base.index === 0) return void this.#rebuild(fault, undefined);
+    if (members.length > 0) return request(members[fault.requests++ % members.length]!, fault.floor);
+    // A node that is waiting to be added does not know the members yet.
+    if (!this.#opened.protocol.trustsMembers || core.membersAt(log.lastIndex).configuration.voters.length > 0)
+      failed(new StateCorruptError(this.#opened.options.group, fault.error));
+  }
+
+  /** Starts from a snapshot or from the empty state, and applies the skipped entries. */
+  async #rebuild(fault: Fault, snapshot: ReadableSnapshot | undefined): Promise<void> {
+    const { applier, replica, core, idle, failed } = this.#parts;
+    const { durable, options, protocol } = this.#opened;
+    const rebuild: Rebuild = { held: [] };
+    const goesOn = (): boolean => fault.rebuild === rebuild;
+    fault.rebuild = rebuild;
+    fault.triesLog = false;
+    try {
+      await idle();
+      if (!goesOn()) return;
+      // A sync that has just ended may have compacted the log.
+      if ((snapshot?.meta.index ?? 0) < core.inspection.log.base.index) return this.#giveUpRebuild(fault);
+      await (snapshot ? applier.restore(snapshot.meta, () => snapshot.read(0)) : applier.clear());
+      replica.raise(snapshot?.meta.version ?? 0);
+      while (goesOn() && applier.position.index < fault.skipped) {
+        const entries = await durable.journal.read(applier.position.index + 1, fault.skipped, sliceBytes);
+        if (!goesOn()) return;
+        if (entries.length === 0) return this.#giveUpRebuild(fault);
+        await new Promise<void>((resolve) => {
+          rebuild.wake = resolve;
+          applier.apply(entries);
+        });
+      }
+    } catch (error) {
+      if (!goesOn()) return;
+      // A later snapshot may have replaced the file.
+      if (isDamage(error) || (snapshot && snapshot !== durable.snapshots.latest))
+        return this.#giveUpRebuild(fault, error as Error);
+      const at = snapshot?.meta ?? applier.position;
+      return failed(new protocol.errors.StateMachineError(options.group, "was rebuilt up to", at, error));
+    }
+    if (goesOn()) this.#end(fault, rebuild, snapshot ? "another member's snapshot" : "its log");
+  }
+
+  /** Called when the applier has finished a slice. */
+  applied(): void {
+    this.#fault?.rebuild?.wake?.();
+  }
+
+  /** Returns the slice that was held back. */
+  #endRebuild(fault: Fault): readonly Entry[] {
+    const { rebuild } = fault;
+    fault.rebuild = undefined;
+    fault.received = undefined;
+    fault.sender = undefined;
+    rebuild?.wake?.();
+    this.#parts.applier.suspend();
+    return rebuild?.held ?? [];
+  }
+
+  #giveUpRebuild(fault: Fault, error?: Error): void {
+    if (!fault.rebuild) return;
+    const { host, options } = this.#opened;
+    if (error) host.warn?.(`An attempt to repair group ${options.group} has failed. ${errorText(error)}`);
+    this.#skip(fault, this.#endRebuild(fault), 0);
+  }
+
+  #end(fault: Fault, { held }: Rebuild, source: string): void {
+    const { host, options } = this.#opened;
+    this.#fault = undefined;
+    this.#cancel();
+    fault.endProblem?.();
+    const text = `This node has rebuilt its state of group ${options.group} from ${source}.`;
+    if (host.health) host.health.repaired(text);
+    else host.warn?.(text);
+    this.#waiting.answerUpTo(this.#nextWaiter, undefined);
+    this.#parts.applier.resume();
+    this.#parts.ended(held, fault.proposals);
+  }
+
+  /** Waits until the repair has ended, and resolves with the time that the call has left. The call began at `began`. */
+  async wait(what: string, wait: Wait, began: number): Promise<number> {
+    const { host, limits, protocol } = this.#opened;
+    const { timeoutMs = limits.timeoutMs } = wait;
+    const left = (): number => Math.max(0, began + timeoutMs - host.clock.now());
+    for (let fault = this.#fault; fault; fault = this.#fault) {
+      if (this.#waiting.size >= limits.pendingMax)
+        throw new protocol.errors.BusyError(`${limits.pendingMax} calls wait for a repair of the state.`);
+      const { error: cause } = fault;
+      const timedOut = (): Error => {
+        const error = new protocol.errors.TimeoutError(
+          what,
+          timeoutMs,
+          this.#parts.core.inspection.leader,
+          false,
+        );
+        error.message += ` This member is still repairing its state. ${errorText(cause)}`;
+        return error;
+      };
+      await this.#waiting.wait(this.#nextWaiter++, wait, left(), { timedOut });
+    }
+    return left();
+  }
+
+  /** Called when the member has stopped. Rejects the waiting calls. */
+  stop(error: () => Error): void {
+    this.#isStopped = true;
+    this.#cancel();
+    this.#waiting.refuseAll(error);
+    if (!this.#fault) return;
+    this.#endRebuild(this.#fault);
+    this.#fault.endProblem?.();
+  }
+}
