@@ -73,6 +73,23 @@ export class StoreLimitError extends Error {
   readonly mayCommit = false;
 }
 
+/**
+ * One of the store's files is damaged. The node does not serve the damaged data, and repairs the file with data from its log or from
+ * another member. Reads and writes wait for the repair, so only a backup that was reading the file fails with this error.
+ * - May have happened: no
+ * - What to do: Repeat the backup, and check the disk. If the node has no source for a good copy, restore it from a backup.
+ */
+export class StoreCorruptError extends Error {
+  readonly code = "STORE_CORRUPT";
+  override readonly name = "StoreCorruptError";
+  readonly mayCommit = false;
+  readonly path: string;
+  constructor(path: string, what: string, options?: ErrorOptions) {
+    super(`The file ${path} is damaged: ${what}.`, options);
+    this.path = path;
+  }
+}
+
 /** Throws if the store refused the command. */
 export function done(result: Result): Done {
   if (result.refused === undefined) return result;

@@ -5,6 +5,7 @@ export {
   CompactedError,
   FutureRevisionError,
   LeaseLostError,
+  StoreCorruptError,
   StoreLimitError,
   StoreOptionError,
 } from "./errors.ts";

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./balance.cases.ts";
 import "./bounds.cases.ts";
+import "./damage.cases.ts";
 import "./disk.cases.ts";
 import "./etcd.cases.ts";
 import "./model.cases.ts";

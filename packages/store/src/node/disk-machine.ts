@@ -1,67 +1,16 @@
-import { existsSync, fsync } from "node:fs";
-import { mkdir, open, rename, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { promisify } from "node:util";
-import type { OnDiskStateMachine, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
-import { compact } from "../core/codec.ts";
+import { setImmediate } from "node:timers/promises";
+import type { LogStatus } from "@coterie/log-engine";
+import type { LogPosition, OnDiskStateMachine, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
-import type { Counts, KeyValue } from "../core/keyspace.ts";
-import { type LeaseId, leaseIdOf } from "../core/lease-id.ts";
-import { type Lease, Leases } from "../core/leases.ts";
 import { StoreMachine } from "../core/machine.ts";
-import { begin, type Head, headOf, keyValue, readSnapshot, storedKey } from "../core/snapshot.ts";
+import { readSnapshot } from "../core/snapshot.ts";
 import { State, type StateLimits } from "../core/state.ts";
-import type { StoredKey } from "../core/stored-keys.ts";
-import { StoreOptionError } from "../errors.ts";
-import { DiskVersionStore, schema } from "./disk-version-store.ts";
-
-const heads = compact<Head>();
-const allCounts = compact<Counts & { readonly time: number }>();
-/** A compacted revision and its changes. */
-const lastChanges = compact<readonly [number, readonly StoredKey[]]>();
-
-/** Stores leases on disk, and also keeps them in memory, because there are few leases compared with keys. */
-class DiskLeases extends Leases {
-  readonly #database: DatabaseSync;
-
-  constructor(database: DatabaseSync) {
-    super();
-    this.#database = database;
-  }
-
-  /** Loads the stored leases and their keys. */
-  load(versions: DiskVersionStore): void {
-    const select = this.#database.prepare("SELECT CAST(id AS TEXT) AS id, ttl, deadline FROM leases");
-    for (const { id, ttl, deadline } of select.all())
-      super.add(leaseIdOf(id as string), ttl as number, deadline as number);
-    for (const { key, lease } of versions.leased()) this.move(key, 0, lease);
-  }
-
-  override add(id: LeaseId, ttlMs: number, deadline: number): Lease {
-    this.#database.prepare("INSERT OR REPLACE INTO leases VALUES (?, ?, ?)").run(id, ttlMs, deadline);
-    return super.add(id, ttlMs, deadline);
-  }
-
-  override renew(lease: Lease, now: number): void {
-    super.renew(lease, now);
-    this.#database.prepare("UPDATE leases SET deadline = ? WHERE id = ?").run(lease.deadline, lease.exactId);
-  }
-
-  override remove(lease: Lease): void {
-    super.remove(lease);
-    this.#database.prepare("DELETE FROM leases WHERE id = ?").run(lease.exactId);
-  }
-}
-
-interface Opened {
-  readonly database: DatabaseSync;
-  readonly state: State;
-  readonly statements: Readonly<Record<"keep" | "putRecord" | "removeRecord", StatementSync>>;
-  /** The parts of the head as they were last stored. Most commands do not change them, so the head is rarely written. */
-  head: readonly unknown[];
-  atCompacted?: readonly KeyValue[] | undefined;
-}
+import { readFirstFormat } from "./disk/first-format.ts";
+import { fileEndings, removeFiles, SqliteFile, syncFile, syncFolder } from "./disk/sqlite-file.ts";
+import { StateFile } from "./disk/state-file.ts";
 
 /**
  * The store's state machine with its state in an SQLite file. Each `store` commits a transaction with all commands since the
@@ -69,121 +18,184 @@ interface Opened {
  */
 export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Command, Result, Query, Result> {
   readonly isOnDisk = true as const;
-  readonly #path: string;
+  readonly path: string;
   readonly #newPath: string;
+  /** The state that `clear` has replaced last. It is kept for the operator, and never read. */
+  readonly #oldPath: string;
   /** A marker file that exists while the state is being deleted. */
   readonly #leavingPath: string;
   readonly #limits: StateLimits;
   readonly #group: number;
-  #opened: Opened | undefined;
-  #Database!: typeof DatabaseSync;
-  /** An empty state, which is used until the file is open. */
-  readonly #empty: State;
+  #opened: StateFile | undefined;
+  #damaged: (error: Error) => void = () => {};
+  /**
+   * The state that watches and other callers see. While the log is applied again after damage, this is still the damaged state,
+   * which refuses reads. So no caller sees the revision go back.
+   */
+  #shown: State;
+  #hasApplied = false;
 
   constructor(path: string, limits: StateLimits, group: number) {
     super(group);
-    this.#path = path;
+    this.path = path;
     this.#newPath = `${path}.new`;
+    this.#oldPath = `${path}.old`;
     this.#leavingPath = `${path}.leaving`;
     this.#limits = limits;
     this.#group = group;
-    this.#empty = new State(limits, group);
+    this.#shown = new State(limits, group);
   }
 
   get state(): State {
-    return this.#opened?.state ?? this.#empty;
+    return this.#shown;
   }
 
-  async open(): Promise<ReplicaRecords> {
-    this.#Database = await databaseClass();
-    await mkdir(dirname(this.#path), { recursive: true });
-    // An interrupted restore may have left this file behind. That restore had no effect.
-    await remove(this.#newPath);
-    this.#opened = this.#openFile(this.#path);
-    await syncFolder(dirname(this.#path));
-    const rows = this.#opened.database.prepare("SELECT name, value FROM records").all();
-    return new Map(rows.map(({ name, value }) => [name as string, value as Uint8Array]));
+  async open(damaged: (error: Error) => void = () => {}): Promise<ReplicaRecords> {
+    this.#damaged = damaged;
+    await mkdir(dirname(this.path), { recursive: true });
+    // An interrupted restore or migration may have left this file behind. It had no effect.
+    await removeFiles(this.#newPath);
+    const opened = await this.#openFile();
+    await syncFolder(dirname(this.path));
+    this.#shown = opened.state;
+    return opened.takeRecords();
   }
 
-  #openFile(path: string): Opened {
-    const database = new this.#Database(path);
-    // On macOS, only a full sync empties the drive's cache before SQLite reuses its write-ahead log.
-    database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON; ${schema}
-      CREATE TABLE IF NOT EXISTS leases (id INTEGER PRIMARY KEY, ttl REAL, deadline REAL);
-      CREATE TABLE IF NOT EXISTS records (name TEXT PRIMARY KEY, value BLOB);
-      CREATE TABLE IF NOT EXISTS rest (name TEXT PRIMARY KEY, value BLOB)`);
-    const openReader = (): DatabaseSync => {
-      const reader = new this.#Database(path, { readOnly: true });
-      // The query starts the read transaction, so the reader sees the current data without later changes.
-      reader.exec("BEGIN; SELECT count(*) FROM rest");
-      return reader;
-    };
-    const versions = new DiskVersionStore(database, openReader);
-    const leases = new DiskLeases(database);
-    const state = new State(this.#limits, this.#group, { versions, leases });
-    const rest = database.prepare("SELECT value FROM rest ORDER BY name").all();
-    if (rest.length > 0) {
-      const [counts, head, last] = rest.map(({ value }) => value) as [Uint8Array, Uint8Array, Uint8Array?];
-      const { time, ...sums } = allCounts.decode(counts);
-      begin(heads.decode(head), state);
-      state.time = time;
-      state.keyspace.resume(sums);
-      // An earlier release may have compacted further without updating this row.
-      const [revision, changes] = last ? lastChanges.decode(last) : [1, []];
-      state.keyspace.atCompacted = revision === sums.compacted ? changes.map(keyValue) : undefined;
-      leases.load(versions);
-    }
-    const statements = {
-      keep: database.prepare("INSERT OR REPLACE INTO rest VALUES (?, ?)"),
-      putRecord: database.prepare("INSERT OR REPLACE INTO records VALUES (?, ?)"),
-      removeRecord: database.prepare("DELETE FROM records WHERE name = ?"),
-    };
-    database.exec("BEGIN");
-    return { database, state, statements, head: [] };
-  }
-
-  store(changes: ReplicaChanges): void {
-    store(this.#opened!, changes);
-  }
-
-  async sync(): Promise<void> {
-    await syncFile(`${this.#path}-wal`);
-  }
-
-  async restore(chunks: AsyncIterable<Uint8Array>, records: ReplicaRecords): Promise<void> {
-    await remove(this.#newPath);
-    const made = this.#openFile(this.#newPath);
+  async #openFile(): Promise<StateFile> {
+    const file = await SqliteFile.open(this.path);
     try {
-      await readSnapshot(chunks, made.state);
-      store(made, records);
-    } finally {
-      close(made);
+      const tables = file.all("SELECT name FROM sqlite_schema WHERE type = 'table'").map(({ name }) => name);
+      if (tables.length > 0 && !tables.includes("parts")) return await this.#migrate(file);
+      this.#opened = new StateFile(file, tables.length === 0, this.#limits, this.#group);
+    } catch (error) {
+      file.close();
+      throw error;
     }
+    file.onDamage = (error) => this.#damaged(error);
+    return this.#opened;
+  }
+
+  /** Rewrites a file of the first format. */
+  async #migrate(file: SqliteFile): Promise<StateFile> {
+    await this.#writeNew(async (state) => {
+      const steps = readFirstFormat(file, state);
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done) return step.value;
+        // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
+        await setImmediate();
+      }
+    });
+    // Closing moves the write-ahead log into the file, so a crash before the rename leaves the complete old state.
+    file.close();
+    return this.#useNew();
+  }
+
+  /** Writes a new file next to the current file. `fill` returns the records. */
+  async #writeNew(fill: (state: State) => Promise<ReplicaRecords>): Promise<void> {
+    await removeFiles(this.#newPath);
+    const file = await SqliteFile.open(this.#newPath);
+    try {
+      const made = new StateFile(file, true, this.#limits, this.#group);
+      made.store(await fill(made.state));
+      // `close` would not report a full disk.
+      file.exec("COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
+    } catch (error) {
+      file.close();
+      await removeFiles(this.#newPath);
+      throw error;
+    }
+    file.close();
     await syncFile(this.#newPath);
-    close(this.#opened!);
-    // A closed database has no write-ahead log, so renaming this file is enough.
-    await rename(this.#newPath, this.#path);
-    await syncFolder(dirname(this.#path));
-    this.#opened = this.#openFile(this.#path);
+  }
+
+  async #useNew(): Promise<StateFile> {
+    this.#opened?.file.close();
+    // The write-ahead log remains if the file is damaged or a snapshot is being read. SQLite would apply it to the new file.
+    await removeFiles(this.path, fileEndings.slice(1));
+    await syncFolder(dirname(this.path));
+    await rename(this.#newPath, this.path);
+    await syncFolder(dirname(this.path));
+    return this.#openFile();
+  }
+
+  override apply(command: Command, at: LogPosition): Result {
+    const { state } = this.#opened!;
+    this.#hasApplied = true;
+    if (state === this.#shown) return super.apply(command, at);
+    const result = state.apply(command, at);
+    if (state.revision >= this.#shown.revision) this.#show(state);
+    return result;
+  }
+
+  #show(state: State): void {
+    this.#shown = state;
     this.onChange();
   }
 
+  store(changes: ReplicaChanges): void {
+    this.#opened!.store(changes);
+  }
+
+  async sync(): Promise<void> {
+    const { file } = this.#opened!;
+    if (file.isOpen) file.demandInPlace();
+    try {
+      await syncFile(`${this.path}-wal`);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      // A restore may have replaced the file in the meantime. The new file is already durable.
+      if (file.isOpen)
+        throw file.damaged("its write-ahead log was deleted while the node was running", error);
+    }
+  }
+
+  verify(): Iterable<number> {
+    return this.#opened!.verify();
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>, records: ReplicaRecords): Promise<void> {
+    await this.#writeNew((state) => readSnapshot(chunks, state).then(() => records));
+    this.#show((await this.#useNew()).state);
+  }
+
+  suspend(): void {
+    const file = this.#opened?.file;
+    // The log has rejected the state that `open` has found, so even the revision may be another store's.
+    if (!this.#hasApplied && !file?.isDamaged) this.#shown = new State(this.#limits, this.#group);
+    file?.refuse();
+  }
+
+  async clear(): Promise<void> {
+    const wasServed = this.#opened?.file.isDamaged === true;
+    await this.close();
+    await removeFiles(this.#oldPath);
+    for (const ending of fileEndings)
+      if (existsSync(this.path + ending)) await rename(this.path + ending, this.#oldPath + ending);
+    await syncFolder(dirname(this.path));
+    const { state } = await this.#openFile();
+    await syncFolder(dirname(this.path));
+    if (!wasServed || state.revision >= this.#shown.revision) this.#show(state);
+  }
+
+  /** Discards commands that were applied after the last `store`. */
   async close(): Promise<void> {
-    close(this.#opened!);
+    this.#opened?.versions.closeReaders();
+    this.#opened?.file.close();
   }
 
   /** Deletes the log, then the state. The marker file tells `openWith` that a crash may have left the state without its log. */
   override async destroy(destroyLog: () => Promise<void>): Promise<void> {
     await writeFile(this.#leavingPath, "");
-    await syncFolder(dirname(this.#path));
+    await syncFolder(dirname(this.path));
     await destroyLog();
     await this.#remove();
     await this.#removeMarker();
   }
 
   async #remove(): Promise<void> {
-    await remove(this.#path);
-    await syncFolder(dirname(this.#path));
+    await removeFiles(this.path);
+    await removeFiles(this.#oldPath);
+    await syncFolder(dirname(this.path));
   }
 
   #removeMarker(): Promise<void> {
@@ -191,76 +203,18 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   }
 
   /** Opens the log with this state. If an interrupted `destroy` deleted only the log, deletes the state and opens a new log. */
-  async openWith<Log>(openLog: () => Promise<Log>): Promise<Log> {
+  async openWith<Log extends AsyncDisposable & { status(): LogStatus }>(
+    openLog: () => Promise<Log>,
+  ): Promise<Log> {
     if (!existsSync(this.#leavingPath)) return openLog();
-    const log = await openLog().catch(async () => {
+    let log: Log | undefined = await openLog().catch(() => undefined);
+    if (log === undefined || log.status().isRepairing) {
+      await log?.[Symbol.asyncDispose]();
       await this.#remove();
-      return openLog();
-    });
+      log = await openLog();
+    }
+    await removeFiles(this.#oldPath);
     await this.#removeMarker();
     return log;
-  }
-}
-
-function store(opened: Opened, changes: ReplicaChanges): void {
-  const { database, state, statements } = opened;
-  const { keep, putRecord, removeRecord } = statements;
-  for (const [name, value] of changes)
-    if (value === null) removeRecord.run(name);
-    else putRecord.run(name, value);
-  keep.run("counts", allCounts.encode({ ...state.keyspace.counts, time: state.time }));
-  const head = [
-    state.owned,
-    state.migration,
-    state.kept,
-    state.isSharded,
-    state.reach,
-    state.quota,
-    state.needsVersion2,
-  ];
-  if (head.some((part, i) => part !== opened.head[i]) || opened.head.length === 0)
-    keep.run("head", heads.encode(headOf(state)));
-  opened.head = head;
-  const { compacted, atCompacted } = state.keyspace;
-  if (atCompacted && atCompacted !== opened.atCompacted)
-    keep.run("last", lastChanges.encode([compacted, atCompacted.map(storedKey)]));
-  opened.atCompacted = atCompacted;
-  database.exec("COMMIT; BEGIN");
-}
-
-function close({ database }: Opened): void {
-  // Discards commands that were applied after the last `store`.
-  database.exec("ROLLBACK");
-  database.close();
-}
-
-async function remove(path: string): Promise<void> {
-  for (const end of ["", "-wal", "-shm"]) await rm(`${path}${end}`, { force: true });
-}
-
-/** Windows syncs folders only on some file systems, so a failure is ignored there. */
-async function syncFolder(path: string): Promise<void> {
-  if (process.platform === "win32") await syncFile(path).catch(() => {});
-  else await syncFile(path, "r");
-}
-
-/** Windows syncs only files that are open for writing. */
-async function syncFile(path: string, flags = "r+"): Promise<void> {
-  const file = await open(path, flags);
-  try {
-    // Under Yarn's Plug'n'Play, file handles have no working `sync`.
-    await promisify(fsync)(file.fd);
-  } finally {
-    await file.close();
-  }
-}
-
-async function databaseClass(): Promise<typeof DatabaseSync> {
-  try {
-    return (await import("node:sqlite")).DatabaseSync;
-  } catch (cause) {
-    const error = new StoreOptionError("folder needs node:sqlite, which Node.js has from 22.13 on.");
-    error.cause = cause;
-    throw error;
   }
 }

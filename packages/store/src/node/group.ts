@@ -10,6 +10,7 @@ import { changesIn } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
 import { CompactedError } from "../errors.ts";
 import type { Base, Position, Step } from "./base.ts";
+import { ifAvailable, isUnavailable } from "./disk/sqlite-file.ts";
 import { type Changeable, isChangeable } from "./voters.ts";
 
 export type StoreLog = FollowedLog<Command, Result, Query, Result>;
@@ -65,10 +66,24 @@ export class Group implements Base {
     for (;;) {
       // A revision that may not exist yet is refused as a whole, so no step must come before it.
       const isKnown = command.revision <= this.revision;
-      const rest = isKnown ? this.state.keyspace.firstStepTo(command.revision) : undefined;
+      const rest = isKnown
+        ? await this.inspect(({ keyspace }) => keyspace.firstStepTo(command.revision), wait)
+        : undefined;
       const result = await this.log.propose({ ...command, revision: rest ?? command.revision }, wait);
       // If another node has already compacted further, an intermediate step is refused. This does not matter.
       if (rest === undefined) return result;
+    }
+  }
+
+  /** Reads the state directly. If a state on disk is being repaired or replaced, waits for the new state. */
+  async inspect<Answer>(read: (state: State) => Answer, wait: Wait = {}): Promise<Answer> {
+    for (;;) {
+      try {
+        return read(this.state);
+      } catch (error) {
+        if (!isUnavailable(error)) throw error;
+      }
+      await this.log.barrier(wait);
     }
   }
 
@@ -81,7 +96,7 @@ export class Group implements Base {
       const { keyspace } = this.state;
       const { revision } = position;
       if (revision < keyspace.compacted) throw new CompactedError(revision + 1, keyspace.compacted);
-      const done = keyspace.changesAfter(revision);
+      const done = ifAvailable(() => keyspace.changesAfter(revision));
       if (!done) return undefined;
       position.revision = done.revision;
       return { revision: done.revision, changes: changesIn(keys, done) };

@@ -2,6 +2,7 @@ import type { KeyRange } from "../core/key-range.ts";
 import type { Keyspace, RevisionChanges } from "../core/keyspace.ts";
 import { type History, historyOf } from "../core/shard-summary.ts";
 import { CompactedError } from "../errors.ts";
+import { ifAvailable } from "./disk/sqlite-file.ts";
 import type { ShardMap } from "./shard-map.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 
@@ -38,7 +39,7 @@ export class RangeHistory {
     // A merge asks every shard for each step, but most answers stay the same.
     if (state && this.#isStillValid(state.keyspace)) return this.#next;
     const { done, upTo, compacted } = state
-      ? historyOf(state.keyspace, this.#keys, this.#read, 1)
+      ? (ifAvailable(() => historyOf(state.keyspace, this.#keys, this.#read, 1)) ?? nothing)
       : this.#remote();
     if (compacted !== undefined) throw new CompactedError(this.#read + 1, compacted);
     if (done.length === 0) this.#read = Math.max(this.#read, upTo);

@@ -186,14 +186,16 @@ export async function serveRemoteShards(
 }
 
 async function answer(member: Group, message: Command | Question, wait: Wait): Promise<Reply> {
-  const { state } = member;
   switch (message.type) {
     case "read":
       return shortened(message.query, await member.read(message.query, { ...message.options, ...wait }));
     case "history":
-      return sendable(historyOf(state.keyspace, message.keys, message.after, historyMax));
+      return member.inspect(
+        ({ keyspace }) => sendable(historyOf(keyspace, message.keys, message.after, historyMax)),
+        wait,
+      );
     case "extent":
-      return extentOf(state, message.keys, message.held, message.pieceBytes);
+      return member.inspect((state) => extentOf(state, message.keys, message.held, message.pieceBytes), wait);
     default:
       return member.propose(message, wait);
   }

@@ -229,8 +229,9 @@ export class ShardReplica implements AsyncDisposable {
   }
 
   async extent(keys: KeyRange, held: KeyRange, pieceBytes: number): Promise<Extent> {
-    const { state } = this;
-    return state ? extentOf(state, keys, held, pieceBytes) : this.#remote!.extent(keys, held, pieceBytes);
+    const local = this.#localGroup;
+    if (!local) return this.#remote!.extent(keys, held, pieceBytes);
+    return local.inspect((state) => extentOf(state, keys, held, pieceBytes));
   }
 
   status(): LogStatus {

@@ -1,0 +1,249 @@
+import { crc32 } from "node:zlib";
+import type { Bytes } from "../../core/key-range.ts";
+import { bufferOf, type SqliteFile } from "./sqlite-file.ts";
+
+export const keyIndexSchema: string = "CREATE TABLE nodes (id INTEGER PRIMARY KEY, record BLOB);";
+
+/** What the index needs to continue after a restart. */
+export interface KeyIndexRoot {
+  readonly id: number;
+  readonly checksum: number;
+  readonly nextId: number;
+}
+
+/** A leaf has a version number and a tag for each key. A branch has a child's id and checksum for each lower bound. */
+interface Node {
+  readonly id: number;
+  readonly isLeaf: boolean;
+  readonly keys: Bytes[];
+  readonly numbers: number[];
+  readonly tags: number[];
+}
+
+/** Consecutive entries of the index. They are valid until the next change. */
+export interface IndexPage {
+  readonly keys: readonly Bytes[];
+  readonly numbers: readonly number[];
+  readonly tags: readonly number[];
+  /** The key at which the next page begins; null after the last page. */
+  readonly next: Bytes | null;
+}
+
+/** The nodes from the root to a leaf, each with the position of a key in the node. */
+type Path = { readonly node: Node; readonly at: number }[];
+
+const headerBytes = 4;
+const entryBytes = 20;
+/** A node is split beyond this size, so that several nodes fit into one of SQLite's pages. */
+const nodeBytesMax = 1_300;
+const entriesMin = 8;
+const cachedBytesMax = 4 * 2 ** 20;
+const dirtyMax = 512;
+
+/**
+ * The ordered keys of a store, as a B+ tree whose nodes are rows in SQLite. Each branch contains the checksums of its children,
+ * and the root's checksum is in memory. So a lookup notices any node that is changed, lost or outdated, and a key cannot go missing
+ * unnoticed. SQLite's own indexes cannot offer this. Empty nodes are removed, but small nodes are not merged.
+ */
+export class KeyIndex {
+  readonly #file: SqliteFile;
+  #rootId: number;
+  #rootChecksum: number;
+  #nextId: number;
+  /** Nodes that have changed since the last `flush`. The parent of such a node is here too. */
+  readonly #dirty: Map<number, Node> = new Map();
+  /** Verified nodes, in two generations. When the first is full, it replaces the second. */
+  #cached: [Map<number, Node>, Map<number, Node>] = [new Map(), new Map()];
+  #cachedBytes = 0;
+
+  constructor(file: SqliteFile, root: KeyIndexRoot | undefined) {
+    this.#file = file;
+    this.#rootChecksum = root?.checksum ?? 0;
+    this.#nextId = root?.nextId ?? 1;
+    this.#rootId = root?.id ?? this.#create(true, [], [], []).id;
+  }
+
+  #create(isLeaf: boolean, keys: Bytes[], numbers: number[], tags: number[]): Node {
+    const node = { id: this.#nextId++, isLeaf, keys, numbers, tags };
+    this.#dirty.set(node.id, node);
+    return node;
+  }
+
+  #node(id: number, checksum: number, fromDisk: boolean): Node {
+    const known = this.#dirty.get(id) ?? (fromDisk ? undefined : this.#cached[0].get(id));
+    if (known) return known;
+    if (fromDisk) return this.#read(id, checksum);
+    return this.#cache(this.#cached[1].get(id) ?? this.#read(id, checksum));
+  }
+
+  #read(id: number, checksum: number): Node {
+    const record = bufferOf(this.#file.get("SELECT record FROM nodes WHERE id = ?", id)?.record);
+    if (!record || record.length < headerBytes || crc32(record) !== checksum)
+      throw this.#file.damaged(`node ${id} of the index is missing or has changed`);
+    return decode(id, record);
+  }
+
+  #cache(node: Node): Node {
+    if (this.#cached[0].has(node.id)) return node;
+    this.#cachedBytes += sizeOf(node);
+    if (this.#cachedBytes > cachedBytesMax / 2) {
+      this.#cached = [new Map(), this.#cached[0]];
+      this.#cachedBytes = 0;
+    }
+    this.#cached[0].set(node.id, node);
+    return node;
+  }
+
+  #pathTo(key: Bytes, fromDisk: boolean = false): Path {
+    const path: Path = [];
+    for (let node = this.#node(this.#rootId, this.#rootChecksum, fromDisk); ; ) {
+      const found = lowerBound(node.keys, key);
+      // The first child of a branch has no lower bound.
+      const at = node.isLeaf || node.keys[found] === key ? found : Math.max(0, found - 1);
+      path.push({ node, at });
+      if (node.isLeaf) return path;
+      node = this.#node(node.numbers[at]!, node.tags[at]!, fromDisk);
+    }
+  }
+
+  /** The version number of a key. */
+  get(key: Bytes): number | undefined {
+    const { node, at } = this.#pathTo(key).at(-1)!;
+    return node.keys[at] === key ? node.numbers[at] : undefined;
+  }
+
+  /** The entries from `key` to the end of its leaf. With `fromDisk`, stored nodes are read even if they are cached. */
+  page(key: Bytes, fromDisk: boolean = false): IndexPage {
+    const path = this.#pathTo(key, fromDisk);
+    const { node, at } = path.pop()!;
+    const fork = path.findLast((step) => step.at + 1 < step.node.keys.length);
+    const next = fork ? fork.node.keys[fork.at + 1]! : null;
+    return { keys: node.keys.slice(at), numbers: node.numbers.slice(at), tags: node.tags.slice(at), next };
+  }
+
+  set(key: Bytes, number: number, tag: number): void {
+    const path = this.#changePathTo(key);
+    const { node, at } = path.at(-1)!;
+    if (node.keys[at] === key) {
+      node.numbers[at] = number;
+      node.tags[at] = tag;
+      return;
+    }
+    insert(node, at, key, number, tag);
+    this.#split(path);
+  }
+
+  #changePathTo(key: Bytes): Path {
+    if (this.#dirty.size > dirtyMax) this.flush();
+    const path = this.#pathTo(key);
+    for (const { node } of path) this.#dirty.set(node.id, node);
+    return path;
+  }
+
+  #split(path: Path): void {
+    for (let step = path.pop(); step; step = path.pop()) {
+      const { node } = step;
+      const { isLeaf, keys, numbers, tags } = node;
+      if (keys.length < entriesMin || sizeOf(node) <= nodeBytesMax) return;
+      const half = keys.length >> 1;
+      const right = this.#create(isLeaf, keys.splice(half), numbers.splice(half), tags.splice(half));
+      const bound = right.keys[0]!;
+      if (!isLeaf) right.keys[0] = "";
+      const parent = path.at(-1);
+      if (parent) insert(parent.node, parent.at + 1, bound, right.id, 0);
+      else this.#rootId = this.#create(false, ["", bound], [node.id, right.id], [0, 0]).id;
+    }
+  }
+
+  /** The key must exist. */
+  delete(key: Bytes): void {
+    for (const { node, at } of this.#changePathTo(key).reverse()) {
+      for (const column of [node.keys, node.numbers, node.tags]) column.splice(at, 1);
+      if (node.keys.length > 0) {
+        if (!node.isLeaf) node.keys[0] = "";
+        return;
+      }
+      for (const nodes of [this.#dirty, ...this.#cached]) nodes.delete(node.id);
+      this.#file.run("DELETE FROM nodes WHERE id = ?", node.id);
+    }
+    this.#rootId = this.#create(true, [], [], []).id;
+  }
+
+  /** Writes the changed nodes. */
+  flush(): KeyIndexRoot {
+    const root = this.#dirty.get(this.#rootId);
+    if (root) this.#rootChecksum = this.#write(root);
+    return { id: this.#rootId, checksum: this.#rootChecksum, nextId: this.#nextId };
+  }
+
+  /** Returns the node's checksum. */
+  #write(node: Node): number {
+    this.#dirty.delete(node.id);
+    for (let i = 0; !node.isLeaf && i < node.numbers.length && this.#dirty.size > 0; i++) {
+      const child = this.#dirty.get(node.numbers[i]!);
+      if (child) node.tags[i] = this.#write(child);
+    }
+    const record = encode(this.#cache(node));
+    this.#file.run(
+      "INSERT INTO nodes VALUES (?1, ?2) ON CONFLICT DO UPDATE SET record = ?2",
+      node.id,
+      record,
+    );
+    return crc32(record);
+  }
+}
+
+function insert({ keys, numbers, tags }: Node, at: number, key: Bytes, number: number, tag: number): void {
+  keys.splice(at, 0, key);
+  numbers.splice(at, 0, number);
+  tags.splice(at, 0, tag);
+}
+
+/** The position of the first key that is not less than `key`. */
+function lowerBound(keys: readonly Bytes[], key: Bytes): number {
+  let [low, high] = [0, keys.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (keys[middle]! < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function sizeOf({ keys }: Node): number {
+  let bytes = headerBytes + keys.length * entryBytes;
+  for (const key of keys) bytes += key.length;
+  return bytes;
+}
+
+/** Whether the node is a leaf (u16), the number of entries (u16), each entry's number (f64), tag (f64) and key length (u32), the keys. */
+function encode(node: Node): Buffer {
+  const { isLeaf, keys, numbers, tags } = node;
+  const record = Buffer.allocUnsafe(sizeOf(node));
+  const view = new DataView(record.buffer, record.byteOffset, record.length);
+  view.setUint16(0, isLeaf ? 1 : 0, true);
+  view.setUint16(2, keys.length, true);
+  let at = headerBytes;
+  for (let i = 0; i < keys.length; i++, at += entryBytes) {
+    view.setFloat64(at, numbers[i]!, true);
+    view.setFloat64(at + 8, tags[i]!, true);
+    view.setUint32(at + 16, keys[i]!.length, true);
+  }
+  record.write(keys.join(""), at, "latin1");
+  return record;
+}
+
+function decode(id: number, record: Buffer): Node {
+  const view = new DataView(record.buffer, record.byteOffset, record.length);
+  const node: Node = { id, isLeaf: view.getUint16(0, true) === 1, keys: [], numbers: [], tags: [] };
+  const end = headerBytes + view.getUint16(2, true) * entryBytes;
+  const text = record.toString("latin1", end);
+  for (let at = headerBytes, from = 0; at < end; at += entryBytes) {
+    const to = from + view.getUint32(at + 16, true);
+    node.numbers.push(view.getFloat64(at, true));
+    node.tags.push(view.getFloat64(at + 8, true));
+    node.keys.push(text.slice(from, to));
+    from = to;
+  }
+  return node;
+}

@@ -1,0 +1,221 @@
+import { fsync, statSync } from "node:fs";
+import { open, rm } from "node:fs/promises";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import { StoppedError } from "@coterie/host";
+import { StoreCorruptError, StoreOptionError } from "../../errors.ts";
+
+type Value = number | Uint8Array | string;
+export type Row = Readonly<Record<string, unknown>>;
+
+/** SQLite's result codes that say nothing about the file's content: PERM, BUSY, LOCKED, NOMEM, IOERR, FULL, CANTOPEN, TOOBIG. */
+const environmentCodes = [3, 5, 6, 7, 10, 13, 14, 18];
+/** The extended codes of IOERR for a part of a file that cannot be read: READ, SHORT_READ, DATA, CORRUPTFS. */
+const unreadableCodes = [266, 522, 8_202, 8_458];
+
+/** A caller has read a state that is being replaced, or whose store has been closed. */
+class FileClosedError extends StoppedError {}
+
+/** Whether a read has failed because the state on disk is damaged or is being replaced. The read can be repeated after that. */
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof StoreCorruptError || error instanceof FileClosedError;
+}
+
+/** Returns undefined instead of such an error. A watch then waits for the next change, and a new state counts as a change. */
+export function ifAvailable<Answer>(read: () => Answer): Answer | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (isUnavailable(error)) return undefined;
+    throw error;
+  }
+}
+
+/** A connection to one of the store's files. Once it has found damage, it refuses all further statements. */
+export class SqliteFile {
+  readonly path: string;
+  readonly #Database: typeof DatabaseSync;
+  readonly #database: DatabaseSync;
+  readonly #statements: Map<string, StatementSync> = new Map();
+  readonly #inode: bigint;
+  #failure: StoreCorruptError | undefined;
+  #isClosed = false;
+  /** Called once, at the first damage. */
+  onDamage: (error: StoreCorruptError) => void = () => {};
+
+  static async open(path: string): Promise<SqliteFile> {
+    return new SqliteFile(await databaseClass(), path);
+  }
+
+  private constructor(Database: typeof DatabaseSync, path: string) {
+    this.path = path;
+    this.#Database = Database;
+    this.#database = connect(Database, path);
+    this.#inode = statSync(path, { bigint: true }).ino;
+  }
+
+  /** Opens a second connection, which sees the committed data without later changes. */
+  reader(): SqliteFile {
+    this.demandInPlace();
+    const reader = new SqliteFile(this.#Database, this.path);
+    reader.onDamage = (error) => this.#report(error);
+    try {
+      // The query starts the read transaction.
+      reader.exec("PRAGMA query_only = ON; BEGIN; SELECT 1 FROM sqlite_schema LIMIT 1");
+    } catch (error) {
+      reader.close();
+      throw error;
+    }
+    return reader;
+  }
+
+  get isOpen(): boolean {
+    return !this.#isClosed;
+  }
+
+  get isDamaged(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /** Reports damage, and returns the error to throw. */
+  damaged(what: string, cause?: unknown): StoreCorruptError {
+    return this.#report(new StoreCorruptError(this.path, what, cause === undefined ? {} : { cause }));
+  }
+
+  #report(error: StoreCorruptError): StoreCorruptError {
+    if (this.#failure) return this.#failure;
+    this.#failure = error;
+    if (!this.#isClosed) this.onDamage(error);
+    return error;
+  }
+
+  /** Refuses all further statements, without a report. */
+  refuse(): void {
+    this.#failure ??= new StoreCorruptError(
+      this.path,
+      "its state does not match the log or the other members",
+    );
+  }
+
+  /** Throws if the file was deleted or replaced. Writes would still succeed, but the next process would not find them. */
+  demandInPlace(): void {
+    if (this.#failure) throw this.#failure;
+    if (statSync(this.path, { bigint: true, throwIfNoEntry: false })?.ino !== this.#inode)
+      throw this.damaged("it was deleted or replaced while the node was running");
+  }
+
+  #statement(sql: string): StatementSync {
+    if (this.#failure) throw this.#failure;
+    let statement = this.#statements.get(sql);
+    if (statement === undefined) {
+      statement = this.#database.prepare(sql);
+      this.#statements.set(sql, statement);
+    }
+    return statement;
+  }
+
+  /** The store's statements do not fail on an intact file, unless the machine is the cause. */
+  #explain(error: unknown): unknown {
+    const { errcode = 0, message } = error as { readonly errcode?: number; readonly message: string };
+    const isOfMachine = environmentCodes.includes(errcode & 0xff) && !unreadableCodes.includes(errcode);
+    if (isOfMachine || error === this.#failure) return error;
+    if (this.#isClosed)
+      return this.#failure ?? new FileClosedError(`${this.path} has been closed.`, { cause: error });
+    return this.damaged(`SQLite reports "${message}"`, error);
+  }
+
+  get(sql: string, ...values: Value[]): Row | undefined {
+    try {
+      return this.#statement(sql).get(...values);
+    } catch (error) {
+      throw this.#explain(error);
+    }
+  }
+
+  /** Returns all rows at once. Before Node.js 22.16, an iterator would not keep its statement alive. */
+  all(sql: string, ...values: Value[]): Row[] {
+    try {
+      return this.#statement(sql).all(...values);
+    } catch (error) {
+      throw this.#explain(error);
+    }
+  }
+
+  /** Returns the number of changed rows. */
+  run(sql: string, ...values: Value[]): number {
+    try {
+      return Number(this.#statement(sql).run(...values).changes);
+    } catch (error) {
+      throw this.#explain(error);
+    }
+  }
+
+  exec(sql: string): void {
+    if (this.#failure) throw this.#failure;
+    try {
+      this.#database.exec(sql);
+    } catch (error) {
+      throw this.#explain(error);
+    }
+  }
+
+  /** Discards an open transaction. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#database.close();
+  }
+}
+
+/**
+ * By default, SQLite maps the index of its write-ahead log into memory from a `-shm` file. If that file is truncated, the operating
+ * system kills the process. With `unix-excl`, the index is on the heap, and other processes cannot open the database.
+ */
+function connect(Database: typeof DatabaseSync, path: string): DatabaseSync {
+  try {
+    return new Database(`${pathToFileURL(path).href}?vfs=unix-excl`);
+  } catch {
+    // Windows has no such VFS, and Node.js accepts URIs only from 22.15 on.
+    return new Database(path);
+  }
+}
+
+async function databaseClass(): Promise<typeof DatabaseSync> {
+  try {
+    return (await import("node:sqlite")).DatabaseSync;
+  } catch (cause) {
+    const error = new StoreOptionError("folder needs node:sqlite, which Node.js has from 22.13 on.");
+    error.cause = cause;
+    throw error;
+  }
+}
+
+/** A blob column as a buffer; undefined if damage has changed the column's type. */
+export function bufferOf(value: unknown): Buffer | undefined {
+  return value instanceof Uint8Array ? Buffer.from(value.buffer, value.byteOffset, value.length) : undefined;
+}
+
+/** The endings of the files that belong to one database. */
+export const fileEndings = ["", "-wal", "-shm"] as const;
+
+export async function removeFiles(path: string, endings: readonly string[] = fileEndings): Promise<void> {
+  for (const ending of endings) await rm(`${path}${ending}`, { force: true });
+}
+
+/** Windows syncs folders only on some file systems, so a failure is ignored there. */
+export async function syncFolder(path: string): Promise<void> {
+  if (process.platform === "win32") await syncFile(path).catch(() => {});
+  else await syncFile(path, "r");
+}
+
+/** Windows syncs only files that are open for writing. */
+export async function syncFile(path: string, flags: string = "r+"): Promise<void> {
+  const file = await open(path, flags);
+  try {
+    // Under Yarn's Plug'n'Play, file handles have no working `sync`.
+    await promisify(fsync)(file.fd);
+  } finally {
+    await file.close();
+  }
+}
