@@ -227,6 +227,18 @@ test("31. a folder with fewer entries than were signed does not open", async (t)
   t.deepEqual(await scene.texts(), ["journal is missing or damaged"]);
 });
 
+test("a ledger does not open with an older copy of its journal", async (t) => {
+  const scene = await Scene.make(t);
+  const segment = join(scene.folder, "journal", "0000000000000000.journal");
+  const older = await readFile(segment);
+  {
+    await using ledger = await scene.open();
+    await ledger.append("signed");
+  }
+  await writeFile(segment, older);
+  await t.throwsAsync(scene.open(), { code: "JOURNAL_CORRUPT", message: /0000000000000000\.journal/ });
+});
+
 test("an audit uses the given key, and rejects receipts of other logs", async (t) => {
   const scene = await Scene.make(t);
   const log = verifierOf(createKey(name));

@@ -1,7 +1,7 @@
 import type { Disk } from "@coterie/node-kit";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import { decodeRecord } from "../node/journal-writer.ts";
-import { journalFolder } from "../node/open-ledger.ts";
+import { hasSegment, journalFolder } from "../node/open-ledger.ts";
 import { appliedPath } from "../shared/applied.ts";
 import { copyFile } from "./checkpoint-snapshot.ts";
 import type { RawFinding } from "./finding.ts";
@@ -16,7 +16,7 @@ export interface JournalContents {
 export async function readJournal(disk: Disk, published: number): Promise<JournalContents> {
   const copy = memoryDisk();
   const names = await disk.list(journalFolder);
-  if (names.length === 0) {
+  if (!hasSegment(names)) {
     const isShared = (await disk.list("")).includes(appliedPath);
     return { entries: [], facts: isShared ? [] : [{ what: "damaged", file: journalFolder }] };
   }

@@ -20,6 +20,9 @@ export interface LedgerEnvironment extends Omit<LedgerParts, "merkleLog" | "writ
 /** The journal has the entries that are not in the public files yet. */
 export const journalFolder = "journal";
 
+export const hasSegment = (names: readonly string[]): boolean =>
+  names.some((name) => name.endsWith(".journal"));
+
 /** Opens or creates the ledger on a disk: verifies the public files against the signed root, and replays the journal. */
 export async function openLedger(parts: LedgerEnvironment): Promise<Ledger> {
   const { disk, settings } = parts;
@@ -27,7 +30,7 @@ export async function openLedger(parts: LedgerEnvironment): Promise<Ledger> {
   if ((await files.readCheckpoint()) === undefined && (await disk.list(journalFolder)).length > 0)
     throw new LedgerDamagedError("The folder has a journal but no checkpoint. Restore public/checkpoint.");
   const { merkleLog, signed } = await openMerkleLog(files, parts);
-  if (settings.sync && merkleLog.size > 0 && (await disk.list(journalFolder)).length === 0)
+  if (settings.sync && merkleLog.size > 0 && !hasSegment(await disk.list(journalFolder)))
     throw new LedgerDamagedError(
       "The journal is missing, and with it the latest entries. Restore it, or start a new ledger in another folder.",
     );
@@ -69,6 +72,8 @@ function replay({ disk, settings }: LedgerEnvironment, merkleLog: MerkleLog): Pr
   return openJournal(disk, {
     folder: journalFolder,
     segmentBytes: settings.segmentBytes,
+    // With an older copy of its journal, the ledger would sign other entries in place of entries that it has already signed.
+    extent: settings.sync ? "check" : undefined,
     replay: (record) => {
       const { first, entries } = decodeRecord(record);
       if (first > merkleLog.size)
