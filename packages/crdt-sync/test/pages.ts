@@ -2,6 +2,7 @@
 // Pages, one browser's storage and document servers in one process, in virtual time.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createText } from "@coterie/crdt";
+import { seededRandom } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
 import { connectDocuments } from "../src/client.ts";
 import { Connection } from "../src/server/connection.ts";
@@ -508,7 +509,7 @@ export class Server {
         now: () => world.now,
         wake: (at, run) => world.later(Math.max(0, at - world.now), run, process),
       },
-      random: { float: Math.random },
+      random: seededRandom(String(Math.random())),
       disk: this.#createDisk(),
       transport: { open: () => this.#createChannel() },
       fail: () => this.kill(),
@@ -531,6 +532,7 @@ export class Server {
         return files[name](...values);
       };
     disk.open = async (path, options) => {
+      if (this.isUnreadable) throw new Error("The disk cannot be read.");
       const file = await files.open(path, options);
       const opened = { path };
       for (const name of ["size", "read", "truncate", "close"])

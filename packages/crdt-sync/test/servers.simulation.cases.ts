@@ -106,6 +106,15 @@ test("documents are listed in pages, also after a restart", async (t) => {
   await t.throwsAsync(list({ limit: 1_001 }), { name: "OptionError" });
 });
 
+test("a name that ends in half an emoji keeps its document after a restart", async (t) => {
+  const { ask, world, restart } = await start({}, 1);
+  const name = "plan 😀".slice(0, -1);
+  await ask("n1", write(name, "words"));
+  await world.runFor(100);
+  await restart("n1");
+  t.is(await ask("n1", read(name)), "words");
+});
+
 test("exported texts and documents can be imported, even twice or without their history", async (t) => {
   const schema = types.map({ likes: types.counter() });
   const content = (name) => (name === "text" ? "text" : schema);

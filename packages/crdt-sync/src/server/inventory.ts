@@ -85,17 +85,18 @@ export class Inventory {
   copy(from: string, to: string, copyAttachments: () => Promise<void>, wait: Wait = {}): Promise<void> {
     const documents = this.#documents;
     const demandNew = (): void => {
-      if (documents.catalog.has(to))
+      if (documents.catalog.has(checkedName(to)))
         throw new DocumentCopyError(`The document ${to} exists. Choose another name for the copy.`);
     };
     return within(this.#clock, wait, `The copy of ${from}`, async () => {
       const value = await documents.use(checkedName(from, true), ({ content }): unknown =>
         "root" in content ? (content as unknown as Plain).value() : content.toString(),
       );
-      if (!documents.catalog.has(from)) throw new DocumentCopyError(`The document ${from} does not exist.`);
+      if (!documents.catalog.has(checkedName(from, true)))
+        throw new DocumentCopyError(`The document ${from} does not exist.`);
       await documents.use(checkedName(to), demandNew);
       await copyAttachments();
-      await documents.use(to, (shared) => {
+      await documents.use(checkedName(to), (shared) => {
         demandNew();
         const { content } = shared;
         if ("root" in content) (content as unknown as Plain).assign(value);
@@ -113,6 +114,8 @@ export class Inventory {
       throw new OptionError("import takes an entry of export: { name, bytes }, with a Uint8Array as bytes.");
     // The caller may reuse its buffer.
     const update = new Uint8Array(bytes);
-    await within(this.#clock, wait, `The import of ${name}`, () => this.#documents.merge(name, update, true));
+    await within(this.#clock, wait, `The import of ${name}`, () =>
+      this.#documents.merge(name.toWellFormed(), update, true),
+    );
   }
 }

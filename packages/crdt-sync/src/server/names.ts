@@ -25,7 +25,8 @@ export function checkedName(name: string, mayBeOld = false): string {
   const isOld = typeof name === "string" && !isCompanion(name) && Buffer.byteLength(name) < 128;
   const fault = mayBeOld && isOld ? undefined : faultOfName(name);
   if (fault !== undefined) throw new OptionError(fault);
-  return name;
+  // Names are stored and sent as UTF-8, which cannot hold half of a surrogate pair.
+  return name.toWellFormed();
 }
 
 /** The prefix of all companions of a document. Given a companion, returns the prefix of its document. */

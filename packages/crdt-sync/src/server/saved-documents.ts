@@ -108,8 +108,7 @@ export class SavedDocuments {
   }
 
   async remove(name: string): Promise<void> {
-    if (!this.#names.delete(name)) return;
-    for (const known of [this.#folders, this.#summaries, this.#damaged]) known.delete(name);
+    for (const known of [this.#names, this.#folders, this.#summaries, this.#damaged]) known.delete(name);
     if (this.#index.get(name) !== undefined) await this.#index.set({ name, sequence: 0 });
     await emptyFolder(this.#disk, pathOf(name));
   }
