@@ -81,8 +81,12 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
       transport: {
         // Raft and gossip detect failures. These heartbeats only find stuck connections.
         heartbeatIntervalMs: 4_000,
-        onRefused: ({ peer, reason, by }) =>
-          report(by === "here" ? `${id} refuses ${peer}: ${reason}` : `${peer} refuses ${id}: ${reason}`),
+        onRefused: ({ peer, address, reason, by }) => {
+          const where = address === "" || address === peer ? "" : ` (address of ${peer}: ${address})`;
+          report(
+            by === "here" ? `${id} refuses ${peer}: ${reason}` : `${peer} refuses ${id}: ${reason}${where}`,
+          );
+        },
         ...(advertise && { advertise }),
         ...(secret && { security: keysFromSecret(secret) }),
       },

@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { InsecureAddressError } from "@coterie/transport";
+import { InsecureAddressError, jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 import { settingsOf } from "../src/settings.ts";
@@ -67,6 +67,16 @@ test("nodes with the same secret find each other and form one cluster, others ar
       .sort(),
     ["a", "b"],
   );
+});
+
+test("a node that finds another node at a peer's address logs that address", async (t) => {
+  const { promise: logged, resolve: log } = Promise.withResolvers();
+  await using first = await openCluster({ id: "a", inMemory: true, log });
+  await using second = await openCluster({ id: "b", inMemory: true, log: () => {} });
+  const { address } = second.host.transport;
+  first.host.transport.connect("c", address);
+  first.host.transport.open("test", jsonCodec()).send("c", "hello");
+  t.is(await logged, `c refuses a: this is "b", not "c" (address of c: ${address})`);
 });
 
 test("an invalid option is refused, and the folder can be used afterwards", async (t) => {
