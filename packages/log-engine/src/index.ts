@@ -41,7 +41,7 @@ export {
   SnapshotMeta,
 } from "./gen/log.ts";
 export { nextInstant } from "./groups/failure-detector.ts";
-export { GroupDisk, groupsFolder } from "./groups/group-disk.ts";
+export { discardGroups, GroupDisk, groupsFolder } from "./groups/group-disk.ts";
 export {
   type GroupMember,
   type Groups,

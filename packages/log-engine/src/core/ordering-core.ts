@@ -29,6 +29,8 @@ export interface OrderingCore<Message, Own extends { readonly type: string } = n
   fetched(effect: FetchEffect, entries: Entry[], now: number): void;
   /** Called when a durable snapshot covers the log up to `index`. The core drops those entries that no member needs. */
   compact(index: number): void;
+  /** Like `compact`, but also drops entries that slow members need. Without this method, a damaged journal stops the host. */
+  compactFully?(index: number): void;
   /** Called when a snapshot from `from` is durable here. Its content is committed, even if the sender is no longer a member. */
   install(from: NodeId, meta: SnapshotMeta, now: number): void;
   /** Called when the transfer to a member has ended: the member has the snapshot at `index`, or the transfer failed (null). */

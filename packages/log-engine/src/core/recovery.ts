@@ -27,9 +27,13 @@ export interface RecoveredLog {
   readonly configurations: readonly Entry[];
 }
 
+/** Marks an error about files that are valid but do not fit together, so that `isDamage` recognizes it. */
+const incomplete: ErrorOptions = { cause: { code: "LOG_FILES_CORRUPT" } };
+
 /** Rebuilds a member's persistent state from its journal, record by record, and its latest snapshot. */
 export class Recovery {
   readonly #errors: LogErrors;
+  readonly #folder: string;
   #state: Uint8Array | null = null;
   /** The start of the log according to the journal; null until the journal's record of it was read. */
   #base: Position | null = null;
@@ -39,7 +43,9 @@ export class Recovery {
   /** Entries of the log that change the members. */
   #configurations: Entry[] = [];
 
-  constructor(errors: LogErrors = defaults) {
+  /** `folder` names the folder of the snapshots in errors. */
+  constructor(errors: LogErrors = defaults, folder = "this node's folder") {
+    this.#folder = folder;
     this.#errors = errors;
     this.#log = new Log(logStart, errors);
   }
@@ -47,6 +53,11 @@ export class Recovery {
   /** The last index read so far. */
   get lastIndex(): number {
     return this.#log.lastIndex;
+  }
+
+  /** The start of the log; null if the log was never compacted. */
+  get base(): Position | null {
+    return this.#base;
   }
 
   add({ record }: JournalRecord): void {
@@ -85,6 +96,7 @@ export class Recovery {
     else if (at.index > log.lastIndex + 1)
       throw new this.#errors.GroupStateError(
         `The journal jumps from entry ${log.lastIndex} to ${at.index}. Restore this node's folder from a copy, or wipe it and let the node catch up.`,
+        incomplete,
       );
     log.appendStored(at, bytes);
   }
@@ -115,10 +127,12 @@ export class Recovery {
     if (log.base.index !== base.index)
       throw new this.#errors.GroupStateError(
         `The journal begins at entry ${log.base.index + 1}, but the log at ${base.index + 1}.`,
+        incomplete,
       );
     if (snapshot.index < base.index)
       throw new this.#errors.GroupStateError(
-        `The log begins after ${base.index}, but the latest snapshot ends at ${snapshot.index}: a snapshot is missing from this node's folder.`,
+        `The log begins after ${base.index}, but the latest snapshot ends at ${snapshot.index}: a snapshot is missing from ${this.#folder}.`,
+        incomplete,
       );
     // If a snapshot was installed just before a crash, the journal may not mention it. Log entries after the snapshot only
     // count if the log and the snapshot agree at the snapshot's position.

@@ -7,6 +7,21 @@ export function groupsFolder({ name }: Pick<Protocol, "name">): string {
 }
 
 /**
+ * Deletes the journal and the snapshots of all groups of a protocol, which must not be open. The node has then forgotten its
+ * votes, as with an empty disk. If the deletion is interrupted, call it again before the groups are opened.
+ */
+export async function discardGroups(disk: Disk, protocol: Pick<Protocol, "name">): Promise<void> {
+  const root = groupsFolder(protocol);
+  const groups = await disk.list(`${root}/${protocol.name}`);
+  const snapshots = groups.map((group) => `${root}/${protocol.name}/${group}/snapshots`);
+  for (const folder of [...snapshots, `${root}/journal`]) {
+    const names = await disk.list(folder);
+    for (const name of names) await disk.remove(`${folder}/${name}`);
+    if (names.length > 0) await disk.syncFolder(folder);
+  }
+}
+
+/**
  * The host's disk as groups see it: a single folder. A subfolder is only created with its first file. Creating a folder takes
  * several syncs, and a group that has only written to the shared journal needs no subfolder.
  */

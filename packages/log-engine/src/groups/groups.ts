@@ -354,6 +354,7 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
       journal_kept_bytes: journal.keptBytes ?? 0,
       journal_segments: journal.segments ?? 0,
       journal_syncs_total: journal.syncs ?? 0,
+      journal_sync_ms_now: journal.syncMsNow ?? 0,
       journal_bytes_total: journal.bytes ?? 0,
       journal_moved_total: journal.moved ?? 0,
       journal_moved_bytes_total: journal.movedBytes ?? 0,
@@ -381,6 +382,7 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
   }
 
   async #close(): Promise<void> {
+    this.#journal.stopRepairs();
     await Promise.all(this.#nodes().map((node) => node[Symbol.asyncDispose]()));
     this.#host.failed.removeEventListener("abort", this.#onFailed);
     this.#driver[Symbol.dispose]();

@@ -1,5 +1,6 @@
 import type { Excerpt, Journal, Replay } from "@coterie/storage";
 import { SharedRecord } from "../gen/log.ts";
+import type { Abandon, RepairLink } from "../journal/journal-repair.ts";
 import type { LogErrors } from "../protocol.ts";
 import type { Part } from "./part.ts";
 
@@ -15,6 +16,8 @@ export interface ShareParts {
   readonly write: (sequence: number, records: readonly Uint8Array[]) => Promise<number>;
   /** How many bytes of an append go into one journal record: at least one of the group's records, then as many as fit. */
   readonly recordBytesMax: number;
+  /** Adds the group's member to the repairs of the journal. */
+  readonly repairWith: (abandon: Abandon) => RepairLink | undefined;
   /** Called when the share is closed. */
   readonly closed: () => void;
 }
@@ -118,6 +121,10 @@ export class JournalShare implements Journal {
 
   async trim(position: number): Promise<void> {
     this.#part.trim(position);
+  }
+
+  repairWith(abandon: Abandon): RepairLink | undefined {
+    return this.#parts.repairWith(abandon);
   }
 
   metrics(): Readonly<Record<string, number>> {

@@ -1,7 +1,8 @@
-import type { Host } from "@coterie/host";
-import { type Disk, type Journal, openJournal } from "@coterie/storage";
+import { type Host, journalExtent } from "@coterie/host";
+import { type Disk, isDamage, type Journal, openJournal } from "@coterie/storage";
 import { FastWriter } from "@coterie/transport";
 import { SharedRecord } from "../gen/log.ts";
+import { type Abandon, JournalRepair, type RepairLink } from "../journal/journal-repair.ts";
 import { protocolNames, refuseOtherProtocols } from "../journal/other-protocols.ts";
 import type { Protocol } from "../protocol.ts";
 import { groupsFolder } from "./group-disk.ts";
@@ -24,11 +25,14 @@ export interface SharedJournalOptions {
 const openedIn: WeakMap<Disk, number> = new WeakMap();
 
 /** The part of a host that the journal needs. */
-export type JournalHost = Pick<Host, "disk" | "epoch" | "reach" | "fail"> & Partial<Pick<Host, "clock">>;
+export type JournalHost = Pick<Host, "disk" | "epoch" | "reach" | "fail" | "health" | "restoredAt"> &
+  Partial<Pick<Host, "id" | "clock">>;
 
 /** How much of the journal is kept in memory between startup and the opening of its groups. The rest is read again. */
 const foundBytesMax = 268_435_456;
 const moveBytes = 1_048_576;
+/** How many groups write a snapshot at a time during a repair. */
+const abandoningMax = 16;
 /** How many bytes of an append go into one record. */
 const shareBytesMax = 262_144;
 
@@ -47,6 +51,9 @@ export class SharedJournal implements AsyncDisposable {
   readonly #parts: Map<string, Part>;
   /** Groups that had their own folder of any protocol when this journal was opened. */
   readonly #elsewhere: ReadonlySet<string>;
+  readonly #repair: JournalRepair | undefined;
+  /** The parts that the open groups take in a repair. */
+  readonly #members: Set<Abandon> = new Set();
   #tidyAt: number;
   /** How large the journal may become before it is compacted. */
   #limit: number;
@@ -69,6 +76,11 @@ export class SharedJournal implements AsyncDisposable {
     this.#parts = parts;
     this.#tidyAt = journal.end + options.segmentBytes;
     this.#limit = options.bytesMax;
+    const { id = "", health } = host;
+    const abandon = (position: number, damage: Error): Promise<void> => this.#abandon(position, damage);
+    this.#repair =
+      health &&
+      new JournalRepair({ host: { id, fail: (error) => host.fail(error) }, health, journal, abandon });
   }
 
   /** Reads the whole journal once. Throws the disk's errors. */
@@ -91,6 +103,7 @@ export class SharedJournal implements AsyncDisposable {
       // Every group limits its pending writes, so the journal needs no limit.
       pendingBytesMax: 2 ** 31 - 1,
       clock: host.clock,
+      extent: journalExtent(host),
       replay: (bytes, position) => {
         held += bytes.length;
         const record = SharedRecord.decode(bytes.slice());
@@ -148,6 +161,7 @@ export class SharedJournal implements AsyncDisposable {
         part,
         write,
         recordBytesMax: Math.min(this.#options.recordBytesMax, shareBytesMax),
+        repairWith: (abandon) => this.#repairWith(abandon),
         closed,
       });
       await share.replay(replay);
@@ -191,7 +205,10 @@ export class SharedJournal implements AsyncDisposable {
     part.placed(sequence, await this.#journal.append([this.#writer.cut()]));
     if (this.#journal.end >= this.#tidyAt && this.#tidying === null && !this.#closed)
       this.#tidying = this.#tidy()
-        .catch((error: Error) => this.#host.fail(error))
+        .catch((error: Error) => {
+          if (this.#repair && isDamage(error)) void this.#repair.repair(error);
+          else this.#host.fail(error);
+        })
         .finally(() => {
           this.#tidying = null;
         });
@@ -216,9 +233,39 @@ export class SharedJournal implements AsyncDisposable {
   }
 
   async #trim(): Promise<void> {
-    let oldest = this.#journal.end;
+    if (!this.#closed) await this.#journal.trim(Math.min(this.#journal.end, this.#oldest()));
+  }
+
+  /** The lowest position of a needed record. */
+  #oldest(): number {
+    let oldest = Number.POSITIVE_INFINITY;
     for (const part of this.#parts.values()) oldest = Math.min(oldest, part.oldest);
-    if (!this.#closed) await this.#journal.trim(oldest);
+    return oldest;
+  }
+
+  #repairWith(abandon: Abandon): RepairLink | undefined {
+    const repair = this.#repair;
+    if (repair === undefined) return undefined;
+    this.#members.add(abandon);
+    return { repair: (damage) => repair.repair(damage), end: () => void this.#members.delete(abandon) };
+  }
+
+  /** Removes the segments before `position`. Throws if a group that is not open needs a damaged record. */
+  async #abandon(position: number, damage: Error): Promise<void> {
+    // The workers share one iterator, which also finds the groups that are opened in the meantime.
+    const members = this.#members.values();
+    const work = async (): Promise<void> => {
+      for (const abandon of members) await abandon(damage);
+    };
+    await Promise.all(Array.from({ length: abandoningMax }, work));
+    for (let at = this.#oldest(); at < position && !this.#closed; ) {
+      const { records = [], next = at } = (await this.#journal.read(at, moveBytes)) ?? {};
+      await Promise.all(records.map((bytes) => this.#move(bytes, at, next)));
+      const before = at;
+      at = this.#oldest();
+      if (at === before) throw damage;
+    }
+    if (!this.#closed) await this.#journal.trim(position);
   }
 
   /** Moves the needed records before `until` to the end. Returns the position that was reached. */
@@ -245,6 +292,11 @@ export class SharedJournal implements AsyncDisposable {
     part.placed(sequence, await this.#journal.append([bytes]));
   }
 
+  /** Ends the repairs. Call it before the members stop, because a repair would then need their damaged records. */
+  stopRepairs(): void {
+    this.#repair?.stop();
+  }
+
   metrics(): Readonly<Record<string, number>> {
     const { start, end } = this.#journal;
     return { ...this.#journal.metrics(), ...this.#counters, keptBytes: end - start };
@@ -252,6 +304,7 @@ export class SharedJournal implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
+    await this.#repair?.close();
     await this.#tidying;
     await this.#journal[Symbol.asyncDispose]();
   }

@@ -19,6 +19,8 @@ export class EntryPlaces {
   /** The indexes from which the log was rewritten. Older records of these and later entries are void. */
   #rewritten: number[] = [];
   #next = 0;
+  /** Entries from this position on never share a place with earlier entries. */
+  #split = 0;
 
   /** Notes that the entries from `index` to `last` were written at or after `position`. Their earlier positions are void. */
   note(index: number, last: number, position: number): void {
@@ -28,9 +30,15 @@ export class EntryPlaces {
     const before = this.#places.at(-1);
     const near =
       before !== undefined &&
+      (before.position >= this.#split || position < this.#split) &&
       index < before.index + entriesBetween &&
       position < before.position + bytesBetween;
     if (!follows || !near) this.#places.push({ index, position });
+  }
+
+  /** Lets the next entry at or after `position` begin a new place, so that no later entry needs the records before it. */
+  split(position: number): void {
+    this.#split = position;
   }
 
   #rewrite(index: number): void {
@@ -56,6 +64,7 @@ export class EntryPlaces {
     const places = this.#places;
     let count = 0;
     while (count + 1 < places.length && places[count + 1]!.index <= index) count++;
+    if (index >= this.#next) count = places.length;
     if (count > 0) this.#places = places.slice(count);
     this.#rewritten = this.#rewritten.filter((rewritten) => rewritten > index);
     return this.#places[0]?.position;

@@ -1,13 +1,16 @@
-import type { Host } from "@coterie/host";
+import { type Host, journalExtent } from "@coterie/host";
 import { type Journal, openJournal } from "@coterie/storage";
 import { FastWriter } from "@coterie/transport";
 import { firstMembersOf } from "../core/bootstrap.ts";
-import { sizeOf } from "../core/log.ts";
+import { logStart, type Position, sizeOf } from "../core/log.ts";
 import type { Written } from "../core/ordering-core.ts";
 import { Recovery } from "../core/recovery.ts";
 import { type Bootstrap, type Configuration, Entry, JournalRecord, type SnapshotMeta } from "../gen/log.ts";
+import { groupsFolder } from "../groups/group-disk.ts";
+import { JournalShare } from "../groups/journal-share.ts";
 import type { LogErrors, Protocol } from "../protocol.ts";
 import { EntryPlaces, type Place } from "./entry-places.ts";
+import { type Abandon, JournalRepair, type RepairLink } from "./journal-repair.ts";
 import { RecordReader, tags } from "./record-reader.ts";
 
 /** Shared by all groups, because a host may have thousands of groups. */
@@ -18,6 +21,8 @@ interface Lasting {
   readonly bootstrap: JournalRecord;
   state: JournalRecord | null;
   mark: JournalRecord | null;
+  /** The start of the log, once the log was compacted. */
+  base: Position | null;
 }
 
 /**
@@ -36,6 +41,8 @@ export class GroupJournal {
   #cursor: Place | null = null;
   #trimming: Promise<void> = Promise.resolve();
   #isClosing = false;
+  #repair: JournalRepair | undefined;
+  #baseIndex: number;
 
   private constructor(
     host: Pick<Host, "fail">,
@@ -48,6 +55,7 @@ export class GroupJournal {
     this.#host = host;
     this.#journal = journal;
     this.#lasting = lasting;
+    this.#baseIndex = lasting.base?.index ?? 0;
     this.#places = places;
   }
 
@@ -73,7 +81,10 @@ export class GroupJournal {
     /** The group's initial members. */
     readonly configuration: Configuration;
   }> {
-    const recovery = new Recovery(errors);
+    const recovery = new Recovery(
+      errors,
+      `${open ? `${groupsFolder({ name })}/` : ""}${name}/${bootstrap.group}/snapshots`,
+    );
     const places = new EntryPlaces();
     const reader = new RecordReader();
     const found: { bootstrap?: Bootstrap; state?: JournalRecord; mark?: JournalRecord } = {};
@@ -87,6 +98,7 @@ export class GroupJournal {
       replayReuses: true,
       writesMax: sizes.writesMax,
       clock: host.clock,
+      extent: open ? undefined : journalExtent(host),
       replay: (bytes, position) => {
         const header = reader.header(bytes);
         if (header !== undefined) {
@@ -126,7 +138,7 @@ export class GroupJournal {
       throw error;
     }
     const { state = null, mark = null } = found;
-    const lasting = { bootstrap: record, state, mark };
+    const lasting = { bootstrap: record, state, mark, base: recovery.base };
     const opened = new GroupJournal(host, epoch ?? host.epoch, journal, lasting, places);
     return { journal: opened, recovery, configuration };
   }
@@ -145,6 +157,8 @@ export class GroupJournal {
       } else if (one.record?.$case === "state") this.#lasting.state = one;
       else if (one.record?.$case === "compacted") compactedTo = one.record.value.index;
       else if (one.record?.$case === "installed") installed = true;
+      if ("record" in one && (one.record?.$case === "compacted" || one.record?.$case === "installed"))
+        this.#lasting.base = one.record.value;
     }
     if (compactedTo !== null || installed) {
       const { bootstrap, state, mark } = this.#lasting;
@@ -153,13 +167,41 @@ export class GroupJournal {
     for (const one of written)
       if ("entries" in one) for (const entry of one.entries) bytes.push(this.#encodeEntry(entry));
       else bytes.push(this.#encode(one));
+    const { base } = this.#lasting;
     const position = await this.#journal.append(bytes);
+    this.#baseIndex = base?.index ?? 0;
     if (installed) this.#places.clear();
     if (installed || (firstEntry !== null && firstEntry < (this.#cursor?.index ?? 0))) this.#cursor = null;
     if (firstEntry !== null) this.#places.note(firstEntry, lastEntry, position);
     if (compactedTo !== null)
       this.#trim(Math.min(this.#places.forgetBefore(compactedTo + 1) ?? position, position));
     else if (installed) this.#trim(position);
+  }
+
+  /** The index after which the log begins, as far as that is durable. */
+  get baseIndex(): number {
+    return this.#baseIndex;
+  }
+
+  /** Lets a member take part in the repairs of its journal, which may be shared. Undefined on a host without `health`. */
+  repairWith(host: Pick<Host, "id" | "fail" | "health">, abandon: Abandon): RepairLink | undefined {
+    const [journal, health] = [this.#journal, host.health];
+    if (journal instanceof JournalShare) return journal.repairWith(abandon);
+    if (health === undefined || journal.verify === undefined) return undefined;
+    const repair = new JournalRepair({ host, health, journal, abandon: (_, damage) => abandon(damage) });
+    this.#repair = repair;
+    return { repair: (damage) => repair.repair(damage), end: () => repair.stop() };
+  }
+
+  /** Prepares `release`: entries that are written from now on can be read without any earlier record. */
+  async split(): Promise<void> {
+    this.#places.split(await this.#journal.append([this.#encode(this.#lasting.bootstrap)]));
+  }
+
+  /** Writes the lasting records again, and frees all records that the log does not need. */
+  async release(): Promise<void> {
+    await this.persist([{ record: { $case: "compacted", value: this.#lasting.base ?? logStart } }]);
+    await this.#trimming;
   }
 
   /** The position up to which the state machine is known to be durable. */
@@ -248,6 +290,7 @@ export class GroupJournal {
 
   async close(): Promise<void> {
     this.#isClosing = true;
+    await this.#repair?.close();
     await this.#trimming;
     await this.#journal[Symbol.asyncDispose]();
   }

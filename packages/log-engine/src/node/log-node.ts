@@ -17,6 +17,7 @@ import type { Opened } from "./open.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
 import { Repair } from "./repair.ts";
+import { Rewriter } from "./rewriter.ts";
 import { Session } from "./session.ts";
 
 /** The parts that a protocol adds to the log. */
@@ -50,6 +51,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #agreement: Agreement;
   readonly #policy: SnapshotPolicy;
   readonly #repair: Repair;
+  readonly #rewriter: Rewriter;
   readonly #driver: Driver;
   readonly #endScrub: Cancel | undefined;
   /** The last index that the core has passed on, and the last slice until it is applied. */
@@ -144,6 +146,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
       failed,
     });
+    this.#rewriter = new Rewriter(opened, { core, applier: this.#applier, policy: this.#policy, touch });
     replica.raise(this.#policy.latest?.version ?? 0);
     this.#driver = drive<Message, Parameters<typeof journal.persist>[0][number], LogEffect | Own>(host, {
       name: protocol.name,
@@ -288,7 +291,11 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         this.#ordering.core.fetched(effect, entries, host.clock.now());
         this.touch();
       },
-      (error: Error) => this.fail(error),
+      async (error: Error) => {
+        // Only a follower can get a snapshot instead of the entries.
+        if (effect.reader !== host.id && (await this.#rewriter.repairs(error))) this.#fetch(effect);
+        else this.fail(error);
+      },
     );
   }
 
@@ -527,6 +534,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
 
   readonly #stop = (): void => {
     this.#isClosed = true;
+    this.#rewriter.stop();
     this.#pausing.stop();
     this.#endScrub?.();
     this.#repair.stop(() => this.#stopped(false));

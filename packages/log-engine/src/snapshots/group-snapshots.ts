@@ -46,6 +46,11 @@ export class GroupSnapshots {
     return this.#writing;
   }
 
+  /** Reads and checks the latest snapshot, and yields the bytes of each step. Throws `SnapshotCorruptError`. */
+  verify(): AsyncIterable<number> {
+    return this.#store.verify!();
+  }
+
   /** Removes all snapshots. Called when the state is durable elsewhere. */
   clear(): Promise<void> {
     this.#latest = null;

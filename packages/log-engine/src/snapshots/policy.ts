@@ -21,6 +21,10 @@ export class SnapshotPolicy {
   readonly #opened: OpenedLog;
   readonly #parts: SnapshotPolicyParts;
   #closed = false;
+  /** A snapshot is due as soon as it can include this index. */
+  #hurried = 0;
+  /** A snapshot is due as long as this damaged snapshot is the latest. */
+  #damaged: object | undefined;
   #marking: Promise<void> | null = null;
 
   constructor(opened: OpenedLog, parts: SnapshotPolicyParts) {
@@ -50,6 +54,18 @@ export class SnapshotPolicy {
     const meta = this.#meta();
     const chunks = this.#state(meta);
     if (chunks !== null) snapshots.take(meta, chunks).then(() => this.#taken(meta.index), failed);
+  }
+
+  /** Takes a snapshot that includes `index`, however short the log is, unless there is one. */
+  hurry(index: number): void {
+    this.#hurried = index;
+    this.#parts.applier.whenStored(() => this.#parts.applier.isSuspended || this.applied());
+  }
+
+  /** Replaces the latest snapshot, whose file is damaged, with a snapshot of the current state. */
+  replaceLatest(): void {
+    this.#damaged = this.#opened.durable.snapshots.latest ?? undefined;
+    this.hurry(this.#hurried);
   }
 
   /** Returns the state machine's chunks for a snapshot, or null if it throws. Reading the chunks may also throw its errors. */
@@ -151,7 +167,9 @@ export class SnapshotPolicy {
     const { limits, replica } = this.#opened;
     const { core, snapshots } = this.#parts;
     const from = this.index;
-    if (index - from >= limits.snapshotEntries) return true;
+    if (index - from >= limits.snapshotEntries || (from < this.#hurried && index >= this.#hurried))
+      return true;
+    if (index >= from && this.#opened.durable.snapshots.latest === this.#damaged) return true;
     const { log } = core.inspection;
     if (index <= from || from < log.base.index) return false;
     return (

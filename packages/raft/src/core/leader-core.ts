@@ -41,7 +41,7 @@ import {
 } from "./replication.ts";
 import type { LeaderBody, LeaderEffect, LeaderMessage } from "./replication-state.ts";
 import { isFromBeforeRestore } from "./restored-folder.ts";
-import { compactLog, installSnapshot, snapshotSent } from "./snapshots.ts";
+import { compactLog, dropEntries, installSnapshot, snapshotSent } from "./snapshots.ts";
 
 /**
  * The pure core of a log with one leader at a time. Raft, Multi-Paxos and Zab add the leader election. Each input changes the
@@ -357,6 +357,10 @@ export abstract class LeaderCore<
 
   compact(index: number): void {
     compactLog(this.s, index);
+  }
+
+  compactFully(index: number): void {
+    dropEntries(this.s, index);
   }
 
   install(from: NodeId, meta: SnapshotMeta, now: number): void {

@@ -58,9 +58,13 @@ export function installSnapshot(s: ReplicationState, from: NodeId, meta: Snapsho
  * catch up.
  */
 export function compactLog(s: ReplicationState, index: number): void {
-  const applied = s.lastApplied.index;
-  const wanted = Math.max(neededAfter(s), s.log.reachBack(applied, s.options.catchUpBytesMax));
-  const to = Math.min(index, wanted, applied, s.persistence.stable);
+  const wanted = Math.max(neededAfter(s), s.log.reachBack(s.lastApplied.index, s.options.catchUpBytesMax));
+  dropEntries(s, Math.min(index, wanted));
+}
+
+/** Drops the log up to `index`, which a durable snapshot covers. A follower that needs these entries gets the snapshot. */
+export function dropEntries(s: ReplicationState, index: number): void {
+  const to = Math.min(index, s.lastApplied.index, s.persistence.stable);
   if (to <= s.log.base.index) return;
   s.log.compact(to);
   s.persistence.compacted = s.log.base;

@@ -43,7 +43,7 @@ export function demandExtent(
   const [first, last] = [segments[0], segments.at(-1)];
   const refuse = (base: number, offset: number, what: string): never => {
     const proof = `${inside(folder, fileName)} proves that the journal was durable from position ${extent.start} to ${extent.end}`;
-    const advice = "If no other copy exists, remove that file to go on without the lost records";
+    const advice = `To go on without the lost records where no other node has them, remove ${inside(folder, fileName)}`;
     throw new JournalCorruptError(segmentPath(folder, base), offset, `${what}, but ${proof}. ${advice}`);
   };
   if (first === undefined || last === undefined) return refuse(extent.start, 0, "the file is missing");

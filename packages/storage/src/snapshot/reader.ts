@@ -51,7 +51,7 @@ export async function* readBody(
 ): AsyncGenerator<Uint8Array, void> {
   await using file = await disk.open(path);
   let { length: at, sum } = await readHeader(file, sequence);
-  const damaged = (what: string) => new SnapshotCorruptError(path, sequence, at, what);
+  const damaged = (what: string) => new SnapshotCorruptError(file.path, sequence, at, what);
   for (let bodyBytes = 0; ; ) {
     const bytes = await file.read(at, frameHeaderBytes + frameContentMax);
     if (bytes.length < frameHeaderBytes) throw damaged("the file is cut off");
