@@ -2,4 +2,10 @@
 export * from "@coterie/node-kit";
 export { FolderInUseError, FolderLockError } from "@coterie/storage/errors";
 export { FastWriter, jsonCodec } from "@coterie/transport/codecs";
-export { ForeignFolderError, HostOptionError, NewerDataError, WornFolderError } from "./errors.ts";
+export {
+  ForeignFolderError,
+  HostOptionError,
+  NewerDataError,
+  OutdatedFolderError,
+  WornFolderError,
+} from "./errors.ts";

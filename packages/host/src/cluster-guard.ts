@@ -15,6 +15,8 @@ interface Introduction {
   readonly cluster: string;
   readonly epoch: number;
   readonly lineage: ClusterIdentity;
+  /** A random text that tells apart two starts with the same epoch. Earlier versions do not send it. */
+  readonly start?: string | undefined;
   /** Set while the node has neither begun to found a cluster nor met one. */
   readonly undecided?: true;
 }
@@ -23,6 +25,8 @@ export interface ClusterGuardParts {
   readonly id: NodeId;
   readonly cluster: string;
   readonly epoch: number;
+  /** A random text for this start. */
+  readonly start?: string | undefined;
   /** The identity that is stored in the node's folder. */
   readonly lineage: ClusterIdentity;
   /** Whether the node may be undecided. See the option of `createHost`. Default: false. */
@@ -39,6 +43,7 @@ export interface ClusterGuardParts {
 interface Met {
   /** The epoch of its last known start. */
   readonly epoch: number;
+  readonly start: string | undefined;
   /** The mark of the folder that it ran on. */
   readonly mark: string;
   /** Whether it had merged marks with other nodes, or was settled. */
@@ -47,6 +52,10 @@ interface Met {
 
 /** The maximum number of peers whose last start is remembered. */
 const rememberedMax = 10_000;
+
+/** Earlier versions begin their refusal with the same words. */
+const outdatedText = (id: NodeId, epoch: number): string =>
+  `${id} runs on an older state of its folder: this is its start ${epoch},`;
 
 /** Tells each peer which cluster this node belongs to, and admits only peers of the same cluster. */
 export class ClusterGuard implements Greeting {
@@ -75,8 +84,8 @@ export class ClusterGuard implements Greeting {
   }
 
   #introduction(): string {
-    const { cluster, epoch } = this.#parts;
-    const said: Introduction = { cluster, epoch, lineage: this.#identity };
+    const { cluster, epoch, start } = this.#parts;
+    const said: Introduction = { cluster, epoch, start, lineage: this.#identity };
     return JSON.stringify(this.#isUndecided ? ({ ...said, undecided: true } satisfies Introduction) : said);
   }
 
@@ -149,10 +158,16 @@ export class ClusterGuard implements Greeting {
   }
 
   /** The reason for refusing a peer whose folder was reset to an earlier state, so that its later promises are lost. */
-  #outdated(peer: NodeId, { epoch, lineage }: Introduction): string | undefined {
+  #outdated(peer: NodeId, { epoch, start, lineage }: Introduction): string | undefined {
     const last = this.#met.get(peer);
-    if (last?.mark !== lineage.mark || epoch >= last.epoch) return undefined;
-    return `${peer} runs on an older state of its folder: this is its start ${epoch}, and start ${last.epoch} was heard before. It has forgotten what it promised since. Start it with an empty folder, like a node that has lost its disk`;
+    if (last?.mark !== lineage.mark || epoch > last.epoch) return undefined;
+    if (epoch === last.epoch && start === last.start) return undefined;
+    return `${outdatedText(peer, epoch)} and start ${last.epoch} was heard before. It has forgotten what it promised since. Start it again, so that it catches up. If it is still refused, start it with an empty folder`;
+  }
+
+  /** Whether a peer's reason for refusing this node is that the peer has known a later start of this node. */
+  provesOutdated(reason: string): boolean {
+    return reason.includes(outdatedText(this.#parts.id, this.#parts.epoch));
   }
 
   #foreign(peer: NodeId, { cluster, lineage, undecided }: Introduction, how: Encounter): string | undefined {
@@ -191,6 +206,7 @@ export class ClusterGuard implements Greeting {
     if (this.#met.size >= rememberedMax) this.#met.delete(this.#met.keys().next().value!);
     this.#met.set(peer, {
       epoch: said?.epoch ?? 0,
+      start: said?.start,
       mark: said?.lineage.mark ?? "",
       isBound: said === undefined || isBound(said.lineage),
     });

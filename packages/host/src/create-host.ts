@@ -6,6 +6,7 @@ import {
   type MetricsSource,
   NodeHealth,
   type Random,
+  reportRepair,
   seededRandom,
   systemClock,
   warnOfUnknown,
@@ -18,12 +19,14 @@ import {
   InvalidNodeIdError,
   jsonCodec,
   type NodeId,
+  type RefusedPeer,
   type Transport,
+  warnOfRefusal,
   type ZmqTransportOptions,
 } from "@coterie/transport";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
 import { demandKnownFormat } from "./data-format.ts";
-import { HostOptionError } from "./errors.ts";
+import { HostOptionError, OutdatedFolderError } from "./errors.ts";
 import { birthOf, type Claim, claim } from "./folder.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
@@ -89,7 +92,10 @@ function checkOptions(options: HostOptions): void {
 export async function createHost(options: HostOptions): Promise<Host> {
   checkOptions(options);
   const { id, directory, cluster = "coterie", peers = {} } = options;
-  const files = fileDisk(directory);
+  const health = new NodeHealth({ clock: systemClock({ keepAlive: false }), warn });
+  const files = fileDisk(directory, {
+    onStall: (text) => health.impair(`The disk of node ${id} hangs: ${text}.`),
+  });
   await demandKnownFormat(files, directory);
   await files.createFolder("host");
   let host: RealHost | undefined;
@@ -97,12 +103,15 @@ export async function createHost(options: HostOptions): Promise<Host> {
   try {
     const drawn = randomBytes(8).toString("base64url");
     const claimant = { cluster, id, born: await birthOf(directory), drawn };
-    const folder = await withReserve(files, () => claim(files, directory, claimant));
+    const folder = await withReserve(files, () =>
+      claim(files, directory, claimant, reportRepair(id, health)),
+    );
     host = new RealHost(
       { id, cluster, undecided: options.undecided },
       folder,
       options.disk?.(files) ?? files,
       lock,
+      health,
     );
     await host.listen(options);
     for (const [peer, address] of Object.entries(peers))
@@ -114,6 +123,10 @@ export async function createHost(options: HostOptions): Promise<Host> {
   }
 }
 
+function warn(text: string): void {
+  process.emitWarning(text, "CoterieWarning");
+}
+
 class RealHost implements Host {
   readonly id: NodeId;
   readonly epoch: number;
@@ -121,12 +134,10 @@ class RealHost implements Host {
   readonly clock: Clock = systemClock();
   readonly random: Random = seededRandom(randomBytes(16).toString("hex"));
   readonly disk: Disk;
-  readonly health: NodeHealth = new NodeHealth({
-    clock: systemClock({ keepAlive: false }),
-    warn: (text) => this.warn(text),
-  });
+  readonly health: NodeHealth;
   readonly #failure: AbortController = new AbortController();
   readonly #lock: AsyncDisposable;
+  readonly #folder: Claim;
   readonly #guard: ClusterGuard;
   readonly #remembered: RememberedAddresses;
   #transport: Transport | undefined;
@@ -140,18 +151,25 @@ class RealHost implements Host {
     folder: Claim,
     disk: Disk,
     lock: AsyncDisposable,
+    health: NodeHealth,
   ) {
     this.id = id;
     this.epoch = folder.epoch;
     this.restoredAt = folder.restoredAt;
     this.disk = disk;
     this.#lock = lock;
-    this.#metrics.add("health", () => this.health.metrics());
+    this.#folder = folder;
+    this.health = health;
+    this.#metrics.add("health", () => health.metrics());
+    health.scrub(async function* () {
+      yield await folder.verify();
+    });
     this.#remembered = new RememberedAddresses(this.clock, folder.moved);
     this.#guard = new ClusterGuard({
       id,
       cluster,
       epoch: folder.epoch,
+      start: randomBytes(6).toString("base64url"),
       lineage: folder.lineage,
       undecided,
       met: () => this.#remembered.met(),
@@ -170,14 +188,38 @@ class RealHost implements Host {
     return this.#transport!;
   }
 
-  async listen({ listen, transport }: HostOptions): Promise<void> {
+  async listen({ listen, transport, directory }: HostOptions): Promise<void> {
     const { id, epoch } = this;
     const guard = this.#guard;
-    this.#transport = await createZmqTransport({ ...transport, id, epoch, listen, greeting: guard });
+    const onRefused = (refused: RefusedPeer): void => {
+      if (refused.by === "there" && guard.provesOutdated(refused.reason))
+        this.#stopAsOutdated(new OutdatedFolderError(directory, refused.peer));
+      (transport?.onRefused ?? warnOfRefusal)(refused);
+    };
+    this.#transport = await createZmqTransport({
+      ...transport,
+      id,
+      epoch,
+      listen,
+      greeting: guard,
+      onRefused,
+    });
     this.#metrics.add("transport", () => this.transport.metrics());
     watchPeers(this.#transport, guard, this.#remembered);
     this.#announcements = this.#transport.open("host/lineage", jsonCodec<string>());
     this.#announcements.receive((peer, said) => guard.hear(peer, said));
+  }
+
+  /** The ids that this start has used may repeat earlier ones, so only a new start with a higher epoch can go on. */
+  #stopAsOutdated(error: OutdatedFolderError): void {
+    if (this.failed.aborted) return;
+    this.#storing = this.#folder.markOutdated().then(
+      () => {
+        if (!this.failed.aborted) this.health.damaged(error.message);
+        this.#failure.abort(error);
+      },
+      (cause: Error) => this.fail(cause),
+    );
   }
 
   get failed(): AbortSignal {
@@ -210,7 +252,7 @@ class RealHost implements Host {
   }
 
   warn(text: string): void {
-    process.emitWarning(text, "CoterieWarning");
+    warn(text);
   }
 
   reach(_point: string): void {}

@@ -55,3 +55,19 @@ export class HostOptionError extends OptionError {
   override readonly code = "HOST_OPTION";
   override readonly name = "HostOptionError";
 }
+
+/**
+ * The data folder has gone back to an earlier state, for example with a snapshot of a virtual machine. Another node has noticed
+ * this, and the node has stopped. `openCluster` starts again by itself if this happens during its start.
+ * - May have happened: not applicable
+ * - What to do: Start the node again. It then catches up, and does not vote until the other voters have confirmed it.
+ */
+export class OutdatedFolderError extends Error {
+  readonly code = "HOST_FOLDER_OUTDATED";
+  override readonly name = "OutdatedFolderError";
+  constructor(directory: string, peer: string) {
+    super(
+      `The folder ${directory} has gone back to an earlier state: ${peer} knows of a later start of this node. At its next start, the node catches up before it votes again.`,
+    );
+  }
+}

@@ -2,7 +2,14 @@ import { randomBytes } from "node:crypto";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isNodeId, type NodeId } from "@coterie/ports";
-import { type AtomicFile, type Disk, fileDisk, lockFolder, openAtomicFile } from "@coterie/storage";
+import {
+  type Disk,
+  fileDisk,
+  lockFolder,
+  type MirroredFile,
+  openMirroredFile,
+  readMirroredFile,
+} from "@coterie/storage";
 import {
   type ClusterIdentity,
   identityOfBranch,
@@ -27,6 +34,8 @@ interface FolderOwner {
   readonly restoredAt?: number | undefined;
   /** Whether `noteRecovery` was called since the last start. */
   readonly recovered?: boolean;
+  /** Whether a peer has known a later start, so that the folder must have gone back to an earlier state. */
+  readonly outdated?: boolean;
 }
 
 const path = "host/identity";
@@ -55,6 +64,10 @@ export interface Claim {
   readonly moved: boolean;
   /** Stores what the node has learned about its cluster. */
   learn(lineage: ClusterIdentity): Promise<void>;
+  /** Lets the next start treat the folder as a restored copy. */
+  markOutdated(): Promise<void>;
+  /** Verifies the stored identity, and repairs it. Resolves with the number of bytes read. */
+  verify(): Promise<number>;
 }
 
 function describe({ cluster, id }: Pick<FolderOwner, "cluster" | "id">): string {
@@ -62,37 +75,48 @@ function describe({ cluster, id }: Pick<FolderOwner, "cluster" | "id">): string 
 }
 
 /** Earlier versions could store an invalid id. No node has ever run with an invalid id, so such a folder is free. */
-function read(file: AtomicFile): FolderOwner | undefined {
-  const found = file.value && (JSON.parse(new TextDecoder().decode(file.value)) as FolderOwner);
+function valid(found: FolderOwner | undefined): FolderOwner | undefined {
   return isNodeId(found?.id) ? found : undefined;
 }
 
-function write(file: AtomicFile, owner: FolderOwner): Promise<void> {
-  return file.replace(new TextEncoder().encode(JSON.stringify(owner)));
+function open(disk: Disk, repaired: (damage: string) => void = () => {}): Promise<MirroredFile<FolderOwner>> {
+  return openMirroredFile(disk, path, repaired);
 }
 
 /** Claims an empty folder or checks its owner, and counts the start durably. Throws `ForeignFolderError`, `WornFolderError`. */
-export async function claim(disk: Disk, directory: string, claimant: Claimant): Promise<Claim> {
+export async function claim(
+  disk: Disk,
+  directory: string,
+  claimant: Claimant,
+  repaired?: (damage: string) => void,
+): Promise<Claim> {
   const { cluster, id, born, drawn } = claimant;
-  const file = await openAtomicFile(disk, path);
-  const found = read(file);
+  const file = await open(disk, repaired);
+  const found = valid(file.value);
   if (found && (found.cluster !== cluster || found.id !== id))
     throw new ForeignFolderError(directory, describe(found), describe(claimant));
-  const isCopy = born !== undefined && found?.born !== undefined && found.born !== born;
+  const isCopy =
+    found?.outdated === true || (born !== undefined && found?.born !== undefined && found.born !== born);
   const moved = isCopy || found?.adopted === true;
   const epoch = (found?.epoch ?? 0) + 1 + (moved ? forgottenStartsMax : 0);
   if (epoch > epochMax) throw new WornFolderError(directory, epochMax);
   const restoredAt = moved ? epoch : (found?.restoredAt ?? 0);
   const known = found?.lineage ?? newIdentity(id, drawn);
   const lineage = isCopy ? identityOfCopy(known) : known;
-  const owner = { cluster, id, epoch, lineage, born, restoredAt: restoredAt || undefined };
-  await write(file, owner);
+  let owner: FolderOwner = { cluster, id, epoch, lineage, born, restoredAt: restoredAt || undefined };
+  const update = (changed: Partial<FolderOwner>): Promise<void> => {
+    owner = { ...owner, ...changed };
+    return file.replace(owner);
+  };
+  await update({});
   return {
     epoch,
     restoredAt,
     lineage,
     moved,
-    learn: (learned) => write(file, { ...owner, lineage: learned }),
+    learn: (learned) => update({ lineage: learned }),
+    markOutdated: () => update({ outdated: true }),
+    verify: () => file.verify(),
   };
 }
 
@@ -103,7 +127,7 @@ export async function folderOwner(
   const disk = fileDisk(directory);
   if ((await disk.list("host")).length === 0) return undefined;
   await demandKnownFormat(disk, directory);
-  const found = read(await openAtomicFile(disk, path));
+  const found = valid(await readMirroredFile<FolderOwner>(disk, path));
   return found && { cluster: found.cluster, id: found.id };
 }
 
@@ -126,8 +150,8 @@ export async function adoptFolder(
 ): Promise<void> {
   await demandKnownFormat(fileDisk(directory), directory);
   await using _lock = await lockFolder(directory);
-  const file = await openAtomicFile(fileDisk(directory), path);
-  const found = read(file);
+  const file = await open(fileDisk(directory));
+  const found = valid(file.value);
   if (found === undefined)
     throw new HostOptionError(
       `${directory} is not the folder of a node: host/identity is missing. Give the folder that a node has run on.`,
@@ -137,7 +161,14 @@ export async function adoptFolder(
   // Folders of earlier versions have no marks. All folders of one cluster must get the same mark.
   const lineage = found.lineage ?? { ...newIdentity(id, "unknown"), founders: [`${former}/unknown`] };
   const born = await birthOf(directory);
-  await write(file, { cluster, id, epoch, lineage: identityOfBranch(lineage, cluster), born, adopted: true });
+  await file.replace({
+    cluster,
+    id,
+    epoch,
+    lineage: identityOfBranch(lineage, cluster),
+    born,
+    adopted: true,
+  });
 }
 
 /**
@@ -145,10 +176,10 @@ export async function adoptFolder(
  * Call this before the recovery changes any data, and hold the folder's lock. Throws disk errors.
  */
 export async function noteRecovery(disk: Disk): Promise<void> {
-  const file = await openAtomicFile(disk, path);
-  const found = read(file);
+  const file = await open(disk);
+  const found = valid(file.value);
   if (found === undefined || found.recovered) return;
   const drawn = randomBytes(8).toString("base64url");
   const lineage = identityOfRecovery(found.lineage ?? newIdentity(found.id, drawn), drawn);
-  await write(file, { ...found, lineage, recovered: true });
+  await file.replace({ ...found, lineage, recovered: true });
 }

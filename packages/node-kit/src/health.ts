@@ -1,7 +1,6 @@
 import type { Cancel, Clock } from "@coterie/ports";
 import { errorText } from "./errors.ts";
 import { Events } from "./events.ts";
-import type { Host } from "./host.ts";
 
 /**
  * Reads stored data and checks it. After each short step, the check yields the number of bytes that the step has read. The
@@ -33,10 +32,20 @@ export interface Health {
  * The option `extent` for a journal on this host. A copied folder is accepted as it is, because its files may have been copied at
  * different times.
  */
-export function journalExtent(
-  host: Pick<Host, "health" | "epoch" | "restoredAt">,
-): "check" | "reset" | undefined {
+export function journalExtent(host: {
+  readonly health?: Health;
+  readonly epoch: number;
+  readonly restoredAt?: number;
+}): "check" | "reset" | undefined {
   return host.health && (host.restoredAt === host.epoch ? "reset" : "check");
+}
+
+/** Returns the listener for `openMirroredFile`, which reports damage only after it has repaired it. */
+export function reportRepair(id: string, health: Health | undefined): (damage: string) => void {
+  return (damage) => {
+    health?.damaged(`Node ${id} has found damaged data in its folder: ${damage}`);
+    health?.repaired(`Node ${id} has written that file again from its second copy.`);
+  };
 }
 
 export interface HealthParts {

@@ -6,7 +6,14 @@ export type { Core, Effect, Persist, Send } from "./core.ts";
 export { type Driver, type DriverParts, type DrivingHost, drive } from "./driver.ts";
 export * from "./errors.ts";
 export { Events, guarded, ListenerError } from "./events.ts";
-export { type Health, type HealthParts, journalExtent, NodeHealth, type Scrub } from "./health.ts";
+export {
+  type Health,
+  type HealthParts,
+  journalExtent,
+  NodeHealth,
+  reportRepair,
+  type Scrub,
+} from "./health.ts";
 export type { Host } from "./host.ts";
 export { findJsonLoss, type JsonLossOptions } from "./json-loss.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";

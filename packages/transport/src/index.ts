@@ -18,7 +18,7 @@ export type { OutboxOptions } from "./outbox.ts";
 export { createPusher, type Pusher, type PusherOptions } from "./pipeline/pusher.ts";
 export { createWorker, type WorkerOptions } from "./pipeline/worker.ts";
 export { createTopics, type Publication, type Topics, type TopicsOptions } from "./publish/topics.ts";
-export type { RefusedListener, RefusedPeer } from "./refused-peers.ts";
+export { type RefusedListener, type RefusedPeer, warnOfRefusal } from "./refused-peers.ts";
 export type { CallOptions } from "./rpc/calls.ts";
 export { callGroup, type GroupAnswers, type GroupCallOptions } from "./rpc/group.ts";
 export type { Handler, IncomingCall, Method, ServeOptions } from "./rpc/method.ts";

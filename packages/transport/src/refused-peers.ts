@@ -14,7 +14,8 @@ export interface RefusedPeer {
 /** Called once for each refused peer, and again when the reason changes. */
 export type RefusedListener = (refused: RefusedPeer) => void;
 
-function warn({ peer, address, reason, by }: RefusedPeer): void {
+/** The default listener. It emits a process warning. */
+export function warnOfRefusal({ peer, address, reason, by }: RefusedPeer): void {
   const who = `"${peer}" at ${address}`;
   const text = by === "here" ? `${who} is refused: ${reason}` : `${who} refuses this node: ${reason}`;
   process.emitWarning(text, "CoterieRefusedWarning");
@@ -27,7 +28,7 @@ export class RefusedPeers {
   readonly #reported = new Map<NodeId, RefusedPeer>();
   readonly #listener: RefusedListener;
 
-  constructor(listener: RefusedListener = warn) {
+  constructor(listener: RefusedListener = warnOfRefusal) {
     this.#listener = listener;
   }
 
