@@ -1,5 +1,6 @@
 // The program that runs on every machine. Only environment variables configure it. It serves the calls of its parent process.
 import type { Cluster } from "../src/index.ts";
+import { serveCalls } from "./serve-calls.ts";
 
 /** The module of this checkout, or of an earlier one. */
 const { openCluster } = (await import(process.argv[2]!)) as { openCluster(): Promise<Cluster> };
@@ -29,16 +30,4 @@ const calls = {
 };
 export type Calls = typeof calls;
 
-process.on(
-  "message",
-  ({ number, name, args }: { number: number; name: keyof Calls; args: [string, string] }) => {
-    calls[name](...args).then(
-      (value) => process.send!({ number, value }),
-      (error: Error & { mayCommit?: boolean }) =>
-        process.send!({ number, error: error.message, mayCommit: error.mayCommit }),
-    );
-  },
-);
-process.once("SIGTERM", () => void cluster[Symbol.asyncDispose]().then(() => process.exit()));
-process.once("disconnect", () => process.exit(1));
-process.send!({ number: 0 });
+serveCalls(calls, () => cluster[Symbol.asyncDispose]());

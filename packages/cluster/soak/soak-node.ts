@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Machine } from "./network.ts";
-import type { Calls } from "./program.ts";
+import type { Calls as SoakCalls } from "./program.ts";
 
 interface Answer {
   readonly number: number;
@@ -13,32 +13,37 @@ interface Answer {
 }
 
 /** The program on one machine, which may be stopped and started again. */
-export class SoakNode {
+export class SoakNode<
+  Calls extends Record<keyof Calls | "ready", (...args: never[]) => unknown> = SoakCalls,
+> {
   readonly id: string;
   readonly machine: Machine;
   readonly directory: string;
   /** Whether clients use this node, like a load balancer that follows a readiness probe. */
   isServing = false;
+  readonly #program: string;
   readonly #say: (text: string) => void;
   readonly #waiting: Map<number, (answer: Answer) => void> = new Map();
   #process: ChildProcess | undefined;
   #next = 1;
 
-  constructor(id: string, machine: Machine, folder: string, say: (text: string) => void) {
+  constructor(
+    id: string,
+    machine: Machine,
+    folder: string,
+    say: (text: string) => void,
+    program: string = join(import.meta.dirname, "program.ts"),
+  ) {
     this.id = id;
     this.machine = machine;
     this.directory = join(folder, id);
     this.#say = say;
+    this.#program = program;
   }
 
-  /** Resolves once the node is ready. */
-  async start(module: string, settings: Readonly<Record<string, string>>): Promise<void> {
-    const program = [
-      process.execPath,
-      "--conditions=@coterie/source",
-      join(import.meta.dirname, "program.ts"),
-      module,
-    ];
+  /** Passes `argument` to the program, and resolves once the node is ready. */
+  async start(argument: string, settings: Readonly<Record<string, string>>): Promise<void> {
+    const program = [process.execPath, "--conditions=@coterie/source", this.#program, argument];
     const [command, ...args] = [...this.machine.enter, ...program];
     const env = { ...process.env, COTERIE_ID: this.id, COTERIE_DATA: this.directory, ...settings };
     const child = spawn(command!, args, { env, stdio: ["ignore", "ignore", "pipe", "ipc"] });
@@ -50,7 +55,7 @@ export class SoakNode {
       for (const [number, answer] of this.#waiting) answer({ number, error: `${this.id} has ended` });
     });
     await this.#answer(0);
-    await this.call("ready");
+    await this.call("ready", ...([] as never));
     this.isServing = true;
   }
 
