@@ -32,6 +32,11 @@ export interface ClusterMember {
   readonly version: string;
   /** Whether `leave` or `remove` was called for the node. */
   readonly isLeaving: boolean;
+  /**
+   * Why the node cannot do its work although it runs, such as a disk that hangs. Missing if there is no problem. Of other nodes,
+   * only the beginning of the first problem is known; `decisions` has the whole text.
+   */
+  readonly problems?: readonly string[];
 }
 
 /** A replicated group, as one of its members sees it. */

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
-import { createHost, errorText, type Host, warnOfUnknown } from "@coterie/host";
+import { createHost, errorText, type Host, OutdatedFolderError, warnOfUnknown } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
 import type { ClusterWithObjects } from "./cluster.ts";
@@ -110,6 +110,8 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
     return await startCluster(host, membership, { ...options, ...more }, close);
   } catch (error) {
     await close();
+    // The folder is now marked, so the next start catches up.
+    if (error instanceof OutdatedFolderError) return openCluster(options);
     // The transport recommends options that `openCluster` does not have.
     if (error instanceof InsecureAddressError) throw new InsecureAddressError(listen, secretAdvice);
     throw error;

@@ -6,6 +6,7 @@ import { runLifetime } from "../simulation/lifetime.ts";
 import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./backup.cases.ts";
+import "./damage.cases.ts";
 import "./first-start.cases.ts";
 import "./in-memory.cases.ts";
 import "./newer-data.cases.ts";

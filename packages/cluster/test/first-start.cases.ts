@@ -75,6 +75,7 @@ test("folders without the file origin, as the first release has written them, ke
   for (const id of founders) {
     await nodes.ask(id, async ({ host: { disk } }) => {
       await disk.remove("cluster/origin");
+      await disk.remove("cluster/origin.mirror");
       await disk.syncFolder("cluster");
       const { value } = await openAtomicFile(disk, "cluster/first-voters");
       t.is(new TextDecoder().decode(value), '["a","b","c"]');

@@ -1,5 +1,6 @@
 // @ts-nocheck
 import { createMembership } from "@coterie/gossip";
+import { NodeHealth } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import { type Cluster, startCluster } from "../src/index.ts";
 
@@ -10,6 +11,7 @@ export class Nodes {
   settings = new Map();
   decisions: string[] = [];
   warnings: string[] = [];
+  healths = new Map<string, NodeHealth>();
   world: World<Cluster>;
 
   constructor(seed, ids) {
@@ -18,6 +20,8 @@ export class Nodes {
       nodes: ids,
       start: async (host) => {
         host.warn = (text) => this.warnings.push(text);
+        host.health = new NodeHealth({ clock: host.clock, warn: host.warn });
+        this.healths.set(host.id, host.health);
         const settings = this.settings.get(host.id);
         const membership = createMembership(host, { seeds: settings.seeds ?? [] });
         const cluster = await startCluster(host, membership, settings);
@@ -40,7 +44,7 @@ export class Nodes {
   }
 
   /** Does something on a node, and lets time pass until it is done. */
-  async ask(id, act) {
+  async ask<Value>(id: string, act: (cluster: Cluster) => Value): Promise<Awaited<Value>> {
     let ending = null;
     this.world.on(id, (node) => {
       Promise.resolve(act(node)).then(

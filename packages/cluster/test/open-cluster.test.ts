@@ -7,6 +7,7 @@ import { InsecureAddressError, jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 import { settingsOf } from "../src/settings.ts";
+import "./damaged-folder.cases.ts";
 import "./empty-nodes.cases.ts";
 import "./metrics.cases.ts";
 import "./recovery.cases.ts";

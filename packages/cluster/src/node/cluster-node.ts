@@ -34,6 +34,7 @@ import type { ClusterRecord, RecordCommand } from "../core/record.ts";
 import { ClusterMemberError, ClusterOptionError } from "../errors.ts";
 import type { VotingOptions } from "../options.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
+import type { DamagedLogs } from "./damaged-logs.ts";
 import { Deadline } from "./deadline.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfNoLeader } from "./first-start.ts";
@@ -41,6 +42,7 @@ import { awaitsVote, type Group, recordGroup, statusOfAll } from "./groups.ts";
 import { collectReports, moveLeader, serveGroups } from "./leaders.ts";
 import { hasDisk, MemberKeeper, processOf } from "./member-keeper.ts";
 import type { Origin } from "./origin.ts";
+import { ProblemWatch, problemsOf } from "./problems.ts";
 import { prometheusText } from "./prometheus.ts";
 import { Readiness } from "./readiness.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
@@ -59,6 +61,7 @@ export interface ClusterNodeParts {
   readonly raft: RaftGroups & GroupCopies;
   readonly rpc: Rpc;
   readonly origin: Origin;
+  readonly damagedLogs: DamagedLogs;
   readonly log: DecisionLog;
   readonly record: Consensus<RecordCommand, null, null, ClusterRecord>;
   readonly options: ServicesOptions & { readonly cluster?: string | undefined };
@@ -77,6 +80,7 @@ export class ClusterNode implements ClusterWithObjects {
   readonly #objects: ClusterObjects;
   readonly #keeper: MemberKeeper;
   readonly #readiness: Readiness;
+  readonly #problems: ProblemWatch;
   readonly #events: Events<ClusterEvents> = new Events();
   /** The services with which this node has caught up once. */
   readonly #caughtUp: Map<ServiceName, AsyncDisposable> = new Map();
@@ -89,7 +93,7 @@ export class ClusterNode implements ClusterWithObjects {
   #closed: Promise<void> | undefined;
 
   constructor(parts: ClusterNodeParts) {
-    const { host, membership, raft, rpc, record, options, voting, version, log } = parts;
+    const { host, membership, raft, rpc, record, options, voting, version, log, damagedLogs } = parts;
     const { voters: votersMax, steadyMs, replaceAfterMs } = voting;
     const groups = this.#groups;
     this.host = host;
@@ -98,7 +102,9 @@ export class ClusterNode implements ClusterWithObjects {
     addGroup(groups, recordGroup, record);
     serveGroups(rpc, groups);
     const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
-    this.#services = new Services({ host, raft, groups, options, peers });
+    const discard = (group: string, error: unknown): Promise<void> =>
+      damagedLogs.discard(raft, group, error, record.inspect().members.all);
+    this.#services = new Services({ host, raft, groups, options, peers, discard });
     this.#objects = new ClusterObjects(host);
     this.#keeper = new MemberKeeper({
       ...{ host, membership, groups, version, log },
@@ -111,6 +117,12 @@ export class ClusterNode implements ClusterWithObjects {
     const isLeaving = (id: NodeId): boolean => this.#keeper.isLeaving(id);
     const demandOpen = (): void => this.#demandOpen();
     this.#readiness = new Readiness({ host, membership, rpc, groups, voting, isLeaving, demandOpen });
+    this.#problems = new ProblemWatch({
+      ...{ host, membership, groups, damagedLogs },
+      isLeaving: () => this.#isRemoved || isLeaving(host.id),
+      // Until the node has joined, it does not know which groups it may begin.
+      catchUp: async () => parts.origin.earlierServices && this.#catchUpWithAll(this.#begin({})),
+    });
   }
 
   /** Waits until this node is a member of the cluster and has its record. */
@@ -269,7 +281,16 @@ export class ClusterNode implements ClusterWithObjects {
     const members = [...ids].map((id): ClusterMember => {
       const { address = "", state = "failed", metadata = {} } = this.membership.member(id) ?? {};
       const [votes, isLeaving] = [voters.includes(id), this.#keeper.isLeaving(id)];
-      return { id, address, state, votes, version: metadata["version"] ?? "", isLeaving };
+      const problems = id === this.host.id ? (this.host.health?.problems ?? []) : problemsOf(metadata);
+      return {
+        id,
+        address,
+        state,
+        votes,
+        version: metadata["version"] ?? "",
+        isLeaving,
+        ...(problems.length > 0 && { problems }),
+      };
     });
     const [groups, services] = [statusOfAll(this.#groups), this.#services.names];
     return { id: this.host.id, members, groups, services, decisions: this.#parts.log.lines };
@@ -286,6 +307,7 @@ export class ClusterNode implements ClusterWithObjects {
     const counts = (): boolean => ![...this.#groups.values()].some(awaitsVote);
     // The vote must count before the barriers too, because they tell the leaders so.
     for (;;) {
+      await this.#problems.ended(deadline);
       const [counted, groups] = [counts(), this.#groups.size];
       await this.#catchUpWithAll(deadline);
       const hasCounted = counted && groups === this.#groups.size && counts();
@@ -293,6 +315,7 @@ export class ClusterNode implements ClusterWithObjects {
       if (!counts()) await deadline.pause(`Node ${id} has caught up, but its vote does not count yet.`);
     }
     if (!this.#hasAllDocuments) await this.#synchronizeDocuments(deadline);
+    await this.#problems.ended(deadline);
   }
 
   leave(wait: Wait = {}): Promise<void> {
@@ -402,6 +425,7 @@ export class ClusterNode implements ClusterWithObjects {
       ...Object.fromEntries(ofGroups),
       ...this.#services.metrics(),
       cluster_ready: Number(!this.#closed && !this.#isRemoved && this.#readiness.isWorking()),
+      cluster_nodes_with_problems: up.filter(({ problems }) => problems !== undefined).length,
       cluster_voters: votersOf(members),
       cluster_voters_up: votersOf(up),
       cluster_spares_up: up.filter(({ votes, isLeaving }) => !votes && !isLeaving).length,
@@ -434,6 +458,8 @@ export class ClusterNode implements ClusterWithObjects {
     const { timeoutMs } = deadline;
     const reserveMs = Math.min(afterJobsMs, timeoutMs / 2);
     this.#keeper[Symbol.dispose]();
+    this.#problems[Symbol.dispose]();
+    this.#parts.damagedLogs[Symbol.dispose]();
     const closeServices = async (): Promise<void> => {
       const { clock } = this.host;
       const until = clock.now() + timeoutMs - reserveMs;

@@ -3,6 +3,7 @@
 export const gauges: Readonly<Record<string, string>> = {
   cluster_ready:
     "1 if this node can do its work, otherwise 0. A scrape starts a read in each group, and later scrapes show the result.",
+  cluster_nodes_with_problems: "Number of running nodes that report a problem, such as a disk that hangs.",
   cluster_voters: "Number of voters.",
   cluster_voters_up: "Number of voters that are up. Writes require a majority of the voters.",
   cluster_spares_up: "Number of non-voting nodes that are up and could replace a voter.",
@@ -24,6 +25,8 @@ export const gauges: Readonly<Record<string, string>> = {
   raft_groups_peers_lost: "Number of nodes that share a group with this node and are not responding.",
   raft_groups_timers: "Number of timers that the groups have scheduled.",
   raft_groups_journal_kept_bytes: "Size of the records that the journal currently retains, in bytes.",
+  raft_groups_journal_sync_ms_now:
+    "How long the current write of the journal has been running, in milliseconds.",
   raft_groups_journal_segments: "Number of segment files in the journal.",
   store_bytes: "Total size of the keys and values, in bytes.",
   store_bytes_max: "The limit for store_bytes. Writes that would exceed it fail.",

@@ -1,5 +1,5 @@
-import type { Host, NodeId } from "@coterie/host";
-import { type AtomicFile, openAtomicFile } from "@coterie/storage";
+import { type Health, type Host, type NodeId, reportRepair } from "@coterie/host";
+import { type AtomicFile, type MirroredFile, openAtomicFile, openMirroredFile } from "@coterie/storage";
 import type { Charter } from "../core/founding.ts";
 
 interface Stored {
@@ -8,12 +8,15 @@ interface Stored {
   readonly earlierServices?: readonly string[];
   readonly restored?: readonly string[];
   readonly isFromBackup?: boolean;
+  /** Missing until the node has decided how it starts. */
+  readonly firstVoters?: readonly NodeId[];
+  readonly isDiscarding?: boolean;
 }
 
-const read = <Value>({ value }: AtomicFile): Value | undefined =>
-  value && (JSON.parse(new TextDecoder().decode(value)) as Value);
-const write = (file: AtomicFile, value: unknown): Promise<void> =>
-  file.replace(new TextEncoder().encode(JSON.stringify(value)));
+type Changed = { readonly [Key in keyof Omit<Stored, "disk">]: Stored[Key] | undefined };
+
+/** Earlier releases read the first voters from this file. */
+const votersPath = "cluster/first-voters";
 
 /**
  * How this disk came into the cluster. A node is a first voter of a group only with the disk that it had when the group began.
@@ -21,31 +24,46 @@ const write = (file: AtomicFile, value: unknown): Promise<void> =>
  */
 export class Origin {
   readonly #id: NodeId;
-  readonly #file: AtomicFile;
+  readonly #file: MirroredFile<Stored>;
   readonly #votersFile: AtomicFile;
   #stored: Stored;
-  #firstVoters: readonly NodeId[] | undefined;
+  #updating: Promise<void> = Promise.resolve();
 
-  private constructor(id: NodeId, file: AtomicFile, votersFile: AtomicFile, stored: Stored) {
+  private constructor(id: NodeId, file: MirroredFile<Stored>, votersFile: AtomicFile, stored: Stored) {
     this.#id = id;
     this.#file = file;
     this.#votersFile = votersFile;
     this.#stored = stored;
-    this.#firstVoters = read(votersFile);
   }
 
   /** Throws the disk's errors. */
-  static async open({ id, disk, random }: Host): Promise<Origin> {
-    const votersFile = await openAtomicFile(disk, "cluster/first-voters");
-    const file = await openAtomicFile(disk, "cluster/origin");
+  static async open({ id, disk, random, health }: Host): Promise<Origin> {
+    const file = await openMirroredFile<Stored>(disk, "cluster/origin", reportRepair(id, health));
+    const votersFile = await openAtomicFile(disk, votersPath, {
+      discardsDamage: file.value?.firstVoters !== undefined,
+    });
     const draws = random.fork("cluster/disk");
-    const stored = read<Stored>(file) ?? {
+    const stored = file.value ?? {
       disk: `${draws.uint32()}-${draws.uint32()}`,
       // A folder of the first release has only the first voters.
       ...(votersFile.value && { earlierServices: [] }),
     };
-    if (file.value === undefined) await write(file, stored);
-    return new Origin(id, file, votersFile, stored);
+    const origin = new Origin(id, file, votersFile, stored);
+    const earlier = votersFile.value && JSON.parse(new TextDecoder().decode(votersFile.value));
+    if (file.value === undefined || (earlier && !stored.firstVoters))
+      await origin.update({ firstVoters: earlier });
+    else await origin.#copyVoters();
+    return origin;
+  }
+
+  /** Verifies the files in the background. Returns a function that stops this. */
+  scrub(health: Health | undefined): (() => void) | undefined {
+    const [file, votersFile, repaired] = [this.#file, this.#votersFile, reportRepair(this.#id, health)];
+    return health?.scrub(async function* () {
+      const damage = await votersFile.repair!();
+      if (damage) repaired(damage.message);
+      yield await file.verify();
+    });
   }
 
   /** The random id of this disk. */
@@ -59,7 +77,7 @@ export class Origin {
 
   /** Whether the node has decided if it begins a cluster or joins one. */
   get isDecided(): boolean {
-    return this.#firstVoters !== undefined;
+    return this.#stored.firstVoters !== undefined;
   }
 
   /** The services that existed before this disk. Undefined until the node is a member. */
@@ -77,9 +95,15 @@ export class Origin {
     return this.#stored.isFromBackup === true;
   }
 
+  /** Whether the node has begun to delete its damaged logs, and has not finished. */
+  get isDiscarding(): boolean {
+    return this.#stored.isDiscarding === true;
+  }
+
   /** The first voters with which this node opens the record's group. Empty: it is added by the leader. */
   get firstVoters(): readonly NodeId[] {
-    return this.#firstVoters?.includes(this.#id) ? this.#firstVoters : [];
+    const { firstVoters = [] } = this.#stored;
+    return firstVoters.includes(this.#id) ? firstVoters : [];
   }
 
   /** The first voters with which this node opens a service that began with `voters`. */
@@ -88,18 +112,37 @@ export class Origin {
   }
 
   /** Stores the decision of the first start: with a charter, this node is a founder. */
-  async decide(charter: Charter | undefined): Promise<void> {
-    if (charter) await this.update({ charter, earlierServices: [] });
-    const voters = Object.keys(charter ?? {});
-    await write(this.#votersFile, voters);
-    this.#firstVoters = voters;
+  decide(charter: Charter | undefined): Promise<void> {
+    return this.update({
+      firstVoters: Object.keys(charter ?? {}),
+      ...(charter && { charter, earlierServices: [] }),
+    });
   }
 
-  async update(
-    changed: { readonly [Key in keyof Omit<Stored, "disk">]: Stored[Key] | undefined },
-  ): Promise<void> {
-    const stored = { ...this.#stored, ...changed } as Stored;
-    await write(this.#file, stored);
-    this.#stored = stored;
+  /** Call this before the log of a service is discarded, so that the node does not begin the service's group again. */
+  renounce(service: string): Promise<void> {
+    return this.#change(({ earlierServices: names }) => ({
+      earlierServices: names && [...new Set([...names, service])],
+    }));
+  }
+
+  update(changed: Changed): Promise<void> {
+    return this.#change(() => changed);
+  }
+
+  #change(changesOf: (stored: Stored) => Changed): Promise<void> {
+    this.#updating = this.#updating.then(async () => {
+      const stored = { ...this.#stored, ...changesOf(this.#stored) } as Stored;
+      await this.#file.replace(stored);
+      this.#stored = stored;
+      await this.#copyVoters();
+    });
+    return this.#updating;
+  }
+
+  async #copyVoters(): Promise<void> {
+    const text = JSON.stringify(this.#stored.firstVoters);
+    if (text !== undefined && text !== new TextDecoder().decode(this.#votersFile.value))
+      await this.#votersFile.replace(new TextEncoder().encode(text));
   }
 }

@@ -31,6 +31,8 @@ export interface ServicesParts {
   readonly options: ServicesOptions;
   /** Returns the other nodes that are up. */
   readonly peers: () => readonly NodeId[];
+  /** Discards a group whose files are damaged, so that it can be opened again. Otherwise throws `error`. */
+  readonly discard: (group: string, error: unknown) => Promise<void>;
 }
 
 const serviceNames: readonly string[] = [
@@ -92,7 +94,11 @@ export class Services implements AsyncDisposable {
   open<Name extends ServiceName>(name: Name, voters: readonly NodeId[]): Promise<ClusterServices[Name]> {
     let opening = this.#opening.get(name);
     if (opening === undefined) {
-      opening = this.#create(name, voters);
+      opening = this.#create(name, voters).catch(async (error: unknown) => {
+        if (name === "documents") throw error;
+        await this.#parts.discard(name, error);
+        return this.#create(name, []);
+      });
       this.#opening.set(name, opening);
       opening.then(
         () => this.#names.add(name),

@@ -15,7 +15,8 @@ import {
   votingTable,
 } from "../options.ts";
 import { introduce } from "./calls.ts";
-import { ClusterNode } from "./cluster-node.ts";
+import { ClusterNode, type ClusterNodeParts } from "./cluster-node.ts";
+import { DamagedLogs } from "./damaged-logs.ts";
 import { DecisionLog } from "./decision-log.ts";
 import { type FirstStartParts, type Intent, introduction, meetOthers } from "./first-start.ts";
 import { recordGroup } from "./groups.ts";
@@ -88,13 +89,22 @@ export async function startCluster(
   if (options.inMemory) publishNoDisk(membership);
   await demandCompleteRecovery(host.disk);
   const origin = await Origin.open(host);
-  const raft = await createRaftGroups(host, timing);
   const rpc = createRpc(host, { channel: "cluster/calls" });
   const log = new DecisionLog(host, membership, write);
+  const tell = (text: string, isProblem = true): void => {
+    log.write(text, isProblem);
+    if (options.log === undefined) host.warn?.(text);
+  };
+  const damagedLogs = new DamagedLogs({ host, membership, rpc, origin, warn: tell });
+  const endScrub = origin.scrub(host.health);
+  const stopWatching = host.health?.watch(tell);
+  let opened: RaftGroups | undefined;
   let stopHastening = (): void => {};
   const release = async (): Promise<void> => {
     stopHastening();
-    await raft[Symbol.asyncDispose]();
+    endScrub?.();
+    await opened?.[Symbol.asyncDispose]();
+    stopWatching?.();
     log[Symbol.dispose]();
     rpc[Symbol.dispose]();
   };
@@ -105,6 +115,8 @@ export async function startCluster(
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
     rpc.serve(introduce, () => introduction(origin, intent));
     options.watchProblems?.((text) => log.write(text, true));
+    const raft = await damagedLogs.openAll(() => createRaftGroups(host, timing), signal);
+    opened = raft;
     if (restore && origin.isDecided)
       log.write(`${host.id} does not restore the backup, because its folder is not empty.`);
     if (!origin.isDecided)
@@ -116,14 +128,20 @@ export async function startCluster(
       );
     // For folders of the first release, whose identity is not fixed yet.
     else if (origin.firstVoters.length === 1) await host.beginCluster?.();
-    const stateMachine = clusterRecord(() => node?.onRecord());
-    const record = await raft.open(recordGroup, { voters: origin.firstVoters, stateMachine });
+    const openRecord = (): Promise<ClusterNodeParts["record"]> =>
+      raft.open(recordGroup, {
+        voters: origin.firstVoters,
+        stateMachine: clusterRecord(() => node?.onRecord()),
+      });
+    const record = await openRecord().catch((error: unknown) =>
+      damagedLogs.discard(raft, recordGroup, error, undefined, signal).then(openRecord),
+    );
     stopHastening = hastenFirstElection(host, record);
     // Before other nodes are added, because this node must be the only first voter of the restored groups.
     for (const service of origin.restored ?? [])
       await record.propose({ type: "found", service, voters: [host.id] }, { signal, timeoutMs: 2 ** 30 });
     if (origin.restored) await origin.update({ restored: undefined });
-    const parts = { host, membership, raft, rpc, origin, log, record, options, voting, version };
+    const parts = { host, membership, raft, rpc, origin, damagedLogs, log, record, options, voting, version };
     node = new ClusterNode({ ...parts, release: () => release().finally(closed) });
     await node.join(signal);
     return node;

@@ -21,10 +21,7 @@ function roleOf({ id, votes }: ClusterMember, { groups }: ClusterStatus): Pictur
 }
 
 /** Why a node that runs cannot do its work. The last report of a node that does not answer is out of date. */
-function problemsOf(
-  cluster: Cluster,
-  member: ClusterMember & { readonly problems?: readonly string[] },
-): readonly string[] {
+function problemsOf(cluster: Cluster, member: ClusterMember): readonly string[] {
   if (member.id === cluster.host.id) return cluster.host.health?.problems ?? [];
   return member.state === "alive" ? (member.problems ?? []) : [];
 }

@@ -1,0 +1,61 @@
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test, { type ExecutionContext } from "ava";
+import { openCluster } from "../src/index.ts";
+
+function folder(t: ExecutionContext) {
+  const path = mkdtempSync(join(tmpdir(), "cluster-"));
+  t.teardown(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
+test("the only node refuses a journal that went back, names the file, and changes nothing", async (t) => {
+  const options = { directory: folder(t), log: () => {} };
+  const name = "raft-groups/journal/0000000000000000.journal";
+  const path = join(options.directory, name);
+  let older = Buffer.alloc(0);
+  {
+    await using cluster = await openCluster(options);
+    const store = await cluster.store();
+    await store.put("order", "new");
+    older = readFileSync(path);
+    await store.put("order", "paid");
+  }
+  const good = readFileSync(path);
+  writeFileSync(path, older);
+  const error = await t.throwsAsync(openCluster(options), { code: "JOURNAL_CORRUPT" });
+  t.true(error.message.includes(name), error.message);
+  writeFileSync(path, good);
+  await using cluster = await openCluster(options);
+  t.is((await (await cluster.store()).get("order"))?.value, "paid");
+});
+
+test("a node whose whole disk went back by several starts catches up without an operator", async (t) => {
+  const root = folder(t);
+  const lines: string[] = [];
+  const log = (line: string) => lines.push(line);
+  await using first = await openCluster({ id: "a", directory: join(root, "a"), log });
+  const options = { id: "b", directory: join(root, "b"), seeds: [first.host.transport.address], log };
+  const write = async (value: string) => {
+    await using second = await openCluster(options);
+    await (await second.store()).put("order", value);
+  };
+  await write("new");
+  // A snapshot of a disk keeps the creation time of the lock file, by which a node recognizes a copy.
+  const filter = (path: string) => !path.includes(join("host", "lock"));
+  cpSync(options.directory, join(root, "snapshot"), { recursive: true, filter });
+  await write("paid");
+  await write("sent");
+  for (const entry of readdirSync(options.directory, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name);
+    if (entry.isFile() && filter(path)) rmSync(path);
+  }
+  cpSync(join(root, "snapshot"), options.directory, { recursive: true });
+
+  await using second = await openCluster(options);
+  await second.ready();
+  t.is((await (await second.store()).get("order"))?.value, "sent");
+  await (await second.store()).put("order", "delivered");
+  t.regex(lines.join("\n"), /has gone back to an earlier state: a knows of a later start/);
+});
