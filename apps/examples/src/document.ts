@@ -1,6 +1,6 @@
 // A document that two nodes edit concurrently. Their edits are merged.
 import { createAntiEntropy, createDocument, documentSource, schema } from "@coterie/crdt";
-import { createHost } from "@coterie/host";
+import { createHost, processIdOf } from "@coterie/host";
 import { bytesCodec } from "@coterie/transport";
 
 const list = schema.map({ title: schema.text(), guests: schema.orSet<string>() });
@@ -9,7 +9,7 @@ await using running = new AsyncDisposableStack();
 async function join(id: string, peer: string) {
   const directory = `data/document/${id}`;
   const host = running.use(await createHost({ id, listen: "tcp://127.0.0.1:*", directory }));
-  const document = createDocument(list, { replica: `${id} ${host.epoch}` });
+  const document = createDocument(list, { replica: `${id} ${host.epoch}.${processIdOf(host)}` });
   const channel = host.transport.open("list", bytesCodec, { lane: "bulk" });
   const exchange = running.use(
     createAntiEntropy(host, { channel, source: documentSource(document), peers: [peer] }),

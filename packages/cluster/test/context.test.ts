@@ -4,6 +4,7 @@ import test from "ava";
 import type { ClusterWithObjects } from "../src/index.ts";
 
 const tenant = new AsyncLocalStorage<string>();
+let onDocument = (): void => {};
 const tenants = ["ann", "bob", "cleo"];
 
 // Frameworks load modules and open the cluster within the first request.
@@ -16,7 +17,14 @@ const { cluster, modules } = await tenant.run("first request", async () => {
     import("@coterie/tasks"),
     import("@coterie/transport"),
   ]);
-  return { cluster: await openCluster({ inMemory: true, log: () => {} }), modules };
+  return {
+    cluster: await openCluster({
+      inMemory: true,
+      log: () => {},
+      documents: { debounceMs: 0, onChange: () => onDocument() },
+    }),
+    modules,
+  };
 });
 const [
   { defineObject },
@@ -137,6 +145,11 @@ const inEmptyContext: Record<string, Kind> = {
       await objects.get("type", `run ${caller}`).start(null);
       await resultOf(objects, "type", `run ${caller}`);
     };
+  },
+  async "onChange of documents"(see) {
+    const documents = await cluster.documents();
+    onDocument = () => see();
+    return (caller) => documents.use(caller, (text) => void ("insert" in text && text.insert(0, "x")));
   },
   async "an RPC handler"(see) {
     const rpc = createRpc(cluster.host, { channel: "context" });

@@ -2,3 +2,4 @@
 import "./damage.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./membership/membership-node.simulation.cases.ts";
+import "./replaced.simulation.cases.ts";

@@ -10,6 +10,7 @@ import {
   seededRandom,
   systemClock,
   warnOfUnknown,
+  withoutContext,
 } from "@coterie/node-kit";
 import { type Disk, fileDisk, lockFolder } from "@coterie/storage";
 import {
@@ -230,7 +231,7 @@ class RealHost implements Host {
     if (this.failed.aborted) return;
     // A process that only waits for jobs makes no call that could report the failure.
     this.warn(`Node ${this.id} has stopped. Remove the cause, then start it again: ${error?.message}`);
-    this.#failure.abort(error);
+    withoutContext(() => this.#failure.abort(error));
   }
 
   settle(electors: readonly NodeId[]): void {

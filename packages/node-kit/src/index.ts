@@ -17,6 +17,7 @@ export {
 export type { Host } from "./host.ts";
 export { findJsonLoss, type JsonLossOptions } from "./json-loss.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";
+export { processIdOf } from "./process-id.ts";
 export { type Random, seededRandom } from "./random.ts";
 export { type SystemClockOptions, systemClock } from "./system-clock.ts";
 export { type WaitFailures, Waiting, type Without } from "./waiting.ts";

@@ -6,6 +6,7 @@ import {
   OptionError,
   StoppedError,
   type Wait,
+  withoutContext,
 } from "@coterie/host";
 import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import { Destination, isUnreachable, type Services } from "./destination.ts";
@@ -61,7 +62,7 @@ export class TableRelay implements Relay {
     this.#written = new ChangeWaiter(host.clock);
     this.#pauses = new ChangeWaiter(host.clock);
     const unmeasure = host.measure?.("outbox", () => this.metrics());
-    this.#running = this.#run().finally(() => {
+    this.#running = withoutContext(() => this.#run()).finally(() => {
       unmeasure?.();
       onStopped();
     });

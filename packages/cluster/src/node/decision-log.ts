@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { type Channel, errorText, type Host } from "@coterie/host";
+import { type Channel, errorText, type Host, withoutContext } from "@coterie/host";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision, DecisionLine } from "../cluster.ts";
 import type { Change } from "../core/next-change.ts";
@@ -53,7 +53,7 @@ export class DecisionLog implements Disposable {
     this.#keep(line);
     for (const { id } of this.#membership.alive()) if (id !== leader) this.#channel.send(id, line);
     try {
-      this.#log?.(text);
+      withoutContext(() => this.#log?.(text));
     } catch (error) {
       this.#host.warn?.(`The option log has thrown an error: ${errorText(error)}`);
     }

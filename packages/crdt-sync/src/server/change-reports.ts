@@ -1,4 +1,4 @@
-import { errorText, type Host } from "@coterie/node-kit";
+import { errorText, type Host, withoutContext } from "@coterie/node-kit";
 import type { Content } from "../content.ts";
 import { DocumentDeletedError } from "../errors.ts";
 import type { DocumentChange } from "../options.ts";
@@ -58,7 +58,7 @@ export class ChangeReports {
     changes.isLocal ||= isLocal;
     if (user !== "") changes.users.add(user);
     this.#changes.set(name, changes);
-    if (!wasDue) void this.#reportAll(name);
+    if (!wasDue) void withoutContext(() => this.#reportAll(name));
   }
 
   close(): void {
@@ -110,10 +110,12 @@ export class ChangeReports {
     return new Promise((resolve, reject) => {
       const cancel = this.#wake(this.#host.clock.now() + CALL_MS, () => {
         const reason = this.#isClosed ? "The server stops." : `It has not finished within ${CALL_MS} ms.`;
-        controller.abort(new Error(reason));
+        withoutContext(() => controller.abort(new Error(reason)));
         reject(controller.signal.reason);
       });
-      const called = (async () => this.#settings.onChange({ ...change, signal: controller.signal }))();
+      const called = withoutContext(async () =>
+        this.#settings.onChange({ ...change, signal: controller.signal }),
+      );
       called.then(() => resolve(), reject).finally(cancel);
     });
   }

@@ -7,6 +7,7 @@ import {
   type Host,
   type NodeId,
   OptionError,
+  processIdOf,
   TimeoutError,
   type Wait,
   Waiting,
@@ -61,7 +62,7 @@ class ChordNode implements Ring {
       ...settings,
       self,
       bits: identifierBits,
-      after: host.epoch * 2 ** 31,
+      after: host.epoch * 2 ** 31 + processIdOf(host),
       founders: this.#founders(self),
       seeds: known,
     });

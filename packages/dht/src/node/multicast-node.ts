@@ -1,4 +1,4 @@
-import { type Driver, drive, Events, type Host, type NodeId, OptionError } from "@coterie/host";
+import { type Driver, drive, Events, type Host, type NodeId, OptionError, processIdOf } from "@coterie/host";
 import { type Delivery, MulticastCore } from "../core/multicast/multicast-core.ts";
 import { ValueTooLargeError } from "../errors.ts";
 import type { MulticastMessage } from "../gen/dht.ts";
@@ -50,7 +50,7 @@ class MulticastNode<Message> implements Multicast<Message> {
     const { name, members, refreshIntervalMs, messageBytesMax } = this.#settings;
     this.#core = new MulticastCore({
       self: host.id,
-      processId: `${host.id}#${host.epoch}`,
+      processId: `${host.id}#${host.epoch}.${processIdOf(host)}`,
       members: membersOf(members),
       refreshIntervalMs,
       delay: options.delay,

@@ -7,6 +7,7 @@ import {
   guarded,
   type Host,
   journalExtent,
+  processIdOf,
 } from "@coterie/host";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
 import type { Content, Merge } from "../core/storage/entry.ts";
@@ -86,7 +87,7 @@ export async function openTable<Value, Message extends TableMessage>(
     self: host.id,
     writer: `${host.id}#${host.epoch}`,
     batchBytesMax,
-    after: host.epoch * 2 ** 31,
+    after: host.epoch * 2 ** 31 + processIdOf(host),
     wall,
     clock: createHybridClock(host.clock, { last: latestOf(found), driftMaxMs: Number.POSITIVE_INFINITY }),
     found,

@@ -7,6 +7,7 @@ import {
   guarded,
   type Host,
   type NodeId,
+  processIdOf,
 } from "@coterie/host";
 import type { DisseminationCore, Heard, Item } from "../core/dissemination/dissemination-core.ts";
 import { FloodingCore } from "../core/dissemination/flooding-core.ts";
@@ -103,6 +104,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
   readonly #core: DisseminationCore<Item<Message>, Wire>;
   readonly #driver: Driver;
   #receiver: (message: Message, origin: MessageOrigin) => void = () => {};
+  readonly #process: string;
   #told = 0;
   #closed = false;
 
@@ -114,6 +116,8 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     options?: ChannelOptions,
   ) {
     this.#host = host;
+    // The time distinguishes a channel that is opened again.
+    this.#process = `${host.id}#${host.epoch}.${(processIdOf(host) + Math.floor(host.clock.now())).toString(36)}`;
     this.#settings = settings;
     this.#core = core;
     const name = `gossip:${settings.name}`;
@@ -135,7 +139,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     if (this.#closed || host.failed.aborted) throw new StoppedError({ cause: host.failed.reason });
     const payload = codec.encode(message).finish();
     if (payload.length > payloadBytesMax) throw new MessageTooLargeError(payload.length, payloadBytesMax);
-    const id = `${host.id}#${host.epoch}/${++this.#told}`;
+    const id = `${this.#process}/${++this.#told}`;
     this.#core.tell({ id, payload, message }, host.clock.now());
     this.#driver.touch();
     return id;

@@ -1,4 +1,4 @@
-import type { Cancel, Chosen, Clock, Host, NodeId } from "@coterie/host";
+import { type Cancel, type Chosen, type Clock, type Host, type NodeId, processIdOf } from "@coterie/host";
 import {
   type Consensus,
   type ConsensusStatus,
@@ -243,7 +243,7 @@ export class Server implements ZooKeeper, Listener {
 
   /** A unique name for a connection. */
   newName(): string {
-    return `${this.#host.id}/${this.#host.epoch}/${++this.#lastName}`;
+    return `${this.#host.id}/${this.#host.epoch}.${processIdOf(this.#host)}/${++this.#lastName}`;
   }
 
   closed(connection: ClientConnection): void {

@@ -7,7 +7,7 @@ import {
   documentSource,
   type SyncSource,
 } from "@coterie/crdt";
-import { bytesCodec, type Channel, type Host } from "@coterie/host";
+import { bytesCodec, type Channel, type Host, processIdOf } from "@coterie/host";
 import { openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { type Exchanged, limits, type SharedTexts, texts } from "../page/shared-texts.ts";
 
@@ -43,7 +43,12 @@ async function restore(snapshots: SnapshotStore, replica: string): Promise<Share
  */
 export async function openDocuments(host: Host, group: Group): Promise<Documents> {
   const snapshots = await openSnapshots(host.disk, { folder });
-  return new SharedDocuments(host, snapshots, await restore(snapshots, `${host.id} ${host.epoch}`), group);
+  return new SharedDocuments(
+    host,
+    snapshots,
+    await restore(snapshots, `${host.id} ${host.epoch}.${processIdOf(host)}`),
+    group,
+  );
 }
 
 class SharedDocuments implements Documents {

@@ -66,7 +66,7 @@ export class MembershipCore implements Core<Message, never, OwnEffect> {
     this.#settings = settings;
     this.#health = new LocalHealth(settings.awarenessMax);
     const incarnation = firstIncarnation(parts.epoch, now);
-    this.#events = new UserEvents(id, incarnation);
+    this.#events = new UserEvents(id, incarnation + parts.random.fork("events").between(0, 2 ** 30));
     const own: MemberRecord = { id, address, incarnation, state: State.ALIVE, metadata, accuser: "" };
     const emit = (effect: OwnEffect): void => void this.#effects.push(effect);
     const members = random.fork("members");

@@ -22,12 +22,12 @@ interface Heard {
 /** Application events, gossiped like membership changes. Each member delivers an event at most once. */
 export class UserEvents {
   readonly queue: BroadcastQueue<UserEvent> = new BroadcastQueue(queueMax);
-  readonly #heard = new Map<NodeId, Heard>();
+  readonly #heard = new Map<string, Heard>();
   readonly #own: NodeId;
   #number: number;
   readonly counts = { events_received_total: 0, events_repeated_total: 0, events_refused_total: 0 };
 
-  /** `first` is the number of this node's first event. It must be greater than all numbers of earlier epochs. */
+  /** `first` is the number of this node's first event. It must be far from the numbers of earlier processes. */
   constructor(own: NodeId, first: number) {
     this.#own = own;
     this.#number = first;
@@ -49,7 +49,7 @@ export class UserEvents {
       Buffer.byteLength(name) + payload.length <= eventBytesMax &&
       queryTimeoutMs <= queryTimeoutMsMax &&
       isNodeId(origin) &&
-      isBelievable(number, this.#heard.get(origin)?.greatest ?? 0);
+      isBelievable(number, this.#heard.get(keyOf(event))?.greatest ?? 0);
     if (!isEvent) {
       this.counts.events_refused_total++;
       return false;
@@ -64,11 +64,12 @@ export class UserEvents {
   }
 
   /** Returns false for duplicates, and for numbers so far below the greatest one that they are no longer tracked. */
-  #isNew({ origin, number }: UserEvent): boolean {
-    let heard = this.#heard.get(origin);
+  #isNew(event: UserEvent): boolean {
+    const { number } = event;
+    let heard = this.#heard.get(keyOf(event));
     if (heard === undefined) {
       heard = { greatest: number, numbers: new Set() };
-      this.#heard.set(origin, heard);
+      this.#heard.set(keyOf(event), heard);
       const [oldest] = this.#heard.keys();
       if (this.#heard.size > originsMax && oldest !== undefined) this.#heard.delete(oldest);
     }
@@ -84,4 +85,9 @@ export class UserEvents {
     const bytes = event.origin.length + Buffer.byteLength(event.name) + event.payload.length + 30;
     this.queue.add(`${event.origin}/${event.number}`, event, bytes);
   }
+}
+
+/** Each range of numbers has its own window, because a node with an empty disk may begin below its earlier numbers. */
+function keyOf({ origin, number }: UserEvent): string {
+  return `${origin}/${Math.floor(number / 2 ** 16)}`;
 }
