@@ -62,6 +62,8 @@ spec:
   replicas: 3
   # If the pods started one by one, the first would wait forever for a majority.
   podManagementPolicy: Parallel
+  # With Parallel, a rolling update can stop a pod while another one is down. Delete the pods one at a time instead.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app: coterie-broker }
   template:
