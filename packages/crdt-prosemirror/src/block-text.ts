@@ -17,6 +17,22 @@ export const object = "\ufffc";
 /** Formatting names for block ends and inline nodes. A schema's marks must not use these names. */
 export const blockName = "_block";
 export const nodeName = "_node";
+/** Begins the formatting names for the places of removed blocks. Each has its own name, so that none hides another. */
+export const removedPrefix = "_removed:";
+
+/** Returns the marks of removed blocks among some attributes. */
+export function removalMarks(attributes: Attributes): Attributes {
+  return Object.fromEntries(Object.entries(attributes).filter(([name]) => name.startsWith(removedPrefix)));
+}
+
+export function hasRemovalMark({ attributes }: Pick<Piece, "attributes">): boolean {
+  for (const name in attributes) if (name.startsWith(removedPrefix)) return true;
+  return false;
+}
+
+export function withAttributes(pieces: readonly Piece[], added: Attributes): Piece[] {
+  return pieces.map(({ insert, attributes }) => ({ insert, attributes: { ...attributes, ...added } }));
+}
 
 export interface Markup {
   readonly type: string;

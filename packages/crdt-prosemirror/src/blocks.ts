@@ -1,5 +1,7 @@
-import type { EditableRichText, RichTextEvent } from "@coterie/crdt";
+import type { Attributes, Cursor, EditableRichText, RichTextEvent } from "@coterie/crdt";
 import { type BlockFormat, blockEnd, blockName, lengthOf, type Piece, readFormat } from "./block-text.ts";
+import type { Removal } from "./removed-blocks.ts";
+import { withStrayText } from "./stray-text.ts";
 
 /** A block of a rich text. The last block may have no end character. */
 export interface Block {
@@ -7,14 +9,26 @@ export interface Block {
   readonly format: BlockFormat;
   readonly length: number;
   readonly hasEnd: boolean;
+  /** If the block contains stray text, the blocks to show instead. */
+  readonly parts?: readonly Block[];
+  /** Whether the block is stray text, which the removed end of its block separates from the next block. */
+  readonly isStray?: boolean;
+  /** The pieces that went with a removed table cell. */
+  readonly hidden?: ReadonlyMap<Piece, Removal>;
+  /** Set if the whole block went with a removed table cell. */
+  readonly hiddenBy?: Removal;
 }
+
+/** A text to read. Without `indexOf`, stray text is shown in the next block. */
+export type ReadableText = Pick<EditableRichText, "length" | "runs"> &
+  Partial<Pick<EditableRichText, "indexOf">>;
 
 /** A change to the text. Without `formatted`, any formatting may have changed. */
 export type TextChange = Pick<RichTextEvent, "steps"> & Partial<Pick<RichTextEvent, "formatted">>;
 
 /** Splits a text into blocks. Unchanged blocks are the same objects each time they are read. */
 export class Blocks {
-  readonly #text: Pick<EditableRichText, "length" | "runs">;
+  readonly #text: ReadableText;
   readonly #defaultType: string;
   #blocks: readonly Block[] = [];
   /** Length of the text according to the changes so far. */
@@ -23,7 +37,7 @@ export class Blocks {
   #before = 0;
   #after = 0;
 
-  constructor(text: Pick<EditableRichText, "length" | "runs">, defaultType: string) {
+  constructor(text: ReadableText, defaultType: string) {
     this.#text = text;
     this.#defaultType = defaultType;
   }
@@ -67,18 +81,22 @@ export class Blocks {
   #readBlocks(from: number, to: number): Block[] {
     const blocks: Block[] = [];
     let pieces: Piece[] = [];
-    const end = (at: BlockFormat, hasEnd: boolean): void => {
-      blocks.push({ pieces, format: at, length: lengthOf(pieces) + Number(hasEnd), hasEnd });
+    let start = from;
+    const offsetOf = (cursor: Cursor): number => (this.#text.indexOf?.(cursor) ?? -1) - start;
+    const end = (attributes: Attributes, hasEnd: boolean): void => {
+      const [format, length] = [readFormat(attributes, this.#defaultType), lengthOf(pieces) + Number(hasEnd)];
+      blocks.push(withStrayText({ pieces, format, length, hasEnd }, attributes, offsetOf));
+      start += length;
       pieces = [];
     };
     for (const run of from < to ? this.#text.runs(from, to) : []) {
       const { [blockName]: _, ...attributes } = run.attributes;
       run.insert.split(blockEnd).forEach((insert, index) => {
-        if (index > 0) end(readFormat(run.attributes, this.#defaultType), true);
+        if (index > 0) end(run.attributes, true);
         if (insert !== "") pieces.push({ insert, attributes });
       });
     }
-    if (pieces.length > 0) end({ type: this.#defaultType }, false);
+    if (pieces.length > 0) end({}, false);
     return blocks;
   }
 }

@@ -1,8 +1,10 @@
+import type { Attributes } from "@coterie/crdt";
 import { type Attrs, Fragment, Mark, Node, type NodeType, type Schema } from "prosemirror-model";
 import {
   blockEndOf,
   type Container,
   formatOf,
+  hasRemovalMark,
   inlinePieces,
   isWhole,
   type Leaf,
@@ -13,6 +15,8 @@ import {
   nodeName,
   object,
   type Piece,
+  removalMarks,
+  withAttributes,
 } from "./block-text.ts";
 import type { Block } from "./blocks.ts";
 import { isEqual } from "./equal.ts";
@@ -27,6 +31,8 @@ export interface BlockSource {
   readonly hasEnd: boolean;
   /** False if the editor does not show all of the block's text. */
   readonly isWhole: boolean;
+  /** For stray text, the marks that keep it in its own block. */
+  readonly strayMarks?: Attributes;
   /** Container ids; undefined for containers that exist only because the schema requires them. */
   readonly ids: readonly (string | undefined)[];
 }
@@ -46,6 +52,8 @@ export function sourceOf(leaf: Leaf, ids: readonly string[], defaultType: string
   return { pieces, length: lengthOf(pieces), hasEnd: true, isWhole: isWhole(leaf.node), ids };
 }
 
+type ShownPieces = Pick<BlockSource, "pieces" | "isWhole" | "strayMarks">;
+
 /** The visible ranges of a block. */
 type Parts = readonly (readonly [from: number, to: number])[];
 
@@ -59,7 +67,7 @@ export class DocumentReader {
   readonly defaultType: NodeType;
   /** The node of each block, and its visible text. */
   readonly #nodes: WeakMap<Block, Node> = new WeakMap();
-  readonly #known: WeakMap<Block, Pick<BlockSource, "pieces" | "isWhole">> = new WeakMap();
+  readonly #known: WeakMap<Block, ShownPieces> = new WeakMap();
   /** The visible ranges of blocks that are not completely visible. */
   readonly #parts: WeakMap<Block, Parts> = new WeakMap();
   readonly #split: WeakMap<Block, readonly Block[]> = new WeakMap();
@@ -79,9 +87,12 @@ export class DocumentReader {
   }
 
   read(stored: readonly Block[]): RenderedDocument {
-    const blocks = this.#withStrayText(stored);
+    const blocks = this.#withTextBlocks(stored);
     const { topNodeType } = this.#schema;
-    const document = topNodeType.create(null, this.#fitContent(topNodeType, this.#children(blocks, 0)));
+    const document = topNodeType.create(
+      null,
+      this.#fitContent(topNodeType, this.#children(blocks.filter(isShown), 0)),
+    );
     const leaves = leavesOf(document);
     const matches: Match[] = [];
     let [next, shown, text] = [0, 0, 0];
@@ -112,21 +123,23 @@ export class DocumentReader {
   }
 
   /**
-   * If a user types in a block that another user removes, the text joins the next block. If that block cannot hold text, such as
-   * a horizontal rule, the text is shown as a block without an end before it.
+   * After concurrent changes, there may be text in a block that cannot hold text, such as a horizontal rule. The text is shown
+   * as a block without an end before that block.
    */
-  #withStrayText(stored: readonly Block[]): Block[] {
+  #withTextBlocks(stored: readonly Block[]): Block[] {
     const blocks: Block[] = [];
-    for (const block of stored) {
-      const { pieces, format, length } = block;
-      if (pieces.length === 0 || this.#typeOf(format.type)?.inlineContent !== false) {
+    for (const block of stored.some(({ parts }) => parts)
+      ? stored.flatMap((one) => one.parts ?? one)
+      : stored) {
+      const { pieces, format, length, hasEnd } = block;
+      if (pieces.length === 0 || block.hiddenBy || this.#typeOf(format.type)?.inlineContent !== false) {
         blocks.push(block);
         continue;
       }
       const own = { type: this.defaultType.name, ...(format.in && { in: format.in }) };
       const parts = this.#split.get(block) ?? [
-        { pieces, format: own, length: length - 1, hasEnd: false },
-        { pieces: [], format, length: 1, hasEnd: true },
+        { ...block, format: own, length: length - Number(hasEnd), hasEnd: false },
+        ...(hasEnd ? [{ pieces: [], format, length: 1, hasEnd }] : []),
       ];
       this.#split.set(block, parts);
       blocks.push(...parts);
@@ -147,7 +160,7 @@ export class DocumentReader {
     }
   }
 
-  #pieces(leaf: Leaf, block: Block, ids: BlockSource["ids"]): Pick<BlockSource, "pieces" | "isWhole"> {
+  #pieces(leaf: Leaf, block: Block, ids: BlockSource["ids"]): ShownPieces {
     const isPlain = ids.length === 0 && !this.#originals.has(leaf.node);
     const known = isPlain ? this.#known.get(block) : undefined;
     if (known !== undefined) return known;
@@ -228,10 +241,12 @@ export class DocumentReader {
       }
       at += length;
     };
-    for (const { insert, attributes } of block.pieces) {
+    for (const piece of block.pieces) {
+      const { insert, attributes } = piece;
       const marks = type.allowedMarks(Mark.setFrom(marksOf(this.#schema, attributes)));
       const node = attributes[nodeName];
-      if (node === undefined)
+      if (block.hidden?.has(piece)) put(undefined, insert.length);
+      else if (node === undefined)
         put(this.#schema.text(insert.replaceAll(lineBreak, "\n"), marks), insert.length);
       else
         for (const character of insert)
@@ -285,14 +300,22 @@ export class DocumentReader {
   }
 }
 
+function isShown({ pieces, hasEnd, hidden, hiddenBy }: Block): boolean {
+  return hiddenBy === undefined && (hasEnd || !pieces.every((piece) => hidden?.has(piece)));
+}
+
 function shownPieces(
   leaf: Leaf,
-  { pieces, format: at, hasEnd }: Block,
+  { pieces, format: at, hasEnd, isStray, hidden }: Block,
   ids: readonly (string | undefined)[],
   defaultType: string,
-): Pick<BlockSource, "pieces" | "isWhole"> {
-  const inline = inlinePieces(leaf.node);
-  if (!hasEnd) return { pieces: inline, isWhole: isEqual(inline, pieces) };
+): ShownPieces {
+  // The editor's blocks never have these marks, so an edit that gives stray text an end removes them.
+  const marked = pieces.filter((piece) => hasRemovalMark(piece) && !hidden?.has(piece));
+  const marks: Attributes = Object.assign({}, ...marked.map(({ attributes }) => removalMarks(attributes)));
+  const inline = marked.length > 0 ? withAttributes(inlinePieces(leaf.node), marks) : inlinePieces(leaf.node);
+  if (!hasEnd)
+    return { pieces: inline, isWhole: isEqual(inline, pieces), ...(isStray && { strayMarks: marks }) };
   const end = blockEndOf(formatOf(leaf, ids as readonly string[]), defaultType);
   return {
     pieces: [...inline, end],

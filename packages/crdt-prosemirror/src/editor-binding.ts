@@ -2,18 +2,21 @@ import type { EditableRichText } from "@coterie/crdt";
 import type { Node, Schema } from "prosemirror-model";
 import type { EditorState, Transaction } from "prosemirror-state";
 import type { EditorView } from "prosemirror-view";
-import { leavesOf, lengthOf } from "./block-text.ts";
+import { blockEndOf, formatOf, leavesOf, lengthOf } from "./block-text.ts";
 import { Blocks, type TextChange } from "./blocks.ts";
 import { DocumentReader } from "./document-reader.ts";
 import { afterChange } from "./matches.ts";
 import { isAddition, onlyMakesRoom } from "./plugin-edits.ts";
 import { positionOf, textIndexOf } from "./positions.ts";
 import { type RemoteStep, stepBetween } from "./remote-step.ts";
+import { removalsOf } from "./removed-blocks.ts";
 import { type Bookmark, bookmarkOf, selectionAfter, selectionAfterUndo } from "./selections.ts";
 import { estimate, type ShownDocument, TextChanges, type TextState } from "./shown-document.ts";
+import { eraseHiddenText } from "./stray-text.ts";
 import { type Change, TextWriter } from "./text-writer.ts";
 import { type LogEntry, takeEntries } from "./transaction-log.ts";
 import { type Recording, type Turn, UndoHistory } from "./undo-history.ts";
+import { UndoRepairs } from "./undo-repairs.ts";
 import { changesTo, keptBy } from "./user-changes.ts";
 
 /** Marks transactions that come from the text, so that they are not written back to it. */
@@ -74,7 +77,7 @@ export class EditorBinding {
     this.#blocks = new Blocks(text, this.#defaultType);
     this.#changes = new TextChanges(text);
     this.#writer = new TextWriter(text, schema, this.#defaultType);
-    this.#history = UndoHistory.open(text, this);
+    this.#history = UndoHistory.open(text, this, new UndoRepairs(text, schema, this.#defaultType));
     const { state } = this.#changes;
     this.#shown = { document: doc, leaves: [], sources: [], matches: [], textLength: 0, state };
     takeEntries(logOf(view.state));
@@ -157,6 +160,7 @@ export class EditorBinding {
       if (!next.document.content.eq(transaction.before.content)) return;
       this.#adopt(next, transaction.before);
     }
+    if (recording !== "ignored") this.#writeFirstBlock();
     const shown = this.#current();
     this.#earlier.set(shown.document, shown);
     const { leaves, sources, changes } = changesTo(
@@ -181,6 +185,25 @@ export class EditorBinding {
     );
   }
 
+  /**
+   * Writes the block that the editor shows for an empty text, outside the undo history, if the block has attributes. An undo
+   * would otherwise remove the block together with the attributes that a plugin has set.
+   */
+  #writeFirstBlock(): void {
+    const { document, leaves } = this.#shown;
+    const [only] = leaves;
+    if (this.#text.length > 0 || only === undefined || leaves.length > 1 || only.path.length > 0) return;
+    if (only.node.nodeSize !== 2 || Object.keys(only.node.attrs).length === 0) return;
+    const { insert, attributes } = blockEndOf(formatOf(only, []), this.#defaultType);
+    try {
+      this.#history.write("ignored", undefined, () => this.#text.insert(0, insert, attributes));
+    } catch (error) {
+      reportError(error);
+    }
+    const next = this.#readText();
+    if (next.document.content.eq(document.content)) this.#adopt(next, document);
+  }
+
   /** Whether a transaction is written to the text. Some transactions of plugins change only this editor. */
   #isShared(transaction: Transaction, all: readonly Transaction[], changes: readonly Change[]): boolean {
     const root = transaction.getMeta("appendedTransaction") as Transaction | undefined;
@@ -197,6 +220,7 @@ export class EditorBinding {
     const stop = this.#text.onChange(() => void states.push(this.#changes.state));
     try {
       this.#history.write(recording, bookmark, () => {
+        this.#history.repairs.noteAttributes(changes, matches, recording === "ignored");
         matches = this.#writer.write(changes, matches);
         textLength = this.#text.length;
       });
@@ -313,6 +337,14 @@ export class EditorBinding {
     if (this.#isWriting) return;
     this.#isStale = true;
     this.sync();
+    const { replica } = this.#text;
+    if (event.formatted?.some(({ attributes }) => removalsOf(attributes).some(({ by }) => by === replica)))
+      this.#eraseHiddenText();
+  }
+
+  #eraseHiddenText(): void {
+    const blocks = new Blocks(this.#text, this.#defaultType).read();
+    this.#history.write("ignored", undefined, () => eraseHiddenText(this.#text, blocks));
   }
 
   /** Whether a step touches the block that is being composed. Such a step would make the browser insert composed text twice. */

@@ -1,5 +1,5 @@
 import type { Attributes, EditableRichText } from "@coterie/crdt";
-import { blockEnd, type Piece } from "./block-text.ts";
+import { blockEnd, type Piece, removalMarks } from "./block-text.ts";
 import { isEqual } from "./equal.ts";
 
 /** Changes to one range of a text. All positions refer to the text before the changes. */
@@ -119,7 +119,11 @@ function difference(before: Attributes, after: Attributes): Attributes | undefin
 /** Inserts pieces. All text is inserted before any of it is formatted: otherwise formatting would extend to the next piece. */
 export function insertAll(text: EditableRichText, place: number, pieces: readonly Piece[]): void {
   if (pieces.length === 0) return;
-  text.insert(place, textOf(pieces), pieces.length === 1 ? pieces[0]!.attributes : {});
+  text.insert(
+    place,
+    textOf(pieces),
+    pieces.length === 1 ? pieces[0]!.attributes : removalMarks(pieces[0]!.attributes),
+  );
   let at = place;
   for (const { insert, attributes } of pieces) {
     if (pieces.length > 1 && Object.keys(attributes).length > 0) text.format(at, insert.length, attributes);

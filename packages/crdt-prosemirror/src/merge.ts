@@ -8,6 +8,7 @@ import {
   type Markup,
   marksOf,
   nodeName,
+  removedPrefix,
 } from "./block-text.ts";
 import { isEqual } from "./equal.ts";
 
@@ -107,7 +108,8 @@ interface StoredMark {
 function marksIn(schema: Schema, stored: Attributes): Map<string, StoredMark> {
   return new Map(
     Object.entries(stored).flatMap(([name, value]): readonly (readonly [string, StoredMark])[] => {
-      if (name === blockName || name === nodeName) return [[name, { name, shown: value }]];
+      if (name === blockName || name === nodeName || name.startsWith(removedPrefix))
+        return [[name, { name, shown: value }]];
       const shown = attributesOf(marksOf(schema, { [name]: value }));
       return Object.entries(shown).map(([own, value]) => [own, { name, shown: value }]);
     }),

@@ -3,7 +3,7 @@ import type { Node, Schema } from "prosemirror-model";
 import { type Command, type EditorState, Plugin, PluginKey } from "prosemirror-state";
 import type { EditorView } from "prosemirror-view";
 import { blockEndOf, blockName, formatOf, inlinePieces, leavesOf, nodeName } from "./block-text.ts";
-import { Blocks } from "./blocks.ts";
+import { Blocks, type ReadableText } from "./blocks.ts";
 import { createId } from "./containers.ts";
 import { DocumentReader } from "./document-reader.ts";
 import { bindingOf, EditorBinding } from "./editor-binding.ts";
@@ -103,7 +103,7 @@ export function marksFor(schema: Schema): Record<string, Expand> {
 }
 
 /** Converts a rich text to a ProseMirror document, for example to render or search it on a server. */
-export function documentOf(schema: Schema, text: Pick<EditableRichText, "length" | "runs">): Node {
+export function documentOf(schema: Schema, text: ReadableText): Node {
   const reader = new DocumentReader(schema);
   return reader.read(new Blocks(text, reader.defaultType.name).read()).document;
 }

@@ -5,6 +5,7 @@ import {
   blockEnd,
   blockEndOf,
   blockName,
+  hasRemovalMark,
   lengthOf,
   nodeName,
   type Piece,
@@ -14,9 +15,8 @@ import { type Edits, insertAll, slicePieces, textOf } from "./edits.ts";
 import { isEqual } from "./equal.ts";
 import { afterChange, type Matches, mapIndex, nextTextIndex, textRanges, withMatch } from "./matches.ts";
 import { formattingAfter, formattingFor, isKnown, mergeBlockFormat } from "./merge.ts";
-
-/** Number of characters to read at a time when searching for a block's end. */
-const chunkSize = 1_024;
+import { RemovalMarker } from "./removed-blocks.ts";
+import { endBefore, endFrom } from "./text-places.ts";
 
 type Range = readonly [from: number, to: number];
 
@@ -47,11 +47,13 @@ export class TextWriter {
   readonly #text: EditableRichText;
   readonly #schema: Schema;
   readonly #defaultType: string;
+  readonly #marker: RemovalMarker;
 
   constructor(text: EditableRichText, schema: Schema, defaultType: string) {
     this.#text = text;
     this.#schema = schema;
     this.#defaultType = defaultType;
+    this.#marker = new RemovalMarker(text, schema, defaultType);
   }
 
   /** Applies changes, which must be in ascending order, and returns the new matches. */
@@ -139,7 +141,9 @@ export class TextWriter {
     const length = lengthOf(edits.inserted);
     let now = afterChange(matches, "shown", at, edits.removed, length);
     for (const [from, to] of removed.toReversed()) {
+      const spans = this.#marker.spansIn(from, to);
       this.#text.remove(from, to - from);
+      this.#marker.mark(spans, inserted, this.#text.replica);
       now = afterChange(now, "text", from, to - from, 0);
     }
     if (inserted.length === 0) return now;
@@ -164,7 +168,12 @@ export class TextWriter {
       place = gap + text.slice(gap, place).lastIndexOf(blockEnd) + 1;
     }
     if (place >= next || (place > 0 && text.slice(place - 1, place) !== blockEnd)) return place;
-    const behind = place + text.slice(place, next).lastIndexOf(blockEnd) + 1;
+    let behind = place + text.slice(place, next).lastIndexOf(blockEnd) + 1;
+    // Hidden text of a removed cell is not part of this block either.
+    for (const run of text.runs(behind, next)) {
+      if (!hasRemovalMark(run)) break;
+      behind += run.insert.length;
+    }
     const end = inserted.find(({ insert }) => insert.includes(blockEnd));
     if (end === undefined || place === 0) return behind;
     const own = readFormat(end.attributes, this.#defaultType).in ?? [];
@@ -177,7 +186,8 @@ export class TextWriter {
 
   /** Inserts pieces. Text typed inside a mark that the schema does not know gets that mark too. */
   #insert(place: number, pieces: readonly Piece[]): void {
-    this.#text.insert(place, textOf(pieces));
+    const [first] = pieces;
+    this.#text.insert(place, textOf(pieces), hasRemovalMark(first!) ? first!.attributes : undefined);
     let at = place;
     for (const { insert, attributes } of pieces) {
       let from = at;
@@ -223,8 +233,8 @@ export class TextWriter {
   /** Returns all block ends from the last end before `place` to the first end after the removed ranges. */
   #blockEndsAround(place: number, removed: readonly Range[]): BlockEnd[] {
     const text = this.#text;
-    const first = this.#endBefore(place);
-    const last = this.#endFrom(Math.max(place, removed.at(-1)?.[1] ?? 0));
+    const first = endBefore(text, place);
+    const last = endFrom(text, Math.max(place, removed.at(-1)?.[1] ?? 0));
     const from = Math.max(first, 0);
     let at = from;
     return text.runs(from, Math.min(last + 1, text.length)).flatMap(({ insert, attributes }) => {
@@ -237,24 +247,6 @@ export class TextWriter {
         return { index, stored, isRemoved, isKept: !isRemoved };
       });
     });
-  }
-
-  #endBefore(place: number): number {
-    for (let to = place; to > 0; to -= chunkSize) {
-      const from = Math.max(0, to - chunkSize);
-      const found = this.#text.slice(from, to).lastIndexOf(blockEnd);
-      if (found >= 0) return from + found;
-    }
-    return -1;
-  }
-
-  #endFrom(place: number): number {
-    const { length } = this.#text;
-    for (let from = place; from < length; from += chunkSize) {
-      const found = this.#text.slice(from, Math.min(length, from + chunkSize)).indexOf(blockEnd);
-      if (found >= 0) return from + found;
-    }
-    return length;
   }
 
   #hiddenIds({ in: around = [] }: BlockFormat): string[] {

@@ -1,6 +1,7 @@
 import type { EditableRichText, Undo } from "@coterie/crdt";
 import type { Transaction } from "prosemirror-state";
 import type { Bookmark } from "./selections.ts";
+import type { UndoRepairs } from "./undo-repairs.ts";
 
 /** A pause of this length begins a new undo step, as in ProseMirror's own history. */
 const pauseMs = 500;
@@ -23,6 +24,7 @@ const histories = new WeakMap<EditableRichText, UndoHistory>();
 export class UndoHistory {
   readonly #text: EditableRichText;
   readonly #undo: Undo;
+  readonly repairs: UndoRepairs;
   readonly #editors = new Set<object>();
   /** The selection before each undo step, by the step's depth. */
   readonly #bookmarks: (Bookmark | undefined)[] = [];
@@ -31,15 +33,16 @@ export class UndoHistory {
   /** Set while an editor writes. */
   #recording: Recording | undefined;
 
-  static open(text: EditableRichText, editor: object): UndoHistory {
-    const history = histories.get(text) ?? new UndoHistory(text);
+  static open(text: EditableRichText, editor: object, repairs: UndoRepairs): UndoHistory {
+    const history = histories.get(text) ?? new UndoHistory(text, repairs);
     histories.set(text, history);
     history.#editors.add(editor);
     return history;
   }
 
-  private constructor(text: EditableRichText) {
+  private constructor(text: EditableRichText, repairs: UndoRepairs) {
     this.#text = text;
+    this.repairs = repairs;
     const options = { stepsMax, joins: () => this.#joins(), ignores: () => this.#recording === "ignored" };
     this.#undo = text.trackUndo(options);
   }
@@ -61,7 +64,10 @@ export class UndoHistory {
 
   run(turn: Turn): boolean {
     this.#last = undefined;
-    return this.#undo[turn]();
+    const repair = this.repairs.prepare();
+    if (!this.repairs.follow(() => this.#undo[turn]())) return false;
+    this.write("ignored", undefined, repair);
+    return true;
   }
 
   /** Groups an editor's transactions into undo steps: a pause, or an edit elsewhere, begins a new step. */
@@ -95,7 +101,7 @@ export class UndoHistory {
     const [outer, before] = [this.#recording, this.depth("undo")];
     this.#recording = recording;
     try {
-      this.#text.transact(edits);
+      this.repairs.follow(() => this.#text.transact(edits));
     } finally {
       const depth = this.depth("undo");
       const isNew = depth > before || (recording === "new" && this.#recording === "joined");

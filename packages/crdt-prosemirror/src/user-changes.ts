@@ -1,10 +1,26 @@
 import type { Node } from "prosemirror-model";
 import { ReplaceAroundStep, type Transform } from "prosemirror-transform";
-import { type Leaf, leavesOf, type Piece } from "./block-text.ts";
+import {
+  inlinePieces,
+  isWhole,
+  type Leaf,
+  leavesOf,
+  lengthOf,
+  type Piece,
+  withAttributes,
+} from "./block-text.ts";
 import { assignContainerIds, hasSameContainers, type Region } from "./containers.ts";
 import { type BlockSource, type RenderedDocument, sourceOf } from "./document-reader.ts";
 import { editsBetween, isLow, slicePieces, textOf } from "./edits.ts";
-import { composeMatches, type Matches, mapIndex, nextTextIndex, type Splice, survivors } from "./matches.ts";
+import {
+  composeMatches,
+  type Matches,
+  mapIndex,
+  nextTextIndex,
+  type Splice,
+  survivors,
+  textRanges,
+} from "./matches.ts";
 import { shownIndexOf } from "./positions.ts";
 import type { ChangedRange } from "./remote-step.ts";
 import type { Change } from "./text-writer.ts";
@@ -65,7 +81,10 @@ export function changesTo(
       sources.push(...old);
     else {
       for (const [index, path] of own.entries())
-        sources.push(sourceOf(leaves[newFrom + index]!, path, defaultType));
+        sources.push(
+          straySource(shown, leaves, group, path, kept) ??
+            sourceOf(leaves[newFrom + index]!, path, defaultType),
+        );
       const made = sources.slice(newFrom);
       const cuts: Cut[] = [];
       if (oldFrom < oldTo && newFrom < newTo) {
@@ -91,6 +110,30 @@ export function changesTo(
     start += length;
   }
   return { leaves, sources: sources.concat(shown.sources.slice(region.oldTo)), changes };
+}
+
+/**
+ * If an edit changes only the content of stray text, returns that content as stray text again. An end for the block would
+ * compete with the text that others type there and at the start of the next block.
+ */
+function straySource(
+  { leaves, sources }: RenderedDocument,
+  next: readonly Leaf[],
+  { oldFrom, oldTo, newFrom, newTo }: Group,
+  ids: readonly string[],
+  kept: Matches,
+): BlockSource | undefined {
+  const strayMarks = sources[oldFrom]?.strayMarks;
+  if (strayMarks === undefined || oldTo - oldFrom !== 1 || newTo - newFrom !== 1) return undefined;
+  const [old, leaf] = [leaves[oldFrom]!, next[newFrom]!];
+  const isSameBlock =
+    old.node.sameMarkup(leaf.node) &&
+    hasSameContainers(old, leaf, leaves[oldFrom - 1], next[newFrom - 1]) &&
+    ids.join() === sources[oldFrom]!.ids.join();
+  // New text stays in the block only next to a character that remains.
+  if (!isSameBlock || textRanges(kept, old.pos + 1, endOf(old) - 1).length === 0) return undefined;
+  const pieces = withAttributes(inlinePieces(leaf.node), strayMarks);
+  return { pieces, length: lengthOf(pieces), hasEnd: false, isWhole: isWhole(leaf.node), ids, strayMarks };
 }
 
 const piecesOf = (sources: readonly BlockSource[]): readonly Piece[] =>
@@ -126,9 +169,15 @@ function pairBlocks(
     while (at < next.length - 1 && endOf(next[at]!) <= now) at++;
     return now;
   };
+  /** Stray text directly before the end of an empty block would be read as the text of that block. */
+  const precedesEmptyBlock = (leaf: Leaf): boolean => {
+    const end = mapIndex("text", kept, endOf(leaf) - 1);
+    return next.find(({ pos }) => pos > end)?.node.nodeSize === 2;
+  };
   /** Whether a block needs its end character when its neighbors change. An empty block alone in a container does not. */
   const lacksEnd = (index: number): boolean =>
     sources[index]?.hasEnd === false &&
+    (sources[index].strayMarks === undefined || precedesEmptyBlock(old[index]!)) &&
     (sources[index].length > 0 || old[index]!.path.at(-1)?.node.childCount !== 1);
   for (let index = 0; index < old.length; index++) {
     const leaf = old[index]!;
@@ -138,6 +187,17 @@ function pairBlocks(
       isPaired[index] = 1;
     }
     if (follow(endOf(leaf) - 1) === endOf(next[at] ?? leaf) - 1 && at < next.length) {
+      // If only the end of a block is left, and now ends an earlier block, the user has removed the whole block.
+      const before = kept[run - 1];
+      const isRemoved =
+        oldFrom < index &&
+        newFrom === at &&
+        isPaired[oldFrom] === 1 &&
+        kept[run]!.shown === endOf(leaf) - 1 &&
+        before !== undefined &&
+        before.shown + before.length < endOf(old[oldFrom]!) &&
+        !lacksEnd(oldFrom);
+      if (isRemoved) endGroup(oldFrom + 1, at + 1);
       origins[at] ??= index;
       isPaired[index] = 1;
       if (!lacksEnd(index)) endGroup(index + 1, at + 1);

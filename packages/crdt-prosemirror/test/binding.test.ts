@@ -6,6 +6,7 @@ import { documentOf, marksFor, redo, undo } from "../src/index.ts";
 import { commands, Editor, schema } from "./editor.ts";
 import "./carets.cases.ts";
 import "./random.cases.ts";
+import "./removed.cases.ts";
 import "./tables.cases.ts";
 import "./undo.cases.ts";
 

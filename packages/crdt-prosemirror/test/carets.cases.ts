@@ -86,14 +86,14 @@ test("decorations between two remote changes keep their places", async (t) => {
   );
 });
 
-test("text typed into a deleted paragraph begins the next paragraph", async (t) => {
+test("text typed into a deleted paragraph brings the paragraph back", async (t) => {
   const { ann, bob, meet } = await team(lines);
   ann.select(after(ann, "gam"));
   ann.type("NEW");
   bob.dispatch(remove(bob, "gamma"));
   meet();
-  t.is(caretIn(ann), "NEW|delta");
-  t.is(linesIn(bob), "alpha/beta/NEWdelta");
+  t.is(caretIn(ann), "NEW|");
+  t.is(linesIn(bob), "alpha/beta/NEW/delta");
 });
 
 test("text typed into a deleted paragraph before a rule gets its own paragraph", async (t) => {

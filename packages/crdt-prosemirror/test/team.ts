@@ -13,13 +13,19 @@ export const documentWith = (...lines: string[]): Node =>
 
 /** Opens three editors on replicas of one text. `plugins` go to Ann's editor. `meet` exchanges all changes. */
 export async function team(lines: readonly string[], plugins: readonly Plugin[] = []) {
+  return await teamOn(documentWith(...lines), plugins);
+}
+
+/** Like `team`, for any document. */
+export async function teamOn(document: Node, plugins: readonly Plugin[] = []) {
+  const { schema } = document.type;
   const texts = ["ann", "bob", "cy"].map((replica) => createRichText({ replica, marks: marksFor(schema) }));
   const send = (from: number, to: number): void =>
     void texts[to]!.apply(texts[from]!.updateSince(texts[to]!.version()));
   const meet = (): void => {
     for (const from of [0, 1, 2]) for (const to of [0, 1, 2]) if (from !== to) send(from, to);
   };
-  append(texts[0]!, documentWith(...lines));
+  append(texts[0]!, document);
   meet();
   const editors = texts.map((text, index) => new Editor(text, schema, index === 0 ? plugins : []));
   await Promise.resolve();

@@ -1,5 +1,7 @@
-import { createDocument, schema as shapes } from "@coterie/crdt";
+import { createDocument, createRichText, schema as shapes } from "@coterie/crdt";
 import test from "ava";
+import { wrapIn } from "prosemirror-commands";
+import { Schema } from "prosemirror-model";
 import { EditorState, Plugin } from "prosemirror-state";
 import { marksFor, redo, redoDepth, replicated, textIn, undo, undoDepth } from "../src/index.ts";
 import { commands, Editor, schema } from "./editor.ts";
@@ -137,3 +139,53 @@ test("a word typed over a selection across blocks is one step", async (t) => {
   ann.run(undo);
   t.is(linesIn(ann), "one/two");
 });
+
+const attrs = { id: { default: null }, align: { default: null } };
+const { nodes } = schema.spec;
+const withIds = new Schema({
+  nodes: nodes
+    .update("paragraph", { ...nodes.get("paragraph"), attrs })
+    .update("blockquote", { ...nodes.get("blockquote"), attrs }),
+  marks: schema.spec.marks,
+});
+
+async function emptyEditor(plugins: readonly Plugin[] = []): Promise<Editor> {
+  const editor = new Editor(createRichText({ replica: "ann", marks: marksFor(withIds) }), withIds, plugins);
+  await Promise.resolve();
+  return editor;
+}
+
+test("undo and redo keep the id that a plugin gave to the first paragraph", async (t) => {
+  let count = 0;
+  const ids = new Plugin({
+    appendTransaction: (_, __, { tr, doc }) =>
+      doc.firstChild!.attrs.id === null
+        ? tr.setNodeAttribute(0, "id", ++count).setMeta("addToHistory", false)
+        : null,
+  });
+  const editor = await emptyEditor([ids]);
+  editor.type("hello");
+  editor.run(undo);
+  t.deepEqual([linesIn(editor), undoDepth(editor.state)], ["", 0]);
+  editor.run(redo);
+  t.deepEqual([linesIn(editor), editor.state.doc.firstChild!.attrs.id], ["hello", 1]);
+});
+
+for (const type of ["paragraph", "blockquote"])
+  test(`undoing one attribute of a ${type} keeps another that was set outside the history`, async (t) => {
+    const editor = await emptyEditor();
+    const set = (name: string, value: string, isRecorded: boolean): void =>
+      editor.dispatch(editor.state.tr.setNodeAttribute(0, name, value).setMeta("addToHistory", isRecorded));
+    const press = (command: typeof undo): unknown => {
+      editor.run(command);
+      return Object.values(editor.state.doc.firstChild!.attrs);
+    };
+    editor.type("x");
+    if (type === "blockquote") editor.run(wrapIn(withIds.nodes.blockquote!));
+    set("align", "right", true);
+    set("id", "plugin", false);
+    t.deepEqual(press(undo), ["plugin", null]);
+    t.deepEqual(press(redo), ["plugin", "right"]);
+    set("id", "user", true);
+    t.deepEqual(press(undo), ["plugin", "right"]);
+  });

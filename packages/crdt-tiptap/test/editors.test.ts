@@ -196,6 +196,18 @@ test("UniqueID gives each new paragraph one id", async (t) => {
   t.is(b.shared.takeUpdate(), undefined);
 });
 
+test("with UniqueID, one undo removes the typed text, and redo adds no paragraph", async (t) => {
+  const { ann } = await pair(t, [], [UniqueID.configure({ types: ["paragraph"] })]);
+  type(ann, 1, "hello");
+  const typed = ann.getJSON();
+  t.truthy(typed.content[0]!.attrs!.id);
+  ann.commands.undo();
+  t.deepEqual([ann.getText(), ann.can().undo()], ["", false]);
+  ann.commands.redo();
+  t.like(ann.getJSON().content, [{ content: typed.content[0]!.content }]);
+  t.is(ann.state.doc.childCount, 1);
+});
+
 test("concurrent edits to a task list are merged", async (t) => {
   const { ann, bob, meet } = await pair(t, [block("paragraph", "milk")]);
   ann.chain().setTextSelection(2).toggleTaskList().run();

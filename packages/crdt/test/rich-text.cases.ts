@@ -374,3 +374,20 @@ test("typed text stays next to the previous letter if only tombstones have a mar
   ann.apply(bob.updateSince(ann.version()));
   t.is(ann.toString(), "Bob Ann .");
 });
+
+test("formatBetween covers concurrent text in a removed range, but not text that is inserted there later", (t) => {
+  const [ann, bob] = [createRichText({ replica: "ann" }), createRichText({ replica: "bob" })];
+  ann.insert(0, "abc");
+  bob.apply(ann.updateSince(bob.version()));
+  const [from, to] = [ann.cursorAt(1, "left"), ann.cursorAt(2, "left")];
+  ann.remove(1, 1);
+  ann.formatBetween!(from, to, { here: true });
+  ann.insert(1, "later");
+  bob.insert(2, ")");
+  bob.insert(1, "(");
+  ann.apply(bob.updateSince(ann.version()));
+  const marked = ann.runs().filter(({ attributes }) => attributes.here);
+  t.deepEqual(marked, [{ insert: "(", attributes: { here: true } }]);
+  for (const start of [ann.cursorAt(ann.length), { side: "left", replica: "cy", seq: 0 } as const])
+    t.throws(() => ann.formatBetween!(start, to, { here: true }), { name: "InvalidArgumentError" });
+});

@@ -97,7 +97,7 @@ export interface ListView<T>
   readonly path: Path;
 }
 
-export interface RichTextView extends TextView, Pick<RichText, "format" | "runs"> {
+export interface RichTextView extends TextView, Pick<RichText, "format" | "formatBetween" | "runs"> {
   /** The text gets exactly the given attributes. By default, it inherits the surrounding marks according to their rules. */
   insert(index: number, text: string, attributes?: Attributes): void;
 }

@@ -75,6 +75,10 @@ export class FormattedTextView extends PlainTextView<RichText> implements RichTe
     this.edit(() => this.sequence.format(index, length, attributes));
   }
 
+  formatBetween(from: Cursor, to: Cursor, attributes: Attributes): void {
+    this.edit(() => this.sequence.formatBetween!(from, to, attributes));
+  }
+
   runs(from?: number, to?: number): readonly FormattedText[] {
     return this.sequence.runs(from, to);
   }

@@ -23,7 +23,8 @@ export type EditableText = Pick<
 >;
 
 /** The methods of a rich text that an editor needs. */
-export type EditableRichText = Omit<EditableText, "insert"> & Pick<RichText, "insert" | "format" | "runs">;
+export type EditableRichText = Omit<EditableText, "insert"> &
+  Pick<RichText, "insert" | "format" | "formatBetween" | "runs">;
 
 /** The undo history of a document, shared by the editors of all its texts. */
 interface Shared {
@@ -56,6 +57,7 @@ export function textIn<S extends Schema>(
   const formatted: Partial<EditableRichText> = {
     insert: (index, text, attributes) => (view as RichTextView).insert(index, text, attributes),
     format: (index, length, attributes) => view.format!(index, length, attributes),
+    formatBetween: (from, to, attributes) => view.formatBetween?.(from, to, attributes),
     runs: (from, to) => view.runs!(from, to),
   };
   return {

@@ -1,6 +1,37 @@
+import { firstAtLeast, getOrCreate } from "../collections.ts";
+import type { ElementId } from "../sequence/content.ts";
+import type { Cursor } from "../sequence/cursor.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 import type { Anchor } from "./mark.ts";
-import type { RichUnits } from "./rich-units.ts";
+
+/** Elements that have an anchor right after them. */
+export class Borders {
+  /** The sorted sequence numbers of each replica id. */
+  readonly #seqs = new Map<string, number[]>();
+
+  get isEmpty(): boolean {
+    return this.#seqs.size === 0;
+  }
+
+  add({ replica, seq }: ElementId): void {
+    const seqs = getOrCreate(this.#seqs, replica, () => []);
+    const at = firstAtLeast(seqs, seq);
+    if (seqs[at] !== seq) seqs.splice(at, 0, seq);
+  }
+
+  /** The last border in `[from, to)`, if any. */
+  last(replica: string, from: number, to: number): number | undefined {
+    const seqs = this.#seqs.get(replica);
+    const last = seqs?.[firstAtLeast(seqs, to) - 1];
+    return last !== undefined && last >= from ? last : undefined;
+  }
+}
+
+/** The anchor at the place of a cursor. */
+export function anchorOf({ side, replica, seq }: Cursor): Anchor {
+  const element = replica === undefined || seq === undefined ? {} : { element: { replica, seq } };
+  return { side: side === "left" ? "after" : "before", ...element };
+}
 
 /** The anchor right before the character at an index. At the end of the text, the anchor has no character. */
 export function rightBefore(sequence: Sequence, index: number): Anchor {
@@ -25,9 +56,9 @@ function elementAt(sequence: Sequence, index: number): Pick<Anchor, "element"> {
  */
 export function borderAt(
   { tree, replicas, log }: Sequence,
-  units: RichUnits,
+  borders: Borders,
   index: number,
-  self: number,
+  self: number | undefined,
 ): { replica: number; seq: number } | undefined {
   if (tree.isEmpty) return undefined;
   let found: { replica: number; seq: number } | undefined;
@@ -37,7 +68,7 @@ export function borderAt(
   if (index > 0 && !tree.nextSpan()) return undefined;
   while (tree.removed) {
     const { replica, seq: from, size } = tree;
-    const seq = units.borderAfter(replicas.id(replica), from, from + size);
+    const seq = borders.last(replicas.id(replica), from, from + size);
     if (seq !== undefined) found = { replica, seq };
     if (!tree.nextSpan()) break;
   }

@@ -52,6 +52,11 @@ export const MARK = 0xff;
 
 export const NOTHING: string = canonicalJson(null);
 
+/** A mark's name without the suffix after a colon. */
+export function kindOf(name: string): string {
+  return name.split(":", 1)[0]!;
+}
+
 function checkName(name: string): void {
   if (name.length === 0 || name.length > NAME_UNITS_MAX || !name.isWellFormed())
     throw new InvalidArgumentError(

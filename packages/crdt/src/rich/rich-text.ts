@@ -3,6 +3,7 @@ import { frozen } from "../kernel/codec.ts";
 import { TIME_MAX } from "../registers/lww-register.ts";
 import type { Compression, EncodeOptions } from "../sequence/body.ts";
 import type { ChangeEvent } from "../sequence/changes.ts";
+import type { Cursor, CursorSide } from "../sequence/cursor.ts";
 import { Engine } from "../sequence/engine.ts";
 import { INSERT_RIGHT, ROOT } from "../sequence/log.ts";
 import { type SequenceLimits, sequenceOptions } from "../sequence/options.ts";
@@ -16,12 +17,21 @@ import {
   type TextListener,
   type TextOptions,
 } from "../text/text.ts";
-import { borderAt, rightBefore, rightBehind } from "./anchors.ts";
+import { anchorOf, borderAt, rightBefore, rightBehind } from "./anchors.ts";
 import { CurrentFormatting } from "./current-formatting.ts";
 import { type ElementRange, elementRanges, visibleRanges } from "./element-ranges.ts";
 import { RichPast } from "./formatting-at.ts";
 import { hideMarks } from "./hidden-marks.ts";
-import { type Anchor, type Attributes, checkedRules, type Expand, NOTHING, toMarks } from "./mark.ts";
+import {
+  type Anchor,
+  type Attributes,
+  checkedRules,
+  type Expand,
+  kindOf,
+  type Mark,
+  NOTHING,
+  toMarks,
+} from "./mark.ts";
 import { layersOf } from "./mark-layers.ts";
 import { insertedRanges, union } from "./ranges.ts";
 import { RichUnits } from "./rich-units.ts";
@@ -62,6 +72,11 @@ export interface RichText extends Omit<Text, "onChange" | "encode"> {
   insert(index: number, text: string, attributes?: Attributes): void;
   /** Formats `length` units from `index` on; a null value removes the attribute. Throws InvalidArgumentError. */
   format(index: number, length: number, attributes: Attributes): void;
+  /**
+   * Formats everything between two cursors, including text that other replicas insert there concurrently. The characters of
+   * the cursors may have been removed. Undo does not revert this formatting. Throws InvalidArgumentError.
+   */
+  formatBetween?(from: Cursor, to: Cursor, attributes: Attributes): void;
   /** The text, split into pieces with uniform formatting. O(m log n) for m marks. */
   runs(from?: number, to?: number): readonly FormattedText[];
   /** The formatted text at a version. O(n log n). Throws UnknownVersionError. */
@@ -127,7 +142,15 @@ class EngineRichText extends EngineText implements RichText {
     const wanted = toMarks(attributes);
     this.transact(() => {
       const at = this.snap(index);
-      this.#insertPlain(index, text);
+      // Text that continues a mark which grows at its start must not go behind the end of that mark.
+      const closing = [...wanted.keys()].filter((name) => this.content.closingKinds.has(kindOf(name)));
+      const continues =
+        closing.length > 0 &&
+        at > 0 &&
+        at <= this.length &&
+        this.#namesBefore(at).some((name) => closing.includes(name));
+      if (continues) super.insert(index, text);
+      else this.#insertPlain(index, text);
       this.#setFormat(at, text.length, wanted);
     });
   }
@@ -163,6 +186,33 @@ class EngineRichText extends EngineText implements RichText {
     });
   }
 
+  formatBetween(from: Cursor, to: Cursor, attributes: Attributes): void {
+    const wanted = toMarks(attributes);
+    const [first, last] = [this.indexOf(from), this.indexOf(to)];
+    if (first === undefined || last === undefined || first > last)
+      throw new InvalidArgumentError("formatBetween takes two cursors of this text, in ascending order.");
+    const [start, end] = [anchorOf(from), anchorOf(to)];
+    // Nothing is behind the end of the text or before its start.
+    if ((!start.element && from.side === "right") || (!end.element && to.side === "left")) return;
+    this.transact(() => {
+      for (const [name, value] of wanted) {
+        // A document expects an undo step in each text that it has edited.
+        if (this.changes.isRecording)
+          for (const recorder of this.changes.recorders) recorder.addInverse(() => {});
+        this.#append({ name, value, start, end, time: this.content.latest + 1 });
+      }
+    });
+  }
+
+  /** A cursor is behind the removed marks that typed text would skip, so that it stays where its user types. */
+  override cursorAt(index: number, side: CursorSide = "left"): Cursor {
+    const cursor = super.cursorAt(index, side);
+    const border = side === "left" ? this.#closingBorder(this.snap(index)) : undefined;
+    return border
+      ? { side, replica: this.engine.sequence.replicas.id(border.replica), seq: border.seq }
+      : cursor;
+  }
+
   runs(from = 0, to: number = this.length): readonly FormattedText[] {
     this.checkRange(from, to);
     return this.#formatting.ranges(from, to).map(({ index, length, attributes }) => ({
@@ -196,11 +246,28 @@ class EngineRichText extends EngineText implements RichText {
     // If the text continues the previous insertion, that insertion already went after any such anchor.
     if (this.continueTyping(index, text)) return;
     this.checkRange(index, index);
-    const border = this.content.hasBordersAfter
-      ? borderAt(this.engine.sequence, this.content, this.snap(index), this.engine.self)
-      : undefined;
-    if (border === undefined || !this.#mayEndMark(this.snap(index))) super.insert(index, text);
+    const { sequence, self } = this.engine;
+    const at = this.snap(index);
+    const any = this.content.borders.isEmpty ? undefined : borderAt(sequence, this.content.borders, at, self);
+    const border = any && this.#mayEndMark(at) ? any : this.#closingBorder(at);
+    if (border === undefined) super.insert(index, text);
     else if (text.length > 0) this.insertBehind(border.replica, border.seq, text);
+  }
+
+  /** The last removed element at an index that ends a mark which grows at its start. New text goes behind that element. */
+  #closingBorder(index: number): { replica: number; seq: number } | undefined {
+    const { closingBorders, closingKinds } = this.content;
+    if (closingBorders.isEmpty) return undefined;
+    const { sequence, self } = this.engine;
+    const border = borderAt(sequence, closingBorders, index, undefined);
+    if (border === undefined || borderAt(sequence, closingBorders, index, self)) return border;
+    // The text continues this replica's last insertion. It stays there, unless it would then get the mark.
+    return this.#namesBefore(index).some((name) => closingKinds.has(kindOf(name))) ? border : undefined;
+  }
+
+  #namesBefore(index: number): string[] {
+    const [{ attributes } = { attributes: {} }] = this.#formatting.ranges(this.snap(index - 1), index);
+    return Object.keys(attributes);
   }
 
   /**
@@ -210,20 +277,24 @@ class EngineRichText extends EngineText implements RichText {
   #mayEndMark(index: number): boolean {
     // The mark that removes such a mark does not grow, and is not among the attributes.
     if (index === 0 || [...this.#rules.values()].includes("both")) return true;
-    const [{ attributes } = { attributes: {} }] = this.#formatting.ranges(this.snap(index - 1), index);
-    return Object.keys(attributes).some((name) => this.#expand(name, "true") !== "after");
+    return this.#namesBefore(index).some((name) => this.#expand(name, "true") !== "after");
   }
 
   #mark(from: number, to: number, name: string, value: string, time: number): void {
-    const { sequence, self } = this.engine;
+    const { sequence } = this.engine;
     const expand = this.#expand(name, value);
     const start: Anchor =
       expand === "before" || expand === "both" ? rightBehind(sequence, from) : rightBefore(sequence, from);
     const end: Anchor =
       expand === "after" || expand === "both" ? rightBefore(sequence, to) : rightBehind(sequence, to);
-    if (time > TIME_MAX) throw new InvalidArgumentError("The text has too many formatting changes.");
+    this.#append({ name, value, start, end, time });
+  }
+
+  #append(mark: Mark): void {
+    const { sequence, self } = this.engine;
+    if (mark.time > TIME_MAX) throw new InvalidArgumentError("The text has too many formatting changes.");
     this.engine.admitInsertions(1);
-    this.content.appendMark(self, { name, value, start, end, time });
+    this.content.appendMark(self, mark);
     sequence.insertUnder(self, 1, INSERT_RIGHT, ROOT, 0, true);
   }
 
@@ -231,7 +302,7 @@ class EngineRichText extends EngineText implements RichText {
    * If a mark grows at both ends or at neither, the mark that removes it does the opposite, so that the rest keeps its rule.
    */
   #expand(name: string, value: string): Expand {
-    const expand = this.#rules.get(name.split(":", 1)[0]!) ?? "after";
+    const expand = this.#rules.get(kindOf(name)) ?? "after";
     if (value !== NOTHING) return expand;
     return expand === "none" ? "both" : expand === "both" ? "none" : expand;
   }

@@ -1,9 +1,9 @@
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
-import { firstAtLeast, getOrCreate } from "../collections.ts";
 import type { ElementId } from "../sequence/content.ts";
 import { Units } from "../text/units.ts";
-import { type Anchor, MARK, type Mark, mark } from "./mark.ts";
+import { Borders } from "./anchors.ts";
+import { type Anchor, kindOf, MARK, type Mark, mark, NOTHING } from "./mark.ts";
 
 /** A mark in the text. If two marks have equal times, the higher writer id wins, and then the later position. */
 export interface AppliedMark extends Mark {
@@ -18,22 +18,13 @@ export class RichUnits extends Units {
   readonly marks: AppliedMark[] = [];
   readonly #byReplica: Map<number, AppliedMark>[] = [];
   readonly #onStage = new Map<number, Mark>();
-  /** For each replica id, the sorted elements that have an anchor right after them. */
-  readonly #bordersAfter = new Map<string, number[]>();
+  readonly borders: Borders = new Borders();
+  /** The ends of the marks that grow only at their start. Such a mark would cover new text even after all its text was removed. */
+  readonly closingBorders: Borders = new Borders();
+  readonly closingKinds: Set<string> = new Set();
 
   /** The latest time of any mark. Time 1 is reserved for marks that were kept when history was discarded. */
   latest = 1;
-
-  /** The last element of `[from, to)` that has an anchor right after it, if any. */
-  borderAfter(replica: string, from: number, to: number): number | undefined {
-    const borders = this.#bordersAfter.get(replica);
-    const last = borders?.[firstAtLeast(borders, to) - 1];
-    return last !== undefined && last >= from ? last : undefined;
-  }
-
-  get hasBordersAfter(): boolean {
-    return this.#bordersAfter.size > 0;
-  }
 
   override stage(reader: Reader, count: number): number {
     if (count !== 1 || reader.peek() !== MARK) return super.stage(reader, count);
@@ -109,13 +100,12 @@ export class RichUnits extends Units {
     this.marks.push(applied);
     this.latest = Math.max(this.latest, made.time);
     for (const { side, element } of [made.start, made.end])
-      if (side === "after" && element !== undefined) this.#addBorder(element);
-  }
-
-  #addBorder({ replica, seq }: ElementId): void {
-    const borders = getOrCreate(this.#bordersAfter, replica, () => []);
-    const at = firstAtLeast(borders, seq);
-    if (borders[at] !== seq) borders.splice(at, 0, seq);
+      if (side === "after" && element !== undefined) this.borders.add(element);
+    const { name, start, end, value } = made;
+    if (start.side !== "after" || end.side !== "after" || end.element === undefined || value === NOTHING)
+      return;
+    this.closingBorders.add(end.element);
+    this.closingKinds.add(kindOf(name));
   }
 }
 
