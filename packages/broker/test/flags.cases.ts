@@ -1,9 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createHost } from "@coterie/host";
+import { createHost, dataFolderOf } from "@coterie/host";
 import test from "ava";
-import { dataFolderOf } from "../src/run/data-folder.ts";
 import { parseFlags } from "../src/run/flags.ts";
 import { ignoredVariables } from "../src/run/ignored-variables.ts";
 

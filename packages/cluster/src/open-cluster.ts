@@ -100,7 +100,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
     const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
     const restore = backup === undefined ? undefined : () => readFile(backup);
     const mustSearch = settings.founders === undefined && seeds.length > 0;
-    const seedAddresses = mustSearch ? () => addressesOfSeeds(host, seeds) : undefined;
+    const seedAddresses = mustSearch ? () => addressesOfSeeds(seeds) : undefined;
     const hasFixedAddress = !listen.endsWith(":*");
     const watchProblems = (write: typeof report): void => {
       report = write;

@@ -154,7 +154,8 @@ test("a node whose voters are lost for good goes on alone after a recovery", asy
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   await t.throwsAsync(recoverCluster({ directory }), { code: "CLUSTER_OPTION" });
   {
-    await using first = await openCluster({ id: "a", inMemory: true, log: () => {} });
+    const lostFolder = mkdtempSync(join(tmpdir(), "cluster-"));
+    await using first = await openCluster({ id: "a", directory: lostFolder, log: () => {} });
     await (await first.store()).put("greeting", "hello");
     await using second = await openCluster({ id: "b", directory, seeds: [first.host.transport.address] });
     await second.ready();

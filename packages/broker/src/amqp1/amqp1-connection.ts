@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Cancel } from "@coterie/host";
+import { isLoopback } from "@coterie/service-kit/page-server";
 import rhea, {
   type Connection,
   type Delivery,
@@ -14,7 +15,7 @@ import type { Operation } from "../core/entries.ts";
 import { type Content, costOf } from "../core/model.ts";
 import { nodeName } from "../management/route.ts";
 import type { ClientConnection } from "../node/client-connection.ts";
-import { clusterName, isLoopback, serverProperties } from "../node/login.ts";
+import { clusterName, serverProperties } from "../node/login.ts";
 import { type Login, ownLogin } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import type { LinkAddress } from "./addresses.ts";

@@ -1,9 +1,9 @@
 import type { Socket } from "node:net";
+import { isLoopback } from "@coterie/service-kit/page-server";
 import type { IConnectPacket } from "mqtt-packet";
 import type { Arguments } from "../amqp/methods.ts";
 import type { Content } from "../core/model.ts";
 import { subscriptionQueue } from "../core/mqtt/names.ts";
-import { isLoopback } from "../node/login.ts";
 import type { Login } from "../node/logins.ts";
 import type { Server } from "../node/server.ts";
 import { fromMqtt } from "./messages.ts";

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Cancel } from "@coterie/host";
+import { isLoopback } from "@coterie/service-kit/page-server";
 import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import {
   type Arguments,
@@ -18,7 +19,7 @@ import { ChannelInput } from "./channel-input.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import { FrameWriter } from "./frame-writer.ts";
 import { type Frame, Frames, frameType } from "./frames.ts";
-import { credentialsOf, greeting, isLoopback } from "./login.ts";
+import { credentialsOf, greeting } from "./login.ts";
 import type { Login } from "./logins.ts";
 import { isAmqp1, olderProtocolHeader, protocolHeader } from "./protocol-headers.ts";
 import type { Server } from "./server.ts";

@@ -71,7 +71,3 @@ export function credentialsOf({
   const [user, password] = [table.get("LOGIN"), table.get("PASSWORD")];
   return typeof user === "string" && typeof password === "string" ? { user, password } : undefined;
 }
-
-export function isLoopback(address: string): boolean {
-  return address === "::1" || /^(::ffff:)?127\./.test(address);
-}

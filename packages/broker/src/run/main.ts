@@ -2,14 +2,13 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { createHost, keysFromSecretFile, StoppedError } from "@coterie/host";
+import { createHost, dataFolderOf, keysFromSecretFile, StoppedError } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { type Management, serveManagement } from "../management/listener.ts";
 import type { Broker } from "../node/broker.ts";
 import { createBroker } from "../node/create-broker.ts";
 import type { Server } from "../node/server.ts";
 import type { TlsOptions } from "../options.ts";
-import { dataFolderOf } from "./data-folder.ts";
 import { loadDefinitions, readDefinitions } from "./definitions.ts";
 import { type Flags, parseFlags, usage } from "./flags.ts";
 import { ignoredVariables } from "./ignored-variables.ts";

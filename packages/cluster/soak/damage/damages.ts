@@ -8,8 +8,10 @@ import { pick } from "@coterie/simulation";
 export function drawFile(random: Random, directory: string): string {
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith(".draft"));
-  const paths = files.map(({ parentPath, name }) => relative(directory, join(parentPath, name))).sort();
-  const kinds = [...Map.groupBy(paths, kindOf)];
+  const paths = files.map(({ parentPath, name }) => relative(directory, join(parentPath, name)));
+  // The node only keeps the files in `damaged`, and never reads them.
+  const used = paths.filter((path) => !path.startsWith("damaged")).sort();
+  const kinds = [...Map.groupBy(used, kindOf)];
   // The logs hold most of what was acknowledged.
   const logs = kinds.filter(([kind]) => /^raft-groups.*(journal|snapshot)$|^store/.test(kind));
   return pick(random, pick(random, random.float() < 0.5 ? logs : kinds)[1]);

@@ -1,5 +1,5 @@
-import { withSeedLookup } from "@coterie/gossip";
-import { type Host, type NodeId, withHost, withTransport } from "@coterie/host";
+import { addressesOfSeed } from "@coterie/gossip";
+import type { Host, NodeId } from "@coterie/host";
 
 /** The addresses that a node's seeds give at one moment. */
 export interface SeedAddresses {
@@ -59,25 +59,11 @@ export class SeedSearch {
 }
 
 /** Looks up the DNS names and reads the files among the seeds. A seed that cannot be looked up has no addresses. */
-export async function addressesOfSeeds(host: Host, seeds: readonly string[]): Promise<SeedAddresses> {
+export async function addressesOfSeeds(seeds: readonly string[]): Promise<SeedAddresses> {
   const fixed = seeds.filter((seed) => seed.startsWith("tcp://"));
-  const lists = seeds.filter((seed) => !fixed.includes(seed)).map((seed) => addressesOf(host, seed));
-  return { fixed, listed: lists.length > 0 ? (await Promise.all(lists)).flat() : undefined };
-}
-
-/** A lookup passes the addresses of a seed to the transport in turn, and leaves out the transport's own address. */
-async function addressesOf(host: Host, seed: string): Promise<string[]> {
-  const found = new Set<string>();
-  const discover = async (address: string): Promise<NodeId> => {
-    found.add(address);
-    return host.id;
-  };
-  const recording = withHost(host, { transport: withTransport(host.transport, { address: "", discover }) });
   // Gossip warns of the same seeds.
-  const { transport } = withSeedLookup(recording, () => {});
-  for (let before = -1; found.size > before; ) {
-    before = found.size;
-    await transport.discover(seed).catch(() => {});
-  }
-  return [...found];
+  const lists = seeds
+    .filter((seed) => !fixed.includes(seed))
+    .map((seed) => addressesOfSeed(seed, () => {}).catch(() => []));
+  return { fixed, listed: lists.length > 0 ? (await Promise.all(lists)).flat() : undefined };
 }

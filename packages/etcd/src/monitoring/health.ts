@@ -36,7 +36,11 @@ export class Health {
           throw new Error("alarm activated: CORRUPT");
       },
       serializable_read,
-      linearizable_read: () => this.#read(false),
+      linearizable_read: () => {
+        const [problem] = backend.host.health?.problems ?? [];
+        if (problem !== undefined) throw new Error(problem);
+        return this.#read(false);
+      },
       non_learner: () => {
         if (members.isLearner) throw new Error("not supported for learner");
         if (this.#hasLostVote) throw new Error(noVote);

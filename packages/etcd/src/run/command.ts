@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
+import { dataFolderOf } from "@coterie/host";
 import { version } from "../version.ts";
-import { dataFolderOf } from "./data-folder.ts";
 import { configurationOf } from "./flags.ts";
 import { startMember } from "./member.ts";
 import { usage } from "./usage.ts";

@@ -14,6 +14,7 @@ const resetPath = /\/(stat_reset|srst|connection_stat_reset|crst)$/;
 
 /** A leader may have lost its majority, so only a read through the log shows that the ensemble works. */
 async function readiness(server: Server): Promise<Answer> {
+  if (server.problem !== undefined) return [503, plainText, `${server.problem}\n`];
   if (server.status.leader === null) return [503, plainText, "There is no leader.\n"];
   try {
     await server.catchUp(readyMs);

@@ -150,6 +150,11 @@ export class Server implements ZooKeeper, Listener {
     return this.#votes?.awaitsVote === true;
   }
 
+  /** Why this server cannot do its work although it runs, such as a disk that hangs. */
+  get problem(): string | undefined {
+    return this.#host.health?.problems[0];
+  }
+
   get address(): string {
     return this.listeners.addressOf("plain") ?? this.secureAddress!;
   }

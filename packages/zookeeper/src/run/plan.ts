@@ -1,9 +1,8 @@
 import { join } from "node:path";
-import { decodeTextFile, unquote } from "@coterie/host";
+import { dataFolderOf, decodeTextFile, unquote } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { configurationOf } from "./configuration.ts";
-import { dataFolderOf } from "./data-folder.ts";
 import type { Flags } from "./flags.ts";
 import { portsOf } from "./ports.ts";
 import { authenticationOf, refuseUnsupported } from "./security.ts";

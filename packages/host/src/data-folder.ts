@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
-import { OptionError, plainValue, unexpandedVariable } from "@coterie/host";
+import { OptionError, plainValue, unexpandedVariable } from "@coterie/node-kit";
 
 /** The folder in which a command keeps its data. */
 export interface DataFolder {
@@ -15,7 +15,8 @@ export interface DataFolder {
  * literal text keeps that folder. Throws `OptionError` if a new folder would be in an accidental place.
  */
 export function dataFolderOf(given: string, warn: (text: string) => void): DataFolder {
-  const isUsed = (path: string): boolean => existsSync(join(path, "host/identity"));
+  const isUsed = (path: string): boolean =>
+    ["host/identity", "host/identity.mirror"].some((name) => existsSync(join(path, name)));
   const meant = plainValue(given).replace(/^~(?=$|[/\\])/, () => homedir());
   const path = isUsed(given) ? given : meant;
   const isNew = !isUsed(path);
