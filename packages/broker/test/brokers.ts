@@ -69,6 +69,10 @@ export class Brokers implements AsyncDisposable {
     });
   }
 
+  hostOf(index: number): Host {
+    return this.#hosts[index]!;
+  }
+
   folderOf(index: number): string {
     return join(this.#directory, this.#ids[index]!);
   }

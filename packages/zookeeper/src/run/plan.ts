@@ -77,7 +77,9 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
 async function idOf(data: string, machine: Machine): Promise<string> {
   const file = join(data, "myid");
   try {
-    return unquote(decodeTextFile(await machine.read(file)));
+    const id = unquote(decodeTextFile(await machine.read(file)));
+    if (id === "") throw new Error(`${file} is empty.`);
+    return id;
   } catch (cause) {
     if (machine.variables.ZOO_MY_ID) return unquote(machine.variables.ZOO_MY_ID);
     throw new ZooKeeperOptionError(`The id of this server is missing: set --id N, or write N into ${file}.`, {

@@ -1,0 +1,36 @@
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createRaft } from "@coterie/raft";
+import test from "ava";
+import type { OpenLog } from "../src/options.ts";
+import { Brokers, Client } from "./brokers.ts";
+
+const texts = Array.from({ length: 6 }, (_, i) => `${i}`.padEnd(70_000, "."));
+const compacting: OpenLog = (host, options) =>
+  createRaft(host, { ...options, snapshotEntries: 5, trailingEntries: 0 });
+
+for (const [count, log, source] of [
+  [1, createRaft, "its log"],
+  [3, compacting, "another member's snapshot"],
+] as const)
+  test(`a node with a flipped bit in its messages rebuilds them from ${source}`, async (t) => {
+    await using brokers = await Brokers.start(count, { log });
+    const { address } = brokers.nodes[0]!;
+    {
+      await using client = await Client.connect(address);
+      await client.channel.assertQueue("q");
+      for (const text of texts) await client.put("q", text);
+    }
+    const { health } = brokers.hostOf(0);
+    const reports: string[] = [];
+    health!.watch((text) => reports.push(text));
+    await using file = await open(join(brokers.folderOf(0), "broker/waiting"), "r+");
+    await file.write("/", 5_000);
+    await health!.verify();
+    while (!reports.some((text) => text.includes(source))) await sleep(20);
+    t.regex(reports.join(), /broker\/waiting is damaged at byte 0/);
+    await using client = await Client.connect(address);
+    for (const text of texts) t.true((await client.take("q")) === text);
+    t.is(await client.take("q"), undefined);
+  });
