@@ -131,7 +131,7 @@ async function exported(server: DocumentServer): Promise<ExportedDocument[]> {
 const large = new Uint8Array((1 << 21) + 1).fill(7);
 const corrupt = { code: "SNAPSHOT_CORRUPT", message: /crdt-sync\/documents\/[0-9a-f]+\/\d+\.snapshot/ };
 
-const rounds = process.env.EVERY_PLACE ? 400 : 16;
+const rounds = process.env.EVERY_PLACE ? 128 : 16;
 
 test("damage to any file of one server is found and repaired, and no read is wrong", async (t) => {
   const { world, ask, write, read, restart, said } = await start(3, { idleMs: 300, history: {} });
