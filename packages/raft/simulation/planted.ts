@@ -261,7 +261,7 @@ const reads: readonly PlantedBug[] = [
     "answers a read before the entries it must see are applied",
     "../../log-engine/src/node/applier.ts",
     {
-      find: "if (index <= this.#position.index && !this.#restoring) return answer();",
+      find: "if (index <= this.#position.index && !this.isRestoring) return answer();",
       replace: "return answer();",
     },
     40,

@@ -1,4 +1,4 @@
-import type { Host, NodeId } from "@coterie/host";
+import { type Host, type NodeId, seededRandom } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test, { type ExecutionContext } from "ava";
@@ -325,4 +325,114 @@ test("a state machine that throws stops the member, which continues after a rest
   world.start("n1");
   await scene.write(t, 60);
   await scene.agree(t);
+});
+
+/** A state machine whose next use finds damage, once `isDamaged` is set. */
+class Damageable extends Counted {
+  isDamaged = false;
+  #demandIntact(): void {
+    if (this.isDamaged) throw Object.assign(new Error("registers is damaged"), { code: "TEST_CORRUPT" });
+  }
+  override apply(...[command, at]: Parameters<Counted["apply"]>): boolean {
+    this.#demandIntact();
+    return super.apply(command, at);
+  }
+  override query(key: string): number | null {
+    this.#demandIntact();
+    return super.query(key);
+  }
+  override snapshot(): ReturnType<Counted["snapshot"]> {
+    this.#demandIntact();
+    return super.snapshot();
+  }
+  override async restore(...[chunks, records]: Parameters<Counted["restore"]>): Promise<void> {
+    await super.restore(chunks, records);
+    this.isDamaged = false;
+  }
+  clear(): Promise<void> {
+    const empty = async function* (): AsyncIterable<Uint8Array> {
+      yield* new Registers().snapshot();
+    };
+    return this.restore(empty(), new Map());
+  }
+}
+
+function damageable(seed: number): { readonly scene: Scene; readonly damage: (id: NodeId) => void } {
+  const scene = new Scene(seed);
+  scene.machineOf = (host) => new Damageable(host.disk, "registers");
+  return { scene, damage: (id) => Object.assign(scene.machines.get(id)!, { isDamaged: true }) };
+}
+
+test("a member that finds damage while it copies its state for a damaged member does not block that member", async (t) => {
+  const { scene, damage } = damageable(11);
+  const { world } = scene;
+  await scene.write(t, 100);
+  await scene.agree(t);
+  // n3 asks n1 first.
+  damage("n1");
+  damage("n3");
+  let found: number | null | undefined;
+  world.on("n3", async (member) => {
+    found = await member.read("k2");
+  });
+  t.true(await world.until(() => found !== undefined, 10_000));
+  t.is(found, 100);
+  await scene.agree(t);
+  t.deepEqual(
+    world.ids.map((id) => world.node(id)!.metrics().restored_total),
+    [1, 0, 1],
+  );
+});
+
+test("members whose states are damaged during writes and crashes end with the same state", async (t) => {
+  for (let seed = 1; seed <= Number(process.env.REPAIR_SEEDS ?? 2); seed++) {
+    const { scene, damage } = damageable(seed);
+    const { world } = scene;
+    const random = seededRandom(seed);
+    let repairs = 0;
+    for (let round = 0; round < 8; round++) {
+      await scene.write(t, random.between(1, 10));
+      const [id, other] = [`n${random.between(1, 3)}`, `n${random.between(1, 3)}`];
+      const member = world.node(id)!;
+      damage(id);
+      for (const writer of world.ids)
+        world.on(writer, async (node) => {
+          for (let i = 0; i < 6; i++) await node.propose({ key: writer, value: i }).catch(() => {});
+        });
+      t.true(await world.until(() => member.status().isRepairing === true, 20_000));
+      await world.runFor(random.between(0, 40));
+      if (random.float() < 0.5) {
+        world.crash(other);
+        await world.runFor(random.between(0, 1_000));
+        world.start(other);
+      }
+      t.true(
+        await world.until(
+          () => world.ids.every((one) => world.node(one) && !scene.status(one).isRepairing),
+          60_000,
+        ),
+        `seed ${seed}`,
+      );
+      repairs += member.metrics().restored_total!;
+    }
+    await world.runFor(12_000);
+    await scene.agree(t);
+    t.true(repairs > 0);
+    t.deepEqual(world.failures, []);
+  }
+});
+
+test("a leader that finds damage while it copies its state hands over, and the next leader sends the copy", async (t) => {
+  const { scene, damage } = damageable(12);
+  const { world } = scene;
+  await scene.write(t, 10);
+  const away = world.ids.find((id) => id !== scene.leader)!;
+  world.crash(away);
+  await scene.write(t, 100);
+  const leader = scene.leader!;
+  damage(leader);
+  world.start(away);
+  await scene.agree(t);
+  t.not(scene.leader, leader);
+  for (const id of [leader, away]) t.is(world.node(id)!.metrics().restored_total, 1);
 });

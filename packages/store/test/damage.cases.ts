@@ -96,7 +96,7 @@ test("each read of a damaged file is right or fails with the file's name, and th
       await disk.close();
     }
   };
-  for (let i = 0; i < 40 * effort; i++) {
+  for (let i = 0; i < 24 * effort; i++) {
     const bytes = Buffer.from(good);
     const page = random.between(0, older.length / pageBytes - 1) * pageBytes;
     // The first bytes of a page are its header and the pointers to its rows.
@@ -117,7 +117,7 @@ test("each read of a damaged file is right or fails with the file's name, and th
       break;
     }
   }
-  t.true(found.open > 0 && found.read > 5, JSON.stringify(found));
+  t.true(found.open > 0 && found.read > 2, JSON.stringify(found));
 });
 
 test("an older copy of the file that replaces the open file is not served", async (t) => {

@@ -210,7 +210,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     return isOfState;
   }
 
-  #beginRepair(error: Error): void {
+  #beginRepair(error: Error, majority?: readonly NodeId[]): void {
     if (this.#isClosed) return;
     const slice = this.#slice;
     this.#slice = none;
@@ -223,7 +223,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     }
     // A `StateMachineError` would tell the operator that the member has stopped.
     const reason = error instanceof GroupError && error.cause instanceof Error ? error.cause : error;
-    this.#repair.begin(reason, this.#passedIndex, slice);
+    this.#repair.begin(reason, this.#passedIndex, slice, majority);
   }
 
   readonly #onRepaired = (held: readonly Entry[], proposals: readonly number[]): void => {
@@ -244,6 +244,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       new Error(
         `After entry ${index}, the state differs from that of ${members.join(", ")}. Check that the state machine depends only on its commands.`,
       ),
+      members,
     );
   }
 

@@ -33,6 +33,7 @@ export interface RepairParts {
 interface Fault {
   readonly error: Error;
   readonly endProblem: Cancel | undefined;
+  readonly majority: readonly NodeId[] | undefined;
   readonly proposals: number[];
   /** The core regards all entries up to this index as applied. */
   skipped: number;
@@ -98,9 +99,9 @@ export class Repair {
 
   /**
    * Stops using the state, and begins its repair. `open` is the part of the core's last slice that may not be applied yet.
-   * `index` is the last index that the core has passed on.
+   * `index` is the last index that the core has passed on. `majority`: after a divergence, the members with the right state.
    */
-  begin(error: Error, index: number, open: readonly Entry[]): void {
+  begin(error: Error, index: number, open: readonly Entry[], majority?: readonly NodeId[]): void {
     if (this.#isStopped) return;
     if (this.#fault) return this.#giveUpRebuild(this.#fault, error);
     const { host, options } = this.#opened;
@@ -110,6 +111,7 @@ export class Repair {
     const fault: Fault = {
       error,
       endProblem: host.health?.impair(`${what} is being repaired. Calls on this node wait until then.`),
+      majority,
       proposals: [],
       skipped: index,
       floor: Math.max(1, index),
@@ -195,7 +197,8 @@ export class Repair {
     this.#seekIn(fault, Math.min(requestMs[0] * 2 ** fault.requests, requestMs[1]));
     handOver();
     if (fault.rebuild || fault.received || this.#isReceiving(fault)) return;
-    const members = sources();
+    const agreeing = sources().filter((id) => fault.majority?.includes(id));
+    const members = agreeing.length > 0 ? agreeing : sources();
     const { log } = core.inspection;
     if (fault.triesLog && log.base.index === 0) return void this.#rebuild(fault, undefined);
     if (members.length > 0) return request(members[fault.requests++ % members.length]!, fault.floor);
@@ -260,6 +263,8 @@ export class Repair {
     const { host, options } = this.#opened;
     if (error) host.warn?.(`An attempt to repair group ${options.group} has failed. ${errorText(error)}`);
     this.#skip(fault, this.#endRebuild(fault), 0);
+    // The skipped entries may be the cause, so the next snapshot must make them unnecessary.
+    fault.floor = Math.max(fault.floor, fault.skipped);
   }
 
   #end(fault: Fault, { held }: Rebuild, source: string): void {

@@ -39,6 +39,8 @@ export interface SnapshotsParts {
 const windowBytes = 1_048_576;
 const retryMs = 1_000;
 const retriesMax = 10;
+/** The pause before the next attempt if this member cannot copy its state at the moment. */
+const soonMs = 100;
 /** Each time a follower refuses a snapshot, the pause before the next attempt doubles, up to this value. */
 const pauseMsMax = 60_000;
 
@@ -59,7 +61,7 @@ export class Snapshots {
   #unusable: ReadableSnapshot | null = null;
   /** How many times in a row each follower has refused a snapshot. */
   readonly #refused: Map<NodeId, number> = new Map();
-  /** Followers that get no snapshot for a while, after they have refused one. */
+  /** Followers that get no snapshot for a while, because the last attempt has failed. */
   readonly #pausing: Map<NodeId, Cancel> = new Map();
   /** The members that this member has asked for a snapshot. */
   readonly #asked: Set<NodeId> = new Set();
@@ -152,6 +154,7 @@ export class Snapshots {
   /** Called when this member's state cannot be trusted. Ends all transfers, and reports them to the core as failed. */
   withdraw(): void {
     const waiting = [...this.#queue.keys(), ...this.#pausing.keys()];
+    this.#floors.clear();
     this.stopSending();
     for (const to of waiting) this.#transferred(to, null);
   }
@@ -192,7 +195,7 @@ export class Snapshots {
   /** Sends a follower the latest snapshot, unless a transfer is already in progress. `hasState` is false for a witness. */
   send(to: NodeId, hasState: boolean): void {
     if (this.#senders.has(to)) return;
-    if (hasState && this.#parts.repair.isActive) return this.#transferred(to, null);
+    if (hasState && this.#parts.repair.isActive) return this.#failIn(to, soonMs);
     if (this.#senders.size >= this.#opened.limits.snapshotTransfersMax) {
       this.#queue.set(to, hasState);
       return;
@@ -236,7 +239,7 @@ export class Snapshots {
     if (state) return this.#sendNext();
     const waiting = [...this.#queue.keys()];
     this.#queue.clear();
-    for (const to of waiting) this.#transferred(to, null);
+    for (const to of waiting) this.#failIn(to, soonMs);
   }
 
   /** Deletes copies of a state machine on disk once it is durable up to `index` and no follower receives one. */
@@ -296,13 +299,19 @@ export class Snapshots {
         `"${to}" needs a snapshot of group ${this.#opened.options.group} but the transfer has failed: ${refusal}. It is retried after longer and longer pauses`,
         "CoterieSnapshotWarning",
       );
+    this.#failIn(to, Math.min(retryMs * 2 ** times, pauseMsMax));
+  }
+
+  /** Reports a failed transfer later, because the core asks for the next transfer at once. */
+  #failIn(to: NodeId, ms: number): void {
+    if (this.#closed) return;
     const { clock } = this.#host;
-    const at = clock.now() + Math.min(retryMs * 2 ** times, pauseMsMax);
+    this.#pausing.get(to)?.();
     const goOn = (): void => {
       this.#pausing.delete(to);
       this.#transferred(to, null);
     };
-    this.#pausing.set(to, clock.wake(at, goOn));
+    this.#pausing.set(to, clock.wake(clock.now() + ms, goOn));
   }
 
   #transferred(to: NodeId, index: number | null): void {
@@ -319,18 +328,22 @@ export class Snapshots {
     }
   }
 
-  /** Called when this member no longer leads. */
+  /** Called when this member no longer leads. Transfers for a repair continue, because any member may send them. */
   stopSending(): void {
-    this.#queue.clear();
-    this.#floors.clear();
+    for (const to of this.#queue.keys()) if (!this.#floors.has(to)) this.#queue.delete(to);
+    for (const to of this.#pausing.keys()) this.#floors.delete(to);
     for (const cancel of this.#pausing.values()) cancel();
     this.#pausing.clear();
-    for (const sender of this.#senders.values()) sender.stop();
-    this.#senders.clear();
+    for (const [to, sender] of this.#senders) {
+      if (this.#floors.has(to)) continue;
+      sender.stop();
+      this.#senders.delete(to);
+    }
   }
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#floors.clear();
     this.stopSending();
     this.#channel[Symbol.dispose]();
     await Promise.all(this.#sending);

@@ -96,7 +96,9 @@ export class StateFile {
     this.#parts = new Parts(file);
     const root = isNew ? undefined : roots.decode(this.#parts.open());
     if (root && root.format > format)
-      throw new NewerDataError(`${file.path} has format ${root.format}, and this release reads formats up to ${format}`);
+      throw new NewerDataError(
+        `${file.path} has format ${root.format}, and this release reads formats up to ${format}`,
+      );
     this.versions = new DiskVersionStore(file, root?.versions);
     const leases = new DiskLeases();
     this.state = new State(limits, group, { versions: this.versions, leases });
