@@ -98,10 +98,12 @@ test("each read of a damaged file is right or fails with the file's name, and th
   };
   for (let i = 0; i < 24 * effort; i++) {
     const bytes = Buffer.from(good);
-    const page = random.between(0, older.length / pageBytes - 1) * pageBytes;
+    // The second page is needed to open the file.
+    const page = (i === 0 ? 1 : random.between(0, older.length / pageBytes - 1)) * pageBytes;
     // The first bytes of a page are its header and the pointers to its rows.
     const at = i % 4 === 1 ? page + random.between(0, 30) : random.between(0, bytes.length - 1);
-    if (i % 4 === 0) older.copy(bytes, page, page, page + pageBytes);
+    if (i === 0) bytes.fill(0, page, page + pageBytes);
+    else if (i % 4 === 0) older.copy(bytes, page, page, page + pageBytes);
     else bytes[at]! ^= 1 << random.between(0, 7);
     writeFileSync(path, bytes);
     const isVerified = (await outcome((disk) => [...disk.verify()])) === undefined;
@@ -228,18 +230,14 @@ test("a single node rebuilds a damaged file from a complete log, and otherwise r
   };
   await run(createRaft, 0);
   flip();
-  const short: OpenLog = (host, options) =>
-    createRaft(host, { ...options, snapshotEntries: 4, trailingEntries: 1 });
+  const short: OpenLog = async (host, options) => {
+    const log = await createRaft(host, { ...options, snapshotEntries: 4, trailingEntries: 1 });
+    log.on("failed", () => {});
+    return log;
+  };
   t.is(await run(createRaft, 0), "amount=1000");
   await run(short, 12);
   flip();
-  t.teardown(
-    (
-      (error) => () =>
-        Object.assign(console, { error })
-    )(console.error),
-  );
-  console.error = () => {};
   const error = await t.throwsAsync(run(short, 0), {
     message: /no source for a good copy.*store\.sqlite is damaged/,
   });
