@@ -146,6 +146,24 @@ test("a node with a problem is not ready, and the other nodes show the problem u
   t.true(await nodes.world.until(() => other.metrics().cluster_nodes_with_problems === 0, 20_000));
 });
 
+test("a leader whose disk hangs keeps no other node from a backup, or from becoming ready", async (t) => {
+  const nodes = await began("hanging disk");
+  await nodes.ask("a", (cluster) => cluster.documents().then(() => cluster.transferLeadership({ to: "a" })));
+  await ready(nodes, "a");
+  nodes.hanging.add("a");
+  await nodes.ask("b", async (cluster) => {
+    const documents = await cluster.documents();
+    await documents.use("notes", (text) => "insert" in text && text.insert(0, "written"));
+    await t.throwsAsync(documents.synchronize({ timeoutMs: 3_000 }), { message: /with a \(/ });
+  });
+  nodes.healths.get("a")!.impair("The disk hangs.");
+  const chunks = await nodes.ask("b", (cluster) => Array.fromAsync(cluster.backup({ timeoutMs: 15_000 })));
+  t.true(Buffer.concat(chunks).includes("written"));
+  await restart(nodes, "c");
+  t.true(await nodes.up("c"));
+  await nodes.ask("c", (cluster) => cluster.ready({ timeoutMs: 15_000 }));
+});
+
 test("a node that hears no leader says so", async (t) => {
   const nodes = await began("no leader");
   for (const id of ["b", "c"]) nodes.world.crash(id);

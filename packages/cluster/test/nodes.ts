@@ -12,6 +12,8 @@ export class Nodes {
   decisions: string[] = [];
   warnings: string[] = [];
   healths = new Map<string, NodeHealth>();
+  /** The nodes whose syncs do not return. */
+  hanging = new Set<string>();
   world: World<Cluster>;
 
   constructor(seed, ids) {
@@ -22,6 +24,13 @@ export class Nodes {
         host.warn = (text) => this.warnings.push(text);
         host.health = new NodeHealth({ clock: host.clock, warn: host.warn });
         this.healths.set(host.id, host.health);
+        const open = host.disk.open.bind(host.disk);
+        host.disk.open = async (...args) => {
+          const file = await open(...args);
+          const sync = file.sync.bind(file);
+          file.sync = () => (this.hanging.has(host.id) ? new Promise(() => {}) : sync());
+          return file;
+        };
         const settings = this.settings.get(host.id);
         const membership = createMembership(host, { seeds: settings.seeds ?? [] });
         const cluster = await startCluster(host, membership, settings);

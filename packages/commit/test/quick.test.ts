@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./arbiters.cases.ts";
 import "./commit-core.cases.ts";
+import "./damage.cases.ts";
 import "./cores.cases.ts";
 import "./memberships.cases.ts";
 import "./model.cases.ts";

@@ -3,6 +3,7 @@ export type { Content } from "./content.ts";
 export { DocumentCopyError, DocumentDeletedError, DocumentsFullError, RequestError } from "./errors.ts";
 export type { DocumentHistory, SavedVersion, VersionRef } from "./history/interface.ts";
 export type { DocumentChange, Grant, HistoryOptions, ListOptions, ServeOptions, Visit } from "./options.ts";
+export type { SynchronizeOptions } from "./server/copier.ts";
 export type { DocumentInfo, DocumentsPage, ExportedDocument } from "./server/inventory.ts";
 export type { PageSelection } from "./server/peer-calls.ts";
 export { type DocumentServer, serveDocuments } from "./server/serve.ts";

@@ -221,11 +221,17 @@ export class ClusterNode implements ClusterWithObjects {
     return names;
   }
 
-  /** Exchanges all documents with the other nodes, if the cluster has documents. */
-  async #synchronizeDocuments(deadline: Deadline): Promise<DocumentServer | undefined> {
+  /**
+   * Exchanges all documents with the other nodes, if the cluster has documents. Does not wait for nodes with a problem, unless
+   * this node leaves and no other node could take its documents.
+   */
+  async #synchronizeDocuments(deadline: Deadline, leaves = false): Promise<DocumentServer | undefined> {
     if (!this.#used().includes("documents")) return undefined;
     const documents = await this.#catchUp("documents", deadline);
-    await documents.synchronize(deadline.rest());
+    const isHealthy = (id: NodeId): boolean =>
+      id !== this.host.id && problemsOf(this.membership.member(id)?.metadata ?? {}).length === 0;
+    const except = (id: NodeId): boolean => !isHealthy(id) && (!leaves || this.#alive().some(isHealthy));
+    await documents.synchronize({ ...deadline.rest(), except });
     this.#hasAllDocuments = true;
     return documents;
   }
@@ -344,7 +350,7 @@ export class ClusterNode implements ClusterWithObjects {
       // Right after a start, gossip may not have found the others yet.
       while (!others.some((one) => this.#alive().includes(one.id)))
         await deadline.pause(`No other node is up that could take the data of ${id}.`);
-      if (this.#alive().includes(id)) await this.#synchronizeDocuments(deadline);
+      if (this.#alive().includes(id)) await this.#synchronizeDocuments(deadline, isSelf);
     }
     for (;;) {
       // Repeated if the node has restarted, or if gossip knew only its earlier process.
@@ -355,7 +361,7 @@ export class ClusterNode implements ClusterWithObjects {
       this.#demandOpen();
     }
     if (!isSelf) return;
-    await this.#synchronizeDocuments(deadline);
+    await this.#synchronizeDocuments(deadline, true);
     await this.membership.leave(deadline.rest(5_000));
   }
 

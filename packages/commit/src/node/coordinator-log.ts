@@ -1,8 +1,10 @@
-import { FastWriter, type Host } from "@coterie/host";
+import type { Cancel } from "@coterie/host";
+import { FastWriter, type Host, journalExtent } from "@coterie/host";
 import { openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { setLimited } from "../core/maps.ts";
 import { startOf, type TransactionId } from "../core/transaction-id.ts";
 import { type Commit, type Heuristic, LogRecord, type Membership } from "../gen/commit.ts";
+import { scrubJournal } from "../journal-scrub.ts";
 
 /** The log is compacted when it has this many times the number of needed records, plus `garbageMin`. */
 const garbageFactor = 4;
@@ -25,6 +27,7 @@ export class CoordinatorLog implements AsyncDisposable {
   readonly #garbageMin: number;
   #journal: RecordJournal<LogRecord> | undefined;
   #records = 0;
+  #endScrub: Cancel | undefined;
 
   private constructor(keysMax: number, garbageMin: number) {
     this.#keysMax = keysMax;
@@ -39,12 +42,14 @@ export class CoordinatorLog implements AsyncDisposable {
       codec: LogRecord,
       recordBytesMax,
       pendingBytesMax: 2 ** 31 - 1,
+      extent: journalExtent(host),
       replay: (record) => log.#apply(record),
       onFailure: (error) => host.fail(error),
       writer: new FastWriter(),
     });
     if (log.name === "")
       await log.append([{ kind: { $case: "log", value: host.random.uint32().toString(36) } }]);
+    log.#endScrub = scrubJournal(host, log.#journal, () => log.#snapshot());
     return log;
   }
 
@@ -126,6 +131,7 @@ export class CoordinatorLog implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#endScrub?.();
     await this.#journal?.[Symbol.asyncDispose]();
   }
 }

@@ -23,6 +23,12 @@ const COPIES_MAX = 4;
 
 const NOTHING = { process: "", lastChange: 0 } as const;
 
+/** Options of `synchronize`. */
+export interface SynchronizeOptions extends Wait {
+  /** Returns true for a peer that the call need not wait for, such as one whose disk hangs. It is asked repeatedly. */
+  readonly except?: (peer: string) => boolean;
+}
+
 interface Source {
   /** This server has all changes of the peer up to this one. */
   copied: Pick<ChangesResponse, "process" | "lastChange">;
@@ -171,20 +177,21 @@ export class Copier implements CopySources {
   }
 
   /** Resolves once this server has the documents of all peers, and they have this server's documents. */
-  async synchronize({ signal, timeoutMs = SYNCHRONIZE_MS }: Wait = {}): Promise<void> {
+  async synchronize({ signal, timeoutMs = SYNCHRONIZE_MS, except }: SynchronizeOptions = {}): Promise<void> {
     const { clock } = this.#host;
+    const isAwaited = (peer: string): boolean => this.#peers().includes(peer) && !except?.(peer);
     const failures = new Map<string, unknown>();
     let isOver = false;
     const exchange = async (peer: string): Promise<void> => {
       failures.set(peer, "no answer yet");
-      while (!isOver && this.#peers().includes(peer)) {
+      while (!isOver && isAwaited(peer)) {
         if (this.#isClosed) throw new StoppedError("The document server was closed.");
         try {
-          await this.#copyFrom(peer);
-          await this.#calls.askToCopy(peer);
+          const exchanged = this.#copyFrom(peer).then(() => this.#calls.askToCopy(peer));
+          await this.#whileTrue(() => !isOver && isAwaited(peer), exchanged);
           break;
         } catch (error) {
-          if (!this.#peers().includes(peer)) break;
+          if (!isAwaited(peer)) break;
           failures.set(peer, error);
           await new Promise<void>((resolve) => clock.wake(clock.now() + RETRY_MS, resolve));
         }
@@ -197,11 +204,24 @@ export class Copier implements CopySources {
       if (!(error instanceof TimeoutError) || signal?.aborted) throw error;
       const reasons = [...failures].map(([peer, reason]) => `${peer} (${errorText(reason)})`).join(", ");
       throw new TimeoutError(
-        `The documents were not synchronized within ${timeoutMs} ms with ${reasons}. Are these servers up, and is this server one of their peers? Call synchronize again to continue.`,
+        `The documents were not synchronized within ${Math.round(timeoutMs)} ms with ${reasons}. Are these servers up, and is this server one of their peers? Call synchronize again to continue.`,
       );
     } finally {
       isOver = true;
     }
+  }
+
+  /** Waits for `work`, but only as long as `isWanted` holds, because a peer whose disk hangs keeps a call open. */
+  #whileTrue(isWanted: () => boolean, work: Promise<unknown>): Promise<unknown> {
+    const { clock } = this.#host;
+    const unwanted = Promise.withResolvers<void>();
+    let cancel = (): void => {};
+    const check = (): void => {
+      if (isWanted()) cancel = clock.wake(clock.now() + RETRY_MS, check);
+      else unwanted.resolve();
+    };
+    check();
+    return Promise.race([work, unwanted.promise]).finally(() => cancel());
   }
 
   close(): void {

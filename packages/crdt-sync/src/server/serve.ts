@@ -6,7 +6,7 @@ import type { Content } from "../content.ts";
 import type { DocumentHistory } from "../history/interface.ts";
 import { Histories } from "../history/server.ts";
 import { chooseServeOptions, type ListOptions, type ServeOptions } from "../options.ts";
-import { Copier } from "./copier.ts";
+import { Copier, type SynchronizeOptions } from "./copier.ts";
 import { DocumentStore } from "./document-store.ts";
 import { Documents, otherServers } from "./documents.ts";
 import { type DocumentsPage, type ExportedDocument, Inventory } from "./inventory.ts";
@@ -57,7 +57,7 @@ export interface DocumentServer extends AsyncDisposable {
    * Resolves once this server has stored all documents of its peers, and they have stored all documents of this server. Throws
    * `TimeoutError`, by default after 60 s. The next call continues with the documents that are still missing.
    */
-  synchronize(wait?: Wait): Promise<void>;
+  synchronize(options?: SynchronizeOptions): Promise<void>;
   /** Returns the number of `connections` and open `documents`. */
   metrics(): Readonly<Record<string, number>>;
 }

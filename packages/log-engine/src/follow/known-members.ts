@@ -66,7 +66,7 @@ export class KnownMembers {
 
   async #load(onLoaded: () => void): Promise<void> {
     if (!(await this.#host.disk.list(folder)).includes(this.#name)) return;
-    const { value } = await this.#open();
+    const { value } = await this.#open(false);
     if (value === undefined || this.#known !== undefined) return;
     this.#use(CurrentMembers.decode(value));
     onLoaded();
@@ -74,13 +74,14 @@ export class KnownMembers {
 
   async #store(members: CurrentMembers): Promise<void> {
     if (this.#file === undefined && members.voters.every(({ id }) => this.#given.includes(id))) return;
-    const file = await this.#open();
+    const file = await this.#open(true);
     const bytes = CurrentMembers.encode(members).finish();
     if (file.value === undefined || Buffer.compare(file.value, bytes) !== 0) await file.replace(bytes);
   }
 
-  async #open(): Promise<AtomicFile> {
-    this.#file ??= await openAtomicFile(this.#host.disk, `${folder}/${this.#name}`);
+  /** A damaged file is reported when it is loaded, and replaced once the node has learned the voters. */
+  async #open(discardsDamage: boolean): Promise<AtomicFile> {
+    this.#file ??= await openAtomicFile(this.#host.disk, `${folder}/${this.#name}`, { discardsDamage });
     return this.#file;
   }
 

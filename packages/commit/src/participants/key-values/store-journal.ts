@@ -1,7 +1,9 @@
-import { FastWriter, type Host } from "@coterie/host";
+import type { Cancel } from "@coterie/host";
+import { FastWriter, type Host, journalExtent } from "@coterie/host";
 import { JournalFailedError, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { type Site, siteKey, siteOf, type TransactionId } from "../../core/transaction-id.ts";
 import { type Change, type Prepared, StoreRecord } from "../../gen/key-values.ts";
+import { scrubJournal } from "../../journal-scrub.ts";
 
 export interface PreparedChanges {
   readonly changes: ReadonlyMap<string, string | undefined>;
@@ -29,6 +31,7 @@ export class StoreJournal implements AsyncDisposable {
   readonly #host: Host;
   #journal!: RecordJournal<StoreRecord>;
   #records = 0;
+  #endScrub: Cancel | undefined;
 
   private constructor(host: Host) {
     this.#host = host;
@@ -42,6 +45,7 @@ export class StoreJournal implements AsyncDisposable {
       codec: StoreRecord,
       recordBytesMax: bytesPerCharacterMax * transactionBytesMax + 65_536,
       pendingBytesMax: 2 ** 31 - 1,
+      extent: journalExtent(host),
       replay: (record) => {
         store.#records++;
         replay(store.state, record);
@@ -49,6 +53,7 @@ export class StoreJournal implements AsyncDisposable {
       onFailure: (error) => host.fail(error),
       writer: new FastWriter(),
     });
+    store.#endScrub = scrubJournal(host, store.#journal, () => store.#snapshot());
     return store;
   }
 
@@ -109,6 +114,7 @@ export class StoreJournal implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    this.#endScrub?.();
     return Promise.resolve(this.#journal[Symbol.asyncDispose]());
   }
 }
