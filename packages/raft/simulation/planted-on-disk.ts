@@ -28,7 +28,7 @@ export const onDisk: readonly PlantedBug[] = [
     "cut-before-sync",
     "compacts the log before the state machine has synced its state",
     "../../log-engine/src/snapshots/policy.ts",
-    { find: "if (!(await replica.trySync())) {", replace: "if (false as boolean) {" },
+    { find: "!(await replica.trySync()) || ", replace: "" },
     40,
     suite,
   ),

@@ -284,3 +284,24 @@ test("a leader that finds damage hands over, and its watches and leases continue
   t.deepEqual(host.health!.problems, []);
   await trial.check(id);
 });
+
+test("a key does not go missing when a bit flips in any of its stored copies", async (t) => {
+  const path = join(await folderFor(t), "state");
+  const [, good] = await twoCopies(path, 40);
+  const key = "key/199";
+  const wanted = inMemory().state.keyspace.get(key)!.value;
+  const refusals: string[] = [];
+  for (let at = good.indexOf(key); at >= 0; at = good.indexOf(key, at + 1)) {
+    const bytes = Buffer.from(good);
+    bytes[at + key.length - 1]! ^= 1;
+    writeFileSync(path, bytes);
+    const disk = new DiskMachine(path, limits, 0);
+    await disk
+      .open()
+      .then(() => t.is(disk.state.keyspace.get(key)?.value, wanted))
+      .catch((error: Error) => refusals.push(error.message));
+    await disk.close();
+  }
+  t.regex(refusals.join("\n"), /node \d+ of the index/);
+  t.regex(refusals.join("\n"), /version \d+ is missing or has changed/);
+});
