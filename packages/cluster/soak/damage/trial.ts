@@ -98,7 +98,16 @@ export class DamageTrial implements AsyncDisposable {
     }
     for (const one of this.#nodes) await this.#check(one);
     await this.#checkHealth();
-    if (random.float() < 0.1) await pick(random, this.#nodes).call("backup");
+    if (random.float() < 0.1) await this.#backUp(pick(random, this.#nodes));
+  }
+
+  /** A backup may be the first to read a file that is still damaged. It then fails, and works after the repair. */
+  async #backUp(node: Node): Promise<void> {
+    await node.call("backup").catch(async (error: Error) => {
+      if (!error.message.includes("is damaged")) throw error;
+      await node.call("ready");
+      await node.call("backup");
+    });
   }
 
   async #write(node: Node, service: Service): Promise<void> {
