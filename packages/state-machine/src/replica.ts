@@ -92,6 +92,11 @@ export class Replica<Command, Result, Query, Answer> {
     return this.#machine.version ?? 0;
   }
 
+  /** The highest version whose commands and snapshots the state machine can read. */
+  get readsVersion(): number {
+    return this.#machine.readsVersion ?? this.version;
+  }
+
   /** The highest version that an applied command has required. */
   get level(): number {
     return this.#level;
@@ -141,7 +146,13 @@ export class Replica<Command, Result, Query, Answer> {
 
   #run(command: Uint8Array, at: LogPosition): Result {
     const decoded = this.#machine.commands.decode(command);
-    if (this.#machine.versionOf) this.raise(this.#machine.versionOf(decoded));
+    const required = this.#machine.versionOf?.(decoded) ?? 0;
+    // The member was rolled back after it had reported a later version.
+    if (required > this.level && required > this.readsVersion)
+      throw new RangeError(
+        `The command needs version ${required} of the state machine, and this node has version ${this.readsVersion}. Upgrade this node.`,
+      );
+    this.raise(required);
     return this.#machine.apply(decoded, at);
   }
 

@@ -44,6 +44,8 @@ export interface StateMachine<Command, Result, Query = never, Answer = never> {
    * version, and count as this version. Default: `version`.
    */
   readonly unreportedVersion?: number;
+  /** The highest version whose data this state machine can read, if it reports a lower `version`. Default: `version`. */
+  readonly readsVersion?: number;
   /** The version that a state machine needs to apply this command. Default: 0. */
   versionOf?(command: Command): number;
   /**

@@ -126,6 +126,7 @@ test("the level is the highest version that a command or a snapshot has required
     apply(version);
     t.is(replica.level, level);
   }
+  t.throws(() => apply(5), { message: /needs version 5 .* has version 4/ });
   replica.raise(1);
   t.is(replica.level, 3);
   replica.raise(4);

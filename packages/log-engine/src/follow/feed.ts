@@ -49,6 +49,7 @@ export class Feed<Command, Result, Query, Answer> {
         return inner.apply(command, at);
       },
       ...(inner.restoresInPieces && { restoresInPieces: true }),
+      readsVersion: inner.readsVersion ?? inner.version ?? 0,
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
       ...(inner.digest && { digest: () => inner.digest!() }),
       query: (query) => inner.query(query),

@@ -48,7 +48,7 @@ export async function openDurable<Command, Result, Query, Answer>(
   const snapshots = await GroupSnapshots.open(host, protocol, bootstrap.group, replica.isOnDisk);
   const required = await RequiredVersion.read(host, folder);
   const needed = Math.max(required.version, snapshots.latest?.meta.version ?? 0);
-  const refusal = bootstrap.witness ? undefined : tooOld(bootstrap.group, replica.version, needed);
+  const refusal = bootstrap.witness ? undefined : tooOld(bootstrap.group, replica.readsVersion, needed);
   if (refusal) throw refusal;
   const sizes = { segmentBytes, commandBytesMax, writesMax, destroyedEpoch };
   const opened = await GroupJournal.open(host, protocol, bootstrap, sizes, open);

@@ -12,8 +12,6 @@ const filesIn = async (disk: Disk, folder: string): Promise<string[]> =>
 /** The error for a state machine that is older than the group's data; undefined if the state machine is new enough. */
 export function tooOld(group: string, version: number, required = 0): NewerDataError | undefined {
   if (required <= version) return undefined;
-  // A store without shards has version 2 and can read version 3. It tells its caller that the option `groups` is missing.
-  if (group === "store" && version === 2 && required === 3) return undefined;
   return new NewerDataError(
     `Group ${group} has data of version ${required} of its state machine, and this node has version ${version}`,
   );

@@ -1,4 +1,4 @@
-import { type Cancel, type Driver, drive, type Events, type NodeId, type Wait } from "@coterie/host";
+import { type Driver, drive, type Events, type NodeId, type Wait } from "@coterie/host";
 import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
@@ -7,7 +7,6 @@ import type { Entry } from "../gen/log.ts";
 import { tooOld } from "../journal/required-version.ts";
 import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog } from "../replicated-log.ts";
-import { sleepUntil } from "../sleep-until.ts";
 import { Snapshots } from "../snapshots/exchange.ts";
 import { SnapshotPolicy } from "../snapshots/policy.ts";
 import { Agreement } from "./agreement.ts";
@@ -19,6 +18,7 @@ import { Readers } from "./readers.ts";
 import { Repair } from "./repair.ts";
 import { Rewriter } from "./rewriter.ts";
 import { Session } from "./session.ts";
+import { StateChecks } from "./state-checks.ts";
 
 /** The parts that a protocol adds to the log. */
 export interface Ordering<Message, Own extends { readonly type: string }> {
@@ -53,11 +53,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #repair: Repair;
   readonly #rewriter: Rewriter;
   readonly #driver: Driver;
-  readonly #endScrub: Cancel | undefined;
+  readonly #stateChecks: StateChecks;
   /** The last index that the core has passed on, and the last slice until it is applied. */
   #passedIndex: number;
   #slice: readonly Entry[] = none;
-  #hasWarnedOfSplit = false;
   readonly #counters = { reads: 0, restored: 0 };
   #isClosed = false;
   /** The error that stopped this member, if it only concerns the group. */
@@ -72,7 +71,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     const { journal } = durable;
     const touch = (): void => this.touch();
     const failed = (error: Error): void => {
-      if (!this.#repairs(error)) this.fail(error);
+      if (!this.#stateChecks.repairs(error)) this.fail(error);
     };
     this.#opened = opened;
     this.#ordering = ordering;
@@ -92,7 +91,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#passedIndex = durable.recovered.applied.index;
     this.#pausing = new ApplyPause(this.#applier, () => ({
       version: replica.level,
-      chunks: this.#noticingDamage(replica.snapshot()),
+      chunks: this.#stateChecks.watch(replica.snapshot()),
     }));
     this.#repair = new Repair(opened, {
       core,
@@ -132,9 +131,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       send: (to, report) => this.#snapshots.report(to, report),
       differs: (index, members, isHere) => {
         events.emit("diverged", { index, members });
-        if (isHere) this.#onDiverged(index, members);
+        if (isHere) this.#stateChecks.diverged(index, members);
       },
-      split: (index) => this.#warnOfSplit(index),
+      split: (index) => this.#stateChecks.split(index),
     });
     this.#policy = new SnapshotPolicy(opened, {
       core,
@@ -156,7 +155,14 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       perform: (effect) => this.#perform(effect as LogEffect),
     });
     replica.onDamage = (error) => this.#beginRepair(error);
-    this.#endScrub = replica.verify && host.health?.scrub(() => this.#scrub());
+    this.#stateChecks = new StateChecks(opened, {
+      applier: this.#applier,
+      replica,
+      restores: () => this.#counters.restored,
+      admitsDivergence: () => this.#repair.admitsDivergence(),
+      repair: (error, majority) => this.#beginRepair(error, majority),
+      failed: (error) => this.fail(error),
+    });
     if (durable.unusable) this.#beginRepair(durable.unusable);
     host.failed.addEventListener("abort", this.#stop, { once: true });
     if (host.failed.aborted) this.#stop();
@@ -203,13 +209,6 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#pausing.apply(entries);
   }
 
-  /** Begins a repair if the error reports damage to a state on disk. Returns whether the error does. */
-  #repairs(error: unknown): boolean {
-    const isOfState = this.#opened.replica.isOnDisk && isDamage(error);
-    if (isOfState) this.#beginRepair(error as Error);
-    return isOfState;
-  }
-
   #beginRepair(error: Error, majority?: readonly NodeId[]): void {
     if (this.#isClosed) return;
     const slice = this.#slice;
@@ -236,54 +235,6 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#ordering.events.emit("restored", { index });
   };
 
-  #onDiverged(index: number, members: readonly NodeId[]): void {
-    const { protocol, options } = this.#opened;
-    if (!this.#repair.admitsDivergence())
-      return this.fail(new protocol.errors.DivergedError(options.group, index, members));
-    this.#beginRepair(
-      new Error(
-        `After entry ${index}, the state differs from that of ${members.join(", ")}. Check that the state machine depends only on its commands.`,
-      ),
-      members,
-    );
-  }
-
-  #warnOfSplit(index: number): void {
-    const { host, options } = this.#opened;
-    if (this.#hasWarnedOfSplit) return;
-    this.#hasWarnedOfSplit = true;
-    const text = `The members of group ${options.group} have different states after entry ${index}. No state has a majority, so none can be repaired. Check that the state machine depends only on its commands.`;
-    if (host.health) host.health.damaged(text);
-    else host.warn?.(text);
-  }
-
-  async *#noticingDamage<Item>(items: Iterable<Item> | AsyncIterable<Item>): AsyncIterable<Item> {
-    try {
-      yield* items;
-    } catch (error) {
-      this.#repairs(error);
-      throw error;
-    }
-  }
-
-  /** Verifies a state on disk. The pass ends when the state is replaced. */
-  async *#scrub(): AsyncIterable<number> {
-    const { host, replica } = this.#opened;
-    const { restored } = this.#counters;
-    const goesOn = (): boolean =>
-      !this.#isClosed && !this.#applier.isRestoring && restored === this.#counters.restored;
-    try {
-      if (!goesOn()) return;
-      for await (const bytes of replica.verify!()) {
-        yield bytes;
-        await sleepUntil(host.clock, host.clock.now(), undefined);
-        if (!goesOn()) return;
-      }
-    } catch (error) {
-      if (goesOn() && !this.#repairs(error)) throw error;
-    }
-  }
-
   /** Reads entries from the journal that are no longer in memory. */
   #fetch(effect: FetchEffect): void {
     const { host, durable } = this.#opened;
@@ -303,7 +254,9 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   #restore(): void {
     const { durable, options, protocol, replica, isWitness } = this.#opened;
     const snapshot = durable.snapshots.latest!;
-    const refusal = isWitness ? undefined : tooOld(options.group, replica.version, snapshot.meta.version);
+    const refusal = isWitness
+      ? undefined
+      : tooOld(options.group, replica.readsVersion, snapshot.meta.version);
     if (refusal) return this.fail(refusal);
     this.#passedIndex = snapshot.meta.index;
     this.#slice = none;
@@ -447,7 +400,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         this.#counters.reads++;
         return this.#opened.replica.query(query);
       } catch (error) {
-        if (!this.#repairs(error)) throw error;
+        if (!this.#stateChecks.repairs(error)) throw error;
       }
     }
   }
@@ -537,7 +490,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#isClosed = true;
     this.#rewriter.stop();
     this.#pausing.stop();
-    this.#endScrub?.();
+    this.#stateChecks.stop();
     this.#repair.stop(() => this.#stopped(false));
     void this.#policy.close();
     this.#proposer.refuseAll(() => this.#stopped(true));
