@@ -1,23 +1,7 @@
 import type { Attributes, Cursor, EditableRichText, RichTextEvent } from "@coterie/crdt";
-import { type BlockFormat, blockEnd, blockName, lengthOf, type Piece, readFormat } from "./block-text.ts";
-import type { Removal } from "./removed-blocks.ts";
+import type { Block } from "./block.ts";
+import { blockEnd, blockName, lengthOf, type Piece, readFormat } from "./block-text.ts";
 import { withStrayText } from "./stray-text.ts";
-
-/** A block of a rich text. The last block may have no end character. */
-export interface Block {
-  readonly pieces: readonly Piece[];
-  readonly format: BlockFormat;
-  readonly length: number;
-  readonly hasEnd: boolean;
-  /** If the block contains stray text, the blocks to show instead. */
-  readonly parts?: readonly Block[];
-  /** Whether the block is stray text, which the removed end of its block separates from the next block. */
-  readonly isStray?: boolean;
-  /** The pieces that went with a removed table cell. */
-  readonly hidden?: ReadonlyMap<Piece, Removal>;
-  /** Set if the whole block went with a removed table cell. */
-  readonly hiddenBy?: Removal;
-}
 
 /** A text to read. Without `indexOf`, stray text is shown in the next block. */
 export type ReadableText = Pick<EditableRichText, "length" | "runs"> &

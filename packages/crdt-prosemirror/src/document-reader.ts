@@ -1,5 +1,6 @@
 import type { Attributes } from "@coterie/crdt";
 import { type Attrs, Fragment, Mark, Node, type NodeType, type Schema } from "prosemirror-model";
+import type { Block } from "./block.ts";
 import {
   blockEndOf,
   type Container,
@@ -18,7 +19,6 @@ import {
   removalMarks,
   withAttributes,
 } from "./block-text.ts";
-import type { Block } from "./blocks.ts";
 import { isEqual } from "./equal.ts";
 import { type Match, type Matches, mergeAdjacent } from "./matches.ts";
 import { evenRows } from "./tables.ts";

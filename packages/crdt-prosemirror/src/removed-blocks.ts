@@ -1,36 +1,16 @@
-import type { Attributes, Cursor, EditableRichText } from "@coterie/crdt";
+import type { Cursor, EditableRichText } from "@coterie/crdt";
 import type { Schema } from "prosemirror-model";
+import type { Removal } from "./block.ts";
 import {
   type BlockFormat,
   blockEnd,
   hasRemovalMark,
   type Piece,
   readFormat,
-  removalMarks,
   removedPrefix,
 } from "./block-text.ts";
 import { createId } from "./containers.ts";
 import { cursorBehind, endBefore, endFrom } from "./text-places.ts";
-
-/**
- * The value of the mark at the place of a removed block. Removing a block and joining it with the next block both remove its
- * end. Only this mark shows that text which others typed there belongs to the removed block, and not to the next one.
- */
-export interface Removal {
-  /** Right behind the removed end. */
-  readonly end: Cursor;
-  /** The block's format. Absent if the block was removed with its table cell. */
-  readonly format?: BlockFormat;
-  /** The ids of the rows or cells that were removed here. */
-  readonly gone?: readonly string[];
-  /** The replica that erases the text which goes with those cells. */
-  readonly by?: string;
-}
-
-export function removalsOf(attributes: Attributes): Removal[] {
-  const values = hasRemovalMark({ attributes }) ? Object.values(removalMarks(attributes)) : [];
-  return (values as Removal[]).filter(({ end }) => typeof end === "object" && end !== null);
-}
 
 /** A block with its end, identified by cursors, which stay valid when the block is removed. */
 export interface BlockSpan {

@@ -1,8 +1,8 @@
 import type { Attributes, Cursor, EditableRichText } from "@coterie/crdt";
+import type { Block } from "./block.ts";
+import { type Removal, removalsOf } from "./block.ts";
 import { type BlockFormat, hasRemovalMark, lengthOf, type Piece } from "./block-text.ts";
-import type { Block } from "./blocks.ts";
 import { isEqual } from "./equal.ts";
-import { type Removal, removalsOf } from "./removed-blocks.ts";
 
 /** The end of a removed block, at the offset `to` in the block that now contains its place. */
 interface RemovedEnd {

@@ -306,8 +306,8 @@ const snapshots: readonly PlantedBug[] = [
     "compacts entries that are in no durable snapshot",
     "core/snapshots.ts",
     {
-      find: "Math.min(index, wanted, applied, s.persistence.stable)",
-      replace: "Math.min(applied, s.persistence.stable)",
+      find: "Math.min(index, s.lastApplied.index, s.persistence.stable)",
+      replace: "Math.min(s.lastApplied.index, s.persistence.stable)",
     },
     20,
   ),

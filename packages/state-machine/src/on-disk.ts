@@ -62,6 +62,8 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   apply(command: Command, at: LogPosition): Result;
   /** As in a `StateMachine`. */
   readonly version?: number;
+  /** As for a state machine in memory. */
+  readonly readsVersion?: number;
   versionOf?(command: Command): number;
   digest?(): string | number;
   query(query: Query): Answer;

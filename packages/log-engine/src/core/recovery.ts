@@ -1,3 +1,4 @@
+import { JournalCorruptError } from "@coterie/storage/errors";
 import * as defaults from "../errors.ts";
 import {
   type Configuration,
@@ -28,7 +29,9 @@ export interface RecoveredLog {
 }
 
 /** Marks an error about files that are valid but do not fit together, so that `isDamage` recognizes it. */
-const incomplete: ErrorOptions = { cause: { code: "LOG_FILES_CORRUPT" } };
+const incomplete = (folder: string): ErrorOptions => ({
+  cause: new JournalCorruptError(folder, 0, "the journal and the snapshots do not fit together"),
+});
 
 /** Rebuilds a member's persistent state from its journal, record by record, and its latest snapshot. */
 export class Recovery {
@@ -96,7 +99,7 @@ export class Recovery {
     else if (at.index > log.lastIndex + 1)
       throw new this.#errors.GroupStateError(
         `The journal jumps from entry ${log.lastIndex} to ${at.index}. Restore this node's folder from a copy, or wipe it and let the node catch up.`,
-        incomplete,
+        incomplete(this.#folder),
       );
     log.appendStored(at, bytes);
   }
@@ -127,12 +130,12 @@ export class Recovery {
     if (log.base.index !== base.index)
       throw new this.#errors.GroupStateError(
         `The journal begins at entry ${log.base.index + 1}, but the log at ${base.index + 1}.`,
-        incomplete,
+        incomplete(this.#folder),
       );
     if (snapshot.index < base.index)
       throw new this.#errors.GroupStateError(
         `The log begins after ${base.index}, but the latest snapshot ends at ${snapshot.index}: a snapshot is missing from ${this.#folder}.`,
-        incomplete,
+        incomplete(this.#folder),
       );
     // If a snapshot was installed just before a crash, the journal may not mention it. Log entries after the snapshot only
     // count if the log and the snapshot agree at the snapshot's position.

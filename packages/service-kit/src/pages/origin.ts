@@ -19,9 +19,24 @@ export interface RequestHead {
 /** `unknown`: a proxy may have replaced the address that the page has connected to, so the page must prove its origin. */
 export type OriginVerdict = "allowed" | "rejected" | "unknown";
 
+/** The values of `Refusal.code`, which HTTP servers send with the status 403. */
+export type RefusalCode =
+  /**
+   * A page of another site has sent the request.
+   * - May have happened: no
+   * - What to do: If the page is the server's own, let the proxy send `X-Forwarded-Host`, including the port.
+   */
+  | "FOREIGN_ORIGIN"
+  /**
+   * The request has reached a server on loopback under a host name that a web site could control.
+   * - May have happened: no
+   * - What to do: Open the server as `localhost` or by its IP address, or let the proxy send `X-Forwarded-Host`.
+   */
+  | "FOREIGN_HOST";
+
 /** Why a request is refused. The message says what to configure. */
 export interface Refusal {
-  readonly code: "FOREIGN_ORIGIN" | "FOREIGN_HOST";
+  readonly code: RefusalCode;
   readonly message: string;
 }
 

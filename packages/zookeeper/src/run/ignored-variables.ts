@@ -1,5 +1,6 @@
 import { nearest } from "@coterie/host";
-import type { Variables } from "./sources.ts";
+
+export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Variables of `openCluster` and of other images, each with the setting that replaces it. */
 const replacements: Readonly<Record<string, string>> = {

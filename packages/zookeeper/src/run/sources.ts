@@ -2,10 +2,8 @@
 import { dirname, join } from "node:path";
 import { decodeTextFile, unquote } from "@coterie/host";
 import { ZooKeeperOptionError } from "../errors.ts";
-import { ignoredVariables } from "./ignored-variables.ts";
+import { ignoredVariables, type Variables } from "./ignored-variables.ts";
 import { Properties } from "./properties.ts";
-
-export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** What the command line reads from its machine. */
 export interface Machine {
