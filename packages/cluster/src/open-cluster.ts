@@ -67,6 +67,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   const close = async (): Promise<void> => {
     for (const part of closing.splice(0).reverse()) await part();
   };
+  let failed: AbortSignal | undefined;
   try {
     if (scratch) closing.push(() => rm(scratch, { recursive: true, force: true }));
     const early: string[] = [];
@@ -92,6 +93,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
       },
     });
     closing.push(() => real[Symbol.asyncDispose]());
+    failed = real.failed;
     const host = inStep(real);
     const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
     // Raft notices a failed leader by itself, so gossip may take its time.
@@ -111,7 +113,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   } catch (error) {
     await close();
     // The folder is now marked, so the next start catches up.
-    if (error instanceof OutdatedFolderError) return openCluster(options);
+    if (failed?.reason instanceof OutdatedFolderError) return openCluster(options);
     // The transport recommends options that `openCluster` does not have.
     if (error instanceof InsecureAddressError) throw new InsecureAddressError(listen, secretAdvice);
     throw error;

@@ -11,7 +11,7 @@ test("three processes repair one damaged file after another, and lose nothing", 
     { file: log, damage: "an older copy", moment: "after a kill" },
     { file: log, damage: "a flipped bit", moment: "while it runs" },
     { file: /^store.*\.sqlite$/, damage: "a cut end", moment: "after a stop" },
-    { file: /^crdt-sync.*\.journal$/, damage: "a missing file", moment: "just before a kill" },
+    { file: /^crdt-sync.journal.*\.journal$/, damage: "a missing file", moment: "just before a kill" },
   ] as const)
     await trial.round(round, (text) => t.log(text));
   await trial.end();

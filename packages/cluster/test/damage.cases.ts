@@ -16,6 +16,12 @@ const ready = (nodes: Nodes, id: string) =>
   nodes.ask(id, (cluster) => cluster.ready({ allVoters: true, timeoutMs: 60_000 }));
 const metricsOf = (nodes: Nodes, id: string) => nodes.healths.get(id)!.metrics();
 
+async function collect(chunks: AsyncIterable<Uint8Array>) {
+  const all: Uint8Array[] = [];
+  for await (const chunk of chunks) all.push(chunk);
+  return Buffer.concat(all);
+}
+
 async function restart(nodes: Nodes, ...ids: string[]) {
   for (const id of ids) nodes.world.crash(id);
   for (const id of ids) await nodes.start(id);
@@ -141,6 +147,8 @@ test("a node with a problem is not ready, and the other nodes show the problem u
   t.is(other.metrics().cluster_nodes_with_problems, 1);
   t.false(Object.values(other.status().groups).some(({ leader }) => leader === "a"));
   await nodes.ask("b", (cluster) => cluster.ready());
+  const mayStopNext = nodes.ask("b", (cluster) => cluster.ready({ allVoters: true, timeoutMs: 2_000 }));
+  await t.throwsAsync(mayStopNext, { message: /the vote of a does not count/ });
   end();
   await ready(nodes, "a");
   t.true(await nodes.world.until(() => other.metrics().cluster_nodes_with_problems === 0, 20_000));
@@ -157,8 +165,8 @@ test("a leader whose disk hangs keeps no other node from a backup, or from becom
     await t.throwsAsync(documents.synchronize({ timeoutMs: 3_000 }), { message: /with a \(/ });
   });
   nodes.healths.get("a")!.impair("The disk hangs.");
-  const chunks = await nodes.ask("b", (cluster) => Array.fromAsync(cluster.backup({ timeoutMs: 15_000 })));
-  t.true(Buffer.concat(chunks).includes("written"));
+  const backup = await nodes.ask("b", (cluster) => collect(cluster.backup({ timeoutMs: 15_000 })));
+  t.true(backup.includes("written"));
   await restart(nodes, "c");
   t.true(await nodes.up("c"));
   await nodes.ask("c", (cluster) => cluster.ready({ timeoutMs: 15_000 }));

@@ -57,5 +57,6 @@ test("a node whose whole disk went back by several starts catches up without an 
   await second.ready();
   t.is((await (await second.store()).get("order"))?.value, "sent");
   await (await second.store()).put("order", "delivered");
-  t.regex(lines.join("\n"), /has gone back to an earlier state: a knows of a later start/);
+  t.regex(lines.join("\n"), /a refuses b: b runs on an older state of its folder/);
+  t.is(second.host.restoredAt, second.host.epoch);
 });

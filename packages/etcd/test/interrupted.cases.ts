@@ -1,5 +1,6 @@
 // @ts-nocheck
 import { EventEmitter, getEventListeners } from "node:events";
+import { Readable } from "node:stream";
 import test from "ava";
 import { handleJson } from "../src/gateway.ts";
 import * as wire from "../src/gen/etcd.ts";
@@ -140,7 +141,7 @@ test("a client that reads slowly over HTTP/1 does not collect listeners", async 
       for (; written < 100; written++) await call.write(new Uint8Array(0));
     },
   };
-  const request = { url: "/v3/watch", method: "POST", headers: {}, async *[Symbol.asyncIterator]() {} };
+  const request = Object.assign(Readable.from([]), { url: "/v3/watch", method: "POST", headers: {} });
   handleJson(calls, request, response);
   while (written < 100) {
     await turn();

@@ -7,6 +7,7 @@ import type { Deadline } from "./deadline.ts";
 import { awaitsVote, type OpenGroups } from "./groups.ts";
 import { collectReports } from "./leaders.ts";
 import { hasDisk, reportsLoss } from "./member-keeper.ts";
+import { problemsOf } from "./problems.ts";
 
 const answerMs = 1_000;
 /** Gossip declares a stopped node failed within this time. */
@@ -97,6 +98,7 @@ export class Readiness {
     const reports = await collectReports(rpc, asked, deadline.rest(answerMs));
     const takesPart = (id: NodeId, name: string): boolean => {
       const { leader = null, voters = [], isChanging } = reports.get(id)?.groups[name] ?? {};
+      if (problemsOf(membership.member(id)?.metadata ?? {}).length > 0) return false;
       return (
         leader !== null && voters.includes(id) && !isChanging && !reportsLoss(membership.member(id), name)
       );

@@ -40,6 +40,7 @@ export class SavedIndex implements AsyncDisposable {
       codec: jsonCodec<IndexEntry>(),
       recordBytesMax: 1 << 12,
       segmentBytes: 1 << 18,
+      extent: journalExtent(host),
       onFailure: (error) => host.fail(error),
       healing: { health, atOpen: "discard" },
     });

@@ -50,8 +50,8 @@ class MulticastNode<Message> implements Multicast<Message> {
     const { name, members, refreshIntervalMs, messageBytesMax } = this.#settings;
     this.#core = new MulticastCore({
       self: host.id,
-      processId: `${host.id}#${host.epoch}.${processIdOf(host)}`,
       members: membersOf(members),
+      processId: `${host.id}#${host.epoch}.${processIdOf(host)}`,
       refreshIntervalMs,
       delay: options.delay,
     });
