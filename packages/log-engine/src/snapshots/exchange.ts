@@ -124,10 +124,10 @@ export class Snapshots {
         if (store.latest) parts.repair.received(store.latest);
       },
     });
-    this.#channel.receive((from, { body }) => {
+    this.#channel.receive((from, { body, requested }) => {
       if (body?.$case === "ack") this.#senders.get(from)?.receive(body.value);
       else if (body?.$case === "machine") parts.reported(from, body.value);
-      else if (body?.$case === "request") parts.requested(from, body.value.index);
+      else if (requested !== undefined) parts.requested(from, requested);
       else if (body?.$case === "chunk")
         this.#receiver.receive(from, body.value).catch((error: Error) => host.fail(error));
     });
@@ -141,7 +141,7 @@ export class Snapshots {
   /** Asks a member for a snapshot that includes `index`. */
   request(from: NodeId, index: number): void {
     this.#asked.add(from);
-    this.#channel.send(from, { term: this.#term(), body: { $case: "request", value: { index } } });
+    this.#channel.send(from, { term: this.#term(), body: undefined, requested: index });
   }
 
   /** Sends a snapshot that includes `index` to a member that has asked for it. */

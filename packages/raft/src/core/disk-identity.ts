@@ -80,7 +80,7 @@ export class DiskIdentity {
     this.compared = metIndex;
     this.patientUntil = now + waitsForAllTimeouts * electionTimeoutMs;
     this.copies = new FolderCopies(copies, now, options);
-    if (copies.wentBack && random) this.copies.noteWentBack(random, now, electionTimeoutMs);
+    if (copies.wentBack && random) noteWentBack(this.copies, random, now, electionTimeoutMs);
     const isRestored = this.copies.restored !== null;
     this.isConfirmed = isGrown && !isRestored;
     if (isRestored) this.deadline = now;
@@ -177,7 +177,7 @@ export class FolderCopies {
   confirmed: number;
   isCompared: boolean;
   /** Whether a leader, and not the host, has found that the folder is restored. */
-  wentBack = false;
+  wentBack?: boolean;
   /** Set while this member's folder is restored and the other members have not confirmed it yet. */
   restored: Restored | null = null;
   /** While `isCompared` is true: the voters that have since reported that they take part in quorums again. */
@@ -196,10 +196,15 @@ export class FolderCopies {
     this.isCompared = isCompared;
     if (restoredAt > confirmed) this.restored = new Restored(restoredAt, now, electionTimeoutMs);
   }
+}
 
-  /** A folder that went back repeats the numbers of its starts, so a random number tells this restore from earlier ones. */
-  noteWentBack(random: Random, now: number, electionTimeoutMs: number): void {
-    this.wentBack = true;
-    this.restored = new Restored(2 ** 32 + random.uint32(), now, electionTimeoutMs);
-  }
+/** A folder that went back repeats the numbers of its starts, so a random number tells this restore from earlier ones. */
+export function noteWentBack(
+  copies: FolderCopies,
+  random: Random,
+  now: number,
+  electionTimeoutMs: number,
+): void {
+  copies.wentBack = true;
+  copies.restored = new Restored(2 ** 32 + random.uint32(), now, electionTimeoutMs);
 }

@@ -48,7 +48,7 @@ export class Proposals {
   /** Identifies this process towards leaders. */
   readonly #process: number;
   /** For each follower, the sequence numbers of its latest processes. The process that appeared last comes last. */
-  readonly #processes: Map<NodeId, Map<number, Pick<Taken, "next">>> = new Map();
+  readonly #processes: Map<NodeId, Map<number, Taken>> = new Map();
   /** The same for followers of earlier releases, which name only their epoch. */
   readonly #taken: Map<NodeId, Taken> = new Map();
 
@@ -171,7 +171,9 @@ export class Proposals {
   }
 
   /** The proposals that this leader has accepted from a follower. Undefined for an earlier process of the follower. */
-  takenFrom(from: NodeId, epoch: number, isUnconfirmed: boolean): Taken | undefined {
+  takenFrom(from: NodeId, epoch: number, isUnconfirmed: boolean, process?: number): Taken | undefined {
+    if (process !== undefined)
+      return this.#takenFromProcess(from, process, { epoch, next: 1, isUnconfirmed });
     const known = this.#taken.get(from);
     if (known !== undefined && known.epoch >= epoch) return known.epoch === epoch ? known : undefined;
     const taken = { epoch, next: 1, isUnconfirmed };
@@ -179,12 +181,11 @@ export class Proposals {
     return taken;
   }
 
-  /** The proposals that this leader has accepted from one process of a follower. */
-  takenFromProcess(from: NodeId, process: number): Pick<Taken, "next"> {
+  /** The proposals that this leader has accepted from one process of a follower, which begin as `taken`. */
+  #takenFromProcess(from: NodeId, process: number, taken: Taken): Taken {
     const processes = this.#processes.get(from) ?? new Map();
     const known = processes.get(process);
     if (known !== undefined) return known;
-    const taken = { next: 1 };
     this.#processes.set(from, processes.set(process, taken));
     if (processes.size > processesMax) processes.delete(processes.keys().next().value);
     return taken;

@@ -41,7 +41,7 @@ export class Reads {
   }
 
   /** Whether this process has not reached the ticket yet. An earlier process with another disk may have used it. */
-  isAhead(ticket: number): boolean {
+  isAhead?(ticket: number): boolean {
     return ticket >= this.#nextTicket;
   }
 

@@ -27,10 +27,7 @@ export function onProposeRequest(
   isUnconfirmed: boolean,
 ): void {
   if (s.role !== "leader") return;
-  const taken =
-    process === undefined
-      ? s.proposals.takenFrom(from, epoch, isUnconfirmed)
-      : s.proposals.takenFromProcess(from, process);
+  const taken = s.proposals.takenFrom(from, epoch, isUnconfirmed, process);
   if (taken === undefined) return;
   for (const [i, { id, data }] of proposals.entries()) {
     if (sequence + i !== taken.next) continue;

@@ -85,7 +85,7 @@ export function onQuorumRead(
     return true;
   }
   if ($case !== "readResponse" || !("surveyed" in value) || value.surveyed !== true) return false;
-  if (s.reads.asked.size > 0 && !s.reads.isAhead(value.ticket)) onLogEnd(s, from, value);
+  if (s.reads.asked.size > 0 && !s.reads.isAhead?.(value.ticket)) onLogEnd(s, from, value);
   return true;
 }
 

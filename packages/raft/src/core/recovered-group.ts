@@ -35,6 +35,6 @@ export function isFromBeforeRecovery(
   const isMember = s.members.all.includes(from);
   const isEarlier = there === undefined ? !isMember && term > 0 && term < since : recoveredIn(there) < since;
   // A member may only be behind, and then gets the recovery from the leader.
-  if (isEarlier && !isMember) s.ask({ type: "before-recovery", from });
+  if (isEarlier && !isMember) s.ask({ type: "stranger", to: from, isFromBeforeRecovery: true });
   return isEarlier;
 }

@@ -68,8 +68,6 @@ export type LeaderEffect =
   | { readonly type: "configuration"; readonly configuration: Configuration }
   /** The leadership was not transferred. This node continues to lead. */
   | { readonly type: "handover-failed"; readonly to: NodeId; readonly reason: HandoverFailure }
-  /** A node that is not a member has sent a message, and its log is from before the group's recovery. */
-  | { readonly type: "before-recovery"; readonly from: NodeId }
   /** Another member has a different list of first members. `stops`: this node must stop. */
   | {
       readonly type: "disagreement";
@@ -86,6 +84,8 @@ export type LeaderEffect =
       readonly waits?: { readonly silent: readonly NodeId[]; readonly unsure: readonly NodeId[] };
       /** Set if `to` knows this folder, but the log has lost entries that this member had acknowledged to it. */
       readonly wentBack?: true;
+      /** Set if `to` is the one that does not belong: it is no member, and its log is from before the group's recovery. */
+      readonly isFromBeforeRecovery?: true;
     }
   /** Role, term or leader has changed. */
   | { readonly type: "role"; readonly role: Role; readonly term: number; readonly leader: NodeId | null };

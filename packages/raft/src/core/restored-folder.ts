@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { EntryKind, Members, reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
-import { isUnconfirmed, type LogEnd, type Restored } from "./disk-identity.ts";
+import { isUnconfirmed, type LogEnd, noteWentBack, type Restored } from "./disk-identity.ts";
 import { appendOwn, becomeFollower } from "./leadership.ts";
 import { Progress } from "./progress.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
@@ -54,7 +54,7 @@ export function noticeLostEntries(s: ReplicationState, from: NodeId, heartbeat: 
   if (leaderCommit <= log.lastIndex && log.term(leaderCommit) === commitTerm) return;
   identity.isConfirmed = false;
   identity.deadline = s.now;
-  identity.copies!.noteWentBack(s.random, s.now, s.options.electionTimeoutMs);
+  noteWentBack(identity.copies!, s.random, s.now, s.options.electionTimeoutMs);
   s.persistence.stateChanged();
   s.ask({ type: "stranger", to: from, wentBack: true });
 }

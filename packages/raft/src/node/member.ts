@@ -306,9 +306,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         if (stops) this.#log.fail(new this.#protocol.errors.FirstMembersError(member, here, there));
         return;
       }
-      case "before-recovery":
-        return this.#warnOfOldNode(effect.from);
       case "stranger":
+        if (effect.isFromBeforeRecovery) return this.#warnOfOldNode(effect.to);
         if (effect.wentBack) return this.#health.wentBack(effect.to);
         if (effect.waits === undefined) return this.#reportLostDisk(effect.to);
         return this.#host.warn?.(restoredFolderWarning(this.#group, this.#host.id, effect.waits));

@@ -17,7 +17,7 @@ export abstract class StoreMachine {
   readonly results: ByteCodec<Result> = results;
   readonly version: number;
   /** A store without shards opens the data of one with shards, to tell its caller that the option `groups` is missing. */
-  readonly readsVersion: number = versions.sharded;
+  readonly readsVersion?: number = versions.sharded;
   readonly unreportedVersion?: number;
   readonly versionOf?: (command: Command) => number;
   /** Called with the position of each applied command, and without a position after a snapshot was restored. */
