@@ -35,5 +35,6 @@ export function onProposeRequest(
     appendOwn(s, EntryKind.COMMAND, from, id, data);
     taken.next++;
   }
-  s.send(from, { $case: "proposeResponse", value: { epoch, next: taken.next, request, process } });
+  const value = { epoch, next: taken.next, request, process };
+  s.send(from, { $case: "proposeResponse", value });
 }

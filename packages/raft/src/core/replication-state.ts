@@ -35,19 +35,18 @@ import { Reads } from "./pending-reads.ts";
 import { Progress } from "./progress.ts";
 import { Quiescence } from "./quiescence-state.ts";
 
-/** The messages between a leader and its followers. */
+/** The messages between a leader and its followers. Fields that only the core itself uses are not part of this public type. */
 export type LeaderBody =
   | { $case: "appendRequest"; value: AppendRequest }
   | { $case: "appendResponse"; value: AppendResponse }
-  | { $case: "heartbeat"; value: Heartbeat }
+  | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm"> }
   | { $case: "heartbeatResponse"; value: HeartbeatResponse }
-  | { $case: "proposeRequest"; value: ProposeRequest }
-  | { $case: "proposeResponse"; value: ProposeResponse }
+  | { $case: "proposeRequest"; value: Omit<ProposeRequest, "process"> }
+  | { $case: "proposeResponse"; value: Omit<ProposeResponse, "process"> }
   | { $case: "readRequest"; value: ReadRequest }
   | { $case: "readResponse"; value: ReadResponse }
   | { $case: "timeoutNow"; value: TimeoutNow }
   | { $case: "transferRefused"; value: TransferRefused }
-  // The public part of these messages. The reports about restored folders are internal.
   | { $case: "greeting"; value: Pick<Greeting, "mark" | "firstMembers"> }
   | {
       $case: "greetingAnswer";
