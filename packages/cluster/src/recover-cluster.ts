@@ -1,6 +1,6 @@
 import { folderOwner } from "@coterie/host";
 import type { GroupsRecoveryReport } from "@coterie/raft";
-import { fileDisk, lockFolder } from "@coterie/storage";
+import { fileDisk, isDamage, lockFolder } from "@coterie/storage";
 import { ClusterOptionError } from "./errors.ts";
 import { recoverOn } from "./node/recovery.ts";
 import { settingsOf } from "./settings.ts";
@@ -25,5 +25,9 @@ export async function recoverCluster(options: RecoverOptions = {}): Promise<Grou
   if (owner === undefined)
     throw new ClusterOptionError(`No node has used the folder ${directory}. Is it the right one?`);
   await using _lock = await lockFolder(directory);
-  return await recoverOn(fileDisk(directory), owner.id, options.acceptLoss === true);
+  return await recoverOn(fileDisk(directory), owner.id, options.acceptLoss === true).catch((error: Error) => {
+    if (isDamage(error))
+      error.message += " (This folder cannot be recovered. Recover another node, or restore a backup.)";
+    throw error;
+  });
 }

@@ -8,6 +8,7 @@ import {
   unexpandedVariable,
   warnOfSetting,
   warnOfUnknownVariables,
+  withoutContext,
 } from "@coterie/host";
 import { ClusterOptionError } from "./errors.ts";
 import { checkIds } from "./options.ts";
@@ -114,7 +115,7 @@ export async function settingsAtStart(
   if (isFirstStart) refuseGuessableSecret(settings);
   if (directory !== undefined) {
     const path = checkDataFolder(directory, isFirstStart);
-    if (isFirstStart) options.log(`${id} starts with a new data folder: ${path}`);
+    if (isFirstStart) withoutContext(() => options.log(`${id} starts with a new data folder: ${path}`));
   }
   const secret = await chooseSecret({ ...settings, directory, isFirstStart, signal: options.signal });
   return { ...settings, id, secret, cluster: clusterNameOf(settings.cluster, owner?.cluster) };

@@ -180,3 +180,25 @@ test("a node that hears no leader says so", async (t) => {
   await nodes.start("b");
   t.true(await nodes.world.until(() => metricsOf(nodes, "a").problems === 0, 30_000));
 });
+
+const removeFiles = (nodes: Nodes, id: string, folder: string) =>
+  nodes.ask(id, async ({ host: { disk } }) => {
+    for (const name of await disk.list(folder)) await disk.remove(`${folder}/${name}`);
+    await disk.syncFolder(folder);
+  });
+
+test("a node that has its snapshots but no journal elects no leader that lacks a write", async (t) => {
+  const nodes = await began("journal folder");
+  await withSnapshot(nodes, "b", "store");
+  nodes.world.crash("c");
+  await nodes.ask("a", async (cluster) => (await cluster.store()).put("greeting", "only on a and b"));
+  await removeFiles(nodes, "b", "raft-groups/journal");
+  nodes.world.crash("a");
+  await restart(nodes, "b");
+  await nodes.start("c");
+  await nodes.world.runFor(30_000);
+  t.regex(nodes.warnings.join(), /raft-groups.journal at byte 0: the folder is missing/);
+  await nodes.start("a");
+  t.true(await nodes.up("a", "b", "c"));
+  for (const id of founders) t.is(await nodes.ask(id, greeting), "only on a and b");
+});

@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -59,4 +59,21 @@ test("a node whose whole disk went back by several starts catches up without an 
   await (await second.store()).put("order", "delivered");
   t.regex(lines.join("\n"), /a refuses b: b runs on an older state of its folder/);
   t.is(second.host.restoredAt, second.host.epoch);
+});
+
+test("the only node does not take a folder that has vanished for a new one", async (t) => {
+  const options = { directory: folder(t), log: () => {} };
+  {
+    await using cluster = await openCluster(options);
+    await cluster.documents();
+  }
+  rmSync(join(options.directory, "crdt-sync"), { recursive: true });
+  {
+    await using cluster = await openCluster(options);
+    await t.throwsAsync(cluster.documents(), { code: "JOURNAL_CORRUPT", message: /crdt-sync/ });
+    mkdirSync(join(options.directory, "crdt-sync"));
+    await cluster.documents();
+  }
+  rmSync(join(options.directory, "raft-groups/journal"), { recursive: true });
+  await t.throwsAsync(openCluster(options), { code: "JOURNAL_CORRUPT", message: /raft-groups.journal/ });
 });

@@ -162,7 +162,7 @@ export class ClusterGuard implements Greeting {
     const last = this.#met.get(peer);
     if (last?.mark !== lineage.mark || epoch > last.epoch) return undefined;
     if (epoch === last.epoch && start === last.start) return undefined;
-    return `${outdatedText(peer, epoch)} and start ${last.epoch} was heard before. It has forgotten what it promised since. Start it again, so that it catches up. If it is still refused, start it with an empty folder`;
+    return `${outdatedText(peer, epoch)} and start ${last.epoch} was heard before. It has forgotten what it promised since. It catches up at its next start, which openCluster makes by itself. If it is still refused, start it with an empty folder`;
   }
 
   /** Whether a peer's reason for refusing this node is that the peer has known a later start of this node. */

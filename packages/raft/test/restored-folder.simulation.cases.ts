@@ -9,7 +9,7 @@ import { createRaft } from "../src/index.ts";
 class Group {
   readonly world: World<Member>;
 
-  constructor(nodes = 3, wrap = (host: Host) => host) {
+  constructor(nodes = 3, wrap = (host: Host) => host, options = {}) {
     this.world = new World<Member>({
       seed: 4,
       nodes,
@@ -18,6 +18,7 @@ class Group {
           group: "registers",
           voters,
           stateMachine: new Registers(),
+          ...options,
         }),
     });
   }
@@ -241,4 +242,28 @@ test("a leader hands over when its node gets a problem", async (t) => {
   healths.get(leader)!.impair("The disk hangs.");
   await world.runFor(500);
   t.true(group.beside(leader).includes(group.leader!));
+});
+
+test("a member that has a snapshot but has lost its journal does not vote", async (t) => {
+  const group = new Group(3, (host) => withHost(host, { restoredAt: 0 }), { snapshotEntries: 2 });
+  const { world } = group;
+  const leader = await group.lead();
+  for (const key of ["a", "b", "c"]) await group.put(leader, key);
+  await world.runFor(1_000);
+  const [lost, late] = group.beside(leader) as [string, string];
+  const copy = world.backUp(lost);
+  world.crash(late);
+  await group.put(leader, "acknowledged");
+  world.crash(leader);
+  world.crash(lost);
+  const files = new Map([...copy.files].filter(([path]) => path.endsWith(".snapshot")));
+  t.true(files.size > 0);
+  world.restore(lost, { ...copy, files });
+  world.start(lost);
+  world.start(late);
+  world.node(lost)?.on("lost-disk", () => {});
+  await world.runFor(20_000);
+  t.is(group.leader, undefined, "the write is on the third disk only");
+  world.start(leader);
+  t.is(await group.get(await group.lead(), "acknowledged"), 1);
 });

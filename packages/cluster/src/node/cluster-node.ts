@@ -104,7 +104,8 @@ export class ClusterNode implements ClusterWithObjects {
     const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
     const discard = (group: string, error: unknown): Promise<void> =>
       damagedLogs.discard(raft, group, error, record.inspect().members.all);
-    this.#services = new Services({ host, raft, groups, options, peers, discard });
+    const checkDocuments = (): Promise<void> => damagedLogs.checkDocuments(record.inspect().members.all);
+    this.#services = new Services({ host, raft, groups, options, peers, discard, checkDocuments });
     this.#objects = new ClusterObjects(host);
     this.#keeper = new MemberKeeper({
       ...{ host, membership, groups, version, log },

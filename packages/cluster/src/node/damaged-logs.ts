@@ -2,13 +2,15 @@ import type { Membership } from "@coterie/gossip";
 import { errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
 import { discardGroups, sleepUntil } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
-import { isDamage } from "@coterie/storage";
+import { isDamage, JournalCorruptError } from "@coterie/storage";
 import type { Rpc } from "@coterie/transport";
 import { confirmLeader } from "./calls.ts";
 import { recordGroup } from "./groups.ts";
 import { collectReports } from "./leaders.ts";
 import type { Origin } from "./origin.ts";
 
+const journalFolder = "raft-groups/journal";
+const documentsFolder = "crdt-sync";
 const askEveryMs = 250;
 const answerMs = 2_000;
 /** How long a node that may be the only one looks for others before it gives up. */
@@ -40,10 +42,16 @@ export class DamagedLogs implements Disposable {
   }
 
   /** Opens the journal of all groups with `open`. Throws the error of `open` if no other node exists, and the signal's reason. */
-  async openAll<Groups>(open: () => Promise<Groups>, signal: AbortSignal): Promise<Groups> {
+  async openAll<Groups extends AsyncDisposable>(
+    open: () => Promise<Groups>,
+    signal: AbortSignal,
+  ): Promise<Groups> {
     const { host, origin } = this.#parts;
     if (!origin.isDiscarding)
       try {
+        // The first start creates the journal before it decides.
+        if (origin.isDecided && (await host.disk.list(journalFolder)).length === 0)
+          throw new JournalCorruptError(journalFolder, 0, "the folder is missing or empty");
         return await open();
       } catch (error) {
         if (!isDamage(error) || !origin.isDecided) throw error;
@@ -51,9 +59,33 @@ export class DamagedLogs implements Disposable {
         await origin.update({ firstVoters: [], earlierServices: undefined, isDiscarding: true });
       }
     await discardGroups(host.disk, { name: "raft" });
-    await origin.update({ isDiscarding: undefined });
+    const groups = await open();
+    await origin.update({ isDiscarding: undefined }).catch(async (error: unknown) => {
+      await groups[Symbol.asyncDispose]();
+      throw error;
+    });
     this.#discarded.add("all groups");
-    return open();
+    return groups;
+  }
+
+  /**
+   * Call this before the documents are opened. Their server repairs its files, but takes a missing folder for a new one. Throws
+   * `JournalCorruptError` if the folder has vanished and this node is the only one among `members`.
+   */
+  async checkDocuments(members: readonly NodeId[]): Promise<void> {
+    const { host, origin } = this.#parts;
+    if (origin.hasDocuments && !(await host.disk.list("")).includes(documentsFolder)) {
+      if (members.every((id) => id === host.id)) {
+        const advice = "Restore a backup. To go on without the documents, create that folder";
+        throw new JournalCorruptError(documentsFolder, 0, `the folder is missing. ${advice}`);
+      }
+      host.health?.damaged(
+        `Node ${host.id} has lost its folder ${documentsFolder}, and fetches the documents again.`,
+      );
+      this.#discarded.add("the documents");
+    }
+    await host.disk.createFolder(documentsFolder);
+    if (!origin.hasDocuments) await origin.update({ hasDocuments: true });
   }
 
   /**

@@ -11,6 +11,7 @@ interface Stored {
   /** Missing until the node has decided how it starts. */
   readonly firstVoters?: readonly NodeId[];
   readonly isDiscarding?: boolean;
+  readonly hasDocuments?: boolean;
 }
 
 type Changed = { readonly [Key in keyof Omit<Stored, "disk">]: Stored[Key] | undefined };
@@ -93,6 +94,11 @@ export class Origin {
   /** Whether the node's cluster began from a backup. */
   get isFromBackup(): boolean {
     return this.#stored.isFromBackup === true;
+  }
+
+  /** Whether the node has created its folder for documents. */
+  get hasDocuments(): boolean {
+    return this.#stored.hasDocuments === true;
   }
 
   /** Whether the node has begun to delete its damaged logs, and has not finished. */

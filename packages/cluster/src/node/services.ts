@@ -33,6 +33,8 @@ export interface ServicesParts {
   readonly peers: () => readonly NodeId[];
   /** Discards a group whose files are damaged, so that it can be opened again. Otherwise throws `error`. */
   readonly discard: (group: string, error: unknown) => Promise<void>;
+  /** Throws if the documents are lost for good. */
+  readonly checkDocuments: () => Promise<void>;
 }
 
 const serviceNames: readonly string[] = [
@@ -135,6 +137,7 @@ export class Services implements AsyncDisposable {
         case "queues":
           return await createQueues(host, { ...options.queues, log, voters });
         case "documents":
+          await this.#parts.checkDocuments();
           return await serveDocuments(host, { ...options.documents, peers, keepAll: true });
         default:
           throw new Error(`${String(name)} is unknown here: update this node`);

@@ -27,6 +27,8 @@ interface OpenedState {
   readonly unusable?: Error | undefined;
 }
 
+const wipeAdvice = "Wipe this node's folder and these files only if other members have the data.";
+
 /**
  * Opens a state machine on disk so that the log can continue from there. Rebuilds a state that is damaged or does not match the
  * log, if this member's own files suffice. Throws `GroupStateError` or `StateCorruptError` if no member can have a good copy.
@@ -100,7 +102,7 @@ function mismatchOf(
   if (index < log.base.index)
     return {
       what: `is at entry ${index}, but the log begins after ${log.base.index}: its files are missing, or older than the log.`,
-      advice: "Restore them, or wipe this node's folder and these files and let the node catch up.",
+      advice: `Restore them. ${wipeAdvice}`,
     };
   if (log.term(index) === term) return undefined;
   return {
@@ -108,7 +110,7 @@ function mismatchOf(
       index > log.lastIndex
         ? `is at entry ${index}, but the log ends at ${log.lastIndex}: entries that this node had are lost, or the files of the state machine are not this node's.`
         : `has applied entry ${index} of term ${term}, which the log does not hold: its files are not this node's.`,
-    advice: "Wipe both and let the node catch up.",
+    advice: `These files may be the only copy of that data, so keep them. Put back the log that belongs to them, or restore a backup. ${wipeAdvice}`,
   };
 }
 
