@@ -109,6 +109,11 @@ export interface Tasks extends AsyncDisposable {
    * Without `timeoutMs` and `signal`, it aborts the signals after five seconds, and waits until the handlers have ended.
    */
   close(wait?: Wait): Promise<void>;
+  /**
+   * The first half of `close`: stops schedules and workers, and waits for the running tasks in the same way. Calls such as
+   * `add` and `run` work until `close`. The result of `createTasks` always has this method.
+   */
+  drain?(wait?: Wait): Promise<void>;
 }
 
 /** Creates tasks on the queues of this host. Tasks with the same name share a queue with that name. Throws `OptionError`. */
@@ -266,8 +271,8 @@ class QueuedTasks implements Tasks {
     return this.#stored.resume(name, wait);
   }
 
-  async close(wait: Wait = {}): Promise<void> {
-    checkOptions("close", wait, "{ timeoutMs: 8_000 }");
+  async drain(wait: Wait = {}): Promise<void> {
+    checkOptions("drain", wait, "{ timeoutMs: 8_000 }");
     const time = new RemainingTime(this.#host.clock, wait);
     this.#isClosing = true;
     this.#replies.limitRetries();
@@ -275,6 +280,12 @@ class QueuedTasks implements Tasks {
     const adding = { ...time.left, timeoutMs: Math.min(addingMsMax, time.timeoutMs) };
     const added = endsWithin(clock, this.#schedules.stop(), adding);
     await Promise.all([added, ...[...this.#consumers].map((consumer) => consumer.close(time.left))]);
+  }
+
+  async close(wait: Wait = {}): Promise<void> {
+    checkOptions("close", wait, "{ timeoutMs: 8_000 }");
+    const time = new RemainingTime(this.#host.clock, wait);
+    await this.drain(wait);
     this.#isClosed = true;
     this.#assigner?.[Symbol.dispose]();
     await this.#replies.dispose(stopped, time);
