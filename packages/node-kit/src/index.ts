@@ -20,5 +20,6 @@ export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./
 export { processIdOf } from "./process-id.ts";
 export { type Random, seededRandom } from "./random.ts";
 export { type SystemClockOptions, systemClock } from "./system-clock.ts";
+export { kindOfValue, type ValueKind } from "./value-kind.ts";
 export { type WaitFailures, Waiting, type Without } from "./waiting.ts";
 export { withHost, withTransport } from "./with-host.ts";

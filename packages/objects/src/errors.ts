@@ -23,10 +23,10 @@ export class UnknownMethodError extends Error {
 }
 
 /**
- * An argument, a result or the object's state contains a value that JSON cannot represent. The object is unchanged, but
+ * An argument, a result or the object's state contains a value that cannot be stored. The object is unchanged, but
  * the method's external side effects are not rolled back.
  * - May have happened: no
- * - What to do: Use only plain objects, arrays, strings, finite numbers, booleans and `null`.
+ * - What to do: Use plain objects, arrays, `Map`, `Set`, `Date`, `Uint8Array` and primitive values other than symbols.
  */
 export class ObjectValueError extends Error {
   readonly code = "OBJECTS_VALUE";

@@ -15,10 +15,10 @@ const box = defineObject({
     echo: (_, ...args: unknown[]) => args.map((arg) => typeof arg),
     make(object, kind: "state" | "result" | "item" | "large") {
       object.state.count++;
-      if (kind === "state") object.state.value = { when: new Date(0) };
+      if (kind === "state") object.state.value = { when: /today/ };
       if (kind === "large") object.state.value = "x".repeat(300_000);
-      if (kind === "item") object.items.add(Number.NaN);
-      return kind === "result" ? new Set() : null;
+      if (kind === "item") object.items.add(Symbol());
+      return kind === "result" ? new WeakSet() : null;
     },
     say(object, ...lines: unknown[]) {
       for (const line of lines) {
@@ -107,14 +107,12 @@ test("unusual names are separate objects, or get a typed error", async (t) => {
   });
 });
 
-test("a value that JSON would change is rejected", async (t) => {
+test("a value that cannot be stored is rejected", async (t) => {
   await using objects = await testObjects({ box });
   const a = objects.get("box", "a");
-  const cycle: unknown[] = [];
-  cycle.push(cycle);
-  for (const value of [new Map(), Number.NaN, 1n, [undefined], { f() {} }, new Uint8Array(1), cycle])
+  for (const value of [{ f() {} }, new Error("no")])
     await t.throwsAsync(a.set(value), { code: "OBJECTS_VALUE" });
-  await t.throwsAsync(a.make("state"), { code: "OBJECTS_VALUE", message: /Date at value\.when/ });
+  await t.throwsAsync(a.make("state"), { code: "OBJECTS_VALUE", message: /RegExp at value\.when/ });
   for (const kind of ["result", "item"] as const)
     await t.throwsAsync(a.make(kind), { code: "OBJECTS_VALUE" });
   await t.throwsAsync(a.make("large"), { code: "OBJECTS_LIMIT" });

@@ -42,19 +42,19 @@ test("a page calls only listed methods, with valid arguments, and sees no intern
   t.deepEqual(results, numbers(3, 102));
 });
 
-test("an argument that is too deep, or that the schema turns into no JSON, is invalid", async (t) => {
+test("an argument that is too deep, or that the schema turns into a URL, is invalid", async (t) => {
   const { objects } = await started(t);
   const errors: unknown[] = [];
   const { url } = await served(t, objects, { onError: (error) => errors.push(error) });
   const page = await rawPage(t, url);
   page.open(1);
   await until(() => page.ofKind("opened").length > 0);
-  const sent = ['{"at":"2030-01-01"}', `{"tree":${"[".repeat(20_000)}${"]".repeat(20_000)}}`, '{"tree":[1]}'];
+  const sent = ['{"link":"a:b"}', `{"tree":${"[".repeat(20_000)}${"]".repeat(20_000)}}`, '{"tree":[1]}'];
   for (const [id, argument] of sent.entries())
     page.socket.send(`{"kind":"call","channel":1,"id":${id},"method":"echo","argument":${argument}}`);
   await until(() => page.ofKind("result").length > 0);
   const problems = page.ofKind("error").map(({ problem }) => `${problem.code}: ${problem.message}`);
-  t.regex(problems.join("\n"), /^invalid: .* Date at at.*\ninvalid: .* levels/);
+  t.regex(problems.join("\n"), /^invalid: .* URL at link.*\ninvalid: .* levels/);
   t.deepEqual([page.ofKind("result")[0].value, errors], [{ tree: [1] }, []]);
 });
 

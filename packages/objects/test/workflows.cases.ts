@@ -324,7 +324,7 @@ for (const [mistake, run, message] of [
     /"a" has failed: no/,
   ],
   ["a large result", (run: Run) => run.step("a", () => "x".repeat(65_535)), /has 65537 bytes/],
-  ["a result that is not JSON", (run: Run) => run.step("a", () => new Map()), /result of step "a"/],
+  ["a result that cannot be stored", (run: Run) => run.step("a", (): unknown => /a/), /was done.* step "a"/],
   [
     "a step in a step",
     (run: Run) => run.step("a", () => run.step("b", () => 1)),

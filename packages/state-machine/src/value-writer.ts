@@ -30,6 +30,15 @@ export const kinds = {
   hole: 0x16,
 } as const;
 
+/** The classes that can be stored, by name. Their subclasses cannot. `kindOfValue` of `@coterie/node-kit` has the same rules. */
+const tags: ReadonlyMap<unknown, string> = new Map([
+  ["Date", "[object Date]"],
+  ["Map", "[object Map]"],
+  ["Set", "[object Set]"],
+  ["Uint8Array", "[object Uint8Array]"],
+  ["Buffer", "[object Uint8Array]"],
+]);
+
 /** The maximum size of a piece. */
 const pieceBytesMax = 262_144;
 const depthMax = 1_000;
@@ -110,15 +119,16 @@ export class ValueWriter {
     if (this.#path.length > depthMax) throw this.#refusal(`nested more than ${depthMax} deep`);
     if (Array.isArray(value)) return this.#array(value);
     const prototype = Object.getPrototypeOf(value);
-    if (prototype === Object.prototype) return this.#properties(kinds.object, value);
     if (prototype === null) return this.#properties(kinds.record, value);
-    if (prototype === Map.prototype) return this.#map(value as Map<unknown, unknown>);
-    if (prototype === Set.prototype) return this.#set(value as Set<unknown>);
-    if (prototype === Date.prototype) return this.#float(kinds.date, (value as Date).getTime());
-    if (prototype === Uint8Array.prototype) this.#byte(kinds.bytes);
-    else if (typeof Buffer !== "undefined" && prototype === Buffer.prototype) this.#byte(kinds.buffer);
-    else
-      throw this.#refusal(`a ${(value as { constructor?: { name?: string } }).constructor?.name || "class"}`);
+    // Prototypes are not compared, because test runners such as Jest create values in other realms.
+    if (Object.getPrototypeOf(prototype) === null) return this.#properties(kinds.object, value);
+    // Fake timers replace `Date` with a subclass.
+    const name = prototype === Date.prototype ? "Date" : prototype.constructor?.name;
+    if (tags.get(name) !== Object.prototype.toString.call(value)) throw this.#refusal(`a ${name || "class"}`);
+    if (name === "Map") return this.#map(value as Map<unknown, unknown>);
+    if (name === "Set") return this.#set(value as Set<unknown>);
+    if (name === "Date") return this.#float(kinds.date, (value as Date).getTime());
+    this.#byte(name === "Buffer" ? kinds.buffer : kinds.bytes);
     this.#bytes(value as Uint8Array);
   }
 

@@ -9,8 +9,8 @@ const RETRY_MS = 500;
 export interface Sender {
   /** Undefined while there is no connection. */
   readonly limits: Limits | undefined;
-  /** Returns false if the message exceeds the server's limit. */
-  send(message: ToGateway): boolean;
+  /** Returns the reason if the server would not accept the message. */
+  send(message: ToGateway): Problem | undefined;
 }
 
 /** The object of a call. */
@@ -89,10 +89,12 @@ export class Calls {
       // The wall clock also runs while the machine sleeps.
       const ageMs = call.isInDoubt ? Math.max(0, Date.now() - firstSentAt!) : undefined;
       call.firstSentAt ??= Date.now();
-      if (this.#sender.send({ kind: "call", channel, id, method, argument, ageMs })) {
+      const problem = this.#sender.send({ kind: "call", channel, id, method, argument, ageMs });
+      if (problem) this.#fail(id, problem);
+      else {
         this.#sent.set(id, target);
         occupied.add(target);
-      } else this.#fail(id, { code: "limit", message: "The call exceeds the server's messageBytesMax." });
+      }
     }
   }
 

@@ -1,4 +1,5 @@
 import { PageLink } from "@coterie/service-kit/page-link";
+import { byteLength, decode, encodeMessage, isRich } from "../core/json.ts";
 import type { Definitions } from "../definition.ts";
 import { Calls } from "./calls.ts";
 import { GatewayError } from "./error.ts";
@@ -14,6 +15,10 @@ import {
 } from "./wire.ts";
 
 const CLOSED: Problem = { code: "closed", message: "The client was closed." };
+const JSON_ONLY: Problem = {
+  code: "invalid",
+  message: "The argument is not JSON, and the server reads only JSON. Update @coterie/objects on the server.",
+};
 
 /**
  * Connects to `serveObjects`, and reconnects until it is closed. With several addresses, it tries them in turn. An address may
@@ -96,12 +101,16 @@ class Client implements Session {
     return object;
   }
 
-  send(message: ToGateway): boolean {
-    const text = JSON.stringify(message);
-    // The server would close the whole connection.
-    if (new TextEncoder().encode(text).length > (this.limits?.messageBytesMax ?? Infinity)) return false;
+  send(message: ToGateway): Problem | undefined {
+    const text = encodeMessage(message.kind === "open" ? { ...message, readsRich: true } : message);
+    // In both cases, the server would close the whole connection.
+    if (byteLength(text) > (this.limits?.messageBytesMax ?? Infinity)) {
+      const subject = message.kind === "open" ? "The name, token and argument exceed" : "The call exceeds";
+      return { code: "limit", message: `${subject} the server's messageBytesMax.` };
+    }
+    if (isRich(text) && !this.limits?.readsRich) return JSON_ONLY;
     if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send(text);
-    return true;
+    return undefined;
   }
 
   reconnect(): void {
@@ -117,7 +126,7 @@ class Client implements Session {
   #receive(text: string): void {
     let message: ToPage;
     try {
-      message = { ...JSON.parse(text) };
+      message = { ...(decode(text) as ToPage) };
     } catch {
       return this.reconnect();
     }

@@ -1,5 +1,5 @@
 import { later, reportListenerError } from "@coterie/service-kit/page-link";
-import { encode } from "../core/json.ts";
+import { copy } from "../core/json.ts";
 import type { AnyDefinition } from "../definition.ts";
 import type { Calls, Sender } from "./calls.ts";
 import { GatewayError } from "./error.ts";
@@ -88,11 +88,15 @@ export class OpenObject {
     if (this.#channel !== channel) return;
     this.#cancelTimer();
     const start = { after: this.sequence, load: this.#load };
-    if (!session.send({ kind: "open", channel, token, session: session.id, ...this.#object, ...start }))
-      this.end({
-        code: "limit",
-        message: "The name, token and argument exceed the server's messageBytesMax.",
-      });
+    const problem = session.send({
+      kind: "open",
+      channel,
+      token,
+      session: session.id,
+      ...this.#object,
+      ...start,
+    });
+    if (problem) this.end(problem);
   }
 
   receive(event: ChannelEvent): void {
@@ -172,8 +176,7 @@ export class OpenObject {
 /** Copies the argument, because the caller may change it before the call is sent again. */
 function invocation(method: string, argument: unknown): Invocation {
   try {
-    const copy = argument === undefined ? undefined : JSON.parse(encode(argument, "The argument"));
-    return { method: String(method), argument: copy };
+    return { method: String(method), argument: copy(argument, "The argument") };
   } catch (cause) {
     throw new GatewayError({ code: "invalid", message: (cause as Error).message }, { cause });
   }

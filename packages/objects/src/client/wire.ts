@@ -1,4 +1,4 @@
-// The messages between a page and the gateway. Each is one WebSocket text message with JSON.
+// The messages between a page and the gateway. Each is one WebSocket text message, in the format of `core/json.ts`.
 
 export const PROTOCOL = "coterie.objects.1";
 /** Like `PROTOCOL`, but the page first proves its origin. */
@@ -13,7 +13,7 @@ export type ProblemCode =
    */
   | "refused"
   /**
-   * The schema rejected the argument, a value cannot be represented as JSON, or a client option is invalid.
+   * The schema rejected the argument, a value cannot be stored or sent, or a client option is invalid.
    * - May have happened: check `mayCommit`
    * - What to do: Correct the value named in the message.
    */
@@ -103,6 +103,8 @@ export interface Open {
   /** The last broadcast that the page has. */
   readonly after?: number | undefined;
   readonly load?: Invocation | undefined;
+  /** The page reads values that are not JSON. */
+  readonly readsRich?: boolean;
 }
 
 export interface Call extends Invocation {
@@ -122,6 +124,8 @@ export type ToGateway =
 export interface Limits {
   readonly callsMax: number;
   readonly messageBytesMax: number;
+  /** The gateway reads values that are not JSON. */
+  readonly readsRich?: boolean;
 }
 
 export type ChannelEvent =

@@ -1,10 +1,10 @@
-import { findJsonLoss } from "@coterie/host";
 import { GatewayError } from "../client/error.ts";
 import type { Invocation } from "../client/wire.ts";
-import { encode } from "../core/json.ts";
+import { copy, encode } from "../core/json.ts";
 import { demandName } from "../core/keys.ts";
 import type { BrowserMethods } from "../definition.ts";
 import type { Grant, PageCaller } from "./options.ts";
+import { demandSafeArgument, demandStorableOutput } from "./page-values.ts";
 
 const USER_LENGTH_MAX = 256;
 const ISSUES_MAX = 5;
@@ -30,7 +30,7 @@ export function accessOf(result: Grant["rights"] | Grant | undefined): Access | 
   if (!((expiresInMs ?? 1) > 0)) return undefined;
   if (user.length > USER_LENGTH_MAX)
     throw new TypeError(`authorize has returned a user with more than ${USER_LENGTH_MAX} characters.`);
-  const caller = JSON.parse(encode({ user, rights, data }, "The grant"));
+  const caller = copy({ user, rights, data }, "The grant") as PageCaller;
   return { caller, methods: methods && [...methods], expiresInMs };
 }
 
@@ -44,14 +44,7 @@ export function demandValidName(name: string): void {
 }
 
 export function isSameAccess(a: Access, b: Access): boolean {
-  return JSON.stringify([a.caller, a.methods]) === JSON.stringify([b.caller, b.methods]);
-}
-
-/** Throws `GatewayError`. */
-function demandJson(value: unknown, what: string, advice: string): void {
-  const loss = value === undefined ? undefined : findJsonLoss(value);
-  if (loss !== undefined)
-    throw new GatewayError({ code: "invalid", message: `${what} has ${loss.slice(0, 300)}. ${advice}` });
+  return encode([a.caller, a.methods], "The grant") === encode([b.caller, b.methods], "The grant");
 }
 
 /** Returns the arguments for the method. Throws `GatewayError` if the page may not call it, or if the schema rejects the argument. */
@@ -64,15 +57,10 @@ export async function checkedArguments(
   if (!schema || access.methods?.includes(method) === false)
     throw new GatewayError({ code: "forbidden", message: `This page may not call ${method.slice(0, 100)}.` });
   if (schema === true) return [];
-  // A recursive schema would overflow the stack on a deeply nested argument.
-  demandJson(argument, "The argument", "Send a simpler value.");
+  demandSafeArgument(argument);
   const result = await schema["~standard"].validate(argument);
   if (!result.issues) {
-    demandJson(
-      result.value,
-      "The output of the schema",
-      "A method receives JSON, so convert the value in the method.",
-    );
+    demandStorableOutput(result.value);
     return [result.value];
   }
   const lines = result.issues.slice(0, ISSUES_MAX).map(({ message, path = [] }) => {

@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { Heartbeat, POLICY, RESTART, SILENCE_MS_MAX } from "@coterie/service-kit/page-server";
 import type { WebSocket } from "ws";
 import type { Call, Open, Problem, ToPage } from "../client/wire.ts";
+import { encodeMessage, isRich } from "../core/json.ts";
 import { Channel, type GatewayParts, type Page } from "./channel.ts";
 import { parseMessage } from "./parse.ts";
 
@@ -10,6 +11,10 @@ const CLOSE_MS = 1_000;
 const TRY_AGAIN: Problem = {
   code: "unavailable",
   message: "The server is still busy with earlier requests.",
+};
+const JSON_ONLY: Problem = {
+  code: "invalid",
+  message: "The object has sent a value that is not JSON, and this page reads only JSON. Reload the page.",
 };
 
 /** One page's WebSocket. It bounds what the page can make the server hold. */
@@ -25,6 +30,7 @@ export class Connection implements Page {
   readonly #waitingForRoom = new Set<() => void>();
   #cancelTermination: (() => void) | undefined;
   #isClosed = false;
+  #readsRich = false;
 
   constructor(socket: WebSocket, request: IncomingMessage, parts: GatewayParts) {
     this.#socket = socket;
@@ -45,7 +51,7 @@ export class Connection implements Page {
       this.#end();
     });
     const { callsMax, messageBytesMax } = parts.options;
-    this.send({ kind: "limits", callsMax, messageBytesMax });
+    this.send({ kind: "limits", callsMax, messageBytesMax, readsRich: true });
   }
 
   get bufferedBytes(): number {
@@ -58,7 +64,11 @@ export class Connection implements Page {
 
   send(message: ToPage): void {
     if (this.#isClosed) return;
-    this.#socket.send(JSON.stringify(message), this.#written);
+    const text = encodeMessage(message);
+    // An older page would reconnect, and get the same message again.
+    if (isRich(text) && !this.#readsRich && "channel" in message)
+      return this.channels.get(message.channel)?.close(JSON_ONLY);
+    this.#socket.send(text, this.#written);
     if (this.isFull) this.#socket.pause();
   }
 
@@ -107,6 +117,7 @@ export class Connection implements Page {
     }
     if (this.#runningChannels >= 2 * objectsMax)
       return this.send({ kind: "closed", channel, problem: TRY_AGAIN });
+    this.#readsRich = open.readsRich === true;
     const opened = new Channel(this, open, this.#parts, () => this.channels.delete(channel));
     this.channels.set(channel, opened);
     this.#runningChannels++;

@@ -1,4 +1,5 @@
 import type { ToGateway } from "../client/wire.ts";
+import { decode } from "../core/json.ts";
 
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 const isText = (value: unknown): value is string => typeof value === "string";
@@ -6,7 +7,7 @@ const isText = (value: unknown): value is string => typeof value === "string";
 /** Reads a page's message; undefined if it is malformed. */
 export function parseMessage(text: string): ToGateway | undefined {
   try {
-    const message = JSON.parse(text);
+    const message = decode(text) as ReturnType<typeof JSON.parse>;
     const { kind, channel, id, method, ageMs = 0, type, name, token, session, after = 0, load } = message;
     if (kind === "ping") return message;
     if (!isCount(channel)) return undefined;

@@ -1,4 +1,5 @@
 import type { Chosen } from "@coterie/host";
+import { encode } from "../core/json.ts";
 import { WorkflowCancelledError, WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
 import { Execution, labelOf } from "./execution.ts";
 import { Jobs, resume } from "./jobs.ts";
@@ -120,7 +121,7 @@ class Advance {
       const commands = await execution.turn(cause, now);
       const turn = { cause, at: now, started: commands.map(labelOf) };
       this.#object.items.add(turn);
-      const text = JSON.stringify(turn);
+      const text = encode(turn, "The history");
       bytes += Buffer.byteLength(text);
       run.digest = keyOf(run.digest, text);
       run.turns++;

@@ -1,4 +1,5 @@
 import { type Chosen, type Clock, chooseOptions, OptionError } from "@coterie/host";
+import { copy } from "../core/json.ts";
 import {
   EventTimeoutError,
   StepFailedError,
@@ -96,7 +97,7 @@ export class Execution {
   #deliver(cause: Cause): void {
     if (cause.type === "start") {
       const { run, input } = this.#options;
-      (async () => run(this.#createRun(), structuredClone(input) as never))().then(
+      (async () => run(this.#createRun(), copy(input) as never))().then(
         (value) => (this.ending = { value }),
         (thrown) => (this.ending = { thrown }),
       );
@@ -108,7 +109,7 @@ export class Execution {
       const command = this.open.get(cause.number)!;
       const { status, kind, name, error } = cause.step;
       this.open.delete(cause.number);
-      if (status === "completed") command.resolve(structuredClone(cause.value) as never);
+      if (status === "completed") command.resolve(copy(cause.value) as never);
       else if (kind === "event") command.reject(new EventTimeoutError(error!.message));
       else command.reject(new StepFailedError(name, { ...error! }));
     }

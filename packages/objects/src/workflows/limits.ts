@@ -1,5 +1,5 @@
 import { OptionError, type OptionTable } from "@coterie/host";
-import { encode } from "../core/json.ts";
+import { decode, encodePart } from "../core/json.ts";
 import { WorkflowUsageError } from "./errors.ts";
 import type { ErrorInfo, StepOptions, WaitOptions, WorkflowOptions } from "./types.ts";
 
@@ -40,16 +40,16 @@ export function checkName(name: unknown, what: string): void {
     );
 }
 
-/** Returns the value as a replay will see it. Throws if it is not JSON or is too large. */
+/** Returns the value as a replay will see it. Throws if it cannot be stored or is too large. */
 export function storable(value: unknown, what: string): unknown {
   if (value === undefined) return undefined;
-  const text = encode(value, what);
+  const text = encodePart(value, what);
   const bytes = Buffer.byteLength(text);
   if (bytes > valueBytesMax)
     throw new WorkflowUsageError(
       `${what} has ${bytes} bytes, and the limit is ${valueBytesMax}. Store the data elsewhere, and pass its location.`,
     );
-  return JSON.parse(text);
+  return decode(text);
 }
 
 export function shortened(text: string, bytesMax: number): string {

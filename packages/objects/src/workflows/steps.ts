@@ -129,7 +129,7 @@ export class Steps {
       try {
         return storable(value, `The result of step "${command.name}"`);
       } catch (error) {
-        throw new WorkflowUsageError((error as Error).message);
+        throw new WorkflowUsageError(`The work was done, and is not repeated. ${(error as Error).message}`);
       }
     });
   }

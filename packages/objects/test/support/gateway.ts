@@ -30,7 +30,15 @@ export const definitions = {
       add: z.string().transform(Number).or(z.int()),
       count: true,
       caller: true,
-      echo: z.object({ at: z.coerce.date().optional(), tree: z.json().optional() }),
+      echo: z.object({
+        at: z.coerce.date().optional(),
+        link: z
+          .string()
+          .transform((text) => new URL(text))
+          .optional(),
+        any: z.unknown().optional(),
+        tree: z.json().optional(),
+      }),
       fail: z.object({ isPublic: z.boolean() }),
     },
   }),

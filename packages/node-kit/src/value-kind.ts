@@ -1,0 +1,23 @@
+export type ValueKind = "array" | "object" | "Date" | "Map" | "Set" | "Uint8Array" | "Buffer";
+
+const tags: ReadonlyMap<unknown, string> = new Map([
+  ["Date", "[object Date]"],
+  ["Map", "[object Map]"],
+  ["Set", "[object Set]"],
+  ["Uint8Array", "[object Uint8Array]"],
+  ["Buffer", "[object Uint8Array]"],
+]);
+
+/**
+ * Tells which kind of storable object a value is; undefined for other classes, including subclasses. It compares no prototypes,
+ * because test runners such as Jest create values in other realms. `@coterie/state-machine` has the same rules.
+ */
+export function kindOfValue(value: object): ValueKind | undefined {
+  if (Array.isArray(value)) return "array";
+  const prototype = Object.getPrototypeOf(value);
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return "object";
+  // Fake timers replace `Date` with a subclass.
+  if (prototype === Date.prototype) return "Date";
+  const name = prototype.constructor?.name;
+  return tags.get(name) === Object.prototype.toString.call(value) ? name : undefined;
+}
