@@ -19,6 +19,7 @@ export { findJsonLoss, type JsonLossOptions } from "./json-loss.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";
 export { processIdOf } from "./process-id.ts";
 export { type Random, seededRandom } from "./random.ts";
+export { isSqliteLocked, retryWhileSqliteIsLocked, type SqliteConnection } from "./sqlite-locks.ts";
 export { type SystemClockOptions, systemClock } from "./system-clock.ts";
 export { kindOfValue, type ValueKind } from "./value-kind.ts";
 export { type WaitFailures, Waiting, type Without } from "./waiting.ts";

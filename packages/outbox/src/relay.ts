@@ -5,6 +5,7 @@ import {
   type Host,
   OptionError,
   StoppedError,
+  TimeoutError,
   type Wait,
   withoutContext,
 } from "@coterie/host";
@@ -24,6 +25,7 @@ export interface Relay extends AsyncDisposable {
 /** The first pause after a row was written or delivered. It doubles up to `pollMs`. */
 const pauseMsMin = 4;
 const warnEveryMs = 60_000;
+const busyMsMax = 10_000;
 const closeMs = 5_000;
 
 export class TableRelay implements Relay {
@@ -41,6 +43,8 @@ export class TableRelay implements Relay {
   #outcomes: string[] = [];
   /** Whether the last batch could not reach the queues. */
   #isCutOff = false;
+  /** Since when each attempt has found the database busy. */
+  #busySince: number | undefined;
   #warnedAt: number = Number.NEGATIVE_INFINITY;
   readonly #counts = {
     polls: 0,
@@ -107,14 +111,28 @@ export class TableRelay implements Relay {
   /** Returns whether there were rows. Throws the database's errors. */
   async #relayBatch(): Promise<boolean> {
     const { batchMax, leaseMs } = this.#options;
-    if (!(await this.#record())) return false;
+    if (!(await this.#record())) return this.#onBusy();
     this.#counts.polls++;
     // Counted from before the claim, so that a relay that was suspended does not put rows that it has lost.
     const deadline = this.#host.clock.now() + leaseMs;
     const rows = await this.#table.claim(batchMax, leaseMs);
+    if (rows === undefined) return this.#onBusy();
+    this.#busySince = undefined;
     if (rows.length === 0 || this.#interrupted.signal.aborted) return false;
     await this.#deliver(rows, deadline);
     return !this.#interrupted.signal.aborted && (await this.#record());
+  }
+
+  /** Throws if the database has been busy for long. */
+  #onBusy(): false {
+    const now = this.#host.clock.now();
+    this.#busySince ??= now;
+    const busyMs = Math.round(now - this.#busySince);
+    if (busyMs < busyMsMax) return false;
+    this.#busySince = undefined;
+    throw new TimeoutError(
+      `The database has been busy for ${busyMs} ms, so no rows are delivered. Look for a long transaction. The relay keeps trying.`,
+    );
   }
 
   /** Puts the rows of each key one after another, and all others at once. */

@@ -1,6 +1,12 @@
-import { chooseOptions, OptionError } from "@coterie/host";
+import {
+  chooseOptions,
+  isSqliteLocked,
+  OptionError,
+  retryWhileSqliteIsLocked,
+  systemClock,
+} from "@coterie/host";
 import { type OutboxOptions, outboxTable } from "./options.ts";
-import { type Outbox, openOutbox } from "./outbox.ts";
+import { type Outbox, openOutbox, queryMs } from "./outbox.ts";
 import { type Database, type Dialect, Layout, type Rows } from "./table.ts";
 
 /** A `DatabaseSync` of `node:sqlite`, or a `Database` of `better-sqlite3`. */
@@ -20,6 +26,9 @@ const dialect: Dialect = {
   random: "lower(hex(randomblob(16)))",
 };
 
+/** How long one write of a relay waits for the lock. The relay then checks whether it was closed, and tries again. */
+const writeMsMax = 100;
+
 function checkDatabase(database: SqliteDatabase): void {
   if (typeof database?.prepare !== "function" || typeof database.exec !== "function")
     throw new OptionError("The first argument must be a database of node:sqlite or better-sqlite3.");
@@ -30,6 +39,28 @@ function isBusy(error: unknown): boolean {
   return /is locked|within a transaction|connection is busy|statements in progress/.test(
     (error as Error).message,
   );
+}
+
+/** False in versions of Node before 22.16, which do not tell. */
+function isInTransaction(database: SqliteDatabase): boolean {
+  const { isTransaction, inTransaction } = database as { isTransaction?: boolean; inTransaction?: boolean };
+  return isTransaction ?? inTransaction ?? false;
+}
+
+/** Waits for the locks of other connections. Does not join a transaction that the application begins during the wait. */
+function whenUnlocked<Value>(database: SqliteDatabase, timeoutMs: number, act: () => Value): Promise<Value> {
+  const mayJoin = isInTransaction(database);
+  let locked: unknown;
+  const attempt = (): Value => {
+    if (!mayJoin && isInTransaction(database)) throw locked;
+    try {
+      return act();
+    } catch (error) {
+      if (isSqliteLocked(error)) locked = error;
+      throw error;
+    }
+  };
+  return retryWhileSqliteIsLocked(database, attempt, timeoutMs);
 }
 
 /** The database may have been opened with `returnArrays`, but the outbox reads columns by their names. */
@@ -72,21 +103,25 @@ export async function openSqliteOutbox(
   checkDatabase(connection);
   const layout = new Layout(table, dialect);
   const database: Database = {
-    query: async ([sql, values]) => prepare(connection, sql).all(...(values as never[])) as Rows,
+    query: ([sql, values], timeoutMs) =>
+      whenUnlocked(connection, timeoutMs, () => prepare(connection, sql).all(...(values as never[])) as Rows),
     async write(sql) {
       try {
-        return write(connection, sql);
+        return await whenUnlocked(connection, writeMsMax, () => write(connection, sql));
       } catch (error) {
         if (isBusy(error)) return undefined;
         throw error;
       }
     },
     text: (value) => `CAST(x'${Buffer.from(value).toString("hex")}' AS TEXT)`,
+    isInUse: () => isInTransaction(connection),
+    pause: () => new Promise((resolve) => systemClock().wake(0, resolve)),
   };
-  const found = connection
-    .prepare("SELECT 1 FROM sqlite_master WHERE name = ? COLLATE NOCASE")
-    .all(table as never);
-  if (found.length === 0) connection.exec(layout.create);
+  const found = await database.query(
+    ["SELECT 1 FROM sqlite_master WHERE name = ? COLLATE NOCASE", [table]],
+    queryMs,
+  );
+  if (found.length === 0) await whenUnlocked(connection, queryMs, () => connection.exec(layout.create));
   return openOutbox(database, layout, (client: SqliteDatabase, statement) => {
     checkDatabase(client);
     const [sql, values] = statement();

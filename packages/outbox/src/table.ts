@@ -5,6 +5,8 @@ import { checkMessage, holdMsMax, type MessageOptions } from "./options.ts";
 const bodies = values<unknown>();
 const batchBytesMax = 8_388_608;
 const errorLengthMax = 1_000;
+/** How many rows one statement scans, if statements block the event loop. */
+const scanMax = 5_000;
 
 export type Kind = "task" | "message";
 export type Rows = readonly Readonly<Record<string, unknown>>[];
@@ -29,6 +31,10 @@ export interface Database {
   write(sql: string, timeoutMs: number): Promise<Rows | undefined>;
   /** A text as an expression that cannot be mistaken for SQL. */
   text(value: string): string;
+  /** Whether the application has an open transaction on the connection that the relay shares. */
+  isInUse?(): boolean;
+  /** Lets the event loop run. Only a database whose statements block it has this method. Its rows commit in the order of their ids. */
+  pause?(): Promise<void>;
 }
 
 /** A row that a relay has claimed. */
@@ -147,24 +153,26 @@ export class Table {
   /**
    * Claims the oldest rows that are free. A row is not free while it is held, while an earlier row with its key is held, or
    * while a row of its queue is held after an error. There is no cursor, because rows do not commit in the order of their ids.
+   * Undefined if the database is busy.
    */
-  async claim(count: number, leaseMs: number): Promise<readonly Row[]> {
+  async claim(count: number, leaseMs: number): Promise<readonly Row[] | undefined> {
     const [table, now] = [this.#name, this.#now];
-    // A hold that ends later than any relay may ask for means that the clock was set back.
+    // A read would fix the snapshot of the application's transaction, whose first write could then fail.
+    if (this.#database.isInUse?.()) return undefined;
+    // An idle relay only reads.
+    const candidates = await this.#candidates(leaseMs);
+    if (candidates === undefined) return [];
     const free = `WITH outbox$held AS MATERIALIZED (
-        SELECT id, queue, key, error FROM ${table} WHERE held_until > ${now} AND held_until <= ${now} + ${2 * holdMsMax}
+        SELECT id, queue, key, error FROM ${table} WHERE ${this.#isHeld}
       )
       SELECT id, length(body) AS bytes FROM ${table} AS one
-      WHERE failed_at IS NULL
+      WHERE ${candidates}
         AND id NOT IN (SELECT id FROM outbox$held)
         AND queue NOT IN (SELECT queue FROM outbox$held WHERE error IS NOT NULL)
         AND NOT EXISTS (
           SELECT 1 FROM outbox$held AS held WHERE held.queue = one.queue AND held.key = one.key AND held.id < one.id
         )
       ORDER BY id LIMIT ${count}`;
-    // An idle relay only reads.
-    const any = `SELECT 1 FROM ${table} WHERE failed_at IS NULL LIMIT 1`;
-    if ((await this.#database.query([any, []], leaseMs)).length === 0) return [];
     const claimed = await this.#database.write(
       `UPDATE ${table} SET held_until = ${now} + ${leaseMs}, attempts = attempts + 1, tried_at = coalesce(tried_at, ${now})
       WHERE id IN (
@@ -174,12 +182,55 @@ export class Table {
       RETURNING id, attempts`,
       leaseMs,
     );
-    if (claimed === undefined || claimed.length === 0) return [];
+    if (claimed === undefined) return undefined;
+    if (claimed.length === 0) return [];
     // The bodies are read separately, so that a relay that stops reading cannot hold the lock of the claim.
     const sql = `SELECT ${columns}, ${now} AS now FROM ${table} WHERE id IN (${idsOf(claimed)}) ORDER BY id`;
     const attempts = new Map(claimed.map(({ id, attempts }) => [Number(id), Number(attempts)]));
     const rows = await this.#database.query([sql, []], leaseMs);
     return rows.map((row) => rowOf(row, attempts.get(Number(row.id))!));
+  }
+
+  /** A hold that ends later than any relay may ask for means that the clock was set back. */
+  get #isHeld(): string {
+    return `held_until > ${this.#now} AND held_until <= ${this.#now} + ${2 * holdMsMax}`;
+  }
+
+  /**
+   * A condition for the rows that a claim must look at; undefined if there are none. If statements block, the condition skips
+   * the backlog of queues that are held after an error. It excludes all rows of these queues, so that no row overtakes another.
+   */
+  async #candidates(timeoutMs: number): Promise<string | undefined> {
+    const database = this.#database;
+    let open = "failed_at IS NULL";
+    if (database.pause !== undefined) {
+      const sql = `SELECT DISTINCT queue FROM ${this.#name} WHERE ${this.#isHeld} AND error IS NOT NULL`;
+      const held = await database.query([sql, []], timeoutMs);
+      open += ` AND queue NOT IN (${held.map(({ queue }) => database.text(queue as string)).join()})`;
+    }
+    for await (const { after, range } of this.#ranges(0, timeoutMs)) {
+      const any = `SELECT 1 FROM ${this.#name} WHERE ${range} AND ${open} LIMIT 1`;
+      if ((await database.query([any, []], timeoutMs)).length > 0) return `id > ${after} AND ${open}`;
+    }
+    return undefined;
+  }
+
+  /** Divides the rows after an id into ranges that one statement may scan. */
+  async *#ranges(
+    from: number,
+    timeoutMs: number,
+  ): AsyncIterable<{ readonly after: number; readonly range: string }> {
+    const database = this.#database;
+    let after = from;
+    while (database.pause !== undefined) {
+      const sql = `SELECT id FROM ${this.#name} WHERE id > ${after} ORDER BY id LIMIT 1 OFFSET ${scanMax - 1}`;
+      const [last] = await database.query([sql, []], timeoutMs);
+      if (last === undefined) break;
+      yield { after, range: `id > ${after} AND id <= ${Number(last.id)}` };
+      after = Number(last.id);
+      await database.pause();
+    }
+    yield { after, range: `id > ${after}` };
   }
 
   /** The statement that deletes delivered rows. */
@@ -218,16 +269,29 @@ export class Table {
   }
 
   async counts(timeoutMs: number): Promise<OutboxCounts> {
+    const sum = { waiting: 0, failed: 0, oldestMs: 0 };
     const sql = `SELECT count(*) - count(failed_at) AS waiting, count(failed_at) AS failed,
       ${this.#now} - min(CASE WHEN failed_at IS NULL THEN created_at END) AS oldest FROM ${this.#name}`;
-    const { waiting, failed, oldest } = (await this.#database.query([sql, []], timeoutMs))[0]!;
-    return { waiting: Number(waiting), failed: Number(failed), oldestMs: Math.max(0, Number(oldest)) };
+    for await (const { range } of this.#ranges(0, timeoutMs)) {
+      const { waiting, failed, oldest } = (
+        await this.#database.query([`${sql} WHERE ${range}`, []], timeoutMs)
+      )[0]!;
+      sum.waiting += Number(waiting);
+      sum.failed += Number(failed);
+      sum.oldestMs = Math.max(sum.oldestMs, Number(oldest));
+    }
+    return sum;
   }
 
   async listFailed(after: number, limit: number, timeoutMs: number): Promise<readonly FailedRow[]> {
-    const sql = `SELECT id, kind, queue, key, error, failed_at FROM ${this.#name}
-      WHERE failed_at IS NOT NULL AND id > ? ORDER BY id LIMIT ?`;
-    return (await this.#database.query([sql, [after, limit]], timeoutMs)).map((row) => ({
+    const rows: Rows[number][] = [];
+    for await (const { range } of this.#ranges(after, timeoutMs)) {
+      const sql = `SELECT id, kind, queue, key, error, failed_at FROM ${this.#name}
+        WHERE failed_at IS NOT NULL AND ${range} ORDER BY id LIMIT ?`;
+      if (rows.push(...(await this.#database.query([sql, [limit - rows.length]], timeoutMs))) === limit)
+        break;
+    }
+    return rows.map((row) => ({
       id: Number(row.id),
       kind: row.kind as Kind,
       queue: row.queue as string,

@@ -1,5 +1,7 @@
 // @ts-nocheck
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
@@ -90,4 +92,90 @@ test.serial("SQLite: a table of the first release is delivered", async (t) => {
   await until(async () => (await outbox.counts()).waiting === 0);
   t.like(await services.queues.existing("mails").peek(), [{ body: { to: "ada", at: new Date(5) } }]);
   t.like(await services.tasks.list("greet", { state: "waiting" }), { tasks: [{ input: "Ada" }] });
+});
+
+/** An outbox in a file, whose connection has a busy timeout that outlasts the test, and a second connection. */
+function shared(t, journal) {
+  const folder = mkdtempSync(join(tmpdir(), "outbox-"));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const [own, other] = [0, 1].map(() => new DatabaseSync(join(folder, "shop.db")));
+  own.exec(`PRAGMA journal_mode = ${journal}; PRAGMA synchronous = OFF; PRAGMA busy_timeout = 20000`);
+  const open = (options) => openSqliteOutbox(own, options);
+  return { own, other, open, run: (sql) => own.exec(sql), transaction: (work) => work(own) };
+}
+
+// The lock is released by this process, so a wait that blocked the event loop would end with an error.
+for (const journal of ["WAL", "DELETE"])
+  test.serial(
+    `SQLite, ${journal}: all calls wait for the lock of another connection without blocking`,
+    async (t) => {
+      const file = shared(t, journal);
+      const whileLocked = async (act) => {
+        file.other.exec("BEGIN EXCLUSIVE");
+        const result = act();
+        await setTimeout(150);
+        t.is(file.own.prepare("PRAGMA busy_timeout").get().timeout, 20_000);
+        file.other.exec("COMMIT");
+        return result;
+      };
+      const { outbox, relay, write, arrived, errors } = await whileLocked(() => begin(t, file));
+      await write([1]);
+      const [counts, ...others] = await whileLocked(() =>
+        Promise.all([outbox.counts(), outbox.failed(), outbox.retry(1), outbox.discard(1)]),
+      );
+      t.deepEqual([counts.waiting, ...others], [1, [], false, false]);
+      await whileLocked(() => relay());
+      t.deepEqual([await arrived(), errors], [[1], []]);
+    },
+  );
+
+test.serial("SQLite: a backlog is scanned in steps, and holds back no other queue", async (t) => {
+  const file = shared(t, "WAL");
+  const { relay, write, arrived } = await begin(t, { ...file, open: () => file.open() });
+  const outbox = await file.open();
+  file.run(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 10001)
+    INSERT INTO coterie_outbox (kind, queue, body) SELECT 'task', 'full', x'00' FROM n;
+    UPDATE coterie_outbox SET error = 'full', held_until = ${Date.now() + 100_000} WHERE id = 1;
+    UPDATE coterie_outbox SET error = 'bad', failed_at = 1 WHERE id IN (5000, 5001, 10001)`);
+  let hasTurned = false;
+  setImmediate(() => (hasTurned = true));
+  t.like(await outbox.counts(), { waiting: 9_998, failed: 3 });
+  t.true(hasTurned);
+  const failed = async (options) => (await outbox.failed(options)).map(({ id }) => id);
+  t.deepEqual(
+    [await failed({ limit: 2 }), await failed({ after: 5_000 })],
+    [
+      [5_000, 5_001],
+      [5_001, 10_001],
+    ],
+  );
+  await write([1]);
+  const running = relay();
+  await until(async () => (await outbox.counts()).waiting === 9_998);
+  t.like(running.metrics(), { delivered: 1, failed: 0 });
+  file.run("DELETE FROM coterie_outbox");
+  t.deepEqual(await arrived(), [1]);
+});
+
+test.serial("SQLite: a relay reports a transaction that stays open", async (t) => {
+  const file = shared(t, "WAL");
+  const outbox = await file.open();
+  const errors = [];
+  let now = 0;
+  const wake = (at, act) => {
+    const turn = setImmediate(() => {
+      now = at;
+      act();
+    });
+    return () => clearImmediate(turn);
+  };
+  file.run("BEGIN");
+  const host = { clock: { now: () => now, wake }, failed: new AbortController().signal };
+  const relay = outbox.relay(host, services, { onError: (error) => errors.push(error) });
+  await until(() => errors.length > 0);
+  await relay.close();
+  t.regex(errors[0].message, /has been busy/);
+  // The relay has not read in the transaction, so the transaction can still write after another connection.
+  file.other.exec("CREATE TABLE orders (id)");
+  t.notThrows(() => outbox.add(file.own, "mail", 1));
 });

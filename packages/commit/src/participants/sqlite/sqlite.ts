@@ -1,4 +1,10 @@
-import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
+import {
+  chooseOptions,
+  isNodeId,
+  OptionError,
+  type OptionTable,
+  retryWhileSqliteIsLocked,
+} from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
 import { type Site, siteKey, siteOf, type TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";
@@ -40,6 +46,8 @@ export function sqlite(options: SqliteOptions): Participant<PostgresSession> {
 interface Work {
   /** The recorded changes, while the transaction is open in SQLite. */
   changes: ChangeRecorder | undefined;
+  /** Resolves when the transaction is open in SQLite. Queries that wait for it together stay in order. */
+  beginning: Promise<void> | undefined;
   schema: number;
   userVersion: number;
   /** SQLite's count of changed rows after the last query. */
@@ -66,7 +74,16 @@ class Sqlite implements Participant<PostgresSession> {
     this.#database = database;
   }
 
-  async recover(host?: ParticipantHost): Promise<readonly PreparedTransaction[]> {
+  /** Waits for the locks of other connections for as long as the database's busy timeout. */
+  #whenUnlocked<Value>(act: () => Value): Promise<Value> {
+    return retryWhileSqliteIsLocked(this.#database, act);
+  }
+
+  recover(host?: ParticipantHost): Promise<readonly PreparedTransaction[]> {
+    return this.#whenUnlocked(() => this.#recover(host));
+  }
+
+  #recover(host?: ParticipantHost): readonly PreparedTransaction[] {
     const [{ journal_mode: journal }] = this.#rows("PRAGMA main.journal_mode");
     if (journal === "off")
       throw new OptionError(`${this.name} needs a rollback journal: PRAGMA journal_mode must not be OFF.`);
@@ -96,6 +113,7 @@ class Sqlite implements Participant<PostgresSession> {
   #work(id: TransactionId): Work {
     return getOrCreate(this.#works, id, () => ({
       changes: undefined,
+      beginning: undefined,
       schema: -1,
       userVersion: 0,
       changedRows: 0,
@@ -109,10 +127,29 @@ class Sqlite implements Participant<PostgresSession> {
     const work = this.#work(id);
     if (work.failure !== undefined) throw work.failure;
     await this.#locks.acquire(id, databaseLock, true);
-    // The transaction may have lost the lock again, or have ended, in the meantime.
+    work.beginning ??= this.#whenUnlocked(() => {
+      this.#checkCurrent(id, work);
+      this.#begin(work);
+    });
+    await work.beginning.catch((error) => {
+      work.beginning = undefined;
+      throw error;
+    });
+    return this.#whenUnlocked(() => {
+      this.#checkCurrent(id, work);
+      return this.#query(work, text, values);
+    });
+  }
+
+  /** After each wait, the transaction may have lost its lock, or have ended. */
+  #checkCurrent(id: TransactionId, work: Work): void {
     if (work.failure !== undefined || this.#works.get(id) !== work)
       throw work.failure ?? new ConflictError(this.name);
-    if (work.changes === undefined) this.#begin(work);
+  }
+
+  #query(work: Work, text: string, values: readonly unknown[]): QueryResult<unknown> {
+    // A query outside the transaction would be committed immediately.
+    if (work.changes === undefined) throw new ConflictError(this.name);
     try {
       const statement = this.#database.prepare(text);
       // SQLite would silently ignore further statements.
@@ -208,15 +245,13 @@ class Sqlite implements Participant<PostgresSession> {
       this.#end(id);
       return "read-only";
     }
-    this.#checkReplay(changeset);
-    work.isPrepared = true;
-    this.#rows(
-      "INSERT INTO coterie_promises VALUES (?, ?, ?, ?)",
-      this.name,
-      id,
-      changeset,
-      JSON.stringify(participants.map(siteKey)),
-    );
+    const others = JSON.stringify(participants.map(siteKey));
+    await this.#whenUnlocked(() => {
+      this.#checkCurrent(id, work);
+      this.#checkReplay(changeset);
+      work.isPrepared = true;
+      this.#rows("INSERT INTO coterie_promises VALUES (?, ?, ?, ?)", this.name, id, changeset, others);
+    });
     return "yes";
   }
 
@@ -232,7 +267,11 @@ class Sqlite implements Participant<PostgresSession> {
     }
   }
 
-  async commit(id: TransactionId): Promise<void> {
+  commit(id: TransactionId): Promise<void> {
+    return this.#whenUnlocked(() => this.#commit(id));
+  }
+
+  #commit(id: TransactionId): void {
     const prepared = this.#preparedChangesOf(id);
     if (prepared !== undefined) {
       const hasPrimaryKeyTriggers = this.#schemaNow() === this.#schema;
@@ -257,17 +296,23 @@ class Sqlite implements Participant<PostgresSession> {
 
   async abort(id: TransactionId): Promise<void> {
     // Checks first whether there is anything to delete, because SQLite would lock the file even if there is not.
-    if (this.#works.get(id)?.isPrepared && this.#preparedChangesOf(id) !== undefined)
-      this.#deletePrepared(id);
-    this.#end(id);
+    await this.#whenUnlocked(() => {
+      if (this.#works.get(id)?.isPrepared && this.#preparedChangesOf(id) !== undefined)
+        this.#deletePrepared(id);
+      this.#end(id);
+    });
   }
 
   async commitAlone(id: TransactionId): Promise<void> {
     try {
-      this.#changesOf(id);
-      this.#database.exec("COMMIT");
-    } finally {
+      await this.#whenUnlocked(() => {
+        this.#changesOf(id);
+        this.#database.exec("COMMIT");
+        this.#end(id);
+      });
+    } catch (error) {
       this.#end(id);
+      throw error;
     }
   }
 
