@@ -45,6 +45,17 @@ test("a job that has moved on since the page was shown is left alone", async (t)
   t.is((await (await cluster.queues()).inspect(1))?.queue, "mails");
 });
 
+test("a form from before a restore does not delete another job with the same number", async (t) => {
+  const [lost, restored] = [await visited(t), await visited(t)];
+  await fail(lost.cluster, "mails", ["lost"]);
+  await (await (await lost.user.open("Failed jobs")).press("Delete job 1")).press("Delete");
+  await fail(restored.cluster, "mails", ["new"]);
+  Object.assign(restored.user.headers, lost.user.headers);
+  const { address, fields } = lost.user.sent!;
+  t.regex((await restored.user.go(address, fields)).text, /Nothing was changed/);
+  t.deepEqual((await (await restored.cluster.queues()).inspect(1))?.body, { input: "new" });
+});
+
 test("pages of jobs continue across queues, and a number finds its job", async (t) => {
   const { cluster, user } = await visited(t);
   const queues = await cluster.queues();

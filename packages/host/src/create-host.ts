@@ -248,6 +248,10 @@ class RealHost implements Host {
     return this.#guard.found(founders);
   }
 
+  founderMarks(): readonly string[] {
+    return this.#guard.lineage.founders;
+  }
+
   recall(): Promise<void> {
     return this.#remembered.allowed;
   }

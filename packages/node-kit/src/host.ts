@@ -46,6 +46,11 @@ export interface Host extends AsyncDisposable {
    */
   foundCluster?(founders: readonly NodeId[]): boolean;
   /**
+   * The random marks of the folders that founded this node's cluster. Nodes of one cluster have a mark in common. A cluster that
+   * was restored or recovered has none in common with the original. Simulated hosts do not have this method.
+   */
+  founderMarks?(): readonly string[];
+  /**
    * Resolves when the addresses stored on this node's disk may be used. This happens at once, unless the folder is a copy. The
    * stored addresses may then belong to another cluster, so the configured addresses are tried first.
    */

@@ -1,3 +1,4 @@
+export { historyId } from "@coterie/store";
 export * from "./definition.ts";
 export * from "./errors.ts";
 export { createObjects } from "./node/objects-node.ts";

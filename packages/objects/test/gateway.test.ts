@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Grant } from "../src/gateway/index.ts";
 import { testObjects } from "../src/testing.ts";
+import "./restore.cases.ts";
 import { client, definitions, rawPage, served, until } from "./support/gateway.ts";
 
 async function started(t: ExecutionContext, options = {}) {

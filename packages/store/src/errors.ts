@@ -33,7 +33,7 @@ export class CompactedError extends Error {
 /**
  * The call asked for a revision that the store has not reached yet.
  * - May have happened: no
- * - What to do: Use a revision that the store has returned.
+ * - What to do: Use a revision that the store has returned. If the store was restored since then, read the keys again.
  */
 export class FutureRevisionError extends Error {
   readonly code = "STORE_FUTURE_REVISION";
@@ -41,7 +41,7 @@ export class FutureRevisionError extends Error {
   readonly mayCommit = false;
   constructor(revision: number, current: number) {
     super(
-      `Revision ${revision} does not exist yet: the store is at ${current}. Use a revision that the store has returned.`,
+      `Revision ${revision} does not exist yet: the store is at ${current}. Use a revision that the store has returned. If the store was restored since then, read the keys again.`,
     );
   }
 }

@@ -9,6 +9,7 @@ export {
   StoreLimitError,
   StoreOptionError,
 } from "./errors.ts";
+export { type HistorySource, historyId } from "./history-id.ts";
 export { createStore, type OpenLog, type StoreLogOptions, type StoreOptions } from "./node/open.ts";
 export type * from "./store.ts";
 export type { Condition, PutOptions, Step, StepResult, Txn, TxnResult } from "./transaction.ts";

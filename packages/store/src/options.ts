@@ -4,7 +4,17 @@ import { StoreOptionError } from "./errors.ts";
 const wait: readonly string[] = ["timeoutMs", "signal"];
 const read: readonly string[] = [...wait, "revision", "consistency", "maxStalenessMs"];
 
-type Call = "get" | "put" | "delete" | "range" | "entries" | "txn" | "watch" | "lease" | "compact";
+type Call =
+  | "get"
+  | "put"
+  | "delete"
+  | "range"
+  | "entries"
+  | "txn"
+  | "watch"
+  | "lease"
+  | "compact"
+  | "historyId";
 
 /** The options of each call. */
 const names: Readonly<Record<Call, readonly string[]>> = {
@@ -17,6 +27,7 @@ const names: Readonly<Record<Call, readonly string[]>> = {
   watch: ["from", "signal"],
   lease: [...wait, "ttlMs"],
   compact: wait,
+  historyId: wait,
 };
 
 /** Checks the options of a call, and warns about unknown options. Throws `StoreOptionError`. */

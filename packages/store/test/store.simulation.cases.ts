@@ -126,6 +126,43 @@ test("reads old revisions until they are compacted, and refuses compacted and fu
   t.deepEqual(await run(world, (on) => take(on.watch("a", { from: second + 1 }), 1)), ["4 delete a 2 -"]);
 });
 
+for (const groups of [1, 2])
+  test(`a watch of ${groups} groups rejects a revision that the store lacks, but waits for one that only its member lacks`, async (t) => {
+    const world = new World<Store>({
+      seed: 4,
+      nodes: 3,
+      start: (host, voters) => createStore(host, { log: createRaft, voters, groups }),
+    });
+    await world.until(() => world.node("n1")?.status().leader != null, 10_000);
+    const store = callsOf(world);
+    const first = await store.put("a", "1");
+    const lost = run(world, (on) => on.watch({}, { from: first + 1_000 }).next());
+    await t.throwsAsync(lost, { instanceOf: FutureRevisionError, message: /restored/ });
+
+    const heal = world.partition(["n1", "n2"], ["n3"]);
+    await world.runFor(5_000);
+    const from = (await store.put("a", "2")) + 1;
+    await store.put("a", "3");
+    t.true(world.node("n3")!.revision < from - 1);
+    const closed = run(
+      world,
+      async (on) => {
+        const watch = on.watch("a", { from });
+        return (await Promise.all([watch.next(), watch.return!()]))[0];
+      },
+      "n3",
+    );
+    t.like(await closed, { done: true });
+    let seen: unknown;
+    world.on("n3", async (on) => {
+      seen = await on.watch("a", { from }).next().catch(String);
+    });
+    await world.runFor(40_000);
+    heal();
+    await world.until(() => seen !== undefined, 60_000);
+    t.like(seen, { value: { entry: { value: "3" } } });
+  });
+
 test("a large history is compacted in steps", async (t) => {
   const world = await stores(9);
   const store = callsOf(world);

@@ -6,11 +6,12 @@ const everyMs = 250;
 
 /** Prints a key's revision and value whenever they change, until `signal` is aborted. */
 export async function watch(client: StoreClient, key: string, signal: AbortSignal): Promise<void> {
-  for (let shown: number | undefined = -1; !signal.aborted; ) {
+  for (let shown = ""; !signal.aborted; ) {
     const found = await client.get(key);
-    if (found?.revision !== shown)
-      say(found ? `${found.revision}\t${Buffer.from(found.value).toString()}` : "does not exist");
-    shown = found?.revision;
+    // After a restore, the same revision can have another value.
+    const line = found ? `${found.revision}\t${Buffer.from(found.value).toString()}` : "does not exist";
+    if (line !== shown) say(line);
+    shown = line;
     await sleep(everyMs, undefined, { signal }).catch(() => {});
   }
 }

@@ -3,7 +3,7 @@ import { counted } from "../format.ts";
 import type { Panel, Problem, Row } from "../panel.ts";
 import {
   detailsOf,
-  idOf,
+  identityOf,
   inputOf,
   moveAction,
   moveAll,
@@ -29,7 +29,7 @@ function rowOf(message: MessageInfo): Row {
   const [origin, input] = [originOf(message), inputOf(message)];
   const line = reason.split("\n")[0]!.slice(0, errorMax);
   return {
-    id: idOf(message),
+    ...identityOf(message),
     cells: [
       { text: origin, note: `#${id}` },
       { text: line === reason ? line : `${line}…`, tone: "bad" },
@@ -102,9 +102,14 @@ export function failedPanel(reader: QueueReader): Panel {
     actions: [
       {
         label: "Retry",
-        async run(ids, signal) {
+        async run(ids, signal, context) {
           const queues = await reader.queues(signal);
-          const moved = await moveAll(queues, await stillThere(queues, ids, signal), originOf, signal);
+          const moved = await moveAll(
+            queues,
+            await stillThere(queues, ids, signal, context),
+            originOf,
+            signal,
+          );
           return outcome(moved, ids, "job", "queued again");
         },
       },

@@ -3,7 +3,7 @@ import type { Counts, MessageInfo, MessageState } from "@coterie/queue";
 import type { Action, Cell, Panel, Row } from "../panel.ts";
 import {
   detailsOf,
-  idOf,
+  identityOf,
   inputOf,
   moveAction,
   nameFor,
@@ -36,7 +36,7 @@ function stagePanel(reader: QueueReader, { tab, states, countOf, columns, cellsO
   const count = async (signal: AbortSignal, within: string): Promise<number> =>
     sumOf(await queuesOf(signal, within), ({ counts }) => countOf(counts));
   const rowOf = (message: MessageInfo): Row => ({
-    id: idOf(message),
+    ...identityOf(message),
     cells: [
       { text: message.queue, note: `#${message.id}` },
       ...cellsOf(message),

@@ -2,13 +2,19 @@
 import { inspect } from "node:util";
 import type { MessageInfo, Queues } from "@coterie/queue";
 import { counted } from "../format.ts";
-import type { Action, Cell, Field } from "../panel.ts";
+import type { Action, ActionContext, Cell, Field, Row } from "../panel.ts";
 import type { QueueReader } from "./queue-reader.ts";
 
 type Noun = "job" | "message";
 
 /** A row's id names the queue, so that an action leaves a message alone that has moved since the user saw it. */
-export const idOf = ({ id, queue }: MessageInfo): string => `${id} ${queue}`;
+const idOf = ({ id, queue }: MessageInfo): string => `${id} ${queue}`;
+
+/** After a restore, numbers are used again. The time of the put tells two messages with the same number apart. */
+export const identityOf = (message: MessageInfo): Pick<Row, "id" | "revision"> => ({
+  id: idOf(message),
+  ...(message.putAt && { revision: message.putAt.getTime() }),
+});
 
 function partsOf(id: string): readonly [number: number, queue: string] {
   const [, number, queue = ""] = /^(\d+) (.*)$/s.exec(id) ?? [];
@@ -50,11 +56,14 @@ export async function stillThere(
   queues: Queues,
   ids: readonly string[],
   signal: AbortSignal,
+  { revisions }: ActionContext,
 ): Promise<MessageInfo[]> {
   const found = await Promise.all(ids.map((id) => queues.inspect(partsOf(id)[0], { signal })));
-  return found.filter(
-    (one, i): one is MessageInfo => one !== null && idOf(one) === ids[i] && one.state !== "held",
-  );
+  return found.filter((one, i): one is MessageInfo => {
+    if (one === null || one.state === "held") return false;
+    const { id, revision } = identityOf(one);
+    return id === ids[i] && revision === (revisions.get(id) ?? revision);
+  });
 }
 
 /** Moves messages with one command for each pair of queues. Returns how many were moved. */
@@ -99,10 +108,11 @@ export function moveAction(reader: QueueReader, noun: Noun): Action {
   return {
     label: "Move",
     field: targetField(reader),
-    async run(ids, signal, { value }) {
+    async run(ids, signal, context) {
+      const { value } = context;
       await checkTarget(reader, value, signal);
       const queues = await reader.queues(signal);
-      const messages = await stillThere(queues, ids, signal);
+      const messages = await stillThere(queues, ids, signal, context);
       if (messages.some(({ queue }) => queue === value))
         throw new Error(`Choose another queue than ${value}.`);
       return outcome(await moveAll(queues, messages, () => value, signal), ids, noun, `moved to ${value}`);
@@ -112,9 +122,14 @@ export function moveAction(reader: QueueReader, noun: Noun): Action {
 
 /** `Run now` and `Reschedule`. */
 export function timeActions(reader: QueueReader, noun: Noun): readonly [now: Action, later: Action] {
-  const reschedule = async (ids: readonly string[], at: number, signal: AbortSignal): Promise<number> => {
+  const reschedule = async (
+    ids: readonly string[],
+    at: number,
+    signal: AbortSignal,
+    context: ActionContext,
+  ): Promise<number> => {
     const queues = await reader.queues(signal);
-    const messages = await stillThere(queues, ids, signal);
+    const messages = await stillThere(queues, ids, signal, context);
     const delayMs = Math.max(0, Math.round(at - reader.cluster.host.clock.wall()));
     const changes = messages.map(({ id, queue }) =>
       queues.existing(queue).reschedule(id, delayMs, { signal }),
@@ -124,20 +139,21 @@ export function timeActions(reader: QueueReader, noun: Noun): readonly [now: Act
   return [
     {
       label: "Run now",
-      run: async (ids, signal) => outcome(await reschedule(ids, 0, signal), ids, noun, "made ready"),
+      run: async (ids, signal, context) =>
+        outcome(await reschedule(ids, 0, signal, context), ids, noun, "made ready"),
     },
     {
       label: "Reschedule",
       field: {
         label: "Not before",
         type: "time",
-        async prepare(ids, signal) {
-          const [first] = await stillThere(await reader.queues(signal), ids.slice(0, 1), signal);
+        async prepare(ids, signal, context) {
+          const [first] = await stillThere(await reader.queues(signal), ids.slice(0, 1), signal, context);
           return { value: new Date(reader.cluster.host.clock.wall() + (first?.dueInMs ?? 0)).toJSON() ?? "" };
         },
       },
-      run: async (ids, signal, { value }) =>
-        outcome(await reschedule(ids, Date.parse(value), signal), ids, noun, "rescheduled"),
+      run: async (ids, signal, context) =>
+        outcome(await reschedule(ids, Date.parse(context.value), signal, context), ids, noun, "rescheduled"),
     },
   ];
 }
@@ -148,14 +164,14 @@ export function removeAction(reader: QueueReader, label: "Cancel" | "Delete", no
     label,
     asksFirst: true,
     explanation: `The ${noun} is deleted from its queue. This cannot be undone.`,
-    async run(ids, signal) {
+    async run(ids, signal, context) {
       const queues = await reader.queues(signal);
       const remove = async ({ id, queue, body }: MessageInfo): Promise<boolean> => {
         if (isTask(body) && "replyTo" in body)
           return (await reader.cluster.tasks({ signal })).cancel(id, { signal });
         return (await queues.existing(queue).delete([id], { signal })).length > 0;
       };
-      const results = await Promise.all((await stillThere(queues, ids, signal)).map(remove));
+      const results = await Promise.all((await stillThere(queues, ids, signal, context)).map(remove));
       return outcome(results.filter(Boolean).length, ids, noun, label === "Cancel" ? "cancelled" : "deleted");
     },
   };

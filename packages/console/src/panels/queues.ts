@@ -5,7 +5,7 @@ import { failedTitle } from "./failed-jobs.ts";
 import {
   checkTarget,
   detailsOf,
-  idOf,
+  identityOf,
   moveAction,
   nameFor,
   previewOf,
@@ -168,7 +168,7 @@ export function messagesPanel(reader: QueueReader): Panel {
       held: `by ${heldBy}`,
     }[state];
     return {
-      id: idOf(message),
+      ...identityOf(message),
       cells: [
         `#${id}`,
         { text: state, as: "badge", tone: stateTones[state], note },

@@ -41,9 +41,11 @@ export interface OpenOptions<Of extends AnyDefinition, Load extends PageMethod<O
   onLoad?(value: ResultOf<Stub<Of>[Load]>): void;
   /** Continues after this broadcast, without `load`. Default: after the latest broadcast. */
   readonly after?: number | undefined;
+  /** The `history` that was saved together with `after`. If the store was restored since, the page gets `onGap`. */
+  readonly history?: string | undefined;
   /** Gets each broadcast once, in order. */
   onMessage?(message: MessageOf<Of>, sequence: number): void;
-  /** The page has missed broadcasts that are no longer stored. It loads again, and continues with new broadcasts. */
+  /** The page has missed broadcasts that are no longer stored, or the store was restored. The page loads again. */
   onGap?(): void;
   /** Gets the sorted names of the connected users, up to the server's `presenceMax`, and the number of all. */
   onPresence?(users: readonly string[], count: number): void;
@@ -66,6 +68,8 @@ export interface RemoteObject<Of extends AnyDefinition = AnyDefinition> {
   readonly presence: readonly string[];
   /** The number of the last broadcast that this page has; undefined before it follows the object. */
   readonly sequence: number | undefined;
+  /** Changes when the store is restored. To continue after a reload, save it together with `sequence`. */
+  readonly history?: string | undefined;
   /** Stops the listeners, and rejects pending calls. */
   close(): void;
 }

@@ -32,6 +32,7 @@ export class OpenObject {
   user = "";
   presence: readonly string[] = [];
   sequence: number | undefined;
+  history: string | undefined;
   readonly #session: Session;
   readonly #object: { readonly type: string; readonly name: string };
   readonly #options: AnyOpenOptions;
@@ -42,16 +43,19 @@ export class OpenObject {
   #cancelTimer: (() => void) | undefined;
 
   constructor(session: Session, type: string, name: string, options: AnyOpenOptions) {
-    const { after, load, argument } = options;
+    const { after, history, load, argument } = options;
     if (typeof type !== "string" || typeof name !== "string")
       throw new GatewayError({ code: "invalid", message: "The type and the name must be strings." });
     if (after !== undefined && !(Number.isSafeInteger(after) && after >= 0))
       throw new GatewayError({ code: "invalid", message: "after must be the number of a broadcast, or 0." });
+    if (typeof (history ?? "") !== "string")
+      throw new GatewayError({ code: "invalid", message: "history must be a string." });
     this.#session = session;
     this.#object = { type, name };
     this.#options = options;
     this.#load = load === undefined ? undefined : invocation(load, argument);
     this.sequence = after;
+    this.history = history ?? undefined;
   }
 
   get callChannel(): number | undefined {
@@ -87,7 +91,7 @@ export class OpenObject {
     }
     if (this.#channel !== channel) return;
     this.#cancelTimer();
-    const start = { after: this.sequence, load: this.#load };
+    const start = { after: this.sequence, history: this.history, load: this.#load };
     const problem = session.send({
       kind: "open",
       channel,
@@ -103,6 +107,7 @@ export class OpenObject {
     const { calls } = this.#session;
     const options = this.#options;
     if ("sequence" in event) this.sequence = event.sequence;
+    if ("history" in event) this.history = event.history;
     switch (event.kind) {
       case "loaded":
         return tell(() => options.onLoad?.(event.value as never));
@@ -114,7 +119,7 @@ export class OpenObject {
       case "message":
         return tell(() => options.onMessage?.(event.message, event.sequence));
       case "gap":
-        this.sequence = undefined;
+        this.sequence = this.history = undefined;
         return tell(() => options.onGap?.());
       case "presence":
         this.presence = event.users;

@@ -102,6 +102,8 @@ export interface Open {
   readonly session: string;
   /** The last broadcast that the page has. */
   readonly after?: number | undefined;
+  /** The `historyId` of the store from which the page has its data. Earlier releases neither send nor read it. */
+  readonly history?: string | undefined;
   readonly load?: Invocation | undefined;
   /** The page reads values that are not JSON. */
   readonly readsRich?: boolean;
@@ -128,9 +130,15 @@ export interface Limits {
   readonly readsRich?: boolean;
 }
 
+/** The point after which a channel's broadcasts begin. */
+interface Start {
+  readonly sequence: number;
+  readonly history?: string | undefined;
+}
+
 export type ChannelEvent =
-  | { readonly kind: "loaded"; readonly sequence: number; readonly value: unknown }
-  | { readonly kind: "opened"; readonly sequence: number; readonly user: string }
+  | ({ readonly kind: "loaded"; readonly value: unknown } & Start)
+  | ({ readonly kind: "opened"; readonly user: string } & Start)
   | { readonly kind: "message"; readonly sequence: number; readonly message: unknown }
   | { readonly kind: "gap" }
   | { readonly kind: "presence"; readonly users: readonly string[]; readonly count: number }

@@ -3,6 +3,7 @@ import { setMaxListeners } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Chosen } from "@coterie/host";
 import { callAuthorize, type Later } from "@coterie/service-kit/page-server";
+import { historyId, StoreLimitError } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
 import type { Call, ChannelEvent, Invocation, Open, Problem, ToPage } from "../client/wire.ts";
 import type { BrowserMethods, Objects } from "../definition.ts";
@@ -149,12 +150,23 @@ export class Channel {
   async #follow(access: Access): Promise<void> {
     const { type, name, load } = this.#open;
     let { after } = this.#open;
+    const history = await this.#history();
+    // After a restore, the page may have data that the store has lost, and the same numbers name other broadcasts.
+    if (history !== undefined && history !== (this.#open.history ?? history)) {
+      this.#send({ kind: "gap" });
+      after = undefined;
+    }
     for (let isAfterGap = false; ; isAfterGap = true) {
-      if (after === undefined && load) after = await this.#load(access, load);
+      if (after === undefined && load) after = await this.#load(access, load, history);
       try {
         await using broadcasts = this.#parts.objects.subscribe(type, name, { after, signal: this.#signal });
         const start = await broadcasts.ready;
-        await this.#sendInTurn(() => ({ kind: "opened", sequence: start, user: access.caller.user }));
+        await this.#sendInTurn(() => ({
+          kind: "opened",
+          sequence: start,
+          history,
+          user: access.caller.user,
+        }));
         this.#signal.throwIfAborted();
         this.#leavePresence ??= this.#joinPresence(access.caller.user);
         for await (const { sequence, message } of broadcasts) {
@@ -172,8 +184,19 @@ export class Channel {
     }
   }
 
+  /** Undefined if the store is too full to record its history id. Pages must still be able to read and delete data. */
+  async #history(): Promise<string | undefined> {
+    try {
+      return await historyId(this.#parts.objects, { signal: this.#signal });
+    } catch (error) {
+      if (!(error instanceof StoreLimitError)) throw error;
+      this.#parts.report(error, this.#open);
+      return undefined;
+    }
+  }
+
   /** Sends the result of the page's `load`. Returns the number of the last broadcast that the result includes. */
-  async #load(access: Access, load: Invocation): Promise<number> {
+  async #load(access: Access, load: Invocation, history: string | undefined): Promise<number> {
     const { type, name } = this.#open;
     const args = await checkedArguments(this.#browser!, access, load);
     let sequence = 0;
@@ -184,7 +207,7 @@ export class Channel {
         sequence = latest;
       },
     });
-    await this.#sendInTurn(() => ({ kind: "loaded", sequence, value }));
+    await this.#sendInTurn(() => ({ kind: "loaded", sequence, history, value }));
     return sequence;
   }
 

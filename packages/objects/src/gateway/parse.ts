@@ -18,6 +18,7 @@ export function parseMessage(text: string): ToGateway | undefined {
       [type, name, token, session].every(isText) &&
       /^[0-9a-f]{32}$/.test(session) &&
       isCount(after) &&
+      isText(message.history ?? "") &&
       (load === undefined || isText(load.method));
     return isOpen ? message : undefined;
   } catch {

@@ -6,7 +6,7 @@ import type { Command, Done } from "../core/commands.ts";
 import { oneKey } from "../core/key-range.ts";
 import type { Page as StoredPage } from "../core/keyspace.ts";
 import { Entry } from "../entry.ts";
-import { done, StoreOptionError } from "../errors.ts";
+import { done, FutureRevisionError, StoreOptionError } from "../errors.ts";
 import { given } from "../options.ts";
 import type {
   GetOptions,
@@ -34,6 +34,7 @@ import type { ChangeFeed } from "./change-feed.ts";
 import { LeaseKeeper } from "./lease.ts";
 import { Watcher } from "./watch.ts";
 
+const retryMs = 200;
 const ttlMsMin = 100;
 const ttlMsMax = 30 * 24 * 3_600_000;
 
@@ -123,7 +124,25 @@ export class StoreNode implements Store {
     const { from, signal } = given("watch", options);
     const first = revisionOf(from, "from");
     const position = this.base.follow(rangeOf(keys), first && first - 1);
-    return new Watcher(this.feed, position, signal);
+    if (first === undefined || first - 1 <= this.revision) return new Watcher(this.feed, position, signal);
+    return new Watcher(this.feed, position, signal, (ended) => this.#demandRevision(keys, first - 1, ended));
+  }
+
+  /**
+   * Throws `FutureRevisionError` if the whole store has not reached a revision, and not only this member. The caller may have
+   * the revision from before a restore, and its watch would then skip changes.
+   */
+  async #demandRevision(keys: Keys, revision: number, signal: AbortSignal): Promise<void> {
+    while (revision > this.revision && !signal.aborted) {
+      try {
+        return void (await this.#page(keys, 1, { revision, signal }));
+      } catch (error) {
+        if (error instanceof FutureRevisionError) throw error;
+        // A watch waits for a leader without a time limit.
+        this.feed.check();
+        await this.feed.next([signal], this.#host.clock.now() + retryMs);
+      }
+    }
   }
 
   async lease(options: LeaseOptions): Promise<Lease> {

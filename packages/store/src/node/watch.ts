@@ -2,6 +2,9 @@ import type { Change, Watch } from "../store.ts";
 import type { Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 
+/** Throws if the watch must not start. Resolves when the signal is aborted. */
+type CheckStart = (signal: AbortSignal) => Promise<void>;
+
 /**
  * A watch is a position in the store's history, which advances as the caller reads. So a slow reader needs no buffer. All
  * members have the same history, so leader changes and restored snapshots do not affect a watch.
@@ -21,15 +24,24 @@ export class Watcher implements Watch {
   /** All changes up to this revision were returned. */
   revision: number;
 
-  constructor(feed: ChangeFeed, position: Position, signal: AbortSignal | undefined) {
+  constructor(
+    feed: ChangeFeed,
+    position: Position,
+    signal: AbortSignal | undefined,
+    checkStart?: CheckStart,
+  ) {
     this.#feed = feed;
     this.#position = position;
     this.#signal = signal;
     this.revision = position.revision;
-    this.#batches = this.#read(signal ? [signal, this.#ended.signal] : [this.#ended.signal]);
+    this.#batches = this.#read(signal ? [signal, this.#ended.signal] : [this.#ended.signal], checkStart);
   }
 
-  async *#read(signals: readonly AbortSignal[]): AsyncGenerator<readonly Change[], undefined, undefined> {
+  async *#read(
+    signals: AbortSignal[],
+    checkStart: CheckStart | undefined,
+  ): AsyncGenerator<readonly Change[], undefined, undefined> {
+    if (checkStart) await checkStart(AbortSignal.any(signals));
     while (!this.#ended.signal.aborted) {
       this.#signal?.throwIfAborted();
       this.#feed.check();
