@@ -20,6 +20,7 @@ export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./
 export { processIdOf } from "./process-id.ts";
 export { type Random, seededRandom } from "./random.ts";
 export { isSqliteLocked, retryWhileSqliteIsLocked, type SqliteConnection } from "./sqlite-locks.ts";
+export type { CannotBeStored, NoFaults, Storable } from "./storable.ts";
 export { type SystemClockOptions, systemClock } from "./system-clock.ts";
 export { kindOfValue, type ValueKind } from "./value-kind.ts";
 export { type WaitFailures, Waiting, type Without } from "./waiting.ts";

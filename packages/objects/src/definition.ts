@@ -1,5 +1,5 @@
 // The public types. They are in one file because definitions, methods and `Objects` refer to each other.
-import type { Host, Wait } from "@coterie/host";
+import type { Host, NoFaults, Storable, Wait } from "@coterie/host";
 import type { Store } from "@coterie/store";
 
 // biome-ignore lint/suspicious/noExplicitAny: definitions differ in their types, which are inferred where they are used.
@@ -55,7 +55,7 @@ export interface Items<Value = unknown> {
 export interface CallOptions extends Wait {
   /** A call with the id of a recent successful call to the same object returns the first result. Default: a new id. */
   readonly id?: string | undefined;
-  /** A JSON value that the method sees as `object.caller`. */
+  /** A value that the method sees as `object.caller`. */
   readonly caller?: unknown;
   /** For a repetition with the same `id`: the time since the first call. If the id may have been evicted since, the call fails. */
   readonly ageMs?: number | undefined;
@@ -141,13 +141,20 @@ export type Definitions = Readonly<Record<string, AnyDefinition>>;
 
 type OwnMethods<Of> = Of extends ObjectDefinition<Any, infer Own, Any, Any, Any> ? Own : never;
 
+/** The check is at the call, because methods may pass any value to each other through `this`. */
+type StubMethod<Args extends readonly unknown[], Result, Check> = Storable<
+  { result: Result; arguments: Omit<Args, keyof []> },
+  Check,
+  (...args: Args) => Promise<Result>
+>;
+
 /** The methods of an object as its callers see them. */
 export type Stub<Of extends AnyDefinition> = {
   readonly [Name in keyof OwnMethods<Of>]: OwnMethods<Of>[Name] extends (
     object: Any,
     ...args: infer Args
   ) => infer Result
-    ? (...args: Args) => Promise<Awaited<Result>>
+    ? StubMethod<Args, Awaited<Result>, Name extends unknown ? NoFaults : never>
     : never;
 };
 
@@ -173,10 +180,11 @@ export function defineObject<
   ItemValue = unknown,
   Message = unknown,
   const Browser extends BrowserMethods = Record<never, never>,
+  Check = NoFaults,
 >(
   definition: ObjectDefinition<State, Own, ItemValue, Message, Browser> & {
     readonly browser?: NoInfer<CheckedBrowser<Own, Browser>>;
-  },
+  } & Storable<{ state: State; item: ItemValue; message: Message }, Check, unknown>,
 ): ObjectDefinition<State, Own, ItemValue, Message, Browser> {
   return definition;
 }

@@ -13,7 +13,7 @@ const box = defineObject({
       object.state.value = value;
     },
     echo: (_, ...args: unknown[]) => args.map((arg) => typeof arg),
-    make(object, kind: "state" | "result" | "item" | "large") {
+    make(object, kind: "state" | "result" | "item" | "large"): unknown {
       object.state.count++;
       if (kind === "state") object.state.value = { when: /today/ };
       if (kind === "large") object.state.value = "x".repeat(300_000);

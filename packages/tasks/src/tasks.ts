@@ -1,4 +1,12 @@
-import { chooseOptions, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
+import {
+  chooseOptions,
+  type Host,
+  type NoFaults,
+  OptionError,
+  StoppedError,
+  type Storable,
+  type Wait,
+} from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, QueueOptions, Queues } from "@coterie/queue";
 import { endsWithin } from "@coterie/service-kit";
 import { Assigner } from "./assigner.ts";
@@ -52,7 +60,11 @@ export interface Tasks extends AsyncDisposable {
     options?: WorkOptions,
   ): Promise<Consumer>;
   /** Adds a task, and resolves with its number once the task is stored. Throws the same errors as a queue's `put`. */
-  add(name: string, input: unknown, options?: PutOptions): Promise<number>;
+  add<Input, Check = NoFaults>(
+    name: string,
+    input: Storable<Input, Check>,
+    options?: PutOptions,
+  ): Promise<number>;
   /** Adds up to 10,000 tasks, all or none. Each has its own name and options, and may have children. Throws like `add`. */
   addAll(tasks: readonly NewTask[], options?: AddAllOptions): Promise<readonly AddedTask[]>;
   /** Adds a task that waits for its children, together with the children. Throws like `add`. */
@@ -63,16 +75,21 @@ export interface Tasks extends AsyncDisposable {
     options?: AddAllOptions & Pick<RunOptions<Progress>, "onProgress">,
   ): Promise<Output>;
   /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
-  run<Output, Progress = unknown>(
+  run<Output, Progress = unknown, Input = unknown, Check = NoFaults>(
     name: string,
-    input: unknown,
+    input: Storable<Input, Check>,
     options?: RunOptions<Progress>,
   ): Promise<Output>;
   /**
    * Adds a task at the times of a cron pattern. If several processes call this method with the same arguments, each run starts
    * once. Throws `OptionError`, and `NotKeptError` if the input cannot be encoded.
    */
-  every(name: string, pattern: string, input: unknown, options?: ScheduleOptions): Disposable;
+  every<Input, Check = NoFaults>(
+    name: string,
+    pattern: string,
+    input: Storable<Input, Check>,
+    options?: ScheduleOptions,
+  ): Disposable;
   /**
    * Sets options of the queue with this name for all processes, such as its attempts and limits. Other options are kept.
    * `holdMsMax` limits the duration of each attempt; `timeoutMs` only limits how long this call waits.

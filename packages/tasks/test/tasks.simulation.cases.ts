@@ -113,7 +113,7 @@ test("invalid tasks are refused at once, as are all calls after disposal", async
     [(node) => node.work("x", undefined as never), /needs a handler/],
     [(node) => node.run("x", 1, 500 as never), /\{ timeoutMs: 10_000 \}/],
     [(node) => node.run("x", 1, { onProgress: 5 as never }), /onProgress must be a function/],
-    [(node) => node.every("x", "* * * * * *", () => 1), /cannot be stored/],
+    [(node) => node.every("x", "* * * * * *", (() => 1) as never), /cannot be stored/],
   ];
   for (const [act, message] of refused)
     await t.throwsAsync(

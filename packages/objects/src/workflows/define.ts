@@ -1,4 +1,4 @@
-import { chooseOptions, OptionError } from "@coterie/host";
+import { chooseOptions, type NoFaults, OptionError, type Storable } from "@coterie/host";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, type Workflow } from "./advance.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
@@ -46,8 +46,12 @@ export type WorkflowDefinition<Input, Result> = ObjectDefinition<
 const inspectedStepsMax = 50;
 
 /** Defines a workflow. Register it like a type of object: each run is an object, whose name is the id of the run. */
-export function defineWorkflow<Input = undefined, Result = unknown>(
-  definition: WorkflowOptions & { readonly run: RunFunction<Input, Result> },
+export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFaults>(
+  definition: WorkflowOptions & { readonly run: RunFunction<Input, Result> } & Storable<
+      { input: Input; result: Result },
+      Check,
+      unknown
+    >,
 ): WorkflowDefinition<Input, Result> {
   const workflow = workflowOf(definition);
   return {

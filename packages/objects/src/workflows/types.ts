@@ -1,3 +1,4 @@
+import type { NoFaults, Storable } from "@coterie/host";
 import type { Objects } from "../definition.ts";
 
 /** What the work of a step gets. */
@@ -35,23 +36,27 @@ export interface Run {
   readonly now: number;
   readonly isCancelled: boolean;
   /** Runs `work` at least once, and records one result. Throws `StepFailedError` after the last retry. */
-  step<Result>(
+  step<Result, Check = NoFaults>(
     name: string,
-    work: (step: StepContext) => Result | Promise<Result>,
+    work: ((step: StepContext) => Result | Promise<Result>) & Storable<Awaited<Result>, Check, unknown>,
     options?: StepOptions,
   ): Promise<Result>;
   sleep(name: string, durationMs: number): Promise<void>;
   /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
   waitForEvent<Value = unknown>(name: string, options?: WaitOptions): Promise<Value>;
   /** Runs the workflow that is registered as `type`, and resolves with its result. Throws `StepFailedError`. */
-  child<Result = unknown>(
+  child<Result = unknown, Input = unknown, Check = NoFaults>(
     name: string,
     type: string,
-    input?: unknown,
+    input?: Storable<Input, Check>,
     options?: WaitOptions,
   ): Promise<Result>;
   /** Adds a task of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
-  task<Result = unknown>(name: string, input?: unknown, options?: WaitOptions): Promise<Result>;
+  task<Result = unknown, Input = unknown, Check = NoFaults>(
+    name: string,
+    input?: Storable<Input, Check>,
+    options?: WaitOptions,
+  ): Promise<Result>;
 }
 
 export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Result>;
