@@ -19,12 +19,14 @@ export interface JobsMember extends Member {
 }
 
 export type JobsCall =
-  | { readonly op: "put"; readonly flow: Flow }
+  /** `isRepeated`: the caller then repeats the flow with one more child. */
+  | { readonly op: "put"; readonly flow: Flow; readonly isRepeated?: boolean }
   /** Shuts the node's consumer down within a time limit, and starts the next one. */
   | { readonly op: "restart"; readonly timeoutMs: number };
 
 const options = {
   attemptsMax: 4,
+  lostAttemptsMax: 2,
   backoffMs: 100,
   holdMsMax: 2_000,
   concurrencyMax: 4,
@@ -94,7 +96,8 @@ export const workload: Workload<JobsMember, JobsCall> = {
   draw(random, { index }) {
     if (random.float() < 0.1) return { op: "restart", timeoutMs: random.between(0, 1_000) };
     const childCount = random.float() < 0.2 ? random.between(1, 2) : 0;
-    return { op: "put", flow: { ...drawFlow(random, `value ${index}`, childCount), id: `put ${index}` } };
+    const flow = { ...drawFlow(random, `value ${index}`, childCount), id: `put ${index}` };
+    return { op: "put", flow, isRepeated: index % 5 === 0 };
   },
   async perform(member, call, wait: Wait) {
     const { consumer, queues, acts } = member;
@@ -107,6 +110,12 @@ export const workload: Workload<JobsMember, JobsCall> = {
     const ids = await queues.putFlow(call.flow, wait);
     for (const [i, { body }] of [call.flow, ...(call.flow.children ?? [])].entries())
       acts.push({ type: "put", id: ids[i]!, value: (body as Job).value });
+    if (!call.isRepeated) return;
+    const { queue, body, children = [] } = call.flow;
+    const again = await queues
+      .putFlow({ ...call.flow, children: [...children, { queue, body }] }, wait)
+      .catch(() => undefined);
+    if (again !== undefined) member.faults.push(`a flow with another shape got the ids ${again.join()}`);
   },
   hadNoEffect: plain.hadNoEffect!,
   probe: {
@@ -127,7 +136,7 @@ export const workload: Workload<JobsMember, JobsCall> = {
 };
 
 export const limitsHold: Invariant<JobsMember> = {
-  name: "parents wait for their children, and consumers hold no more than concurrencyMax",
+  name: "flows get their own ids, parents wait for their children, and consumers hold no more than concurrencyMax",
   check({ faults, machine }) {
     const held = machine.state.queues.get("work")?.places.held.size ?? 0;
     return held > options.concurrencyMax ? `consumers hold ${held} messages` : faults[0];

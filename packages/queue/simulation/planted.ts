@@ -60,7 +60,7 @@ export const planted: readonly PlantedBug[] = [
     "ids-not-in-snapshots",
     "A member that was brought up to date by a snapshot has forgotten which ids were used.",
     "core/snapshot.ts",
-    { find: "for (const [id, message] of record.ids) ids.set(id, message);", replace: "" },
+    { find: "ids[record.generation].set(id, message);", replace: "" },
     60,
   ),
   bug(

@@ -40,6 +40,25 @@ export class QueueFullError extends Error {
 }
 
 /**
+ * The `id` of a flow was used before, for a single message or for a flow with other children. That flow was not added.
+ * - May have happened: check `mayCommit`
+ * - What to do: Repeat a flow with the same children, or give the changed flow a new `id`. If `mayCommit` is true, the other
+ *   flows of the call have been added.
+ */
+export class FlowConflictError extends Error {
+  readonly code = "QUEUE_FLOW_CONFLICT";
+  override readonly name = "FlowConflictError";
+  readonly mayCommit: boolean;
+  constructor(queue: string, id: string, mayCommit: boolean) {
+    const added = mayCommit ? "Only the other flows of this call were added." : "Nothing was added.";
+    super(
+      `The id ${JSON.stringify(id)} of ${queue} is already used with other children. ${added} Give the changed flow a new id.`,
+    );
+    this.mayCommit = mayCommit;
+  }
+}
+
+/**
  * The maximum number of queues, consuming processes or consumers has been reached.
  * - May have happened: no
  * - What to do: Remove unused queues, or close unused consumers.
@@ -55,7 +74,7 @@ export class GroupLimitError extends Error {
 
 /**
  * The queue cannot be removed because it still has messages or consumers.
- * - May have happened: no
+ * - May have happened: check `mayCommit`
  * - What to do: Close the queue's consumers, drain or purge its messages, and then remove the queue.
  */
 export class QueueInUseError extends Error {
@@ -128,4 +147,11 @@ export function errorOf(refusal: Refusal, queue: string): Error {
 export function valuesOf(result: Result, queue: string): readonly number[] {
   if (result.refused === undefined) return result.values;
   throw errorOf(result, queue);
+}
+
+/** Throws the error of a step. If earlier steps have changed messages, the error must not say that the call had no effect. */
+export function rethrowAfter(changed: number, error: unknown): never {
+  const isUntrue =
+    changed > 0 && (error as { readonly mayCommit?: boolean } | undefined)?.mayCommit === false;
+  throw isUntrue ? Object.assign(error as Error, { mayCommit: true }) : error;
 }

@@ -3,6 +3,7 @@ export type { MessageState } from "./core/inspection.ts";
 export type { Death } from "./core/message.ts";
 export {
   DeliveryLostError,
+  FlowConflictError,
   GroupLimitError,
   NoQueueError,
   QueueElsewhereError,
@@ -10,6 +11,7 @@ export {
   QueueInUseError,
 } from "./errors.ts";
 export type { ChildOutcome, Delivery } from "./node/delivery.ts";
+export type { ErrorInfo } from "./node/error-info.ts";
 export type { Counts, MessageInfo, MessagesPage, QueueInfo, QueuesPage } from "./node/inspector.ts";
 export type { Queue, WaitingMessage } from "./node/named-queue.ts";
 export { createQueues, type Queues } from "./node/queues.ts";

@@ -13,6 +13,7 @@ import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import type { MessageState } from "./core/inspection.ts";
 import { limits } from "./core/limits.ts";
 import { type QueueSettings, unlimited } from "./core/queue.ts";
+import { lostAttemptsMaxDefault } from "./node/lost-attempts.ts";
 
 /** The replicated log of the queues. */
 export type QueuesLog = FollowedLog<Command, Result, Query, Answer>;
@@ -103,6 +104,11 @@ export const queuesTable: OptionTable<QueuesOptions> = {
 export interface QueueOptions {
   /** The number of failures after which a message is dead-lettered. Default: 5. */
   readonly attemptsMax?: number;
+  /**
+   * The number of attempts that crash or block their process after which a message is dead-lettered, even if `attemptsMax` is
+   * higher. Default: 5.
+   */
+  readonly lostAttemptsMax?: number;
   /** The delay before a rejected message is redelivered. It doubles with each failure. Default: 1,000. */
   readonly backoffMs?: number;
   /** The maximum delay before a redelivery. Default: 3,600,000. */
@@ -142,6 +148,7 @@ const name = `a string of 1 to ${limits.nameLengthMax} characters`;
 
 export const queueTable: OptionTable<QueueOptions> = {
   attemptsMax: { default: 5, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
+  lostAttemptsMax: { default: lostAttemptsMaxDefault, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   backoffMs: { default: 1_000, min: 0 },
   backoffMsMax: { default: 3_600_000, min: 0 },
   holdMsMax: { default: Number.POSITIVE_INFINITY },
@@ -292,13 +299,15 @@ export interface RejectOptions {
   readonly retryAfterMs?: number | undefined;
   /** A human-readable reason, which is stored with a dead letter. Only the first 1,000 characters are kept. */
   readonly reason?: string | undefined;
+  /** The error behind the rejection. Its name, message, code, stack and causes are stored with the message. Default: none. */
+  readonly cause?: unknown;
 }
 
 /** @deprecated Use `RejectOptions`. */
 export type RefuseOptions = RejectOptions;
 
 export function checkRejection(options: RejectOptions & Wait): void {
-  warnOfUnknown("reject", options, ["retryAfterMs", "reason", ...waitNames]);
+  warnOfUnknown("reject", options, ["retryAfterMs", "reason", "cause", ...waitNames]);
   const { retryAfterMs, reason } = options;
   if (retryAfterMs !== undefined && !(typeof retryAfterMs === "number" && retryAfterMs >= 0))
     throw new OptionError(`retryAfterMs must be a number from 0 on, not ${shown(retryAfterMs)}.`);

@@ -75,7 +75,11 @@ for (const [role, at] of [
       const node = nodes[at];
       const host = world.host(at === "a" ? "n1" : "n2");
       const { signal } = new AbortController();
-      const sizes = () => collectionSizes(node, [node.log, host, host.clock, host.transport, world.network]);
+      const sizes = () => ({
+        ...collectionSizes(node, [node.log, host, host.clock, host.transport, world.network]),
+        // These entries limit the rate of warnings, and end after a minute.
+        "Watchdog.#failures": 0,
+      });
       const useAll = async (round) => {
         for (const [i, use] of Object.values(uses).entries())
           await use({ t, node, name: `q${round}-${i}`, signal, sleep });

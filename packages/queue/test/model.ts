@@ -534,6 +534,7 @@ export class QueuesModel {
       Object.assign(message, { holder: undefined, availableAt: 0 });
       if (!isLost) continue;
       message.isSuspect = true;
+      if (held.length === 1) message.reason = "whoever had it was lost";
       if (held.length === 1) message.failures++;
       if (message.failures >= this.queues.get(message.queue).settings.attemptsMax)
         this.die(message, "whoever had it was lost");

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./delays.simulation.cases.ts";
+import "./ended.simulation.cases.ts";
 import "./failures.simulation.cases.ts";
 import "./jobs.simulation.cases.ts";
 import "./operations.simulation.cases.ts";

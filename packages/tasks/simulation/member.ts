@@ -82,7 +82,7 @@ async function begin(member: Member): Promise<void> {
   const { host, queues, tasks } = member;
   while (member.worker === undefined)
     try {
-      await queues.open("job", { attemptsMax: 100, backoffMs: 100, backoffMsMax: 400 });
+      await queues.open("job", { attemptsMax: 100, lostAttemptsMax: 100, backoffMs: 100, backoffMsMax: 400 });
       member.worker = await tasks.work<Job, string>("job", (task) => perform(member, task), { concurrency });
     } catch {
       await new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 100, resolve));

@@ -80,7 +80,9 @@ export class Attempts {
     const failed = onChildFailure === "continue" ? undefined : children.find(({ isDone }) => !isDone);
     if (failed !== undefined) {
       const reason = `its child ${failed.id} is not done: ${failed.error}`;
-      return void message.reject({ reason, retryAfterMs: Number.POSITIVE_INFINITY }).catch(() => {});
+      return void message
+        .reject({ reason, cause: failed.cause, retryAfterMs: Number.POSITIVE_INFINITY })
+        .catch(() => {});
     }
     const own = new AttemptSignal(message);
     const reports = replyTo && this.#replies.reportsTo(replyTo);

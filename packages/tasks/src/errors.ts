@@ -1,8 +1,11 @@
+import type { ErrorInfo } from "@coterie/queue";
+
 /** What is known about a task without an output. */
 export type Outcome = "failed" | "done" | "unknown";
 
 /**
  * The task produced no output: it exhausted its attempts, its output could not be sent, or it was removed from its queue.
+ * If the handler has thrown an error, `cause` is a copy of it.
  * - May have happened: check `mayCommit`
  * - What to do: If `isDone` is true, the work is complete and only the output is missing, so do not run the task again.
  *   Otherwise, fix the cause and check what earlier attempts did before you retry.
@@ -16,31 +19,48 @@ export class TaskFailedError extends Error {
   readonly isDone: boolean;
   /** The number of attempts; 0 if it is unknown. */
   readonly attempts: number;
-  constructor(task: string, id: number, reason: string, attempts: number, outcome: Outcome = "failed") {
+  constructor(
+    task: string,
+    id: number,
+    reason: string,
+    attempts: number,
+    outcome: Outcome = "failed",
+    cause?: ErrorInfo,
+  ) {
     const what = {
       failed: `has failed after ${attempts} attempts: ${reason}`,
       done: `is done, but its output could not be sent: ${reason} Store the output on the worker's side, and return its location.`,
       unknown: `is no longer in its queue, and no output has arrived: ${reason}`,
     };
-    super(`Task ${id} of ${task} ${what[outcome]}`);
+    super(`Task ${id} of ${task} ${what[outcome]}`, cause && { cause: errorOf(cause) });
     this.attempts = attempts;
     this.mayCommit = attempts > 0 || outcome !== "failed";
     this.isDone = outcome === "done";
   }
 }
 
+/** Node.js prints the result like the original error, with its stack and causes. */
+function errorOf({ name, message, code, stack = `${name}: ${message}`, cause, errors }: ErrorInfo): Error {
+  const options = cause && { cause: errorOf(cause) };
+  const error = errors
+    ? new AggregateError(errors.map(errorOf), message, options)
+    : new Error(message, options);
+  return Object.assign(error, { name, stack }, code !== undefined && { code });
+}
+
 /**
  * The task was cancelled before it completed.
  * - May have happened: check `mayCommit`
- * - What to do: If `mayCommit` is true, an attempt had already started: check what that attempt did before you add the task again.
+ * - What to do: If `mayCommit` is true, an attempt had already started, or the task has children, which continue. Check what
+ *   they did before you add the task again.
  */
 export class TaskCancelledError extends Error {
   readonly code = "TASK_CANCELLED";
   override readonly name = "TaskCancelledError";
-  /** Whether some of the task's work may have been done in an earlier attempt. */
+  /** Whether some of the task's work may have been done in an earlier attempt, or by its children. */
   readonly mayCommit: boolean;
-  constructor(task: string, id: number, attempts: number) {
+  constructor(task: string, id: number, attempts: number, hasChildren = false) {
     super(`Task ${id} of ${task} was cancelled.`);
-    this.mayCommit = attempts > 0;
+    this.mayCommit = attempts > 0 || hasChildren;
   }
 }

@@ -1,5 +1,5 @@
 import { OptionError, type Wait } from "@coterie/host";
-import type { ChildOutcome, Flow, PutOptions } from "@coterie/queue";
+import type { ChildOutcome, ErrorInfo, Flow, PutOptions } from "@coterie/queue";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 
@@ -26,6 +26,8 @@ export interface ChildResult {
   readonly output: unknown;
   /** The child's last error, `deleted` or `expired`. If the child is done: why its output could not be sent. */
   readonly error: string | undefined;
+  /** What the handler of a failed child has thrown, with its stack and causes. */
+  readonly cause?: ErrorInfo;
 }
 
 const tasksMax = 10_000;
@@ -60,6 +62,6 @@ export function addedTasksOf(flows: readonly Flow[], ids: Iterator<number>): Add
   return flows.map(({ children = [] }) => ({ id: ids.next().value, children: addedTasksOf(children, ids) }));
 }
 
-export function childResultOf({ id, isDone, result, reason }: ChildOutcome): ChildResult {
-  return { id, isDone, output: result, error: reason };
+export function childResultOf({ id, isDone, result, reason, cause }: ChildOutcome): ChildResult {
+  return { id, isDone, output: result, error: reason, ...(cause && { cause }) };
 }

@@ -1,3 +1,4 @@
+export { type ErrorInfo, FlowConflictError } from "@coterie/queue";
 export * from "./assignment/policies.ts";
 export type { Task } from "./attempts.ts";
 export { type Act, type Balancer, createBalancer } from "./balancer.ts";

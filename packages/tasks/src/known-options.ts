@@ -31,6 +31,7 @@ const work: Names<WorkOptions> = {
 
 const configure: Names<QueueOptions & Wait> = {
   attemptsMax: true,
+  lostAttemptsMax: true,
   backoffMs: true,
   backoffMsMax: true,
   holdMsMax: true,

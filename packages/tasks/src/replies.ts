@@ -18,6 +18,7 @@ export interface Done {
   readonly task: string;
   readonly id: number;
   readonly attempts: number;
+  readonly hasChildren?: boolean;
 }
 
 type Content =
@@ -54,7 +55,8 @@ function randomStart(host: Host): number {
   return random.between(0, 2 ** 20 - 1) * 2 ** 32 + random.uint32();
 }
 
-const lostReason = "it was dropped before it was done, or its output was lost.";
+const lostReason =
+  "it was dropped before it was done, its output was lost, or an earlier call with the same id has got the output.";
 
 /** Sends progress and outputs back to the callers. Each process has a queue for replies. */
 export class Replies {
@@ -136,8 +138,8 @@ export class Replies {
     if (reply.epoch !== this.#host.epoch) return;
     if ("output" in reply) this.#outputs.answer(reply.call, reply.output);
     else if ("cancelled" in reply) {
-      const { task, id, attempts } = reply.cancelled;
-      this.#outputs.refuse(reply.call, new TaskCancelledError(task, id, attempts));
+      const { task, id, attempts, hasChildren } = reply.cancelled;
+      this.#outputs.refuse(reply.call, new TaskCancelledError(task, id, attempts, hasChildren));
     } else if ("unsent" in reply) {
       const { task, id, reason, attempts } = reply.unsent;
       this.#outputs.refuse(reply.call, new TaskFailedError(task, id, reason, attempts, "done"));
@@ -157,7 +159,11 @@ export class Replies {
       if (found === null) missing++;
       if (!found?.death) continue;
       const { reason, attempts } = found.death;
-      return this.#outputs.refuse(call, new TaskFailedError(task, id, reason, attempts));
+      const dead = await this.#queues.inspect(id, { consistency: "stale" }).catch(() => undefined);
+      return this.#outputs.refuse(
+        call,
+        new TaskFailedError(task, id, reason, attempts, "failed", dead?.cause),
+      );
     }
     this.#outputs.refuse(call, new TaskFailedError(task, id, lostReason, 0, "unknown"));
   }

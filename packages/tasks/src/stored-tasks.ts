@@ -1,6 +1,7 @@
 import { type Clock, OptionError, type Wait } from "@coterie/host";
 import {
   type Counts,
+  type ErrorInfo,
   type ListMessagesOptions,
   type MessageInfo,
   type MessageState,
@@ -39,6 +40,8 @@ export interface TaskInfo<Input = unknown> {
   readonly attempts: number;
   /** Why the latest attempt has failed. */
   readonly error: string | undefined;
+  /** What the handler has thrown in that attempt, with its stack and causes. */
+  readonly cause?: ErrorInfo;
   readonly priority: number;
   readonly key: string | undefined;
   /** Undefined for tasks that an earlier release has stored. */
@@ -135,7 +138,12 @@ export class StoredTasks {
       // If nothing was deleted, the task has started or moved in the meantime.
       if ((await this.#queues.existing(message.queue).delete([id], time.left)).length === 0) continue;
       const { replyTo } = message.body;
-      const done = { task: taskOf(message).name, id, attempts: message.attempt };
+      const done = {
+        task: taskOf(message).name,
+        id,
+        attempts: message.attempt,
+        hasChildren: message.childrenLeft !== undefined,
+      };
       if (replyTo !== undefined) await time.wait(this.#replies.sendCancelled(replyTo, done)).catch(() => {});
       return true;
     }
@@ -163,16 +171,23 @@ export class StoredTasks {
     const time = new RemainingTime(this.#clock, wait);
     const dead = await this.#deadLettersOf(name, time.left);
     let count = 0;
-    for (let after: string | undefined = ""; dead !== undefined && after !== undefined; ) {
-      const page: TasksPage = await this.list(name, {
-        state: "failed",
-        after,
-        limit: retriesMax,
-        ...time.left,
-      });
-      const ids = page.tasks.map(({ id }) => id);
-      if (ids.length > 0) count += (await dead.move(ids, name, time.left)).length;
-      after = page.next;
+    try {
+      for (let after: string | undefined = ""; dead !== undefined && after !== undefined; ) {
+        const page: TasksPage = await this.list(name, {
+          state: "failed",
+          after,
+          limit: retriesMax,
+          ...time.left,
+        });
+        const ids = page.tasks.map(({ id }) => id);
+        if (ids.length > 0) count += (await dead.move(ids, name, time.left)).length;
+        after = page.next;
+      }
+    } catch (error) {
+      // Earlier pages have been retried.
+      if (count > 0 && (error as { mayCommit?: boolean })?.mayCommit === false)
+        Object.assign(error!, { mayCommit: true });
+      throw error;
     }
     return count;
   }
@@ -190,14 +205,17 @@ export class StoredTasks {
   /** Null for messages that are not tasks, such as replies. */
   async #find(id: number, read: TaskReadOptions): Promise<MessageInfo<TaskMessage<unknown>> | null> {
     const message = await this.#queues.inspect(id, read);
-    const isTask = message !== null && Object.hasOwn(message.body ?? {}, "input");
-    return isTask ? (message as MessageInfo<TaskMessage<unknown>>) : null;
+    return isTaskMessage(message?.body) ? (message as MessageInfo<TaskMessage<unknown>>) : null;
   }
 
   async #deadLettersOf(name: string, read: TaskReadOptions): Promise<Queue | undefined> {
     const options = await this.#queues.existing(name).options(read).catch(ignoreMissing);
     return options?.deadLetters ? this.#queues.existing(options.deadLetters) : undefined;
   }
+}
+
+export function isTaskMessage(body: unknown): boolean {
+  return Object.hasOwn(body ?? {}, "input");
 }
 
 function ignoreMissing(error: unknown): undefined {
@@ -212,6 +230,7 @@ function taskOf({ id, queue, state, body, attempt, reason, death, ...message }: 
     input: (body as Partial<TaskMessage<unknown>> | null | undefined)?.input,
     attempts: death?.attempts ?? attempt,
     error: death?.reason ?? reason,
+    ...(message.cause && { cause: message.cause }),
     priority: message.priority,
     key: message.key,
     addedAt: message.putAt,

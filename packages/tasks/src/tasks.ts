@@ -37,6 +37,7 @@ import {
 } from "./stored-tasks.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
 import { TaskWorker } from "./task-worker.ts";
+import { UnservedTasks } from "./unserved.ts";
 
 /** How long `close` waits for a schedule that is adding a task. */
 const addingMsMax = 1_000;
@@ -65,9 +66,9 @@ export interface Tasks extends AsyncDisposable {
     input: Storable<Input, Check>,
     options?: PutOptions,
   ): Promise<number>;
-  /** Adds up to 10,000 tasks, all or none. Each has its own name and options, and may have children. Throws like `add`. */
+  /** Adds up to 10,000 tasks, all or none. Each has its own name and options, and may have children. Throws like `addFlow`. */
   addAll(tasks: readonly NewTask[], options?: AddAllOptions): Promise<readonly AddedTask[]>;
-  /** Adds a task that waits for its children, together with the children. Throws like `add`. */
+  /** Adds a task that waits for its children, together with the children. Throws `FlowConflictError`, and like `add`. */
   addFlow(task: NewTask, options?: AddAllOptions): Promise<AddedTask>;
   /** Like `addFlow`, but resolves with the task's output. Throws like `run`. */
   runFlow<Output, Progress = unknown>(
@@ -149,6 +150,7 @@ class QueuedTasks implements Tasks {
   readonly #producer: TaskProducer;
   readonly #schedules: Schedules;
   readonly #assigner: Assigner | null;
+  readonly #unserved: UnservedTasks;
   /** While closing, no more workers start, but running handlers may still add tasks. */
   #isClosing = false;
   #isClosed = false;
@@ -158,6 +160,7 @@ class QueuedTasks implements Tasks {
     this.#host = host;
     this.#assigner = assigner;
     this.#queues = queues;
+    this.#unserved = new UnservedTasks(host, queues);
     this.#replies = new Replies(host, queues);
     this.#stored = new StoredTasks(host.clock, queues, this.#replies);
     this.#producer = new TaskProducer(host.clock, queues, this.#replies);
@@ -292,6 +295,7 @@ class QueuedTasks implements Tasks {
     checkOptions("drain", wait, "{ timeoutMs: 8_000 }");
     const time = new RemainingTime(this.#host.clock, wait);
     this.#isClosing = true;
+    this.#unserved[Symbol.dispose]();
     this.#replies.limitRetries();
     const { clock } = this.#host;
     const adding = { ...time.left, timeoutMs: Math.min(addingMsMax, time.timeoutMs) };

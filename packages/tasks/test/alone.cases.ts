@@ -248,8 +248,7 @@ test("without a controller on the leader, workers take tasks after ten seconds, 
   t.deepEqual(done, []);
   await world.until(() => done.length === 3, 10_000);
   t.deepEqual(done.sort(), [1, 2, 3]);
-  t.is(warnings.length, 1);
-  t.regex(warnings[0], /No process assigns tasks/);
+  t.is(warnings.filter((text) => text.startsWith("No process assigns tasks")).length, 1);
 });
 
 test("the failing handler of an assigned worker is reported, and its task retried", async (t) => {

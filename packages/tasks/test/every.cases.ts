@@ -98,7 +98,10 @@ test("runs that fall due without a majority are added afterwards, in order", asy
   heal();
   await world.run(119_000);
   t.is((await inputs()).length, 5);
-  t.deepEqual(warnings, []);
+  t.deepEqual(
+    warnings.filter((text) => !text.includes("no worker takes them")),
+    [],
+  );
 });
 
 test("runs that are later than half of rememberMs are skipped with one warning", async (t) => {

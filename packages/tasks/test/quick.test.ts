@@ -5,6 +5,7 @@ import "./attempts.cases.ts";
 import "./balancer.cases.ts";
 import "./controller.cases.ts";
 import "./every.cases.ts";
+import "./failures.cases.ts";
 import "./flows.cases.ts";
 import "./late-majority.cases.ts";
 import "./leftovers.cases.ts";

@@ -40,6 +40,7 @@ export const gauges: Readonly<Record<string, string>> = {
   queue_bytes_max: "The limit for queue_bytes.",
   queue_fullest_ratio:
     "Size of the fullest queue as a fraction of that queue's size limit. When the value reaches 1, put calls on that queue wait or fail.",
+  tasks_unserved: "Tasks that are ready, but that no worker takes.",
   queue_sessions: "Number of processes that have a session for consuming messages.",
   queue_held: "Messages that have been delivered but not yet acknowledged.",
   queue_held_here: "Unacknowledged messages that this node holds.",
@@ -85,6 +86,7 @@ export const counters: Readonly<Record<string, string>> = {
   queue_acknowledged: "Messages acknowledged.",
   queue_refused: "Deliveries that consumers rejected.",
   queue_expired: "Messages whose time to live expired.",
+  queue_lost: "Deliveries that were lost because their process crashed, was blocked or was disconnected.",
   queue_died: "Messages that failed permanently.",
   objects_calls: "Calls made on this node.",
   objects_retries: "Number of times a call was retried.",

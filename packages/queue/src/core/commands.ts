@@ -46,6 +46,8 @@ export interface Ending {
   readonly retryAfterMs?: number | null;
   /** Why the message was rejected, or why an acknowledgement lacks its result. */
   readonly reason?: string;
+  /** For a rejected message: the record of the error. Earlier releases ignore it. */
+  readonly error?: string;
   /** For the parent of an acknowledged message. Only commands of version 3 add messages that have a parent. */
   readonly result?: Uint8Array;
 }

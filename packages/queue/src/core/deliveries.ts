@@ -40,23 +40,29 @@ export function settle(state: State, session: Session, { endings, tellsLate }: C
   return { values: late };
 }
 
-function end(state: State, message: Message, { how, retryAfterMs, reason, result }: Ending): void {
-  if (how === "refused") return refuse(state, message, reason ?? "refused", retryAfterMs ?? null);
+function end(state: State, message: Message, { how, retryAfterMs, reason, error, result }: Ending): void {
+  if (how === "refused") return refuse(state, message, reason ?? "refused", retryAfterMs ?? null, error);
   if (how === "released") return state.change(message, { ...message, ...unheld });
   state.acknowledge(message, result ? bodyOf(result) : ("" as Body), reason ?? "");
 }
 
 /** Rejects a message as a failure. `retryAfterMs`: null uses the queue's back-off, Infinity makes the message a dead letter. */
-function refuse(state: State, message: Message, reason: string, retryAfterMs: number | null): void {
+function refuse(
+  state: State,
+  message: Message,
+  reason: string,
+  retryAfterMs: number | null,
+  error = "",
+): void {
   const { totals, settings } = state.queues.get(message.queue)!;
   totals.refused++;
   const failures = message.failures + 1;
   // The back-off doubles with each failure.
   const delayMs = retryAfterMs ?? Math.min(settings.backoffMs * 2 ** (failures - 1), settings.backoffMsMax);
   if (failures >= settings.attemptsMax || delayMs === Number.POSITIVE_INFINITY)
-    return state.bury(message, reason);
+    return state.bury(message, reason, error);
   // The consumer was able to reject the message, so the message did not crash the consumer.
-  const failed = { ...message, ...unheld, isSuspect: false, failures, ...state.after(delayMs) };
+  const failed = { ...message, ...unheld, isSuspect: false, failures, error, ...state.after(delayMs) };
   state.change(message, { ...failed, reason: reason.slice(0, limits.reasonLengthMax) });
 }
 

@@ -4,6 +4,7 @@ import { limits } from "./limits.ts";
 import type { Outcome } from "./message.ts";
 import { add, refusalOf } from "./puts.ts";
 import type { Queue } from "./queue.ts";
+import { shapeOf } from "./shapes.ts";
 import type { State } from "./state.ts";
 
 /** A message of a flow. */
@@ -40,10 +41,12 @@ function addFlow(state: State, flow: readonly FlowPut[], at: number): number[] {
   const first = state.lastId + 1;
   const counts = flow.map(() => 0);
   for (const { parent } of flow) if (parent !== undefined) counts[parent]!++;
+  const shape = flow[0]!.id === undefined ? "" : shapeOf(flow);
   return flow.map((put, i) => {
     const left = counts[i]!;
     return add(state, state.queues.get(put.queue)!, put, at, {
       putId: put.id ?? "",
+      shape: i === 0 ? shape : "",
       // A parent that held its key would wait for ever for a child with the same key.
       isAside: left > 0 || put.isAside === true,
       parent: put.parent === undefined ? 0 : first + put.parent,

@@ -1,7 +1,7 @@
 import type { CommandOf } from "./commands.ts";
 import { endJudging, removeConsumer } from "./dispatch.ts";
 import { limits } from "./limits.ts";
-import { type Message, unheld } from "./message.ts";
+import { type Message, storedLostReason, unheld } from "./message.ts";
 import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
 
@@ -45,9 +45,10 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
 function suspect(state: State, message: Message, isToBlame: boolean): void {
   const failures = message.failures + (isToBlame ? 1 : 0);
   const { attemptsMax } = state.queues.get(message.queue)!.settings;
-  // This text is part of the replicated state, so all releases must write the same text.
-  if (failures >= attemptsMax) state.bury(message, "whoever had it was lost");
-  else state.change(message, { ...message, ...unheld, failures, isSuspect: true });
+  state.lost++;
+  if (failures >= attemptsMax) return state.bury(message, storedLostReason);
+  const blame = isToBlame && { lost: message.lost + 1, reason: storedLostReason, error: "" };
+  state.change(message, { ...message, ...unheld, failures, isSuspect: true, ...blame });
 }
 
 /** Ends the sessions whose leases have expired. Skips the search if no lease can have expired yet. */

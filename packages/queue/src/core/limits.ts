@@ -29,6 +29,8 @@ export const limits = {
   pageBytes: 4_194_304,
   /** Characters of the reason for a rejection. */
   reasonLengthMax: 1_000,
+  /** Characters of the record of an error, with its stack and causes. */
+  errorLengthMax: 4_000,
   /** The size of one child's result. */
   resultBytesMax: 262_144,
   /** The size of the results and reasons that one parent keeps. */

@@ -26,8 +26,8 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
   readonly restoresInPieces = true;
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Version 3: `Addition`. */
-  readonly version = 3;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 and 4: `Addition`. */
+  readonly version = 4;
   readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
@@ -36,6 +36,8 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   onDelivered: (message: Message) => void = () => {};
   /** Called when a delivery has ended because it took longer than `holdMsMax`. */
   onOverdue: (message: Message) => void = () => {};
+  /** Called when a message has become a dead letter, or was deleted in place of that. */
+  onDied: (message: Message, reason: string) => void = () => {};
   /** Called when the state was replaced. Deliveries may have ended without a call of `onOverdue`. */
   onRestored: () => void = () => {};
   /** Called after each command, and when the state was replaced. */
@@ -52,11 +54,13 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
     state.isUpgraded ||= this.versionOf(command) >= 3;
     state.delivered = [];
     state.overdue = [];
+    state.died = [];
     endSessions(state);
     endTimers(state);
     const result = performAny(state, command, index);
     dispatch(state);
     for (const message of state.overdue) this.onOverdue(message);
+    for (const { message, reason } of state.died) this.onDied(message, reason);
     this.#report(state.delivered);
     this.onChange();
     return result;

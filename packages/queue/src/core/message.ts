@@ -23,6 +23,8 @@ export interface Outcome {
   readonly result: Body;
   /** Why the child has failed, or why its result was not kept; "": neither. */
   readonly reason: string;
+  /** The record of the child's last error. Earlier releases do not record it, so it does not count towards any size. */
+  readonly error?: string;
 }
 
 /** What a parent knows of its children. */
@@ -82,7 +84,16 @@ export interface Message {
   readonly putAt: number;
   /** The reason for the latest rejection in this queue; "": none. */
   readonly reason: string;
+  /** The record of the error of the latest failure; "": none. */
+  readonly error: string;
+  /** How many of the failures were attempts that were lost with their session. */
+  readonly lost: number;
+  /** For the root of a flow with an id: the flow's shape; "": none. */
+  readonly shape: string;
 }
+
+/** The reason after a lost attempt. This text is part of the replicated state, so all releases must write the same text. */
+export const storedLostReason = "whoever had it was lost";
 
 /** Fields of a message that no consumer holds. */
 export const unheld = { session: 0, consumer: 0, turn: 0, availableAt: 0 } as const;
@@ -135,7 +146,14 @@ type Placed = Omit<Message, "isBehind">;
 const plain: Pick<Message, "priority" | "key" | "availableAt"> = { priority: 0, key: "", availableAt: 0 };
 
 /** Flows and ids do not reach into other clusters. */
-export const unrelated = { putId: "", isAside: false, agesFrom: 0, parent: 0, children: null } as const;
+export const unrelated = {
+  putId: "",
+  isAside: false,
+  agesFrom: 0,
+  parent: 0,
+  children: null,
+  shape: "",
+} as const;
 
 /** Prepares a message for another cluster. Fields that apply only there, such as the priority, move to `onward`. */
 export function asOutgoing(message: Placed, hops = 0): Placed {

@@ -27,7 +27,7 @@ export type Shortened = readonly [id: number, availableAt: number, leftMs: numbe
  * The other commands of version 3. In addition, `put`, `publish` and `open-queue` may have `version: 3`. `upgrade` only records
  * that all members support this version.
  */
-export type Addition = { readonly version: 3 } & (
+type Version3 = { readonly version: 3 } & (
   | { readonly type: "upgrade" }
   | { readonly type: "put-flows"; readonly flows: readonly (readonly FlowPut[])[]; readonly at: number }
   | { readonly type: "shorten-delays"; readonly delays: readonly Shortened[] }
@@ -41,13 +41,20 @@ export type Addition = { readonly version: 3 } & (
     }
 );
 
+/** `forget-ids` discards the outdated ids of queues that get no more puts. */
+export type Addition = Version3 | { readonly type: "forget-ids"; readonly version: 4 };
+
 export function isAddition(command: { readonly type: string }): command is Addition {
-  return ["upgrade", "put-flows", "shorten-delays", "set-aside"].includes(command.type);
+  return ["upgrade", "put-flows", "shorten-delays", "set-aside", "forget-ids"].includes(command.type);
 }
 
 export function performAddition(state: State, command: Addition): Result {
   switch (command.type) {
     case "upgrade":
+      return { values: [] };
+    case "forget-ids":
+      for (const { ids, settings } of state.queues.values())
+        if (ids.areOutdated(state.time, settings.rememberMs)) ids.rotate(state.time, settings.rememberMs);
       return { values: [] };
     case "put-flows":
       return putFlows(state, command.flows, command.at);

@@ -16,19 +16,36 @@ export class PutIds {
   older: Ids = ids();
   /** The log time at which the younger generation began. */
   since = 0;
+  /** The shapes of each generation's flows, by the numbers of their roots. Entries never change, so snapshots need no copy. */
+  shapes: Readonly<Record<"recent" | "older", Map<number, string>>> = { recent: new Map(), older: new Map() };
 
   /** The number of the message that was put with this id; undefined if the id is unknown. */
   get(id: string): number | undefined {
     return this.recent.get(id) ?? this.older.get(id);
   }
 
-  add(id: string, message: number, time: number, forMs: number): void {
-    if (time - this.since >= forMs || this.recent.size >= limits.idsMax / 2) {
-      // After a long pause, the younger generation is outdated as well.
-      this.older = time - this.since >= 2 * forMs ? ids() : this.recent;
-      this.recent = ids();
-      this.since = time;
-    }
+  shapeOf(root: number): string | undefined {
+    return this.shapes.recent.get(root) ?? this.shapes.older.get(root);
+  }
+
+  add(id: string, message: number, time: number, forMs: number, shape = ""): void {
+    if (time - this.since >= forMs || this.recent.size >= limits.idsMax / 2) this.rotate(time, forMs);
     this.recent.set(id, message);
+    if (shape !== "") this.shapes.recent.set(message, shape);
+  }
+
+  /** Whether there are ids, and all of them are older than `forMs`. */
+  areOutdated(time: number, forMs: number): boolean {
+    return this.recent.size > 0 && time - this.since >= 2 * forMs;
+  }
+
+  /** Begins a new generation. */
+  rotate(time: number, forMs: number): void {
+    // After a long pause, the younger generation is outdated as well.
+    const isKept = !this.areOutdated(time, forMs);
+    this.older = isKept ? this.recent : ids();
+    this.recent = ids();
+    this.shapes = { recent: new Map(), older: isKept ? this.shapes.recent : new Map() };
+    this.since = time;
   }
 }

@@ -57,7 +57,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
   const known = queue.numberOf(id);
   if (known !== undefined) return known;
   const number = ++state.lastId;
-  if (id !== undefined) queue.ids.add(id, number, state.time, queue.settings.rememberMs);
+  if (id !== undefined) queue.ids.add(id, number, state.time, queue.settings.rememberMs, fields?.shape);
   queue.totals.put++;
   const lifeMs = ttlMs ?? queue.settings.ttlMs;
   state.add(undefined, {

@@ -18,6 +18,8 @@ export interface QueueSettings {
   readonly forwards?: string | undefined;
   /** Subject patterns. The queue gets a copy of each message that is published under a matching subject. */
   readonly subjects?: readonly string[] | undefined;
+  /** Consumers apply this limit, and no command depends on it. */
+  readonly lostAttemptsMax?: number | undefined;
   // Only commands of version 3 have the following settings.
   readonly concurrencyMax?: number | undefined;
   readonly rateMax?: number | undefined;

@@ -18,6 +18,8 @@ interface Head {
   readonly turn: number;
   readonly nextExpiry: number;
   readonly isUpgraded?: true;
+  readonly lost?: number;
+  readonly shapesAfter?: number;
 }
 
 interface StoredQueue {
@@ -37,7 +39,7 @@ interface StoredSession extends Omit<Session, "consumers" | "held"> {
 interface StoredIds {
   readonly idsOf: string;
   readonly generation: "recent" | "older";
-  readonly ids: readonly (readonly [string, number])[];
+  readonly ids: readonly (readonly [id: string, message: number, shape?: string])[];
 }
 
 /** Fields with default values are omitted. So fields from later releases take no space in messages that do not use them. */
@@ -81,6 +83,8 @@ const usual: Omit<Message, "id" | "queue" | "body"> = {
   onward: null,
   putAt: 0,
   reason: "",
+  error: "",
+  lost: 0,
   dueWall: 0,
   ...unrelated,
 };
@@ -89,17 +93,18 @@ const fields = Object.keys(usual) as (keyof typeof usual)[];
 
 /** Writes the state at the time of the call, even if the state changes while the snapshot is being written. */
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
-  const { time, lastId, turn, nextExpiry, isUpgraded } = state;
+  const { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter } = state;
   const heads: StoredRecord[] = [
-    { format: 1, time, lastId, turn, nextExpiry, ...(isUpgraded && { isUpgraded }) },
+    { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...(isUpgraded && { isUpgraded }) },
   ];
-  const ids: [string, StoredIds["generation"], Tree<string, number>][] = [];
+  const ids: [string, StoredIds["generation"], Tree<string, number>, ReadonlyMap<number, string>][] = [];
   for (const { name, settings, totals, judge, ids: remembered, isPaused, rate } of state.queues.values()) {
     const stored = { queue: name, settings, totals: { ...totals }, judge, idsSince: remembered.since };
     const { entries } = rate;
     heads.push({ ...stored, ...(isPaused && { isPaused }), ...(entries.length > 0 && { rate: entries }) });
     for (const generation of ["older", "recent"] as const)
-      if (remembered[generation].size > 0) ids.push([name, generation, remembered[generation].clone()]);
+      if (remembered[generation].size > 0)
+        ids.push([name, generation, remembered[generation].clone(), remembered.shapes[generation]]);
   }
   for (const session of state.sessions.values()) heads.push({ session: storedSession(session) });
   if (state.received.size > 0) heads.push({ received: [...state.received] });
@@ -107,10 +112,14 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const messages = state.messages.clone();
   return (function* () {
     yield Buffer.concat(frames);
-    for (const [idsOf, generation, tree] of ids)
+    for (const [idsOf, generation, tree, shapes] of ids)
       for (const batch of batches(tree.entries(), ([id]) => id.length + idBytes))
-        yield framed({ idsOf, generation, ids: batch });
-    for (const batch of batches(messages.values(), sizeOf))
+        yield framed({
+          idsOf,
+          generation,
+          ids: batch.map(([id, root]) => (shapes.has(root) ? [id, root, shapes.get(root)!] : [id, root])),
+        });
+    for (const batch of batches(messages.values(), (message) => sizeOf(message) + message.error.length))
       yield framed({ messages: batch.map(storedMessage) });
   })();
 }
@@ -158,8 +167,8 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<S
   for await (const record of read(chunks)) {
     if ("format" in record) {
       if (record.format !== 1) throw new Error(`The snapshot has format ${String(record.format)}, not 1.`);
-      const { time, lastId, turn, nextExpiry, isUpgraded = false } = record;
-      Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded });
+      const { time, lastId, turn, nextExpiry, isUpgraded = false, lost = 0, shapesAfter = lastId } = record;
+      Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter });
       isBegun = true;
     } else take(state, record);
   }
@@ -178,8 +187,11 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<S
 function take(state: State, record: Exclude<StoredRecord, Head>): void {
   if ("received" in record) for (const [origin, upTo] of record.received) state.received.set(origin, upTo);
   else if ("idsOf" in record) {
-    const ids = state.queues.get(record.idsOf)!.ids[record.generation];
-    for (const [id, message] of record.ids) ids.set(id, message);
+    const { ids } = state.queues.get(record.idsOf)!;
+    for (const [id, message, shape] of record.ids) {
+      ids[record.generation].set(id, message);
+      if (shape !== undefined) ids.shapes[record.generation].set(message, shape);
+    }
   } else if ("session" in record) takeSession(state, record.session);
   else if ("messages" in record)
     for (const { body, ...stored } of record.messages) {

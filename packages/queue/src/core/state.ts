@@ -29,6 +29,10 @@ export class State {
   /** Counts all deliveries. */
   turn = 0;
   bytes = 0;
+  /** Counts the deliveries that were lost with their session. No command may depend on it. */
+  lost = 0;
+  /** The shapes of flows are known for the messages after this number. No command may depend on it. */
+  shapesAfter = 0;
   readonly queues: Map<string, Queue> = new Map();
   readonly #subjects: Topics<Queue> = new Topics();
   /** Queues of other clusters. */
@@ -49,6 +53,8 @@ export class State {
   delivered: Message[] = [];
   /** Deliveries that the current command has ended, because they took too long. */
   overdue: Message[] = [];
+  /** Messages that have failed permanently during the current command. */
+  died: { readonly message: Message; readonly reason: string }[] = [];
   /** Children whose parents have not been told of their end. Empty between commands. */
   readonly ended: { readonly parent: number; readonly outcome: Outcome }[] = [];
 
@@ -194,7 +200,7 @@ export class State {
   }
 
   /** Turns the message into a dead letter, or deletes it if its queue keeps no dead letters. */
-  bury(message: Message, reason: string): void {
+  bury(message: Message, reason: string, error = ""): void {
     const { name, settings, totals } = this.queues.get(message.queue)!;
     totals.died++;
     const death: Death = {
@@ -202,10 +208,16 @@ export class State {
       reason: reason.slice(0, limits.reasonLengthMax),
       attempts: message.attempt,
     };
-    if (settings.deadLetters === null) return this.delete(message, death.reason);
+    this.died.push({ message, reason: death.reason });
+    this.#tellParent(message, {
+      isDone: false,
+      result: "" as Body,
+      reason: death.reason,
+      ...(error && { error }),
+    });
+    if (settings.deadLetters === null) return this.change(message, undefined);
     this.queue(settings.deadLetters, forDeadLetters(settings));
-    this.#tellParent(message, { isDone: false, result: "" as Body, reason: death.reason });
-    this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death, parent: 0 });
+    this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death, error, parent: 0 });
   }
 
   expire(message: Message): void {
@@ -217,13 +229,23 @@ export class State {
 /** Fields that are reset when a message enters another queue. */
 export const fresh: Pick<
   Message,
-  keyof typeof unheld | "failures" | "isSuspect" | "expiresAt" | "reason" | "putId" | "dueWall"
+  | keyof typeof unheld
+  | "failures"
+  | "isSuspect"
+  | "expiresAt"
+  | "reason"
+  | "error"
+  | "lost"
+  | "putId"
+  | "dueWall"
 > = {
   ...unheld,
   failures: 0,
   isSuspect: false,
   expiresAt: 0,
   reason: "",
+  error: "",
+  lost: 0,
   putId: "",
   dueWall: 0,
 };

@@ -71,7 +71,7 @@ export class AckBatcher {
       ending,
       wasSent: false,
       count: 1,
-      bytes: ending.result?.length ?? 0,
+      bytes: (ending.result ?? ending.error)?.length ?? 0,
     });
     this.#flushSoon();
     return settled;
@@ -135,11 +135,14 @@ export class AckBatcher {
     }
   }
 
-  /** Halves the next batch or, for a single delivery, drops the result or halves the reason. Returns false if it cannot. */
+  /** Halves the next batch or, for a single delivery, drops the result or the error, or halves the reason. Returns false if it cannot. */
   #makeSmaller(batch: readonly Ack[]): boolean {
     this.#countMax = Math.max(1, Math.floor(batch.length / 2));
     if (batch.length > 1) return true;
     const ack = batch[0]!;
+    const { error, ...withoutError } = ack.ending;
+    ack.ending = withoutError;
+    if (error !== undefined) return true;
     const { reason, result, ...rest } = ack.ending;
     if (result !== undefined) {
       ack.ending = { ...rest, reason: "the result is too large for the log" };

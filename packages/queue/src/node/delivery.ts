@@ -7,6 +7,8 @@ import type { Death, Message, Outcome } from "../core/message.ts";
 import { DeliveryLostError } from "../errors.ts";
 import { checkRejection, type RejectOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
+import { causeOf, type ErrorInfo, encodeError } from "./error-info.ts";
+import { shownDeath, shownReason } from "./lost-attempts.ts";
 import { reasonOf } from "./reason.ts";
 
 /** How a child of a flow has ended. */
@@ -17,6 +19,8 @@ export interface ChildOutcome {
   readonly result: unknown;
   /** The reason of a dead letter, `expired` or `deleted`. For a child that is done: why its result was not kept. */
   readonly reason: string | undefined;
+  /** The last error of a child that has failed. */
+  readonly cause?: ErrorInfo;
 }
 
 /**
@@ -42,6 +46,8 @@ export interface Delivery<Body = unknown> {
   readonly subject: string | undefined;
   /** For a dead letter: why the message failed, and in which queue. */
   readonly death: Death | undefined;
+  /** The error of the latest failure. */
+  readonly cause?: ErrorInfo | undefined;
   /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, or by `interrupt`. */
   readonly signal: AbortSignal;
   /**
@@ -78,6 +84,8 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly death: Death | undefined;
   readonly #session: number;
   readonly #failures: number;
+  readonly #lostAttempts: number;
+  readonly #storedError: string;
   readonly #parent: number;
   readonly #outcomes: readonly Outcome[];
   #children: readonly ChildOutcome[] | undefined;
@@ -101,9 +109,11 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.key = message.key || undefined;
     this.priority = message.priority;
     this.subject = message.subject || undefined;
-    this.death = message.death ?? undefined;
+    this.death = shownDeath(message.death);
     this.#session = message.session;
     this.#failures = message.failures;
+    this.#lostAttempts = message.lost;
+    this.#storedError = message.error;
     this.#parent = message.parent;
     this.#outcomes = message.children?.outcomes ?? [];
     this.#acks = acks;
@@ -123,6 +133,14 @@ export class HeldMessage<Body> implements Delivery<Body> {
     return this.#failures;
   }
 
+  get lostAttempts(): number {
+    return this.#lostAttempts;
+  }
+
+  get cause(): ErrorInfo | undefined {
+    return causeOf(this.#storedError).cause;
+  }
+
   get parent(): number | undefined {
     return this.#parent || undefined;
   }
@@ -138,8 +156,10 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   readonly reject = async (options: RejectOptions & Wait = {}): Promise<void> => {
     checkRejection(options);
-    const { retryAfterMs, reason, ...wait } = options;
+    const { retryAfterMs, reason, cause, ...wait } = options;
+    const error = encodeError(cause);
     const given = {
+      ...(error !== undefined && { error }),
       ...(retryAfterMs !== undefined && { retryAfterMs }),
       ...(reason !== undefined && { reason: reasonOf(reason) }),
     };
@@ -222,9 +242,15 @@ export class HeldMessage<Body> implements Delivery<Body> {
   }
 }
 
-function childOutcomeOf({ id, isDone, result, reason }: Outcome): ChildOutcome {
+function childOutcomeOf({ id, isDone, result, reason, error }: Outcome): ChildOutcome {
   const value = result === "" ? undefined : bodies.decode(bytesOf(result));
-  return { id, isDone, result: value, reason: isDone && reason === "" ? undefined : reason };
+  return {
+    id,
+    isDone,
+    result: value,
+    reason: isDone && reason === "" ? undefined : shownReason(reason),
+    ...causeOf(error),
+  };
 }
 
 /** Work that was done counts as done, even if its result cannot be sent. */

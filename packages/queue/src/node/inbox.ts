@@ -8,6 +8,7 @@ import { errorOf } from "../errors.ts";
 import type { QueuesLog, QueuesOptions, Sessions } from "../options.ts";
 import { AckBatcher, closingMs } from "./ack-batcher.ts";
 import { HeldMessage } from "./delivery.ts";
+import { lostAttemptsMaxDefault, lostReason } from "./lost-attempts.ts";
 
 /** A consumer on this node: a call that waits for one message, or a handler. */
 export interface Receiver extends Wanted {
@@ -22,6 +23,7 @@ export interface Receiver extends Wanted {
 }
 
 const timedMin = 100;
+const parkedMs = 3_600_000;
 
 /**
  * Receives this node's messages. Each receiver is announced to the group once per session. The group then delivers messages as
@@ -128,6 +130,19 @@ export class Inbox {
 
   settingsOf(queue: string): QueueSettings | undefined {
     return this.#machine.state.queues.get(queue)?.settings;
+  }
+
+  /** Rejects a message that has crashed or blocked too many processes, and returns whether it did. */
+  rejectIfLostTooOften<Body>(message: HeldMessage<Body>): boolean {
+    const { lostAttemptsMax = lostAttemptsMaxDefault, deadLetters } = this.settingsOf(message.queue) ?? {};
+    if (message.lostAttempts < lostAttemptsMax) return false;
+    // A dead letter that failed again would be deleted. It stays in its queue instead.
+    const isKept = message.death !== undefined && deadLetters === null;
+    const retryAfterMs = isKept ? parkedMs : Number.POSITIVE_INFINITY;
+    message.reject({ reason: lostReason, retryAfterMs }).catch(() => {});
+    if (isKept)
+      this.warn(`Message ${message.id} stays in ${message.queue}, and is not processed: ${lostReason}`);
+    return true;
   }
 
   warn(text: string): void {

@@ -24,6 +24,8 @@ import {
   type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
+import { causeOf, type ErrorInfo } from "./error-info.ts";
+import { lostAttemptsMaxDefault, shownDeath, shownReason } from "./lost-attempts.ts";
 
 /** The number of a queue's messages in each state. */
 export interface Counts extends BasicCounts {
@@ -52,6 +54,8 @@ export interface MessageInfo<Body = unknown> {
   readonly failures: number;
   /** The reason for the latest rejection. */
   readonly reason: string | undefined;
+  /** The error of the latest failure, with its stack and causes. */
+  readonly cause?: ErrorInfo;
   /** For a dead letter: why the message failed, and in which queue. */
   readonly death: Death | undefined;
   /** When the message was put, by the clock of the node that put it. Undefined for messages from earlier releases. */
@@ -105,6 +109,11 @@ export class Inspector {
     this.#offsetMs = logTime - this.#clock.now();
   }
 
+  /** An estimate of the log time, which the state shows only at each command. */
+  get logTime(): number {
+    return this.#clock.now() + this.#offsetMs;
+  }
+
   async counts(queue: string, read: ReadOptions): Promise<Counts> {
     return this.#countsOf(await this.#describe(queue, read));
   }
@@ -116,7 +125,12 @@ export class Inspector {
       ageingSince: __,
       ...settings
     } = (await this.#describe(queue, read)).settings;
-    return { ...unlimited, ...settings, subjects: [...subjects] } as Required<QueueOptions>;
+    return {
+      ...unlimited,
+      lostAttemptsMax: lostAttemptsMaxDefault,
+      ...settings,
+      subjects: [...subjects],
+    } as Required<QueueOptions>;
   }
 
   async queues({ after, limit, search, ...read }: ListQueuesOptions): Promise<QueuesPage> {
@@ -168,10 +182,11 @@ export class Inspector {
   }
 
   #infoOf({ message, heldBy }: Inspected): MessageInfo {
-    const { id, queue, body, attempt, failures, death, putAt } = message;
+    const { id, queue, body, attempt, failures, putAt } = message;
+    const death = shownDeath(message.death);
     const { priority, key, availableAt } = message.onward ?? message;
     const state = states[placeOf(message)];
-    const leftMs = Math.max(0, Math.round(availableAt - this.#offsetMs - this.#clock.now()));
+    const leftMs = Math.max(0, Math.round(availableAt - this.logTime));
     return {
       id,
       queue,
@@ -183,8 +198,9 @@ export class Inspector {
       subject: message.subject || undefined,
       attempt,
       failures,
-      reason: message.reason || death?.reason,
-      death: death ? { ...death } : undefined,
+      reason: shownReason(message.reason) || death?.reason,
+      ...causeOf(message.error),
+      death,
       putAt: putAt === 0 ? undefined : new Date(putAt),
       dueInMs: state === "held" || availableAt === 0 ? undefined : leftMs,
       heldBy,

@@ -5,7 +5,7 @@ import { values } from "@coterie/state-machine";
 import type { Command, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition, Operation } from "../core/operations.ts";
-import { NoQueueError, valuesOf } from "../errors.ts";
+import { NoQueueError, QueueInUseError, rethrowAfter, valuesOf } from "../errors.ts";
 import {
   checkDelay,
   checkId,
@@ -21,6 +21,7 @@ import {
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
+import { shownDeath } from "./lost-attempts.ts";
 import type { Producer } from "./producer.ts";
 import type { Upgrade } from "./upgrade.ts";
 import { type Consumer, type Handler, Worker } from "./worker.ts";
@@ -119,6 +120,18 @@ export class NamedQueue<Body> implements Queue<Body> {
   }
 
   async #take(wait: Wait & { readonly timeoutMs: number }, mayWait: boolean): Promise<Delivery<Body> | null> {
+    const { inbox } = this.#parts;
+    const deadline = inbox.clock.now() + wait.timeoutMs;
+    for (let left = wait; ; left = { ...wait, timeoutMs: Math.max(0, deadline - inbox.clock.now()) }) {
+      const message = await this.#receive(left, mayWait);
+      if (message === null || !inbox.rejectIfLostTooOften(message as HeldMessage<Body>)) return message;
+    }
+  }
+
+  async #receive(
+    wait: Wait & { readonly timeoutMs: number },
+    mayWait: boolean,
+  ): Promise<Delivery<Body> | null> {
     wait.signal?.throwIfAborted();
     const { inbox, gets } = this.#parts;
     const number = inbox.add({
@@ -179,7 +192,7 @@ export class NamedQueue<Body> implements Queue<Body> {
       body: bodies.decode(body) as Body,
       key: key || undefined,
       subject: subject || undefined,
-      death: death ?? undefined,
+      death: shownDeath(death),
     }));
   }
 
@@ -261,21 +274,30 @@ export class NamedQueue<Body> implements Queue<Body> {
     const { log, timeoutMs: usualMs } = this.#parts;
     const half = { ...wait, timeoutMs: (wait.timeoutMs ?? usualMs) / 2 };
     let next: Command = { ...command, version: 1 };
-    for (let sum = 0; ; ) {
+    const step = async (): Promise<number> => {
       const result = await log.propose(next, half).catch((error: Error) => {
         if (error.name !== "MembersBehindError") throw error;
         // A member is down or runs an earlier release, and cannot confirm that it supports version 1.
         next = command;
         return log.propose(next, half);
       });
-      const [count] = valuesOf(result, this.name);
-      sum += count!;
-      if (count! < limits.stepMax) return sum;
+      return valuesOf(result, this.name)[0]!;
+    };
+    for (let sum = 0; ; ) {
+      const count = await step().catch((error) => rethrowAfter(sum, error));
+      sum += count;
+      if (count < limits.stepMax) return sum;
     }
   }
 
   async remove(wait: Wait = {}): Promise<void> {
-    await this.purge(wait);
-    valuesOf(await this.#parts.log.propose({ type: "remove-queue", queue: this.name }, wait), this.name);
+    const { consumers, held } = await this.counts(wait);
+    if (consumers > 0 || held > 0) throw new QueueInUseError(this.name);
+    const purged = await this.purge(wait);
+    try {
+      valuesOf(await this.#parts.log.propose({ type: "remove-queue", queue: this.name }, wait), this.name);
+    } catch (error) {
+      rethrowAfter(purged, error);
+    }
   }
 }

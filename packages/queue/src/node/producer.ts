@@ -5,9 +5,10 @@ import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Machine } from "../core/machine.ts";
-import { QueueFullError, valuesOf } from "../errors.ts";
+import { QueueFullError, rethrowAfter, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
 import { afterWait, flowPutsOf, type PutCommand, putsOf } from "./put-commands.ts";
+import { checkAfterPut, checkBeforePut } from "./repeated-flows.ts";
 import { type Lack, Room } from "./room.ts";
 import { Upgrade } from "./upgrade.ts";
 
@@ -90,7 +91,7 @@ export class Producer {
   }
 
   /** `nameHere` returns the name that a queue has in this cluster. */
-  putFlows(
+  async putFlows(
     all: readonly Flow[],
     options: PutOptions,
     nameHere: (queue: string) => string,
@@ -103,7 +104,21 @@ export class Producer {
     const messages = flows.flat();
     const command = { type: "put-flows", version: 3, flows, at } as const;
     const queues = (): Set<string> => new Set(messages.map(({ queue }) => queue));
-    return this.#whenThereIsRoom({ name: messages[0]!.queue, command, messages, queues }, options);
+    const { signal, timeoutMs = this.#timeoutMs } = options;
+    const deadline = this.#clock.now() + timeoutMs;
+    checkBeforePut(this.#machine.state, flows);
+    const numbers = await this.#whenThereIsRoom(
+      { name: messages[0]!.queue, command, messages, queues },
+      options,
+    );
+    // A node without a vote may get the result before it has applied the command.
+    const hasIds = flows.some(([root]) => root!.id !== undefined);
+    if (hasIds && numbers.some((number) => number > this.#machine.state.lastId))
+      await this.#log
+        .barrier({ signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) })
+        .catch((error) => rethrowAfter(numbers.length, error));
+    checkAfterPut(this.#machine.state, flows, numbers);
+    return numbers;
   }
 
   /** Throws `QueueFullError` if the queue's dead-letter queue is full. */

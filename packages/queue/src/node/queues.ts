@@ -35,10 +35,12 @@ import { Downtime } from "./downtime.ts";
 import { Forwarder } from "./forwarder.ts";
 import { Inbox } from "./inbox.ts";
 import { Inspector, type MessageInfo, type QueuesPage } from "./inspector.ts";
+import { shownDeath } from "./lost-attempts.ts";
 import { NamedQueue, type Queue, type QueueParts } from "./named-queue.ts";
 import { Producer } from "./producer.ts";
 import { fullestRatio } from "./room.ts";
 import { Upgrade } from "./upgrade.ts";
+import { Watchdog } from "./watchdog.ts";
 
 /** One node's access to the queues of a group. */
 export interface Queues extends AsyncDisposable {
@@ -58,7 +60,7 @@ export interface Queues extends AsyncDisposable {
   publish(subject: string, body: unknown, options?: PutOptions): Promise<readonly number[]>;
   /**
    * Puts a message with the messages that it waits for, or a list of such flows: all or none. Resolves with the numbers of the
-   * messages, each parent before its children. The queues must exist. Throws like `put`.
+   * messages, each parent before its children. The queues must exist. Throws `FlowConflictError`, and like `put`.
    */
   putFlow(flow: Flow | readonly Flow[], options?: FlowOptions): Promise<readonly number[]>;
   /** Finds a message; null if it was acknowledged or deleted. */
@@ -71,6 +73,11 @@ export interface Queues extends AsyncDisposable {
   names(options?: ReadOptions): Promise<readonly string[]>;
   /** Calls the listener whenever this node has applied a change to the queues. Returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
+  /**
+   * Calls the listener every five seconds with the queues whose messages no consumer has taken since the last call, each with its
+   * number of ready messages. Returns a function that removes the listener. The result of `createQueues` always has this method.
+   */
+  onUnserved?(listener: (ready: ReadonlyMap<string, number>) => void): () => void;
   metrics(): Readonly<Record<string, number>>;
   /**
    * Takes no more messages, waits until this node has finished those that it holds, and disposes of the queues. After
@@ -106,6 +113,7 @@ export class QueuesNode implements Queues {
   readonly #clusters: Clusters;
   readonly #forwarder: Forwarder;
   readonly #downtime: Downtime;
+  readonly #watchdog: Watchdog;
   readonly #followers: Disposable | undefined;
   readonly #measured: () => void;
   readonly #events: Events<{ change: undefined }> = new Events();
@@ -136,6 +144,8 @@ export class QueuesNode implements Queues {
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => inbox.onDelivered(message);
     machine.onOverdue = (message) => inbox.onOverdue(message);
+    this.#watchdog = new Watchdog(host, machine, log, inbox, inspector);
+    machine.onDied = (message, reason) => this.#watchdog.onDied(message, reason);
     machine.onRestored = () => inbox.onRestored();
     this.#downtime = new Downtime(host, machine, log, upgrade);
     if (options.votes) void this.#downtime.start();
@@ -250,7 +260,8 @@ export class QueuesNode implements Queues {
 
   async find(id: number, options: ReadOptions = {}): Promise<Found | null> {
     checkId(id);
-    return (await this.log.read({ type: "find", id }, options)) as Found | null;
+    const found = (await this.log.read({ type: "find", id }, options)) as Found | null;
+    return found && { ...found, death: shownDeath(found.death) ?? null };
   }
 
   inspect(id: number, options: ReadOptions = {}): Promise<MessageInfo | null> {
@@ -269,8 +280,12 @@ export class QueuesNode implements Queues {
     return this.#events.on("change", listener);
   }
 
+  onUnserved(listener: (ready: ReadonlyMap<string, number>) => void): () => void {
+    return this.#watchdog.events.on("unserved", listener);
+  }
+
   #numbers(): Record<string, number> {
-    const { queues, messages, bytes, sessions } = this.#machine.state;
+    const { queues, messages, bytes, sessions, lost } = this.#machine.state;
     const sums = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0, held: 0 };
     for (const { totals, places } of queues.values()) {
       for (const name of Object.keys(totals) as (keyof typeof totals)[]) sums[name] += totals[name];
@@ -285,6 +300,7 @@ export class QueuesNode implements Queues {
       fullestRatio: fullestRatio(queues),
       sessions: sessions.size,
       heldHere: here,
+      lost,
       ...sums,
     };
   }
@@ -308,6 +324,7 @@ export class QueuesNode implements Queues {
   async #close(): Promise<void> {
     const error = closedError;
     this.#downtime.close();
+    this.#watchdog.close();
     this.#logClock.close();
     this.#forwarder.close();
     this.#clusters[Symbol.dispose]();

@@ -42,5 +42,5 @@ export function rejectionOf<Message>(
       throw new OptionError(`retryAfterMs must return a number from 0 on or undefined, not ${String(ms)}.`);
     chosen = ms;
   });
-  return { reason: reasonOf(error), retryAfterMs: chosen };
+  return { reason: reasonOf(error), retryAfterMs: chosen, cause: error };
 }

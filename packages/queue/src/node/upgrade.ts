@@ -49,10 +49,10 @@ export class Upgrade {
     // Without a majority, the attempt shows nothing about the members' versions.
     await this.#log.barrier({ timeoutMs: this.#timeoutMs });
     try {
-      const { state, version } = this.#machine;
-      // The log asks only members. Consumers without a vote apply the commands too.
-      if (this.isDone || [...state.sessions.values()].some(({ supports = 0 }) => supports < version)) return;
       const upgrade: Addition = { type: "upgrade", version: 3 };
+      const sessions = [...this.#machine.state.sessions.values()];
+      // The log asks only members. Consumers without a vote apply the commands too.
+      if (this.isDone || sessions.some(({ supports = 0 }) => supports < upgrade.version)) return;
       await this.#log.propose(upgrade as unknown as Command, {
         timeoutMs: Math.min(confirmMs, this.#timeoutMs / 4),
       });

@@ -81,7 +81,7 @@ export async function startProcess(host: Host, life: Life, around: Surroundings)
 /** Tries until there is a majority. */
 async function startWorkers(host: Host, { life, tasks }: Process, around: Surroundings): Promise<void> {
   const { leaseMs } = around.settings;
-  const retries = { attemptsMax: 100, backoffMs: leaseMs / 10, backoffMsMax: leaseMs };
+  const retries = { attemptsMax: 100, lostAttemptsMax: 100, backoffMs: leaseMs / 10, backoffMsMax: leaseMs };
   for (const [name, options] of Object.entries({ job: retries, ranked: { ...retries, concurrencyMax: 1 } }))
     for (let isWorking = false; !isWorking; )
       try {

@@ -1,0 +1,135 @@
+import { type Cancel, Events, type Host } from "@coterie/host";
+import type { Command } from "../core/commands.ts";
+import type { Machine } from "../core/machine.ts";
+import type { Message } from "../core/message.ts";
+import type { Addition } from "../core/operations.ts";
+import type { Queue } from "../core/queue.ts";
+import type { QueuesLog } from "../options.ts";
+import type { Inbox } from "./inbox.ts";
+import type { Inspector } from "./inspector.ts";
+import { shownReason } from "./lost-attempts.ts";
+
+const checkMs = 5_000;
+/** Failures within this time share a warning. */
+const collectMs = 50;
+const warnEveryMs = 60_000;
+/** The pause after the group could not discard ids, for instance during an upgrade. */
+const retryMs = 60_000;
+
+/** The failures of one queue since its last warning. */
+interface Failures {
+  count: number;
+  latest: { readonly id: number; readonly reason: string };
+  /** Whether a failure is known to be new. A node that starts applies old commands again. */
+  isNew: boolean;
+  cancel: Cancel;
+}
+
+/** Looks after what no caller waits for: messages that have failed, queues without consumers, and outdated ids. */
+export class Watchdog {
+  readonly events: Events<{ unserved: ReadonlyMap<string, number> }> = new Events();
+  readonly #host: Host;
+  readonly #machine: Machine;
+  readonly #log: QueuesLog;
+  readonly #inbox: Inbox;
+  readonly #inspector: Inspector;
+  readonly #failures: Map<string, Failures> = new Map();
+  /** The queues without consumers at the last check, each with its number of ended deliveries. */
+  #idle: Map<string, number> = new Map();
+  #forgetsAt = 0;
+  #cancel: Cancel;
+  #isClosed = false;
+
+  constructor(host: Host, machine: Machine, log: QueuesLog, inbox: Inbox, inspector: Inspector) {
+    this.#host = host;
+    this.#machine = machine;
+    this.#log = log;
+    this.#inbox = inbox;
+    this.#inspector = inspector;
+    this.#cancel = this.#after(checkMs, () => this.#check());
+  }
+
+  #after(ms: number, act: () => void): Cancel {
+    const { clock } = this.#host;
+    return clock.wake(clock.now() + ms, act);
+  }
+
+  /** Must be called when a message has failed permanently. */
+  onDied({ id, queue }: Message, reason: string): void {
+    if (this.#isClosed) return;
+    const latest = { id, reason };
+    const failures = this.#failures.get(queue) ?? {
+      count: 0,
+      latest,
+      isNew: false,
+      cancel: this.#after(collectMs, () => this.#warn(queue)),
+    };
+    this.#failures.set(queue, failures);
+    failures.count++;
+    failures.latest = latest;
+    failures.isNew ||= this.#inbox.isAlive;
+  }
+
+  #warn(queue: string): void {
+    const failures = this.#failures.get(queue)!;
+    const { count, latest, isNew } = failures;
+    const dead = this.#machine.state.messages.get(latest.id);
+    if (count === 0 || !(isNew || dead?.death)) return void this.#failures.delete(queue);
+    const others = count > 1 ? ` So have ${count - 1} earlier messages.` : "";
+    const where = dead?.death ? ` It is now in ${dead.queue}, from where you can retry it.` : "";
+    this.#host.warn?.(
+      `Message ${latest.id} of ${queue} has failed permanently.${where}${others} The reason: ${shownReason(latest.reason)}`,
+    );
+    Object.assign(failures, { count: 0, cancel: this.#after(warnEveryMs, () => this.#warn(queue)) });
+  }
+
+  #check(): void {
+    this.#cancel = this.#after(checkMs, () => this.#check());
+    const time = this.#inspector.logTime;
+    const queues = [...this.#machine.state.queues.values()];
+    this.#findUnserved(queues.filter((queue) => isIdle(queue, time)));
+    if (queues.some(({ ids, settings }) => ids.areOutdated(time, settings.rememberMs)))
+      void this.#forgetIds();
+  }
+
+  /** Consumers that poll are not always registered, so a queue counts only if no delivery has ended between two checks. */
+  #findUnserved(idle: readonly Queue[]): void {
+    const before = this.#idle;
+    this.#idle = new Map(idle.map(({ name, totals }) => [name, totals.acknowledged + totals.refused]));
+    const unserved = idle.filter(({ name }) => before.get(name) === this.#idle.get(name));
+    this.events.emit(
+      "unserved",
+      new Map(unserved.map(({ name, places }) => [name, places.ready.size + places.suspect.size])),
+    );
+  }
+
+  async #forgetIds(): Promise<void> {
+    const { id, clock } = this.#host;
+    // In a protocol without a leader, each member proposes the command.
+    if ((this.#log.status().leader ?? id) !== id || clock.now() < this.#forgetsAt) return;
+    const command: Addition = { type: "forget-ids", version: 4 };
+    // The log asks only members. Consumers without a vote apply the commands too.
+    for (const { supports = 0 } of this.#machine.state.sessions.values())
+      if (supports < command.version) return;
+    this.#forgetsAt = clock.now() + retryMs;
+    try {
+      await this.#log.propose(command as unknown as Command, { timeoutMs: checkMs });
+      this.#forgetsAt = 0;
+    } catch {
+      // There is no majority, or a member runs an earlier release.
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancel();
+    for (const { cancel } of this.#failures.values()) cancel();
+  }
+}
+
+/** Whether messages could be delivered, but no consumer asks for them. Dead letters are expected to wait. */
+function isIdle(queue: Queue, time: number): boolean {
+  const { consumers, places, isPaused, settings } = queue;
+  if (consumers > 0 || places.held.size > 0 || isPaused || settings.forwards !== undefined) return false;
+  return (queue.next ?? places.suspect.minKey())?.death === null && queue.opensAt <= time;
+}
