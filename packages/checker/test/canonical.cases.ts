@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import test from "ava";
 import fc from "fast-check";
 import { ModelError } from "../src/errors.ts";
@@ -70,4 +71,9 @@ test("values that cannot be compared by content are rejected", (t) => {
   for (const value of [() => 1, Symbol("s"), new (class Thing {})(), cycle, [Symbol("s")]]) {
     t.throws(() => canonical(value), { instanceOf: ModelError, message: /give the model a `key`/ });
   }
+});
+
+test("a value of another realm has the same text", (t) => {
+  const foreign = runInNewContext("({ a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) })");
+  t.true(same(foreign, { a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) }));
 });

@@ -30,7 +30,7 @@ export function checkReturned<T>(returned: T): T {
 
 /** Throws unless the value is a version that `version()` could have returned. */
 export function checkVersion(version: unknown): void {
-  if (version instanceof Map) return;
+  if (Object.prototype.toString.call(version) === "[object Map]") return;
   throw new InvalidArgumentError(
     `A version must be a Map as returned by version(), not ${describe(version)}. ` +
       "To decode bytes, use decodeVersion, or decodeDocumentVersion for documents.",

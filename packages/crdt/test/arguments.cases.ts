@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import test from "ava";
 import {
   boundedCounter,
@@ -633,4 +634,12 @@ test("attributes that are not JSON are rejected, and no text is inserted", (t) =
     t.throws(() => rich.insert(3, "d", { bold: value }), invalid);
   }
   t.deepEqual(rich.runs(), [{ insert: "abc", attributes: {} }]);
+});
+
+test("updates and versions may come from another realm", (t) => {
+  const [ann, bob] = [createText({ replica: "ann" }), createText({ replica: "bob" })];
+  ann.insert(0, "Hello");
+  const update = ann.updateSince(runInNewContext("new Map()"));
+  bob.apply(runInNewContext("Uint8Array.from(update)", { update }));
+  t.is(bob.toString(), "Hello");
 });

@@ -1,5 +1,7 @@
+import { runInNewContext } from "node:vm";
 import test from "ava";
 import fc from "fast-check";
+import { KeyHash } from "../src/hash/key.ts";
 import { negativeLog, toUnitInterval } from "../src/hash/logarithm.ts";
 import { cellStart, mix, scale } from "../src/hash/mix.ts";
 import { murmur3 } from "../src/index.ts";
@@ -100,4 +102,9 @@ test("negativeLog is accurate to a few bits, and falls as scores rise", (t) => {
   t.is(negativeLog(1), 0);
   t.is(negativeLog(0), Infinity);
   t.true(Math.abs(negativeLog(1e-300) + Math.log(1e-300)) < 1e-12);
+});
+
+test("bytes of another realm are a key", (t) => {
+  const hash = new KeyHash({});
+  t.is(hash.of(runInNewContext("Uint8Array.of(1, 2)")), hash.of(Uint8Array.of(1, 2)));
 });

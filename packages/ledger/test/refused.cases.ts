@@ -2,7 +2,9 @@ import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runInNewContext } from "node:vm";
 import test, { type ExecutionContext } from "ava";
+import { entryBytes } from "../src/core/entry.ts";
 import {
   auditLedger,
   createKey,
@@ -96,4 +98,8 @@ test("the checkpoint of each receipt has its partial tiles until the tile is ful
     t.is((await readFile(tile(path))).length, bytes);
   t.false(existsSync(tile("0/000.p/3")));
   t.deepEqual((await auditLedger(folder)).findings, []);
+});
+
+test("an ArrayBuffer of another realm is an entry of bytes", (t) => {
+  t.deepEqual([...entryBytes(runInNewContext("Uint8Array.of(1, 2).buffer"))], [1, 2]);
 });

@@ -1,4 +1,5 @@
 import * as kit from "@coterie/host";
+import { isError } from "@coterie/host";
 
 // The errors of any replicated log. Each protocol extends these classes with its own codes and passes them in with its
 // `Protocol`, so that users can catch the classes that the protocol's package exports.
@@ -152,7 +153,7 @@ export class StateMachineError extends GroupError {
     { index, term }: { index: number; term: number },
     cause: unknown,
   ) {
-    const why = cause instanceof Error ? `${cause.name}: ${cause.message}` : String(cause);
+    const why = isError(cause) ? `${cause.name}: ${cause.message}` : String(cause);
     super(
       `The state machine of group ${group} threw while it ${doing} entry ${index} of term ${term}: ${why}. This member of the group has stopped. Fix the state machine in the same way on every member, and restart. The log continues from there. See "When it throws" in docs/state-machines.md of @coterie/raft.`,
       { cause },
@@ -228,7 +229,7 @@ export class StoppedError extends kit.StoppedError {
   override readonly code: string = "LOG_STOPPED";
   constructor(mayCommit: boolean, options?: ErrorOptions) {
     const { cause } = options ?? {};
-    super(`This member of the group has stopped${cause instanceof Error ? `: ${cause.message}` : "."}`, {
+    super(`This member of the group has stopped${isError(cause) ? `: ${cause.message}` : "."}`, {
       ...options,
       mayCommit,
     });

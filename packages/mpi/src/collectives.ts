@@ -1,3 +1,4 @@
+import { isBytes } from "@coterie/host";
 import type { Combine } from "./communicator.ts";
 import { isNumbers, type Members, recvList, sendList } from "./lists.ts";
 import type { Numbers } from "./operators.ts";
@@ -48,7 +49,7 @@ export async function broadcast<T>(members: Members, data: T | undefined, root: 
   const { rank, size, send, recv } = members;
   const { place, rank: rankAt } = turned(root, size);
   const { parent, children } = placeOf(place(rank), size);
-  const isLong = data instanceof Uint8Array && data.length >= longBytes && size > 2;
+  const isLong = isBytes(data) && data.length >= longBytes && size > 2;
   const own: Announced<T> = isLong ? { length: data.length } : isNumbers(data) ? data : { data: data as T };
   const announced = parent === undefined ? own : await recv<Announced<T>>(rankAt(parent));
   await Promise.all(children.map(({ at }) => send(announced, rankAt(at))));

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { isBytes, OptionError } from "@coterie/host";
 
 export type Numbers =
   | Int8Array
@@ -40,7 +40,7 @@ function operator(
         `${name} cannot combine ${describe(a)} and ${describe(b)}. Pass numbers, or arrays of the same type and length, in all processes.`,
       );
     // The `slice` of a Buffer would share the caller's memory.
-    const result = a instanceof Uint8Array ? sliceTyped.call(a) : a.slice();
+    const result = isBytes(a) ? sliceTyped.call(a) : a.slice();
     update(result, b);
     return result;
   };

@@ -5,6 +5,7 @@ import type { Core, Effect, Persist, Send } from "./core.ts";
 import { errorText, StoppedError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import type { MetricsSource } from "./metrics.ts";
+import { isError } from "./value-kind.ts";
 
 /** A deadline within this many milliseconds gets a timer of its own, which is cancelled when the deadline is postponed. */
 const soonMs = 1;
@@ -178,7 +179,7 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
 
   #fail(error: unknown): void {
     // Fails the host first, so that waiting callers get the reason.
-    this.#host.fail(error instanceof Error ? error : new Error(errorText(error)));
+    this.#host.fail(isError(error) ? error : new Error(errorText(error)));
     this.#stop();
   }
 

@@ -1,3 +1,5 @@
+import { isError } from "./value-kind.ts";
+
 /** What is known about a failed call in addition to its `cause`. */
 export interface FailureOptions extends ErrorOptions {
   /** Whether the operation may still take effect, or may have taken effect. Default: false. */
@@ -76,7 +78,7 @@ export function invariant(holds: boolean, what: string): asserts holds {
  */
 export function errorText(thrown: unknown, part: "message" | "stack" = "message"): string {
   try {
-    return String(thrown instanceof Error ? (thrown[part] ?? thrown.message) : thrown);
+    return String(isError(thrown) ? (thrown[part] ?? thrown.message) : thrown);
   } catch {
     return "an error that cannot be shown as text";
   }

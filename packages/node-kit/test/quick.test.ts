@@ -5,6 +5,7 @@ import "./events.cases.ts";
 import "./metrics.cases.ts";
 import "./random.cases.ts";
 import "./system-clock.cases.ts";
+import "./value-kind.cases.ts";
 import "./waiting.cases.ts";
 import "./waiting.model.cases.ts";
 import "./with-host.cases.ts";

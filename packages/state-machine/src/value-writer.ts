@@ -147,7 +147,11 @@ export class ValueWriter {
   }
 
   #properties(kind: number, value: object): void {
-    if (Object.getOwnPropertySymbols(value).length > 0)
+    if (
+      Object.getOwnPropertySymbols(value).some((key) =>
+        Object.prototype.propertyIsEnumerable.call(value, key),
+      )
+    )
       throw this.#refusal("an object with symbols for keys");
     const keys = Object.keys(value);
     this.#byte(kind);

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { runInNewContext } from "node:vm";
 import test from "ava";
 import fc from "fast-check";
 import { json, NotKeptError, ValueFormatError, values } from "../src/index.ts";
@@ -159,4 +160,10 @@ test("thousands of similar keys are told apart", (t) => {
   const keys = Array.from({ length: 3_000 }, (_, i) => [`k${i}`, `é${i}`, `Ã©${i}`]).flat();
   const object = Object.fromEntries(keys.map((key, i) => [key, i]));
   for (const round of [1, 2]) t.true(isDeepStrictEqual(kept(object), object), `round ${round}`);
+});
+
+test("values of another realm are kept, and a hidden symbol is no reason to refuse an object", (t) => {
+  const foreign = runInNewContext("({ a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) })");
+  Object.defineProperty(foreign, Symbol("hidden"), { value: 1 });
+  t.deepEqual(kept(foreign), { a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) });
 });

@@ -1,4 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
+import { runInNewContext } from "node:vm";
 import {
   CallTimeoutError,
   type Codec,
@@ -341,4 +342,10 @@ test("a caller that restarts with an earlier wall clock is answered, even while 
   };
   const again = createRpc({ transport: a, clock: setBack });
   t.is(await again.call("b", echo, "y"), "y");
+});
+
+test("a handler may return a promise of another realm", async (t) => {
+  const { client, server } = pair(t);
+  server.serve(echo, runInNewContext("async (request) => request"));
+  t.is(await client.call("b", echo, "hello"), "hello");
 });

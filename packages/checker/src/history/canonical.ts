@@ -45,16 +45,18 @@ function writeObject(value: object, depth: number): string {
     throw new ModelError(`a value has more than ${DEPTH_MAX} levels (a cycle?): give the model a \`key\``);
   const inner = (item: unknown): string => write(item, depth);
   if (Array.isArray(value)) return `[${value.map(inner).join(",")}]`;
-  if (value instanceof Set) return `Set{${[...value].map(inner).sort().join(",")}}`;
-  if (value instanceof Map)
-    return `Map{${[...value]
+  // Tags also tell the classes of another realm.
+  const tag = Object.prototype.toString.call(value).slice(8, -1);
+  if (tag === "Set") return `Set{${[...(value as Set<unknown>)].map(inner).sort().join(",")}}`;
+  if (tag === "Map")
+    return `Map{${[...(value as Map<unknown, unknown>)]
       .map(([k, v]) => `${inner(k)}:${inner(v)}`)
       .sort()
       .join(",")}}`;
-  if (value instanceof Date) return `Date(${value.getTime()})`;
-  if (value instanceof Uint8Array) return `bytes(${value.join(",")})`;
+  if (tag === "Date") return `Date(${(value as Date).getTime()})`;
+  if (tag === "Uint8Array") return `bytes(${(value as Uint8Array).join(",")})`;
   const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype !== null && prototype !== Object.prototype)
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null)
     throw new ModelError(`cannot compare a ${value.constructor?.name} by content: give the model a \`key\``);
   return `{${Object.entries(value)
     .filter(([, v]) => v !== undefined)

@@ -1,5 +1,6 @@
 import { CorruptBytesError } from "../errors.ts";
 import { crc32 } from "./crc32.ts";
+import { isBytes } from "./is-bytes.ts";
 
 /**
  * Maximum length of texts that are decoded letter by letter. Longer texts use TextDecoder, because concatenating single letters
@@ -42,7 +43,7 @@ export class Reader {
 
   /** Reuses this reader for other sealed bytes. On hot paths, this saves an allocation. */
   open(bytes: Uint8Array): void {
-    if (!(bytes instanceof Uint8Array)) throw new CorruptBytesError("they are not a Uint8Array");
+    if (!isBytes(bytes)) throw new CorruptBytesError("they are not a Uint8Array");
     const end = bytes.length - 4;
     if (end < 1) throw new CorruptBytesError(`${bytes.length} bytes are too few`);
     const sum =

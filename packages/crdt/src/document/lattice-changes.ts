@@ -43,5 +43,7 @@ function isSameValue(a: unknown, b: unknown): boolean {
 
 function isPlain(value: unknown): value is object {
   if (value === null || typeof value !== "object") return false;
-  return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+  // A plain object of another realm has another `Object.prototype`.
+  const prototype = Object.getPrototypeOf(value);
+  return Array.isArray(value) || (prototype !== null && Object.getPrototypeOf(prototype) === null);
 }

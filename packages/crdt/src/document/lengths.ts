@@ -1,3 +1,4 @@
+import { isBytes } from "../bytes/is-bytes.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import type { AnyLattices } from "./lattices.ts";
@@ -49,8 +50,7 @@ export function readLengths(reader: Reader): number[] {
 
 /** Decodes any long update, with or without lengths. */
 export function decodeLong(bytes: Uint8Array): Update<Uint8Array> {
-  if (!(bytes instanceof Uint8Array) || bytes[0] !== UPDATE || bytes[1] !== LENGTHS_FORMAT)
-    return decodeUpdate(bytes);
+  if (!isBytes(bytes) || bytes[0] !== UPDATE || bytes[1] !== LENGTHS_FORMAT) return decodeUpdate(bytes);
   const reader = Reader.sealed(bytes);
   reader.raw(2);
   const update = decodeUpdate(reader.block());

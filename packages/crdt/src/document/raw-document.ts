@@ -1,3 +1,4 @@
+import { isBytes } from "../bytes/is-bytes.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, LimitExceededError } from "../errors.ts";
@@ -126,7 +127,7 @@ export function readRaw(
   kind: typeof DOCUMENT | typeof UPDATE,
   compression?: Compression,
 ): RawData | undefined {
-  if (!(bytes instanceof Uint8Array) || bytes[0] !== kind || bytes[1] !== RAW_FORMAT) return undefined;
+  if (!isBytes(bytes) || bytes[0] !== kind || bytes[1] !== RAW_FORMAT) return undefined;
   const reader = Reader.sealed(bytes);
   reader.raw(2);
   const flags = reader.byte();

@@ -1,3 +1,4 @@
+import { isBytes } from "../bytes/is-bytes.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { getOrCreate } from "../collections.ts";
@@ -33,7 +34,7 @@ export interface OwnChanges {
 }
 
 export function isShort(bytes: Uint8Array): boolean {
-  return bytes instanceof Uint8Array && bytes[0] === UPDATE && bytes[1] === SHORT_FORMAT;
+  return isBytes(bytes) && bytes[0] === UPDATE && bytes[1] === SHORT_FORMAT;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { isBytes } from "../bytes/is-bytes.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError } from "../errors.ts";
@@ -33,7 +34,7 @@ export interface StoredDocument {
 
 /** Whether the bytes are a whole document. */
 export function isStored(bytes: Uint8Array): boolean {
-  return bytes instanceof Uint8Array && bytes[0] === DOCUMENT;
+  return isBytes(bytes) && bytes[0] === DOCUMENT;
 }
 
 /** Throws CorruptBytesError or InvalidUpdateError. */

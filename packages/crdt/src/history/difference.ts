@@ -110,10 +110,11 @@ function below({ path, value }: Place, name: string | number): Place {
 /** A text that is equal for equal values, also for values of codecs that JSON cannot represent. */
 function keyOf(value: unknown): string {
   return JSON.stringify([value], (_, inner: unknown) => {
-    if (inner instanceof Map || inner instanceof Set) return [...inner];
+    const tag = Object.prototype.toString.call(inner);
+    if (tag === "[object Map]" || tag === "[object Set]") return [...(inner as Iterable<unknown>)];
     if (inner === undefined) return "undefined:";
-    if (typeof inner === "object" && inner !== null && Object.getPrototypeOf(inner) === Object.prototype)
-      return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
+    if (tag === "[object Object]")
+      return Object.fromEntries(Object.entries(inner as object).sort(([a], [b]) => (a < b ? -1 : 1)));
     return typeof inner === "object" ? inner : `${typeof inner}:${inner}`;
   });
 }

@@ -12,7 +12,8 @@ export function lossOf(holder: unknown, value: unknown, written: unknown): strin
   if (typeof written === "number" && !Number.isFinite(written)) return `${written} would become null`;
   if (typeof written === "function" || typeof written === "symbol") return `${describe(written)} has no JSON`;
   if (written === undefined && Array.isArray(holder)) return "undefined in an array would become null";
-  if (written === null && value instanceof Date) return "an invalid Date would become null";
+  if (written === null && Object.prototype.toString.call(value) === "[object Date]")
+    return "an invalid Date would become null";
   if (written === null || typeof written !== "object" || Array.isArray(written)) return undefined;
   if (!isEmptied(written)) return undefined;
   return `${describe(written)} would lose its content: use arrays and plain objects instead`;

@@ -1,3 +1,4 @@
+import { isBytes } from "../bytes/is-bytes.ts";
 import { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { InvalidArgumentError, LimitExceededError, ReplicaReusedError } from "../errors.ts";
@@ -179,7 +180,7 @@ export class Engine {
    */
   stage(update: Uint8Array | OwnOperations): MissingCause | undefined {
     try {
-      const missing = update instanceof Uint8Array ? this.#add(update) : this.staging.addOwn(update);
+      const missing = isBytes(update) ? this.#add(update) : this.staging.addOwn(update);
       if (missing !== undefined) this.staging.clear();
       return missing;
     } catch (error) {
@@ -200,7 +201,7 @@ export class Engine {
     }
     let held: readonly Uint8Array[] = none;
     let applied = -1;
-    if (updates instanceof Uint8Array) {
+    if (isBytes(updates)) {
       applied = this.#applySmall(updates);
       if (applied < 0 && !this.#stageOne(updates)) held = [updates];
     } else held = this.#stageAll(updates);

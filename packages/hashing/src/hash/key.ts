@@ -75,7 +75,9 @@ export class KeyHash {
   bits(key: Key): number {
     if (typeof key === "string") return this.#string(key, this.#seed) | 0;
     if (typeof key === "number" && Number.isSafeInteger(key)) return this.#integer(key, this.#seed) | 0;
-    if (key instanceof Uint8Array) return this.#bytes(key, this.#seed) | 0;
+    // `instanceof` would refuse the bytes of another realm.
+    if (ArrayBuffer.isView(key) && key[Symbol.toStringTag] === "Uint8Array")
+      return this.#bytes(key, this.#seed) | 0;
     const what = typeof key === "number" ? String(key) : key === null ? "null" : typeof key;
     throw new InvalidKeyError(`A key must be a string, a Uint8Array or a safe integer, not ${what}.`);
   }

@@ -11,7 +11,8 @@ export const entryBytesMax = 65_535;
 export function entryBytes(entry: Entry): Uint8Array {
   if (entry instanceof Uint8Array) return checked(entry);
   // JSON would turn buffers into `{}` or a list of numbers.
-  if (entry instanceof ArrayBuffer) return checked(new Uint8Array(entry));
+  if (Object.prototype.toString.call(entry) === "[object ArrayBuffer]")
+    return checked(new Uint8Array(entry as ArrayBuffer));
   if (ArrayBuffer.isView(entry))
     return checked(new Uint8Array(entry.buffer, entry.byteOffset, entry.byteLength));
   if (typeof entry === "string" && !entry.isWellFormed())

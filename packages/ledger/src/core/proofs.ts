@@ -1,3 +1,4 @@
+import { isBytes } from "@coterie/node-kit";
 import { type Hash, hashBytes, isSame, nodeHash } from "./hashes.ts";
 import { log2 } from "./subtrees.ts";
 
@@ -16,7 +17,7 @@ export interface ConsistencyProof {
   readonly hashes: readonly Hash[];
 }
 
-const isHash = (value: unknown): boolean => value instanceof Uint8Array && value.length === hashBytes;
+const isHash = (value: unknown): boolean => isBytes(value) && value.length === hashBytes;
 
 const isSize = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 

@@ -1,4 +1,5 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { isBytes } from "@coterie/host";
 import type { Codec } from "@coterie/transport";
 import type { SnapshotMessage } from "../gen/log.ts";
 
@@ -30,7 +31,7 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
       return writer;
     },
     decode(input, length) {
-      const reader = input instanceof Uint8Array ? new BinaryReader(input) : input;
+      const reader = isBytes(input) ? new BinaryReader(input) : input;
       const batch: Batch<Message> = { epoch: 0, messages: [] };
       fields(reader, length, (tag) => {
         if (tag === first) batch.epoch = counter(reader.uint64());

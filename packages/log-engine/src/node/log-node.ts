@@ -1,4 +1,4 @@
-import { type Driver, drive, type Events, type NodeId, type Wait } from "@coterie/host";
+import { type Driver, drive, type Events, isError, type NodeId, type Wait } from "@coterie/host";
 import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
@@ -221,7 +221,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       this.#snapshots.withdraw();
     }
     // A `StateMachineError` would tell the operator that the member has stopped.
-    const reason = error instanceof GroupError && error.cause instanceof Error ? error.cause : error;
+    const reason = error instanceof GroupError && isError(error.cause) ? error.cause : error;
     this.#repair.begin(reason, this.#passedIndex, slice, majority);
   }
 
@@ -323,7 +323,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     events.emit("failed", { error });
     if (events.count("failed") > 0) return;
     // Without a listener the host fails, because a program that only waits for results would not learn why none arrive.
-    const { stack = "" } = error.cause instanceof Error ? error.cause : {};
+    const { stack = "" } = isError(error.cause) ? error.cause : {};
     console.error(`${error.name}: ${error.message}\n${stack}`.trimEnd());
     host.fail(error);
   }

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { inspect } from "node:util";
-import { type Random, seededRandom } from "@coterie/host";
+import { isError, type Random, seededRandom } from "@coterie/host";
 import type { LogPosition, StateMachine } from "@coterie/state-machine";
 
 /** A small, obvious model of a state machine's behavior. */
@@ -74,7 +74,7 @@ export async function checkStateMachine<Command, Result, Machine extends Checked
         const text = inspect(command, { depth: 6, breakLength: 110, maxStringLength: 100 });
         return `  ${at.index} at ${at.time} ms: ${text}${isSnapshot ? ", then a snapshot" : ""}`;
       });
-      const reason = last instanceof Error ? last.message : String(last);
+      const reason = isError(last) ? last.message : String(last);
       throw new Error(`seed ${seed}: ${reason}\n\nafter these commands:\n${list.join("\n")}`, {
         cause: last,
       });

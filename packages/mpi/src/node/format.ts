@@ -1,4 +1,5 @@
 import { deserialize, serialize } from "node:v8";
+import { isBytes } from "@coterie/host";
 import type { Received } from "../core/mpi-core.ts";
 
 const asBytes = 0;
@@ -25,7 +26,7 @@ export interface Packed {
 
 /** Throws the error of `node:v8` for data that cannot be copied, such as functions. */
 export function pack(data: unknown): Packed {
-  if (data instanceof Uint8Array && !Buffer.isBuffer(data)) return { payload: data, format: asBytes };
+  if (isBytes(data) && !Buffer.isBuffer(data)) return { payload: data, format: asBytes };
   if (ArrayBuffer.isView(data)) {
     const kind = kindsOfNumbers.findIndex(({ prototype }) => Object.getPrototypeOf(data) === prototype);
     const payload = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);

@@ -1,3 +1,5 @@
+import { isError } from "@coterie/node-kit";
+
 /** Calls `run` after `ms`. Returns a function that cancels the call. */
 export type Later = (ms: number, run: () => void) => () => void;
 
@@ -41,7 +43,7 @@ export function callAuthorize<Grant>(later: Later, authorize: () => Promise<Gran
     );
     authorize()
       .then(resolve, (cause) =>
-        reject(new Error(`authorize has thrown ${cause instanceof Error ? cause : typeof cause}`, { cause })),
+        reject(new Error(`authorize has thrown ${isError(cause) ? cause : typeof cause}`, { cause })),
       )
       .finally(cancel);
   });

@@ -1,3 +1,4 @@
+import { isError } from "@coterie/host";
 import { tellAnswers } from "../plan/answers.ts";
 import { describeStep, type Plan } from "../plan/plan.ts";
 import type { Outcome } from "../plan/run.ts";
@@ -19,7 +20,7 @@ export function tellStory(plan: Plan, outcome: Outcome, hasChecks = true): strin
     const where = violation.node ? ` at ${violation.node}` : "";
     lines.push(`${violation.kind}${where}, ${violation.atMs.toFixed(3)} ms: ${violation.message}`);
     const { cause } = violation;
-    if (cause instanceof Error && cause.stack) lines.push(cause.stack);
+    if (isError(cause) && cause.stack) lines.push(cause.stack);
   }
   lines.push(`digest ${digest}, ${events} events, ${(virtualMs / 1000).toFixed(1)} virtual seconds`);
   lines.push(judgedInWords(outcome));

@@ -132,7 +132,9 @@ export class Server {
       this.#failWith(from, request, error);
       return;
     }
-    if (result instanceof Promise) this.#wait(from, request, served, serving, result);
+    // A promise of another realm is no instance of `Promise`. Under Jest, Node's own modules return such promises.
+    if (typeof (result as Partial<Promise<unknown>> | undefined)?.then === "function")
+      this.#wait(from, request, served, serving, Promise.resolve(result));
     else {
       serving.finish();
       this.#respond(from, request, served, result);

@@ -1,3 +1,4 @@
+import { isBytes } from "@coterie/node-kit";
 import { RefusedError } from "../../errors.ts";
 import { type Hash, hashBytes, hashFromBytes, hashOf, isHash } from "./hash.ts";
 
@@ -17,7 +18,7 @@ export const headerBytes = 80;
 
 /** Parses a header. Throws `RefusedError` unless there are exactly 80 bytes. */
 export function parseHeader(bytes: Uint8Array): Header {
-  if (!(bytes instanceof Uint8Array) || bytes.length !== headerBytes)
+  if (!isBytes(bytes) || bytes.length !== headerBytes)
     throw new RefusedError("malformed", `A header has ${headerBytes} bytes, not ${bytes?.length}.`);
   const view = new DataView(bytes.buffer, bytes.byteOffset, headerBytes);
   return {

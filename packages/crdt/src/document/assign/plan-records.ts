@@ -1,4 +1,5 @@
 import { describe } from "../../arguments.ts";
+import { isBytes } from "../../bytes/is-bytes.ts";
 import { hunksBetween } from "../../diff/hunks.ts";
 import { InvalidArgumentError, InvalidValueError } from "../../errors.ts";
 import { Entry } from "../entry.ts";
@@ -83,7 +84,7 @@ export function planListOf(target: Target): Write<ListOfView<never>> {
 /** A text by which a value is recognised. It only selects which values are compared, so it need not be exact. */
 function summaryOf(value: unknown): string {
   const sorted = (_: string, inner: unknown): unknown => {
-    if (inner instanceof Uint8Array) return `${inner.length} ${inner.subarray(0, 64).join("")}`;
+    if (isBytes(inner)) return `${inner.length} ${inner.subarray(0, 64).join("")}`;
     if (inner === null || typeof inner !== "object" || Array.isArray(inner)) return inner;
     return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
   };
