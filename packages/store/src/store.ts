@@ -86,8 +86,7 @@ export interface Store extends AsyncDisposable {
   ): Promise<TxnResult<Do, Else>>;
   /**
    * Yields every change of these keys once and in order, even across leader changes. Throws `CompactedError` if the reader is
-   * so slow that the next changes have been compacted, `FutureRevisionError` if `from` is beyond the store's next revision,
-   * and `StoppedError` when the store is disposed of.
+   * so slow that the next changes have been compacted, and `StoppedError` when the store is disposed of.
    */
   watch(keys: Keys, options?: WatchOptions): Watch;
   /** Creates a lease. When it ends, its keys are deleted. Throws `StoreLimitError`. */

@@ -1,3 +1,4 @@
+import { withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
@@ -127,17 +128,20 @@ test("reads old revisions until they are compacted, and refuses compacted and fu
 });
 
 for (const groups of [1, 2])
-  test(`a watch of ${groups} groups rejects a revision that the store lacks, but waits for one that only its member lacks`, async (t) => {
+  test(`a watch of ${groups} groups warns of a revision that the store lacks, but not of one that only its member lacks`, async (t) => {
+    const warnings: string[] = [];
     const world = new World<Store>({
       seed: 4,
       nodes: 3,
-      start: (host, voters) => createStore(host, { log: createRaft, voters, groups }),
+      start: (host, voters) =>
+        createStore(withHost(host, { warn: (text) => warnings.push(text) }), { log: createRaft, voters, groups }),
     });
     await world.until(() => world.node("n1")?.status().leader != null, 10_000);
     const store = callsOf(world);
     const first = await store.put("a", "1");
-    const lost = run(world, (on) => on.watch({}, { from: first + 1_000 }).next());
-    await t.throwsAsync(lost, { instanceOf: FutureRevisionError, message: /restored/ });
+    world.on("n1", (on) => void on.watch({}, { from: first + 1_000 }).next());
+    await world.runFor(1_000);
+    t.regex(warnings.splice(0).join(), /^A watch skips all changes.*restored/);
 
     const heal = world.partition(["n1", "n2"], ["n3"]);
     await world.runFor(5_000);
@@ -161,6 +165,7 @@ for (const groups of [1, 2])
     heal();
     await world.until(() => seen !== undefined, 60_000);
     t.like(seen, { value: { entry: { value: "3" } } });
+    t.false(warnings.some((text) => text.startsWith("A watch")));
   });
 
 test("a large history is compacted in steps", async (t) => {

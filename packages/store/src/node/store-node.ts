@@ -125,19 +125,20 @@ export class StoreNode implements Store {
     const first = revisionOf(from, "from");
     const position = this.base.follow(rangeOf(keys), first && first - 1);
     if (first === undefined || first - 1 <= this.revision) return new Watcher(this.feed, position, signal);
-    return new Watcher(this.feed, position, signal, (ended) => this.#demandRevision(keys, first - 1, ended));
+    return new Watcher(this.feed, position, signal, (ended) => this.#warnOfFuture(keys, first - 1, ended));
   }
 
   /**
-   * Throws `FutureRevisionError` if the whole store has not reached a revision, and not only this member. The caller may have
+   * Warns if the whole store has not reached a revision, and not only this member. The caller may have
    * the revision from before a restore, and its watch would then skip changes.
    */
-  async #demandRevision(keys: Keys, revision: number, signal: AbortSignal): Promise<void> {
+  async #warnOfFuture(keys: Keys, revision: number, signal: AbortSignal): Promise<void> {
     while (revision > this.revision && !signal.aborted) {
       try {
         return void (await this.#page(keys, 1, { revision, signal }));
       } catch (error) {
-        if (error instanceof FutureRevisionError) throw error;
+        if (error instanceof FutureRevisionError)
+          return this.#host.warn?.(`A watch skips all changes until revision ${revision + 1}. ${error.message}`);
         // A watch waits for a leader without a time limit.
         this.feed.check();
         await this.feed.next([signal], this.#host.clock.now() + retryMs);

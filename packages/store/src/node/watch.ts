@@ -2,7 +2,7 @@ import type { Change, Watch } from "../store.ts";
 import type { Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 
-/** Throws if the watch must not start. Resolves when the signal is aborted. */
+/** Checks the first revision of a watch. Resolves when the signal is aborted. */
 type CheckStart = (signal: AbortSignal) => Promise<void>;
 
 /**
