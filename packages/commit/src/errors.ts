@@ -1,3 +1,5 @@
+import { isError } from "@coterie/host";
+
 /**
  * The transaction was aborted because it conflicted with another one, for example an older transaction that needed one of
  * its locks.
@@ -47,7 +49,7 @@ export class UnavailableError extends Error {
   readonly mayCommit = false;
 
   constructor(participant: string, options?: ErrorOptions) {
-    const why = options?.cause instanceof Error ? ` Cause: ${options.cause.message}` : "";
+    const why = isError(options?.cause) ? ` Cause: ${options.cause.message}` : "";
     super(
       `${participant} is not available. Check that it is among the participants of createCoordinator on its node, and that the node can be reached.${why}`,
       options,

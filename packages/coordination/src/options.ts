@@ -1,5 +1,6 @@
 import {
   type Chosen,
+  isBytes,
   type NodeId,
   OptionError,
   type OptionTable,
@@ -143,7 +144,7 @@ export function checkPath(path: string): string {
 
 export function checkContent(content: Content): Content {
   const isText = typeof content === "string";
-  if (!isText && !(content instanceof Uint8Array))
+  if (!isText && !isBytes(content))
     throw new OptionError(
       `A file's content must be a string or a Uint8Array, not ${typeof content}. Use JSON.stringify for other values.`,
     );

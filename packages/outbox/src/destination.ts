@@ -1,4 +1,4 @@
-import { type Clock, OptionError, type Wait } from "@coterie/host";
+import { type Clock, isError, OptionError, type Wait } from "@coterie/host";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
 import { bodyOf, type Row } from "./table.ts";
 
@@ -65,7 +65,7 @@ export class Destination {
       await this.#put(row, body, { ...row.options, id: row.uid, whenFull: "refuse", ...left() });
       return { is: "delivered", rememberMs: settings.rememberMs };
     } catch (cause) {
-      const error = cause instanceof Error ? cause : new Error(String(cause));
+      const error = isError(cause) ? cause : new Error(String(cause));
       this.#settings.delete(row.queue);
       const neverFits =
         error.name === "QueueFullError" && row.body.length + overheadBytes > settings!.bytesMax;

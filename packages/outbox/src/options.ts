@@ -1,4 +1,4 @@
-import { OptionError, type OptionTable, warnOfUnknown } from "@coterie/host";
+import { isDate, OptionError, type OptionTable, warnOfUnknown } from "@coterie/host";
 
 export interface OutboxOptions {
   /**
@@ -101,7 +101,7 @@ export function checkMessage(call: string, queue: string, options: MessageOption
   check("priority", priority, Number.isSafeInteger(priority), "a whole number");
   check("delayMs", delayMs, Number.isFinite(delayMs) && delayMs >= 0, "a number from 0 on");
   if (at !== undefined) {
-    check("at", at, at instanceof Date && Number.isFinite(at.getTime()), "a valid Date");
+    check("at", at, isDate(at) && Number.isFinite(at.getTime()), "a valid Date");
     if (options.delayMs !== undefined) throw new OptionError("Pass either at or delayMs, not both.");
   }
   check("ttlMs", ttlMs, typeof ttlMs === "number" && ttlMs > 0, "a number above 0");

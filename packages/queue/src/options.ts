@@ -1,6 +1,7 @@
 import {
   chooseOptions,
   type Host,
+  isDate,
   type NodeId,
   OptionError,
   type OptionTable,
@@ -248,7 +249,7 @@ export function checkPut(options: PutOptions): void {
   checkDelay(delayMs);
   checkKeyOrder(options.keyOrder);
   if (options.at !== undefined) {
-    if (!(options.at instanceof Date && Number.isFinite(options.at.getTime())))
+    if (!(isDate(options.at) && Number.isFinite(options.at.getTime())))
       throw new OptionError(`at must be a valid Date, not ${String(options.at)}.`);
     if (options.delayMs !== undefined) throw new OptionError("Pass either at or delayMs, not both.");
   }

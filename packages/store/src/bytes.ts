@@ -1,3 +1,4 @@
+import { isBytes } from "@coterie/host";
 import { isAscii, toLatin1 } from "./core/codec.ts";
 import { allKeys, type Bytes, common, type KeyRange, keysWithPrefix, oneKey } from "./core/key-range.ts";
 import { StoreOptionError } from "./errors.ts";
@@ -17,7 +18,7 @@ const keyBytesMax = 65_536;
 
 /** Throws `StoreOptionError`. */
 export function bytesOf(data: Data, what: string): Bytes {
-  if (data instanceof Uint8Array) return toLatin1(data);
+  if (isBytes(data)) return toLatin1(data);
   if (typeof data !== "string")
     throw new StoreOptionError(`${what} must be a string or a Uint8Array, not ${named(data)}.`);
   return isAscii(data) ? data : Buffer.from(data, "utf8").toString("latin1");
@@ -30,7 +31,7 @@ export function keyOf(data: Data): Bytes {
 }
 
 export function rangeOf(keys: Keys): KeyRange {
-  if (typeof keys === "string" || keys instanceof Uint8Array) return oneKey(keyOf(keys));
+  if (typeof keys === "string" || isBytes(keys)) return oneKey(keyOf(keys));
   if (typeof keys !== "object" || keys === null)
     throw new StoreOptionError(`Keys are a key, { prefix }, or { from, to }, not ${named(keys)}.`);
   const unknown = Object.keys(keys).find((name) => name !== "prefix" && name !== "from" && name !== "to");

@@ -1,4 +1,4 @@
-import { type Clock, OptionError, type Wait } from "@coterie/host";
+import { type Clock, isDate, OptionError, type Wait } from "@coterie/host";
 import {
   type Counts,
   type ErrorInfo,
@@ -150,12 +150,11 @@ export class StoredTasks {
   }
 
   async reschedule(id: number, due: Date | number, wait: Wait): Promise<boolean> {
-    if (due instanceof Date && Number.isNaN(due.getTime()))
-      throw new OptionError("reschedule got an invalid date.");
+    if (isDate(due) && Number.isNaN(due.getTime())) throw new OptionError("reschedule got an invalid date.");
     const time = new RemainingTime(this.#clock, wait);
     const message = await this.#find(id, time.left);
     if (message === null || message.death !== undefined) return false;
-    const delayMs = due instanceof Date ? Math.max(0, due.getTime() - this.#clock.wall()) : due;
+    const delayMs = isDate(due) ? Math.max(0, due.getTime() - this.#clock.wall()) : due;
     return this.#queues.existing(message.queue).reschedule(id, delayMs, { ...time.left, keyOrder: "due" });
   }
 

@@ -1,4 +1,5 @@
 import type { Chosen } from "@coterie/host";
+import { isBytes, isError } from "@coterie/host";
 import { AmqpError } from "../amqp/codes.ts";
 import { readMethod } from "../amqp/methods.ts";
 import { type Properties, readProperties } from "../amqp/properties.ts";
@@ -80,7 +81,7 @@ export class Converter {
     return wanted.map((contentType) => {
       try {
         const written = this.#formatOf(contentType).write(value);
-        if (!(written instanceof Uint8Array)) throw new TypeError("`write` did not return a Uint8Array");
+        if (!isBytes(written)) throw new TypeError("`write` did not return a Uint8Array");
         if (written.length > left) throw new RangeError("the result is too long");
         left -= written.length;
         return { contentType, body: written, problem: "" };
@@ -99,5 +100,5 @@ export class Converter {
 }
 
 function problemOf(what: string, error: unknown): string {
-  return `${what}: ${error instanceof Error ? error.message : String(error)}`.slice(0, problemLengthMax);
+  return `${what}: ${isError(error) ? error.message : String(error)}`.slice(0, problemLengthMax);
 }

@@ -1,4 +1,4 @@
-import { type NodeId, OptionError } from "@coterie/host";
+import { isError, type NodeId, OptionError } from "@coterie/host";
 import type { Ending } from "../core/outcome.ts";
 import { originOf, type TransactionId } from "../core/transaction-id.ts";
 import type { CoordinatorCore } from "../core/two-phase/coordinator-core.ts";
@@ -137,7 +137,7 @@ export class Subordinate implements Participant<unknown> {
     if (ending.status === "aborted") {
       const { error, reason } = ending;
       const code = reason === "conflict" ? { code: "COMMIT_CONFLICT" } : {};
-      waiter?.reject(Object.assign(error instanceof Error ? error : new Error(status), code));
+      waiter?.reject(Object.assign(isError(error) ? error : new Error(status), code));
     } else waiter?.resolve("yes");
     this.#waiters.delete(id);
     return this.#open.delete(id);

@@ -1,4 +1,5 @@
 import type { Host } from "@coterie/host";
+import { isError } from "@coterie/host";
 import type { Task } from "../core/effects.ts";
 import type { ParticipantsCore } from "../core/two-phase/participants-core.ts";
 import { LostError } from "../errors.ts";
@@ -74,7 +75,7 @@ export class TaskRunner {
     const { transaction } = task;
     if (task.type === "prepare") {
       const vote = await participant.prepare(transaction, task.participants).catch((error: unknown) => ({
-        reason: error instanceof Error ? error.message : String(error),
+        reason: isError(error) ? error.message : String(error),
         conflict: isConflict(error),
       }));
       return () => core.prepared(name, transaction, vote, host.clock.now());

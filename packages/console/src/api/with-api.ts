@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import type { Cluster } from "@coterie/cluster";
+import { isBytes } from "@coterie/host";
 import { readBody, readChunks } from "@coterie/service-kit/page-server";
 import { localAccess } from "../access.ts";
 import type { ConsoleOptions } from "../options.ts";
@@ -13,7 +14,7 @@ import { bodyBytesMax, demandBody } from "./request.ts";
 /** The bytes of a body, which a middleware of Express may have read already. */
 async function nodeBody(request: IncomingMessage & { readonly body?: unknown }): Promise<Uint8Array> {
   if (!request.readableDidRead) return demandBody(await readBody(request, bodyBytesMax));
-  if (request.body instanceof Uint8Array) return demandBody(await readChunks([request.body], bodyBytesMax));
+  if (isBytes(request.body)) return demandBody(await readChunks([request.body], bodyBytesMax));
   throw new Problem(
     400,
     "BODY_PARSED",
@@ -42,7 +43,7 @@ export function withApi(pages: Handler, cluster: Cluster, authorize: ConsoleOpti
     const { status, headers, body } = await api.answer(route, arrival);
     request.resume();
     response.writeHead(status, headers);
-    if (body === null || body instanceof Uint8Array) response.end(body);
+    if (body === null || isBytes(body)) response.end(body);
     // After an error, the connection is closed in the middle of the body, and the client notices that.
     else await pipeline(body, response).catch(() => {});
   };
@@ -59,7 +60,7 @@ export function withApi(pages: Handler, cluster: Cluster, authorize: ConsoleOpti
     const route = api.routeOf(arrival);
     if (route === undefined) return pages.fetch(request);
     const { status, headers, body } = await api.answer(route, arrival);
-    return new Response(body === null || body instanceof Uint8Array ? body : ReadableStream.from(body), {
+    return new Response(body === null || isBytes(body) ? body : ReadableStream.from(body), {
       status,
       headers,
     });

@@ -5,6 +5,7 @@ import {
   Events,
   errorText,
   type Host,
+  isError,
   type NodeId,
   StoppedError,
   TimeoutError,
@@ -331,6 +332,6 @@ function isFinal(error: unknown): boolean {
 function isAbortOf({ aborted, reason }: AbortSignal, error: unknown): boolean {
   return (
     aborted &&
-    (error === reason || (error instanceof Error && (error.cause === reason || error.name === "AbortError")))
+    (error === reason || (isError(error) && (error.cause === reason || error.name === "AbortError")))
   );
 }

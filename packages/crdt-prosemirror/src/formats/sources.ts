@@ -36,7 +36,7 @@ export function checkSchema(schema: Schema): void {
 
 /** Returns the text of a file without its byte order mark, and with "\n" as line end. */
 export function textFrom(file: string | Uint8Array, isHtml: boolean): string {
-  if (typeof file !== "string" && !(file instanceof Uint8Array))
+  if (typeof file !== "string" && !(ArrayBuffer.isView(file) && file[Symbol.toStringTag] === "Uint8Array"))
     throw new InvalidArgumentError("The second argument must be a string, or the bytes of a file.");
   const text = typeof file === "string" ? file : decode(file, isHtml);
   return text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");

@@ -1,5 +1,7 @@
 /** Attachments of a document, for pages. */
+
 import { InvalidArgumentError } from "@coterie/crdt";
+import { isBytes } from "@coterie/node-kit";
 import type { Room } from "../client/interface.ts";
 import { type RequestWait, requestIn } from "../client/requests.ts";
 
@@ -32,7 +34,8 @@ export function attachmentsOf(room: Room): RoomAttachments {
 async function bytesOf(file: Uint8Array | ArrayBuffer | Blob): Promise<Uint8Array> {
   if (file instanceof Blob) return new Uint8Array(await file.arrayBuffer());
   // A copy, because the request may be sent later.
-  if (file instanceof Uint8Array) return new Uint8Array(file);
-  if (file instanceof ArrayBuffer) return new Uint8Array(file.slice(0));
+  if (isBytes(file)) return new Uint8Array(file);
+  if (Object.prototype.toString.call(file) === "[object ArrayBuffer]")
+    return new Uint8Array((file as ArrayBuffer).slice(0));
   throw new InvalidArgumentError("An attachment must be a Blob, a File, a Uint8Array or an ArrayBuffer.");
 }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { bytes, schema } from "@coterie/crdt";
 import type { Clock, Wait } from "@coterie/node-kit";
+import { isBytes } from "@coterie/node-kit";
 import { RequestError } from "../errors.ts";
 import { Companions } from "../server/companions.ts";
 import type { Documents } from "../server/documents.ts";
@@ -61,8 +62,7 @@ export class Attachments implements ServerAttachments {
     return within(this.#clock, wait, "The upload", async () => {
       checkedName(document);
       const { attachmentBytesMax, attachmentsBytesMax } = this.#limits;
-      if (!(file instanceof Uint8Array))
-        throw new RequestError("invalid", "An attachment must be a Uint8Array.");
+      if (!isBytes(file)) throw new RequestError("invalid", "An attachment must be a Uint8Array.");
       if (file.length > attachmentBytesMax)
         throw new RequestError(
           "too-large",

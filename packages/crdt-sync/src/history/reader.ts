@@ -1,5 +1,6 @@
 import { type DocumentVersion, encodeDocumentVersion, encodeVersion } from "@coterie/crdt";
 import { authors, difference, emptyLike, type Moment, restore, valueAt } from "@coterie/crdt/history";
+import { isDate } from "@coterie/node-kit";
 import type { Content } from "../content.ts";
 import { RequestError } from "../errors.ts";
 import { usersFrom } from "./claims.ts";
@@ -58,7 +59,7 @@ function complete({ id, name, timeMs, users, savedBy }: SavedVersion): SavedVers
 
 function referenceTo(version: VersionRef): Reference {
   if (typeof version === "string") return { id: version };
-  if (version instanceof Date && !Number.isNaN(version.getTime())) return { timeMs: version.getTime() };
+  if (isDate(version) && !Number.isNaN(version.getTime())) return { timeMs: version.getTime() };
   if (version instanceof Map) return { version: [...encodeVersion(version)] };
   if ((version as DocumentVersion | undefined)?.seen instanceof Map)
     return { version: [...encodeDocumentVersion(version as DocumentVersion)] };

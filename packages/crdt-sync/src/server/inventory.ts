@@ -1,4 +1,4 @@
-import { type Clock, chooseOptions, OptionError, type Wait } from "@coterie/node-kit";
+import { type Clock, chooseOptions, isBytes, OptionError, type Wait } from "@coterie/node-kit";
 import { DocumentCopyError, DocumentDeletedError } from "../errors.ts";
 import { type ListOptions, listTable } from "../options.ts";
 import type { Documents } from "./documents.ts";
@@ -110,7 +110,7 @@ export class Inventory {
     const { name, bytes } = document ?? {};
     if (typeof name !== "string" || name === "" || Buffer.byteLength(name) > NAME_BYTES_MAX)
       throw new OptionError(`A document's name must have 1 to ${NAME_BYTES_MAX} bytes.`);
-    if (!(bytes instanceof Uint8Array))
+    if (!isBytes(bytes))
       throw new OptionError("import takes an entry of export: { name, bytes }, with a Uint8Array as bytes.");
     // The caller may reuse its buffer.
     const update = new Uint8Array(bytes);

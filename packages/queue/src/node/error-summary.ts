@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/host";
+import { errorText, isError } from "@coterie/host";
 import { limits } from "../core/limits.ts";
 
 /** The maximum number of errors in a summary. This limit also ends a cycle of causes. */
@@ -18,7 +18,10 @@ export function summaryOf(thrown: unknown): string {
     try {
       own = cut(ownTextOf(value as Thrown));
       const { cause } = value as Thrown;
-      const errors: unknown[] = value instanceof AggregateError ? value.errors.slice(0, errorsMax) : [];
+      const errors: unknown[] =
+        isError(value) && "errors" in value && Array.isArray(value.errors)
+          ? value.errors.slice(0, errorsMax)
+          : [];
       const details = new Set<string>();
       for (const inner of [...errors, cause])
         if (left > 0 && inner !== undefined && inner !== null) details.add(describe(inner));
@@ -40,7 +43,7 @@ function cut(text: string): string {
 function ownTextOf(value: Thrown): string {
   const { message } = value;
   const hasMessage = typeof message === "string" && message !== "";
-  if (hasMessage && value instanceof Error) return message;
+  if (hasMessage && isError(value)) return message;
   const text = hasMessage ? message : fallbackOf(value);
   const codes = codeNames
     .filter((name) => typeof value[name] === "string" || typeof value[name] === "number")

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { isBytes, isDate, kindOfValue } from "@coterie/host";
 
 /** A short text that is the same for equal values, in any process and release. The order of properties does not count. */
 export function fingerprintOf(value: unknown): string {
@@ -10,12 +11,12 @@ function textOf(value: unknown, parents: readonly unknown[]): string {
   if (typeof value === "bigint") return `${value}n`;
   if (typeof value !== "object" || value === null) return String(value);
   if (parents.includes(value)) return `parent ${parents.indexOf(value)}`;
-  if (value instanceof Date) return `date ${value.getTime()}`;
-  if (value instanceof Uint8Array) return `bytes(${value.join()})`;
+  if (isDate(value)) return `date ${value.getTime()}`;
+  if (isBytes(value)) return `bytes(${value.join()})`;
   const path = [...parents, value];
   const textsOf = (items: Iterable<unknown>): string[] => Array.from(items, (item) => textOf(item, path));
   if (Array.isArray(value)) return `[${textsOf(value)}]`;
-  if (value instanceof Set) return `set(${textsOf(value).sort()})`;
-  if (value instanceof Map) return `map(${textsOf(value).sort()})`;
+  if (kindOfValue(value) === "Set") return `set(${textsOf(value as Iterable<unknown>).sort()})`;
+  if (kindOfValue(value) === "Map") return `map(${textsOf(value as Iterable<unknown>).sort()})`;
   return `{${textsOf(Object.entries(value)).sort()}}`;
 }
