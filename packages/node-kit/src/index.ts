@@ -4,6 +4,7 @@ export { withoutContext } from "#context";
 export { bytesCodec } from "./bytes-codec.ts";
 export type { Core, Effect, Persist, Send } from "./core.ts";
 export { type Driver, type DriverParts, type DrivingHost, drive } from "./driver.ts";
+export { describeError, type ErrorInfo, messagesOf, rebuildError } from "./error-info.ts";
 export * from "./errors.ts";
 export { Events, guarded, ListenerError } from "./events.ts";
 export {

@@ -80,7 +80,7 @@ export class GroupLimitError extends Error {
 export class QueueInUseError extends Error {
   readonly code = "QUEUE_IN_USE";
   override readonly name = "QueueInUseError";
-  readonly mayCommit = false;
+  readonly mayCommit: boolean = false;
   constructor(queue: string) {
     super(`The queue ${queue} still has consumers or messages: close the consumers first.`);
   }

@@ -1,3 +1,4 @@
+export type { ErrorInfo } from "@coterie/host";
 export type { Found } from "./core/commands.ts";
 export type { MessageState } from "./core/inspection.ts";
 export type { Death } from "./core/message.ts";
@@ -11,7 +12,6 @@ export {
   QueueInUseError,
 } from "./errors.ts";
 export type { ChildOutcome, Delivery } from "./node/delivery.ts";
-export type { ErrorInfo } from "./node/error-info.ts";
 export type { Counts, MessageInfo, MessagesPage, QueueInfo, QueuesPage } from "./node/inspector.ts";
 export type { Queue, WaitingMessage } from "./node/named-queue.ts";
 export { createQueues, type Queues } from "./node/queues.ts";

@@ -1,4 +1,4 @@
-import type { ErrorInfo } from "@coterie/queue";
+import { type ErrorInfo, rebuildError } from "@coterie/host";
 
 /** What is known about a task without an output. */
 export type Outcome = "failed" | "done" | "unknown";
@@ -32,20 +32,11 @@ export class TaskFailedError extends Error {
       done: `is done, but its output could not be sent: ${reason} Store the output on the worker's side, and return its location.`,
       unknown: `is no longer in its queue, and no output has arrived: ${reason}`,
     };
-    super(`Task ${id} of ${task} ${what[outcome]}`, cause && { cause: errorOf(cause) });
+    super(`Task ${id} of ${task} ${what[outcome]}`, cause && { cause: rebuildError(cause) });
     this.attempts = attempts;
     this.mayCommit = attempts > 0 || outcome !== "failed";
     this.isDone = outcome === "done";
   }
-}
-
-/** Node.js prints the result like the original error, with its stack and causes. */
-function errorOf({ name, message, code, stack = `${name}: ${message}`, cause, errors }: ErrorInfo): Error {
-  const options = cause && { cause: errorOf(cause) };
-  const error = errors
-    ? new AggregateError(errors.map(errorOf), message, options)
-    : new Error(message, options);
-  return Object.assign(error, { name, stack }, code !== undefined && { code });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { StoppedError, type Wait, withoutContext } from "@coterie/host";
+import { type ErrorInfo, StoppedError, type Wait, withoutContext } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
@@ -7,9 +7,9 @@ import type { Death, Message, Outcome } from "../core/message.ts";
 import { DeliveryLostError } from "../errors.ts";
 import { checkRejection, type RejectOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
-import { causeOf, type ErrorInfo, encodeError } from "./error-info.ts";
 import { shownDeath, shownReason } from "./lost-attempts.ts";
 import { reasonOf } from "./reason.ts";
+import { causeOf, encodeError } from "./stored-error.ts";
 
 /** How a child of a flow has ended. */
 export interface ChildOutcome {

@@ -1,4 +1,4 @@
-import { type Clock, chooseOptions, OptionError } from "@coterie/host";
+import { type Clock, chooseOptions, type ErrorInfo, OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
@@ -24,8 +24,8 @@ import {
   type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
-import { causeOf, type ErrorInfo } from "./error-info.ts";
 import { lostAttemptsMaxDefault, shownDeath, shownReason } from "./lost-attempts.ts";
+import { causeOf } from "./stored-error.ts";
 
 /** The number of a queue's messages in each state. */
 export interface Counts extends BasicCounts {
