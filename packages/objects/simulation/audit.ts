@@ -1,4 +1,6 @@
 // What must be true in the end, once the nodes are healthy.
+import { dataPrefix, keysOf } from "../src/core/keys.ts";
+import { hasState, parkedAt } from "../src/core/record.ts";
 import { cells, endRun } from "./calls.ts";
 import { followed, type Member } from "./member.ts";
 import type { Observer } from "./observer.ts";
@@ -34,6 +36,7 @@ async function audit(member: Member, members: readonly Member[]): Promise<void> 
     ) {
       try {
         if (await check()) return;
+        await unpark(member);
       } catch (error) {
         failure = `: ${error}`;
       }
@@ -54,6 +57,13 @@ async function audit(member: Member, members: readonly Member[]): Promise<void> 
   for (const name of new Set(observer.reminders.values()))
     await eventually(`${name} stored its alarms' changes`, () => auditReminders(member, name));
   for (const name of observer.runs.keys()) await eventually(`${name} ended`, () => auditRun(member, name));
+  await eventually("the brief runs left the store", async () => {
+    const { entries } = await member.store.range({ prefix: `${member.objects.prefix}data/brief/` }, wait);
+    // A record stays for an hour if a retry has reached it.
+    return entries.every(
+      ({ key, value }) => !key.endsWith("\0") || (!hasState(value) && value.includes("hadRetry")),
+    );
+  });
   for (const name of cells) {
     let sequence = 0;
     await eventually(`cell ${name} was changed`, async () => {
@@ -66,6 +76,17 @@ async function audit(member: Member, members: readonly Member[]): Promise<void> 
           `${host.id} received all broadcasts of ${name}`,
           () => (received.get(name) ?? 0) >= sequence,
         );
+  }
+}
+
+/** Does what an operator would for runs and alarms that have lost too many attempts. It wakes no other object. */
+async function unpark({ objects, store, observer }: Member): Promise<void> {
+  for await (const { key, value } of store.entries({ prefix: dataPrefix(objects.prefix) }, wait)) {
+    const isRun = value.includes('"isParked":true');
+    if (!isRun && !value.includes(`[0,${parkedAt}]`)) continue;
+    const { type, name } = keysOf(objects.prefix, key);
+    observer.expect(!observer.isCalm, `${type}/${name} was parked without a fault`);
+    await objects.call(type, name, isRun ? "resume" : "arm", [], wait);
   }
 }
 
@@ -87,7 +108,7 @@ async function auditRun(member: Member, name: string): Promise<boolean> {
     observer.expect(!isConfirmed, `${name} was confirmed, but does not exist`);
     return true;
   }
-  if (found.status === "running") {
+  if (found.status === "running" || found.error?.code === "WORKFLOW_PARKED") {
     if (!isConfirmed) await endRun(member, name, run, wait);
     run.isConfirmed = true;
     return false;
@@ -99,6 +120,7 @@ async function auditRun(member: Member, name: string): Promise<boolean> {
       : status === "completed" &&
         /^first \d+,second \d+,(child \d+,)?event for run \d+,last \d+$/.test(`${result}`);
   observer.expect(isRight, `after a ${run.ending}, ${name} is ${JSON.stringify(found)}`);
+  observer.expect(run.refund !== "begun", `${name} has dropped its refund`);
   for (const [i, each] of result.entries()) observer.agree(`result ${i} of ${name}`, each);
   return true;
 }

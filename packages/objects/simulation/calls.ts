@@ -21,6 +21,9 @@ export type Call =
   | { readonly op: "repeat"; readonly call: CellCall }
   | { readonly op: "remind"; readonly name: string; readonly args: readonly [number, number, number] }
   | { readonly op: "workflow"; readonly name: string; readonly order: Order; readonly ending: Run["ending"] }
+  | { readonly op: "brief"; readonly name: string }
+  /** Two accounts transfer to each other. */
+  | { readonly op: "cross"; readonly name: string; readonly gapMs: number }
   | { readonly op: "leave"; readonly forMs: number }
   | { readonly op: "touch" };
 
@@ -38,6 +41,8 @@ export function draw(random: Random, { index }: { readonly index: number }): Cal
   const form = random.float();
   const name = pick(random, cells);
   const value = 10 * (index + 1);
+  if (form < 0.03) return { op: "cross", name: `${index}`, gapMs: seldom(random, 20) };
+  if (form < 0.08) return { op: "brief", name: `brief ${index}` };
   if (form < 0.66) return drawCellCall(random, name, value);
   if (form < 0.78) return { op: "burst", calls: [1, 2, 3].map((i) => drawCellCall(random, name, value + i)) };
   if (form < 0.82) return { op: "repeat", call: { ...drawCellCall(random, name, value), op: "set" } };
@@ -51,8 +56,9 @@ export function draw(random: Random, { index }: { readonly index: number }): Cal
     sleepMs: random.between(1, 1_000),
     fails: seldom(random, 2),
     hasChild: random.float() < 0.3,
+    hasRefund: random.float() < 0.4,
   };
-  return { op: "workflow", name: `run ${index}`, order, ending: random.float() < 0.8 ? "send" : "cancel" };
+  return { op: "workflow", name: `run ${index}`, order, ending: random.float() < 0.6 ? "send" : "cancel" };
 }
 
 /** Resolves with the value that the method has found, even if the method throws. */
@@ -80,6 +86,19 @@ export function endRun({ objects }: Member, name: string, { ending }: Run, wait:
   return ending === "send" ? run.send("event", `event for ${name}`) : run.cancel("no longer needed");
 }
 
+/** A fault can separate a transfer from its deposit. Without one, the sum of the accounts stays 0. */
+async function cross({ objects, observer, pause }: Member, name: string, gapMs: number): Promise<void> {
+  const [a, b] = [`a${name}`, `b${name}`];
+  const transfer = (from: string, to: string, amount: number) =>
+    objects.get("account", from).transfer(to, amount, 50);
+  await Promise.allSettled([transfer(a, b, 1), pause(gapMs).then(() => transfer(b, a, 10))]);
+  const [one, other] = await Promise.all([a, b].map((each) => objects.get("account", each).deposit(0)));
+  observer.expect(
+    !observer.isCalm || one! + other! === 0,
+    `the accounts ${a} and ${b} hold ${one} and ${other}`,
+  );
+}
+
 export async function perform(member: Member, call: Call, wait: Wait): Promise<unknown> {
   const { observer } = member;
   await member.joined;
@@ -104,13 +123,22 @@ export async function perform(member: Member, call: Call, wait: Wait): Promise<u
         ending: call.ending,
         isConfirmed: false,
         hasRunLastStep: false,
+        running: 0,
       };
       observer.runs.set(call.name, run);
       await member.objects.get("order", call.name, wait).start(call.order);
+      await member.pause(call.order.sleepMs);
       await endRun(member, call.name, run, wait);
       run.isConfirmed = true;
       return undefined;
     }
+    case "brief":
+      // The workload repeats a call that had no answer, which is then a new call.
+      return observer.count(call.name) > 1
+        ? undefined
+        : member.objects.get("brief", call.name, wait).start(new Date(0));
+    case "cross":
+      return cross(member, `${call.name}.${observer.count(`cross ${call.name}`)}`, call.gapMs);
     case "leave":
       return member.leave(call.forMs);
     case "touch":

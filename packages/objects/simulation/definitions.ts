@@ -80,6 +80,7 @@ function defineReminders({ observer }: Surroundings) {
         arm(object);
       },
       read: (object) => object.state,
+      arm,
     },
     onAlarm(object) {
       const next = object.state.pending.shift();
@@ -99,6 +100,8 @@ export interface Order {
   /** The number of times that the first step throws. */
   readonly fails: number;
   readonly hasChild: boolean;
+  /** Whether a step fails for good, and is undone. */
+  readonly hasRefund: boolean;
 }
 
 /**
@@ -113,25 +116,47 @@ function defineWorkflows({ observer, pause }: Surroundings) {
       observer.agree(`the key of step ${step} of ${id}`, key);
       for (const [i, result] of before.entries()) observer.agree(`result ${i} of ${id}`, result);
       const execution = observer.count(`${step} of ${id}`);
+      const run = observer.runs.get(id)!;
+      observer.expect(!observer.isCalm || execution <= fails + 1, `step ${step} of ${id} was repeated`);
+      observer.expect(
+        !observer.isCalm || run.running === 0,
+        `step ${step} of ${id} began beside another step`,
+      );
+      if (step === "refund") run.refund ??= "begun";
+      run.running++;
       await pause(takesMs);
+      run.running--;
       if (execution <= fails) throw new Error("not this time");
-      if (step === "last") observer.runs.get(id)!.hasRunLastStep = true;
+      if (step === "refund") run.refund = "done";
+      if (step === "last") run.hasRunLastStep = true;
       return `${step} ${execution}`;
     };
   const child = defineWorkflow({
     run: (run, parent: string) => run.step("child", work(parent, "child", [], 20), retries),
   });
   const order = defineWorkflow({
-    async run(run, { takesMs, sleepMs, fails, hasChild }: Order) {
+    async run(run, { takesMs, sleepMs, fails, hasChild, hasRefund }: Order) {
       const results: string[] = [];
       const step = async (name: string, fails = 0): Promise<number> =>
         results.push(await run.step(name, work(run.id, name, [...results], takesMs, fails), retries));
       try {
+        if (hasRefund)
+          await run
+            .step("ship", () => Promise.reject(new Error("sold out")), { retries: 0 })
+            .catch((error) => {
+              if (error instanceof WorkflowCancelledError) throw error;
+              return run.step("refund", work(run.id, "refund", [], takesMs, 1), retries);
+            });
         await step("first", fails);
         await step("second");
-        await run.sleep("sleep", sleepMs);
+        const race = new AbortController();
+        const early = await Promise.race([
+          run.sleep("sleep", sleepMs, { signal: race.signal }),
+          run.waitForEvent<string>("event", { signal: race.signal }),
+        ]);
+        race.abort();
         if (hasChild) results.push(await run.child<string>("child", "child", run.id));
-        results.push(await run.waitForEvent<string>("event"));
+        results.push(early ?? (await run.waitForEvent<string>("event")));
       } catch (error) {
         if (!(error instanceof WorkflowCancelledError)) throw error;
       }
@@ -139,12 +164,43 @@ function defineWorkflows({ observer, pause }: Surroundings) {
       return results;
     },
   });
-  return { order, child };
+  /** Is deleted at once. Only one call starts it, so a second start is that call's retry. */
+  const brief = defineWorkflow({
+    keepMs: 1_000,
+    async run(run, sentAt: Date) {
+      const seen = await run.step("note", ({ key }) => {
+        observer.agree(`the key of ${run.id}`, key);
+        return new Map([[1n, sentAt]]);
+      });
+      observer.expect(seen.get(1n)?.getTime() === 0, `${run.id} has lost a value`);
+    },
+  });
+  return { order, child, brief };
+}
+
+/** Transfers that cross wait for each other, until one of them or both give up. */
+function defineAccount({ pause }: Surroundings) {
+  return defineObject({
+    initial: 0,
+    methods: {
+      async transfer(object, to: string, amount: number, takesMs: number): Promise<void> {
+        object.state -= amount;
+        await pause(takesMs);
+        await object.call("account", to, "deposit", [amount]);
+      },
+      deposit: (object, amount: number) => (object.state += amount),
+    },
+  });
 }
 
 export function defineAll(surroundings: Surroundings, version: 1 | 2) {
   const cell = defineCell(surroundings, version);
-  return { cell, reminders: defineReminders(surroundings), ...defineWorkflows(surroundings) };
+  return {
+    cell,
+    account: defineAccount(surroundings),
+    reminders: defineReminders(surroundings),
+    ...defineWorkflows(surroundings),
+  };
 }
 
 export type Types = ReturnType<typeof defineAll>;

@@ -37,6 +37,7 @@ export class Member implements Surroundings {
     this.store = store;
     this.observer = observer;
     this.#settings = settings;
+    observer.isCalm = settings.isCalm === 1;
     this.#changing = this.#join();
     if (settings.upgrades && !observer.upgraded.has(host.id)) void this.#upgrade();
   }
@@ -74,7 +75,13 @@ export class Member implements Surroundings {
 
   async #join(): Promise<void> {
     const definitions = defineAll(this, this.observer.upgraded.has(this.host.id) ? 2 : 1);
-    const options = { leaseMs: 1_500, idleMs: Number(this.#settings.idleMs) };
+    const { idleMs, lostAttemptsMax } = this.#settings;
+    const options = {
+      leaseMs: 1_500,
+      methodTimeoutMs: 1_500,
+      idleMs: Number(idleMs),
+      lostAttemptsMax: Number(lostAttemptsMax),
+    };
     while (this.#objects === undefined)
       try {
         this.#objects = await createObjects(this.host, this.store, definitions, options);

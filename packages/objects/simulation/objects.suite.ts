@@ -8,7 +8,7 @@ import { durationMs, type Member, startMember } from "./member.ts";
 export const suite: Suite<Member, Call> = {
   name: "objects",
   nodes: [3, 3, 4],
-  settings: { upgrades: [0, 1], idleMs: [60_000, 300] },
+  settings: { upgrades: [0, 1], idleMs: [60_000, 300], lostAttemptsMax: [5, 1, 3] },
   node: startMember,
   workload: {
     draw,
@@ -16,7 +16,7 @@ export const suite: Suite<Member, Call> = {
     judge,
     hadNoEffect: (error) => (error as { mayCommit?: boolean }).mayCommit === false,
     // Values are unique, so a call that stores one is not made again. The probe and the audit show that changes succeed.
-    mayGoUnanswered: ({ op }) => ["set", "burst", "repeat", "remind"].includes(op),
+    mayGoUnanswered: ({ op }) => ["set", "burst", "repeat", "remind", "cross"].includes(op),
     probe: { op: "touch" },
   },
   invariants: () => [{ name: "the observer sees nothing wrong", check: ({ observer }) => observer.wrong }],

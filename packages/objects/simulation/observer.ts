@@ -6,6 +6,9 @@ export interface Run {
   /** Whether the start and the ending were both confirmed. Such a run must end without another call. */
   isConfirmed: boolean;
   hasRunLastStep: boolean;
+  /** The steps that have begun and not ended. After a crash, some never end. */
+  running: number;
+  refund?: "begun" | "done";
 }
 
 /** Stands outside the nodes of one world, and remembers through their crashes what they have done and seen. */
@@ -19,6 +22,8 @@ export class Observer {
   /** The reminders for which `onAlarm` has returned, whether that was committed or not. */
   readonly rung = new Set<number>();
   readonly runs = new Map<string, Run>();
+  /** Whether the world has no faults, only nodes that leave, join and upgrade. No work may then be repeated. */
+  isCalm = false;
   readonly #facts = new Map<string, unknown>();
   readonly #counts = new Map<string, number>();
 

@@ -6,7 +6,7 @@ function bug(
   file: string,
   find: string,
   replace: string,
-  withinSeeds = 400,
+  suite = "objects",
 ): PlantedBug {
   return {
     name,
@@ -14,8 +14,8 @@ function bug(
     file: new URL(`../src/${file}`, import.meta.url),
     find,
     replace,
-    withinSeeds,
-    suite: "objects",
+    withinSeeds: 400,
+    suite,
   };
 }
 
@@ -45,9 +45,9 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "id-forgotten-on-move",
     "A node does not read the stored ids of calls, so a repeated call runs again after a move.",
-    "node/activation.ts",
-    "ids.addEntry(value);",
-    "void value;",
+    "node/stored-object.ts",
+    "ids.readEntry(entry)",
+    "void entry",
   ),
   bug(
     "result-before-commit",
@@ -74,7 +74,7 @@ export const planted: readonly PlantedBug[] = [
     "alarm-lost",
     "An alarm that replaces another alarm is not added to the index.",
     "core/draft.ts",
-    "(before !== after || stored.version !== record.version)",
+    "(before !== after || stored.version !== record.version || this.hasEndedDue)",
     "before === null",
   ),
   bug(
@@ -88,7 +88,7 @@ export const planted: readonly PlantedBug[] = [
     "old-code-on-new-state",
     "A node with version 1 runs an object whose state has version 2.",
     "node/activation.ts",
-    "if (record.version > this.#type.version)",
+    "if (version > this.#type.version && !isOrphan)",
     "if (false)",
   ),
   bug(
@@ -118,5 +118,44 @@ export const planted: readonly PlantedBug[] = [
     "workflows/advance.ts",
     "(isBusy && blockedAt === undefined)",
     "false",
+  ),
+  bug(
+    "work-not-held",
+    "An object moves while its step runs.",
+    "node/handover.ts",
+    "if (!mustMove || !registry.isListed)",
+    "if (!mustMove || !registry.isLeaving)",
+    "objects-deployments",
+  ),
+  bug(
+    "undo-too-early",
+    "A cancellation does not wait for the running step.",
+    "workflows/advance.ts",
+    "isKept || this.#steps.isRunning(step)",
+    "isKept",
+    "objects-deployments",
+  ),
+  bug(
+    "refund-dropped",
+    "A cancellation drops a cleanup step.",
+    "workflows/advance.ts",
+    'cleanup === "assumed" &&',
+    "false &&",
+    "objects-deployments",
+  ),
+  bug(
+    "late-deposit",
+    "The call of a method that has timed out still runs.",
+    "node/inner-calls.ts",
+    "const startShare = 0.9;",
+    "const startShare = 9;",
+    "objects-deployments",
+  ),
+  bug(
+    "run-kept",
+    "The record of a deleted run stays.",
+    "core/draft.ts",
+    "record.state === null && after === null;",
+    "record.state === null && after === null && record.b[2] === 0;",
   ),
 ];

@@ -53,7 +53,7 @@ export interface Items<Value = unknown> {
 }
 
 export interface CallOptions extends Wait {
-  /** A call with the id of a recent successful call to the same object returns the first result. Default: a new id. */
+  /** A call with the id of an earlier call that has changed the object returns the first result, or throws `OutcomeUnknownError`. Default: a new id. */
   readonly id?: string | undefined;
   /** A value that the method sees as `object.caller`. */
   readonly caller?: unknown;
@@ -99,7 +99,8 @@ export interface ObjectContext<State = unknown, ItemValue = unknown, Message = u
   delete(): void;
   /**
    * Starts `work` after the commit, outside the object's turn. The object stays awake until the work ends. The signal is aborted
-   * when the object leaves this node or is deleted. The work is not durable, so set an alarm that starts it again.
+   * when the object is deleted, or must leave this node after `moveMs` or `graceMs`.
+   * The work is not durable, so set an alarm that starts it again.
    */
   background(work: (signal: AbortSignal, objects: Objects) => Promise<void>): void;
   /** The objects of this node, for background work, which may also call its own object. In a method, use `get` and `call`. */
@@ -190,7 +191,7 @@ export function defineObject<
 }
 
 export interface Broadcast<Message = unknown> {
-  /** The first broadcast of an object has the number 1. */
+  /** The numbers of an object are consecutive. They begin at 1, or higher once objects of the type have been deleted. */
   readonly sequence: number;
   readonly message: Message;
 }

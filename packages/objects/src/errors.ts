@@ -69,7 +69,7 @@ export class ObjectVersionError extends Error {
 }
 
 /**
- * The call may have taken effect, but its result is not known.
+ * The call may have taken effect, but its result is not known. Its `id` may be too old, or its nodes may have failed.
  * - May have happened: yes
  * - What to do: Before you repeat the call, read the object to find out whether the call took effect.
  */
@@ -98,8 +98,8 @@ export class BroadcastsLostError extends Error {
 }
 
 /**
- * The method threw an error; `name`, `message` and `code` are copied from that error. The object is unchanged, but the
- * method's external side effects, including calls to other objects, are not rolled back.
+ * The method threw an error; `name`, `message`, `code`, `stack` and `cause` are copied from that error. The object is unchanged, but the
+ * method's external side effects, including calls to other objects that have returned, are not rolled back.
  * - May have happened: no
  * - What to do: Handle this error as you would handle the error that the method threw.
  */

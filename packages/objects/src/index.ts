@@ -1,5 +1,5 @@
 export { historyId } from "@coterie/store";
 export * from "./definition.ts";
 export * from "./errors.ts";
-export { createObjects } from "./node/objects-node.ts";
+export { createObjects, drainObjects } from "./node/objects-node.ts";
 export type { ObjectsOptions } from "./options.ts";

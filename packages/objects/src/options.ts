@@ -9,6 +9,12 @@ export interface ObjectsOptions {
   readonly methodTimeoutMs?: number | undefined;
   /** How long it takes before a failed node's objects move to other nodes. */
   readonly leaseMs?: number | undefined;
+  /** How long running methods, steps and background work may continue when the node closes. */
+  readonly graceMs?: number | undefined;
+  /** How long an object with running work stays on this node after another node has joined and would take it. */
+  readonly moveMs?: number | undefined;
+  /** A step or an alarm is parked after this many attempts were lost with their node. */
+  readonly lostAttemptsMax?: number | undefined;
   /** How long an object stays in memory after its last call. */
   readonly idleMs?: number | undefined;
   /** The maximum number of objects that this node keeps in memory. When this limit is exceeded, idle objects are unloaded early. */
@@ -23,7 +29,7 @@ export interface ObjectsOptions {
   readonly idsKept?: number | undefined;
 }
 
-/** Calls end long before the record of a deleted object is removed, so a retry always finds that record. */
+/** Calls end long before the record of a deleted object is removed, so a retry finds that record. */
 export const timeoutMsMax = 600_000;
 
 const isPrefix = (value: unknown): boolean =>
@@ -34,6 +40,9 @@ export const objectsTable: OptionTable<ObjectsOptions> = {
   timeoutMs: { default: 30_000, min: 1, max: timeoutMsMax },
   methodTimeoutMs: { default: 20_000, min: 1, max: timeoutMsMax },
   leaseMs: { default: 3_000, min: 100, max: 600_000, whole: true },
+  graceMs: { default: 5_000, min: 0, max: 86_400_000 },
+  moveMs: { default: 600_000, min: 0, max: 86_400_000 },
+  lostAttemptsMax: { default: 5, min: 1, max: 1_000, whole: true },
   idleMs: { default: 30_000, min: 1 },
   awakeMax: { default: 10_000, min: 1, whole: true },
   queueMax: { default: 1_000, min: 1, max: 10_000, whole: true },

@@ -3,7 +3,8 @@ import { createFixedLeaderLog } from "@coterie/log-engine/testing";
 import { memoryDisk } from "@coterie/storage";
 import { createStore, type Store } from "@coterie/store";
 import { memoryNetwork } from "@coterie/transport";
-import { duePrefix, parseDue } from "./core/keys.ts";
+import { type Due, duePrefix, parseDue } from "./core/keys.ts";
+import { hooksOf } from "./core/runtime.ts";
 import type { Definitions, Objects } from "./definition.ts";
 import { ObjectLimitError, ObjectOptionError } from "./errors.ts";
 import { ObjectsNode } from "./node/objects-node.ts";
@@ -116,7 +117,7 @@ export async function testObjects<Types extends Definitions>(
             `The alarm of ${object} is always due again at once, so the clock cannot advance.`,
           );
         wall = Math.max(wall, due.at);
-        await node.activations.runDue(due.type, due.name, due.version);
+        await node.runDue(due);
       }
       wall = Math.max(wall, end);
     },
@@ -138,20 +139,13 @@ export async function testObjects<Types extends Definitions>(
   return objects;
 }
 
-interface Due {
-  readonly at: number;
-  readonly type: string;
-  readonly name: string;
-  readonly version: number;
-}
-
 /** The earliest alarm that these definitions can run. */
 async function firstDue(store: Store, prefix: string, definitions: Definitions): Promise<Due | undefined> {
   let first: Due | undefined;
-  for (const [type, { version = 1 }] of Object.entries(definitions))
-    for await (const { key, value } of store.entries({ prefix: duePrefix(prefix, type) }, { limit: 8 })) {
-      if (Number(value) > version) continue;
-      const due = { ...parseDue(prefix, type, key), type, version: Number(value) };
+  for (const [type, definition] of Object.entries(definitions))
+    for await (const entry of store.entries({ prefix: duePrefix(prefix, type) }, { limit: 8 })) {
+      const due = parseDue(prefix, entry);
+      if (due.version > (definition.version ?? 1) && !hooksOf(definition)) continue;
       if (first === undefined || due.at < first.at) first = due;
       break;
     }

@@ -139,6 +139,7 @@ test("a deleted object leaves nothing in the store after an hour", async (t) => 
   await using objects = await testObjects({ box });
   const a = objects.get("box", "a");
   for (let i = 0; i < 11; i++) await a.fill();
+  await a.say("x");
   await objects.call("box", "a", "ringIn", [5_000], { id: "one" });
   await a.remove();
   t.is(await a.page({}), "");
@@ -148,17 +149,23 @@ test("a deleted object leaves nothing in the store after an hour", async (t) => 
   t.is(await a.add(), 1);
 });
 
-test("a repeated id returns the first result, until the id is evicted", async (t) => {
+test("a repeated id returns the first result, or an error once only the id is known", async (t) => {
   await using objects = await testObjects({ box }, { idsKept: 2 });
-  const add = (id: string) => objects.call("box", "a", "add", [], { id });
+  const add = (id: string, ageMs?: number) => objects.call("box", "a", "add", [], { id, ageMs });
+  const tooOld = { code: "OBJECTS_OUTCOME_UNKNOWN", message: /id of this call is too old/ };
   t.deepEqual(await Promise.all([add("x"), add("x"), add("y")]), [1, 1, 2]);
   await objects.restart();
-  t.deepEqual([await add("x"), await add("z"), await add("y"), await add("x")], [1, 3, 2, 4]);
-  await t.throwsAsync(objects.call("box", "a", "add", [], { id: "y", ageMs: 10 }), {
-    code: "OBJECTS_OUTCOME_UNKNOWN",
-  });
+  t.deepEqual([await add("x"), await add("z"), await add("y"), await add("new", 10)], [1, 3, 2, 4]);
+  await t.throwsAsync(add("x"), tooOld);
+  // The object keeps 400 blocks, and each has the ids of three calls.
+  await Promise.all(Array.from({ length: 1_000 }, (_, i) => add(`first ${i}`)));
+  await objects.restart();
+  for (const id of ["x", "first 0", "first 997"]) await t.throwsAsync(add(id), tooOld);
+  await Promise.all(Array.from({ length: 1_000 }, (_, i) => add(`second ${i}`)));
+  t.is((await keysOf(objects as never)).length, 1 + 2 + 400);
+  await t.throwsAsync(add("x", 10), tooOld);
   await objects.advance(60_000);
-  t.is(await objects.call("box", "a", "add", [], { id: "new", ageMs: 10 }), 5);
+  t.is(await add("later", 10), 2_005);
 });
 
 test("advance runs each alarm at its own time, and background work may call its object", async (t) => {

@@ -5,3 +5,6 @@ import "./values.cases.ts";
 import "./value-types.cases.ts";
 import "./workflows.cases.ts";
 import "./workflows.simulation.cases.ts";
+import "./endings.cases.ts";
+import "./deployments.simulation.cases.ts";
+import "./mistakes.simulation.cases.ts";

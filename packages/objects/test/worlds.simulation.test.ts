@@ -1,5 +1,6 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
+import { suite as deployments } from "../simulation/objects-deployments.suite.ts";
 import { suite } from "../simulation/objects.suite.ts";
 
 test.serial(
@@ -11,3 +12,10 @@ test.serial(
     }
   },
 );
+
+test.serial("nodes that leave, join and upgrade repeat no step", async (t) => {
+  for (const seed of [1, 2]) {
+    const report = await simulate({ ...deployments, seed });
+    t.true(report.ok, report.story);
+  }
+});

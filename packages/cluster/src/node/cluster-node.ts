@@ -451,7 +451,8 @@ export class ClusterNode implements ClusterWithObjects {
   }
 
   async close(wait: Wait = {}): Promise<void> {
-    const deadline = new Deadline(this.host.clock, { timeoutMs: wait.timeoutMs }, closeMs);
+    const defaultMs = Math.max(closeMs, (this.#objects.graceMs || 0) + afterJobsMs);
+    const deadline = new Deadline(this.host.clock, { timeoutMs: wait.timeoutMs }, defaultMs);
     this.#closed ??= this.#close(deadline, wait.signal);
     return this.#closed;
   }
@@ -470,9 +471,11 @@ export class ClusterNode implements ClusterWithObjects {
     const closeServices = async (): Promise<void> => {
       const { clock } = this.host;
       const until = clock.now() + timeoutMs - reserveMs;
-      // Tasks need the queues until they have ended.
-      await this.#tasks?.close({ signal, timeoutMs: timeoutMs - reserveMs });
-      await this.#services.closeQueues({ signal, timeoutMs: Math.max(0, until - clock.now()) });
+      const left = (): Wait => ({ signal, timeoutMs: Math.max(0, until - clock.now()) });
+      // Tasks and steps may use each other and the queues until they have ended.
+      await Promise.all([this.#tasks?.drain?.(left()), this.#objects.drain(timeoutMs - reserveMs, signal)]);
+      await this.#tasks?.close(left());
+      await this.#services.closeQueues(left());
       await this.#objects[Symbol.asyncDispose]();
       await this.#services[Symbol.asyncDispose]();
     };

@@ -46,6 +46,10 @@ export const gauges: Readonly<Record<string, string>> = {
   queue_held_here: "Unacknowledged messages that this node holds.",
   objects_nodes: "Number of nodes that host objects.",
   objects_awake: "Number of objects that are loaded on this node.",
+  objects_moving: "Objects that stay on this node only until their running work has ended.",
+  objects_alarms_stranded: "Overdue alarms and workflow runs whose type or version no running node defines.",
+  objects_alarms_parked:
+    "Alarms that no longer run, because too many of their attempts were lost with a node.",
   objects_calls_waiting: "Calls made on this node that are waiting for a result.",
   objects_subscriptions: "Number of open subscriptions to broadcasts.",
   sync_connections: "Number of WebSocket connections from browsers.",
@@ -94,6 +98,17 @@ export const counters: Readonly<Record<string, string>> = {
     "Store transactions that saved changes to objects. One transaction can cover several calls.",
   objects_conflicts: "Commits that failed because the stored object had changed in the meantime.",
   objects_works: "Background jobs started by objects.",
+  objects_work_failures: "Background jobs of objects that have failed.",
+  objects_works_interrupted:
+    "Objects whose work was aborted because it did not end before the object had to move.",
+  objects_calls_given_up: "Calls that were given up because three nodes failed while they had the call.",
+  objects_runs_completed: "Workflow runs that have completed on this node.",
+  objects_runs_failed: "Workflow runs that have failed on this node.",
+  objects_runs_blocked: "Number of times a workflow run was blocked or parked on this node.",
+  objects_step_failures: "Attempts of workflow steps that have thrown an error or timed out.",
+  objects_steps_lost: "Attempts of workflow steps that were lost with their node.",
+  objects_delivery_failures:
+    "Messages from a run to its parent, child or task that have failed and are sent again.",
   objects_alarms: "Alarms that have run.",
   objects_alarm_failures: "Alarms that have failed.",
   membership_stalls_total:

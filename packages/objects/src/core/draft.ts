@@ -1,10 +1,18 @@
 import type { Condition, Step } from "@coterie/store";
-import { idEntry } from "./ids.ts";
+import { blocksKept, idEntry } from "./ids.ts";
 import { byteLength } from "./json.ts";
-import type { List, ObjectKeys } from "./keys.ts";
+import { dueValue, type List, lists, type ObjectKeys } from "./keys.ts";
 import { callEntriesMax, commitBytes } from "./limits.ts";
 import type { Outcome } from "./outcome.ts";
-import { dueAt, encodeRecord, type ObjectRecord, purged, type Span } from "./record.ts";
+import {
+  dueAt,
+  encodeRecord,
+  isPurgeable,
+  type ObjectRecord,
+  purged,
+  purgeTime,
+  type Span,
+} from "./record.ts";
 import { type CallId, remember } from "./sessions.ts";
 
 /** What one method has changed. */
@@ -28,11 +36,8 @@ export interface Commit {
   readonly makesRoom: boolean;
 }
 
-/** A deleted object keeps its record for this long, so that retries of its last calls are recognized. */
-const purgeMs = 3_600_000;
 /** The entries of one list that a commit removes from the store. The store limits the changes of a transaction. */
 const sweepMax = 10_000;
-const lists: readonly List[] = ["i", "b", "r"];
 
 /** A stored record, and the changes of the calls that the next commit contains. */
 export class Draft {
@@ -42,7 +47,11 @@ export class Draft {
   readonly revision: number;
   record: ObjectRecord;
   /** The new entries, which follow the stored ones. */
-  readonly added: Readonly<Record<List, string[]>> = { i: [], b: [], r: [] };
+  readonly added: Readonly<Record<List, string[]>> = { i: [], b: [], r: [], h: [] };
+  /** What must hold for the commit, besides the revision of the record. */
+  readonly conditions: Condition[] = [];
+  /** Whether work that was due has ended. The index then forgets the lost attempts of that work. */
+  hasEndedDue = false;
   #bytes = 0;
 
   constructor(keys: ObjectKeys, stored: ObjectRecord, revision: number) {
@@ -60,8 +69,7 @@ export class Draft {
   /** Lets the commit remove deleted entries, and after `purgeAt` the record. Numbers may then begin again, so no call can follow. */
   cleanUp(now: number): void {
     const { record } = this;
-    if (record.state === null && record.purgeAt !== null && record.purgeAt <= now)
-      this.record = purged(record);
+    if (this.revision > 0 && isPurgeable(record, now)) this.record = purged(record);
     else if (dueAt(record) === 0) this.record = { ...record };
     this.#bytes = commitBytes;
   }
@@ -77,14 +85,13 @@ export class Draft {
   /** Stores the outcome of a call for its retries. */
   remember(call: CallId, outcome: Outcome, now: number): void {
     this.#bytes += outcome.length + 16;
-    const { state, sessions } = this.record;
-    const purgeAt = state === null ? now + purgeMs : null;
-    this.record = { ...this.record, purgeAt, sessions: remember(sessions, call, outcome, now) };
+    this.record = { ...this.record, sessions: remember(this.record.sessions, call, outcome, now) };
   }
 
   /** Stores the outcome of a call under the id that its caller has chosen. */
-  rememberId(id: string, outcome: Outcome, now: number, idsKept: number): void {
-    this.record = { ...this.record, r: this.#append("r", [idEntry(id, outcome, now)], idsKept) };
+  rememberId(id: string, outcome: Outcome, now: number, idsKept: number, blocks: readonly string[]): void {
+    const r = this.#append("r", [idEntry(id, outcome, now)], idsKept);
+    this.record = { ...this.record, r, h: this.#append("h", blocks, blocksKept) };
   }
 
   #append(list: List, values: readonly string[], kept: number): Span {
@@ -100,20 +107,24 @@ export class Draft {
    * The transaction that stores the draft, if the stored record is still the one that the calls have seen. Without changes, it
    * only checks this condition. Revisions never repeat, so a record that was deleted and created again does not pass.
    */
-  commit(now: number): Commit {
+  commit(now: number, isRun: boolean): Commit {
     const { keys, stored } = this;
-    const conditions: Condition[] = [[keys.record, "revision", "=", this.revision]];
+    const conditions: Condition[] = [[keys.record, "revision", "=", this.revision], ...this.conditions];
     if (this.record === stored) return { txn: { if: conditions, do: [] }, record: stored, makesRoom: false };
     const steps: Step[] = [];
     const record = { ...this.record };
     for (const list of lists) record[list] = this.#write(list, steps);
     if (record.state !== null) record.purgeAt = null;
-    else if (stored.state !== null) record.purgeAt = now + purgeMs;
+    else if (
+      stored.state !== null ||
+      (record.sessions !== stored.sessions && record.sessions.open.length > 0)
+    )
+      record.purgeAt = purgeTime(record, now, isRun);
     const [before, after] = [dueAt(stored), dueAt(record)];
     if (before !== null && before !== after) steps.push({ delete: keys.due(before) });
-    if (after !== null && (before !== after || stored.version !== record.version))
-      steps.push({ put: keys.due(after), value: String(record.version) });
-    const isRemoved = record.state === null && after === null && record.b[2] === 0;
+    if (after !== null && (before !== after || stored.version !== record.version || this.hasEndedDue))
+      steps.push({ put: keys.due(after), value: dueValue(record.version) });
+    const isRemoved = record.state === null && after === null;
     steps.push(isRemoved ? { delete: keys.record } : { put: keys.record, value: encodeRecord(record) });
     const deletes = record.i[0] > stored.i[0] || (record.state === null && stored.state !== null);
     const makesRoom = deletes && this.added.i.length === 0;

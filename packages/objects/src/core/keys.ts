@@ -1,9 +1,11 @@
+import type { Entry } from "@coterie/store";
 import { ObjectOptionError } from "../errors.ts";
 import { byteLength } from "./json.ts";
 import { nameBytesMax } from "./limits.ts";
 
-/** The numbered lists of an object: items, broadcasts, and the results of calls with an id. */
-export type List = "i" | "b" | "r";
+/** The numbered lists of an object: items, broadcasts, the results of calls with an id, and blocks of earlier ids. */
+export type List = "i" | "b" | "r" | "h";
+export const lists: readonly List[] = ["i", "b", "r", "h"];
 
 export interface KeyRange {
   readonly from: string;
@@ -11,7 +13,7 @@ export interface KeyRange {
 }
 
 const digits = 16;
-const padded = (number: number): string => String(number).padStart(digits, "0");
+export const padded = (number: number): string => String(number).padStart(digits, "0");
 
 /** Throws `ObjectOptionError`. */
 export function demandName(name: unknown): asserts name is string {
@@ -59,19 +61,52 @@ export class ObjectKeys {
 
 export const nodesPrefix = (prefix: string): string => `${prefix}nodes/`;
 export const reserveKey = (prefix: string): string => `${prefix}reserve`;
+export const removedKey = (prefix: string, type: string): string => `${prefix}removed/${type}`;
+export const sweptKey = (prefix: string): string => `${prefix}swept`;
 export const dataPrefix = (prefix: string): string => `${prefix}data/`;
 export const typePrefix = (prefix: string, type: string): string => `${dataPrefix(prefix)}${type}/`;
-export const duePrefix = (prefix: string, type: string): string => `${prefix}due/${type}/`;
-const dueKey = (prefix: string, type: string, at: number): string =>
+export const indexPrefix = (prefix: string): string => `${prefix}due/`;
+export const duePrefix = (prefix: string, type: string): string => `${indexPrefix(prefix)}${type}/`;
+export const dueKey = (prefix: string, type: string, at: number): string =>
   `${duePrefix(prefix, type)}${padded(at)}/`;
+
+/** An entry of the index of alarms. */
+export interface Due {
+  readonly type: string;
+  readonly name: string;
+  readonly at: number;
+  readonly version: number;
+  /** The attempts that have begun, and have not ended. */
+  readonly lostAttempts: number;
+  /** The revision of the entry. */
+  readonly revision: number;
+}
+
+/** Each lost attempt is a space, because earlier releases read the whole value as a number. */
+export const dueValue = (version: number, lostAttempts = 0): string =>
+  `${version}${" ".repeat(lostAttempts)}`;
 
 export function parseDue(
   prefix: string,
-  type: string,
-  key: string,
-): { readonly at: number; readonly name: string } {
-  const start = duePrefix(prefix, type).length;
-  return { at: Number(key.slice(start, start + digits)), name: key.slice(start + digits + 1) };
+  { key, value, revision }: Pick<Entry, "key" | "value" | "revision">,
+): Due {
+  const typeStart = indexPrefix(prefix).length;
+  const start = key.indexOf("/", typeStart) + 1;
+  return {
+    type: key.slice(typeStart, start - 1),
+    name: key.slice(start + digits + 1),
+    at: Number(key.slice(start, start + digits)),
+    version: Number(value),
+    lostAttempts: value.length - value.trimEnd().length,
+    revision,
+  };
+}
+
+/** The keys of the object to which a key under `dataPrefix` belongs. */
+export function keysOf(prefix: string, key: string): ObjectKeys {
+  const path = recordKeyOf(key).slice(dataPrefix(prefix).length, -1);
+  const slash = path.indexOf("/");
+  return new ObjectKeys(prefix, path.slice(0, slash), path.slice(slash + 1));
 }
 
 /** The key of the record to which any key of an object belongs. */

@@ -20,14 +20,19 @@ export interface Request extends CallId {
   readonly ageMs: number | undefined;
   /** The objects whose methods wait for this call. */
   readonly chain: readonly string[];
-  /** Whether an earlier attempt may still run. The outcome must then be stored, even if the call changes nothing. */
   readonly isRetry: boolean;
   readonly timeoutMs: number;
+  /** For a call from a method: the call is rejected if it cannot begin within this time. */
+  readonly startMs?: number | undefined;
 }
 
-/** Asks whether a node still has an attempt. If it does not, it responds with `unknown`. */
+/**
+ * Asks whether a node still has an attempt. If it does not, it responds with `unknown`. With `withdraw`, the node also ends the
+ * attempt without effect, unless its method has returned.
+ */
 export interface Probe {
   readonly kind: "probe";
+  readonly withdraw?: boolean | undefined;
   readonly session: string;
   readonly attempt: number;
 }

@@ -1,4 +1,4 @@
-import { BusyError, errorText, TimeoutError } from "@coterie/host";
+import { BusyError, describeError, type ErrorInfo, rebuildError, TimeoutError } from "@coterie/host";
 import {
   CallCycleError,
   MethodError,
@@ -14,13 +14,10 @@ import { decode } from "./json.ts";
 /** How a call has ended, as text for records and messages: the object's sequence, `=` and the result, or `!` and a `Failure`. */
 export type Outcome = string;
 
-interface Failure {
+interface Failure extends ErrorInfo {
   /** The index of the error's class in `classes`; -1 for an error of the application. */
   readonly kind: number;
-  readonly name: string;
-  readonly message: string;
-  readonly code?: string | number | undefined;
-  readonly stack?: string | undefined;
+  readonly mayCommit?: true | undefined;
 }
 
 /** The indexes are stored, so add new classes at the end. */
@@ -37,37 +34,21 @@ const classes: readonly (new (message: string) => Error)[] = [
 ];
 /** The later classes describe the call itself. If a method throws one of them, it is about another call. */
 const passedOn = 5;
-const textMax = 4_096;
+const errorLengthMax = 16_384;
 
 export const returned = (sequence: number, json: string): Outcome => `${sequence}=${json}`;
 
 /** The outcome of a call that this package has ended. */
 export function failed(error: Error): Outcome {
   const kind = classes.findIndex((Class) => error instanceof Class);
-  return `!${JSON.stringify({ kind, name: error.name, message: error.message } satisfies Failure)}`;
+  const mayCommit = (error instanceof TimeoutError && error.mayCommit) || undefined;
+  return `!${JSON.stringify({ kind, name: error.name, message: error.message, mayCommit } satisfies Failure)}`;
 }
 
 /** The outcome of a call whose method has thrown any value. */
 export function threw(thrown: unknown): Outcome {
-  const message = errorText(thrown).slice(0, textMax);
-  let failure: Failure = { kind: -1, name: "Error", message };
-  try {
-    const { name, code, stack, message: own } = Object(thrown);
-    failure = {
-      kind: classes.slice(0, passedOn).findIndex((Class) => thrown instanceof Class),
-      name: shortened(name) ?? "Error",
-      message: shortened(own) ?? message,
-      code: Number.isFinite(code) ? code : shortened(code),
-      stack: shortened(stack),
-    };
-  } catch {
-    // A getter of the error has thrown, so only the text is known.
-  }
-  return `!${JSON.stringify(failure)}`;
-}
-
-function shortened(text: unknown): string | undefined {
-  return typeof text === "string" ? text.slice(0, textMax) : undefined;
+  const kind = classes.slice(0, passedOn).findIndex((Class) => thrown instanceof Class);
+  return `!${JSON.stringify({ kind, ...describeError(thrown, errorLengthMax) } satisfies Failure)}`;
 }
 
 export const isFailure = (outcome: Outcome): boolean => outcome.startsWith("!");
@@ -77,9 +58,9 @@ export const resultOf = (outcome: Outcome): unknown => decode(outcome.slice(outc
 export const sequenceOf = (outcome: Outcome): number => Number.parseInt(outcome, 10);
 
 export function errorOf(outcome: Outcome): Error {
-  const { kind, name, message, code, stack } = decode(outcome.slice(1)) as Failure;
+  const { kind, name, message, code, stack, cause, errors, mayCommit } = decode(outcome.slice(1)) as Failure;
   const Class = classes[kind];
   const error = Class ? new Class(message) : new MethodError(name, message, code);
-  if (stack !== undefined) error.stack = stack;
-  return error;
+  const inner = [cause && { cause: rebuildError(cause) }, errors && { errors: errors.map(rebuildError) }];
+  return Object.assign(error, stack && { stack }, mayCommit && { mayCommit }, ...inner);
 }

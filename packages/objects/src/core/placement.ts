@@ -1,4 +1,5 @@
 import { Rendezvous } from "@coterie/hashing";
+import { fingerprint } from "./fingerprint.ts";
 
 /** A node that runs objects, as it has registered itself in the store. */
 export interface Member {
@@ -6,41 +7,121 @@ export interface Member {
   /** Differs after each start of the node. */
   readonly session: string;
   readonly versions: ReadonlyMap<string, number>;
+  /** The types that are workflows. */
+  readonly workflows: ReadonlySet<string>;
+  /** A node that is closing gets objects only if no other node can run them. */
+  readonly isLeaving: boolean;
+  /** The objects that stay on this node until their work is done, as `holdOf` names them. */
+  readonly held: ReadonlySet<string>;
+  /** `held` accounts for all nodes that have registered up to this revision. Infinite for a release that holds nothing. */
+  readonly seen: number;
 }
 
-export function encodeMember({ session, versions }: Member): string {
-  return JSON.stringify({ session, versions: [...versions] });
+export const holdOf = (type: string, name: string): string => fingerprint(`${type}/${name}`);
+
+/** Earlier releases read only `session` and `versions`, so a node that leaves has its types in another field. */
+export function encodeMember({ session, versions, workflows, isLeaving, held, seen }: Member): string {
+  const types = isLeaving ? { versions: [], leaving: [...versions] } : { versions: [...versions] };
+  return JSON.stringify({ session, ...types, workflows: [...workflows], held: [...held], seen });
 }
 
 /** Returns undefined for a value that no node has written. */
 export function decodeMember(id: string, text: string): Member | undefined {
   try {
-    const { session, versions } = JSON.parse(text);
-    return typeof session === "string" ? { id, session, versions: new Map(versions) } : undefined;
+    const { session, versions, leaving, workflows, held, seen = Number.POSITIVE_INFINITY } = JSON.parse(text);
+    if (typeof session !== "string") return undefined;
+    return {
+      id,
+      session,
+      versions: new Map(leaving ?? versions),
+      workflows: new Set(workflows),
+      isLeaving: leaving !== undefined,
+      held: new Set(held),
+      seen,
+    };
   } catch {
     return undefined;
   }
 }
 
+/** What the registered nodes have of one type. */
+interface Offer {
+  readonly members: readonly Member[];
+  /** The highest version; 0 if no node has the type. */
+  readonly newest: number;
+  readonly isWorkflow: boolean;
+  /** By the lowest version that may run the object. */
+  readonly hashings: Map<number, Rendezvous | undefined>;
+}
+
 /** Selects the node of each object. Nodes may disagree for a moment, which costs time but never safety. */
 export class Placement {
   readonly members: ReadonlyMap<string, Member>;
-  readonly #hashings: Map<string, Rendezvous> = new Map();
+  readonly #holders: readonly Member[];
+  readonly #offers: Map<string, Offer> = new Map();
 
   constructor(members: ReadonlyMap<string, Member>) {
     this.members = members;
+    this.#holders = [...members.values()]
+      .filter(({ held }) => held.size > 0)
+      .sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
-  /** The node for an object, among the nodes that have at least this version of its type. */
-  owner(type: string, name: string, version: number): Member | undefined {
-    const key = `${type}/${version}`;
-    let hashing = this.#hashings.get(key);
-    if (hashing === undefined) {
-      const able = [...this.members.values()].filter(({ versions }) => (versions.get(type) ?? -1) >= version);
-      if (able.length === 0) return undefined;
-      hashing = new Rendezvous(able.map(({ id }) => id));
-      this.#hashings.set(key, hashing);
-    }
-    return this.members.get(hashing.owner(`${type}/${name}`));
+  /** The highest version of a type; 0 if no node has the type. */
+  newest(type: string): number {
+    return this.#offerOf(type).newest;
   }
+
+  /**
+   * Whether all nodes with this type treat it as a workflow. A run then goes to a node with the newest version, whatever version
+   * its caller has. If no node has the run's own version, an older node takes the run, and blocks it.
+   */
+  isWorkflow(type: string): boolean {
+    return this.#offerOf(type).isWorkflow;
+  }
+
+  /** The node that runs an object now, among the nodes that have at least this version of its type. */
+  owner(type: string, name: string, version: number): Member | undefined {
+    if (this.#holders.length === 0) return this.home(type, name, version);
+    const hold = holdOf(type, name);
+    const lowest = lowestOf(this.#offerOf(type), version);
+    const holder = this.#holders.find(
+      ({ held, versions }) => held.has(hold) && versions.get(type)! >= lowest,
+    );
+    return holder ?? this.home(type, name, version);
+  }
+
+  /** The node that runs an object once no node holds it. */
+  home(type: string, name: string, version: number): Member | undefined {
+    const offer = this.#offerOf(type);
+    if (!offer.hashings.has(version)) offer.hashings.set(version, hashingOf(offer, type, version));
+    const hashing = offer.hashings.get(version);
+    return hashing && this.members.get(hashing.owner(`${type}/${name}`));
+  }
+
+  #offerOf(type: string): Offer {
+    let offer = this.#offers.get(type);
+    if (offer === undefined) {
+      const members = [...this.members.values()].filter(({ versions }) => versions.has(type));
+      const isWorkflow = members.length > 0 && members.every(({ workflows }) => workflows.has(type));
+      offer = { members, newest: newestOf(members, type), isWorkflow, hashings: new Map() };
+      if (members.length > 0) this.#offers.set(type, offer);
+    }
+    return offer;
+  }
+}
+
+const newestOf = (members: readonly Member[], type: string): number =>
+  Math.max(0, ...members.map(({ versions }) => versions.get(type)!));
+
+const lowestOf = ({ isWorkflow, newest }: Offer, version: number): number =>
+  isWorkflow ? Math.min(version, newest) : version;
+
+function hashingOf(offer: Offer, type: string, version: number): Rendezvous | undefined {
+  const from = (members: readonly Member[], lowest: number): readonly Member[] =>
+    members.filter(({ versions }) => versions.get(type)! >= lowest);
+  let able = from(offer.members, lowestOf(offer, version));
+  if (able.some(({ isLeaving }) => !isLeaving)) able = able.filter(({ isLeaving }) => !isLeaving);
+  if (offer.isWorkflow) able = from(able, newestOf(able, type));
+  return able.length === 0 ? undefined : new Rendezvous(able.map(({ id }) => id));
 }

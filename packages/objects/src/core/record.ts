@@ -1,6 +1,7 @@
 import { ObjectVersionError } from "../errors.ts";
+import { lists } from "./keys.ts";
 import { valueBytesMax } from "./limits.ts";
-import { fitted, noSessions, type Sessions } from "./sessions.ts";
+import { fitted, highestSince, noSessions, type Sessions } from "./sessions.ts";
 
 /** The numbers of a list's entries. Entries below `first` are deleted, and those below `swept` have also left the store. */
 export type Span = readonly [swept: number, first: number, last: number];
@@ -19,11 +20,22 @@ export interface ObjectRecord {
   readonly i: Span;
   readonly b: Span;
   readonly r: Span;
+  readonly h: Span;
+  /** The sequence number before the object's first broadcast. */
+  readonly base: number;
   readonly sessions: Sessions;
 }
 
 const format = 1;
 const empty: Span = [1, 1, 0];
+/** The latest time that a `Date` can hold. */
+export const timeMax = 8.64e15;
+/** An alarm that is parked is due at this time. */
+export const parkedAt: number = timeMax + 1;
+/** A deleted object keeps its record for this long, so that subscribers catch up and repeated calls are recognized. */
+const purgeMs = 3_600_000;
+/** A run keeps its record only this long after its last call. A later retry of that call fails. */
+const runPurgeMs = 30_000;
 
 export const noRecord: ObjectRecord = {
   version: 0,
@@ -34,8 +46,14 @@ export const noRecord: ObjectRecord = {
   i: empty,
   b: empty,
   r: empty,
+  h: empty,
+  base: 0,
   sessions: noSessions,
 };
+
+/** The record of a new object whose broadcasts begin after `base`. */
+export const newRecord = (base: number): ObjectRecord =>
+  base === 0 ? noRecord : { ...noRecord, base, b: [base + 1, base + 1, base] };
 
 /** A line of JSON, and the state in a second line. The state is not parsed until a method uses it. */
 export function encodeRecord({ state, ...rest }: ObjectRecord): string {
@@ -50,7 +68,7 @@ export function decodeRecord(text: string): ObjectRecord {
   const end = text.indexOf("\n");
   try {
     const { format: found, ...head } = JSON.parse(end < 0 ? text : text.slice(0, end));
-    if (found === format) return { ...head, state: end < 0 ? null : text.slice(end + 1) };
+    if (found === format) return { h: empty, base: 0, ...head, state: end < 0 ? null : text.slice(end + 1) };
   } catch {
     // Reported below.
   }
@@ -66,8 +84,7 @@ export const alarmDue = ({ alarm, retry }: ObjectRecord): number | null => retry
 
 /** When the object must wake without a call: for its alarm, or to remove deleted entries. */
 export function dueAt(record: ObjectRecord): number | null {
-  const { i, b, r } = record;
-  if (i[0] < i[1] || b[0] < b[1] || r[0] < r[1]) return 0;
+  if (lists.some((list) => record[list][0] < record[list][1])) return 0;
   return alarmDue(record) ?? record.purgeAt;
 }
 
@@ -77,8 +94,29 @@ export function postponed(record: ObjectRecord, now: number): ObjectRecord {
   return { ...record, retry: [failures, now + Math.min(60_000, 500 * 2 ** failures)] };
 }
 
-/** The record of a deleted object after `purgeAt`. Sequence numbers never repeat, so the last one stays. */
+/** The record after too many attempts of the alarm were lost. Only a new alarm runs again. */
+export const parked = (record: ObjectRecord): ObjectRecord => ({ ...record, retry: [0, parkedAt] });
+
+/** When the record of an object that is deleted now may be removed. */
+export function purgeTime({ sessions, r }: ObjectRecord, now: number, isRun: boolean): number {
+  if (!isRun) return now + purgeMs;
+  const keepMs = (hadRetry: boolean | undefined): number => (hadRetry || r[2] > 0 ? purgeMs : runPurgeMs);
+  return Math.max(now, ...sessions.open.map(({ at, hadRetry }) => Math.min(at, now) + keepMs(hadRetry)));
+}
+
+export const isPurgeable = ({ state, purgeAt }: ObjectRecord, now: number): boolean =>
+  state === null && (purgeAt ?? now) <= now;
+
+/** The record of a deleted object after `purgeAt`. It stays only until its entries have left the store. */
 export function purged(record: ObjectRecord): ObjectRecord {
   const cleared = ([swept, , last]: Span): Span => [swept, last + 1, last];
-  return { ...record, purgeAt: null, b: cleared(record.b), r: cleared(record.r), sessions: noSessions };
+  const sessions = { open: [], evicted: highestSince(record.sessions) };
+  return {
+    ...record,
+    purgeAt: null,
+    b: cleared(record.b),
+    r: cleared(record.r),
+    h: cleared(record.h),
+    sessions,
+  };
 }

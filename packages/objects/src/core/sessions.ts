@@ -12,6 +12,8 @@ export interface CallId {
   readonly floor: number;
   /** A revision that the process had seen when the call began. */
   readonly since: number;
+  /** Whether an earlier attempt may still run. The outcome must then be stored, even if the call changes nothing. */
+  readonly isRetry?: boolean;
 }
 
 interface Session {
@@ -21,6 +23,8 @@ interface Session {
   readonly since: number;
   /** The wall clock at the latest call. */
   readonly at: number;
+  /** Whether a retry was applied. The first attempt of that call may still be on its way. */
+  readonly hadRetry?: true | undefined;
   /** The outcome is null if there was no room for it. */
   readonly calls: readonly (readonly [number: number, outcome: Outcome | null])[];
 }
@@ -56,9 +60,14 @@ export function remember(sessions: Sessions, call: CallId, outcome: Outcome, now
   const isOld = ({ at, since }: Session): boolean => at < now - sessionMs && since < call.since - 1_000;
   while (open[0] && (open.length >= sessionsMax || isOld(open[0])))
     evicted = Math.max(evicted, open.shift()!.since);
-  open.push({ id: call.session, floor, since: Math.max(before?.since ?? 0, call.since), at: now, calls });
+  const since = Math.max(before?.since ?? 0, call.since);
+  open.push({ id: call.session, floor, since, at: now, hadRetry: call.isRetry || before?.hadRetry, calls });
   return { open, evicted };
 }
+
+/** The highest `since` of all calls that these sessions have ever known. */
+export const highestSince = ({ open, evicted }: Sessions): number =>
+  Math.max(evicted, ...open.map(({ since }) => since));
 
 /** Drops the oldest outcomes that do not fit into a record. Their calls stay known as applied. */
 export function fitted(sessions: Sessions): Sessions {

@@ -3,6 +3,7 @@ import type { AnyDefinition, Definitions } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { encode } from "./json.ts";
 import { stateBytesMax } from "./limits.ts";
+import { hooksOf, type WorkflowHooks } from "./runtime.ts";
 
 /** A definition that was checked. */
 export interface ObjectType {
@@ -11,6 +12,8 @@ export interface ObjectType {
   /** The initial state as JSON. */
   readonly initial: string;
   readonly methods: ReadonlyMap<string, AnyDefinition["methods"][string]>;
+  /** Undefined unless the type is a workflow. */
+  readonly workflow: WorkflowHooks | undefined;
 }
 
 const fields = ["initial", "types", "version", "migrate", "methods", "onAlarm", "browser"];
@@ -63,6 +66,7 @@ function typeOf(type: string, definition: AnyDefinition): ObjectType {
     definition,
     version,
     methods,
+    workflow: hooksOf(definition),
     initial: encode(initial, `The initial state of ${type}`, stateBytesMax),
   };
 }

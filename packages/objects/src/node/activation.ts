@@ -1,23 +1,35 @@
-import { errorText, StoppedError, TimeoutError, type Waiting, withoutContext } from "@coterie/host";
+import {
+  type Cancel,
+  describeError,
+  messagesOf,
+  StoppedError,
+  TimeoutError,
+  type Waiting,
+  withoutContext,
+} from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
 import { endsWithin } from "@coterie/service-kit";
 import { StoreLimitError } from "@coterie/store";
-import { type Changes, Draft } from "../core/draft.ts";
-import { RecentIds } from "../core/ids.ts";
+import type { Changes } from "../core/draft.ts";
 import { encode } from "../core/json.ts";
 import type { ObjectKeys } from "../core/keys.ts";
 import { messageBytesMax, valueBytesMax } from "../core/limits.ts";
 import type { Request, Verdict } from "../core/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../core/outcome.ts";
-import { alarmDue, decodeRecord, dueAt, noRecord, postponed } from "../core/record.ts";
-import { recall } from "../core/sessions.ts";
+import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
+import type { Runtime } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectLimitError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import type { Caller } from "./caller.ts";
 import type { Committer } from "./committer.ts";
+import type { Handover } from "./handover.ts";
 import type { Parts } from "./parts.ts";
+import type { Quarantine } from "./quarantine.ts";
 import type { Registry } from "./registry.ts";
-import { Turn, type Work } from "./turn.ts";
+import type { Removals } from "./removals.ts";
+import { StoredObject } from "./stored-object.ts";
+import { Turn, type TurnParts } from "./turn.ts";
+import { Works } from "./works.ts";
 
 /** A call, or without a request the work that is due by the clock. */
 export interface Job {
@@ -25,13 +37,21 @@ export interface Job {
   /** The version for which this node was selected. */
   readonly version: number;
   readonly deadline: number;
+  /** The call of a method must have begun by this time. */
+  readonly startBy?: number | undefined;
+  /** Set if too many attempts of the alarm were lost. */
+  readonly lostAttempts?: number | undefined;
   readonly respond: (verdict: Verdict) => void;
+  isWithdrawn?: boolean;
 }
 
 export interface ActivationParts extends Parts {
   readonly caller: Caller;
   readonly registry: Registry;
   readonly committer: Committer;
+  readonly removals: Removals;
+  readonly handover: Handover;
+  readonly quarantine: Quarantine;
   /** The methods that are running, by a number from `nextNumber`. */
   readonly running: Waiting<Ending>;
   readonly nextNumber: () => number;
@@ -59,48 +79,100 @@ export class Activation {
   isBusy = false;
   readonly #parts: ActivationParts;
   readonly #type: ObjectType;
+  readonly #turnParts: TurnParts;
+  readonly #works: Works;
   #queue: Job[] = [];
+  /** The job whose method has returned a promise that has not settled. */
+  #running: { readonly job: Job; readonly number: number } | undefined;
   #finished: Finished[] = [];
   /** Undefined until the record is read, and whenever it may be out of date. */
-  #draft: Draft | undefined;
-  /** Read for the first call with an id. */
-  #ids: RecentIds | undefined;
+  #stored: StoredObject | undefined;
   #memory: Map<unknown, unknown> | undefined;
   #version = 0;
-  readonly #works: Set<AbortController> = new Set();
 
   constructor(parts: ActivationParts, keys: ObjectKeys) {
     this.#parts = parts;
     this.keys = keys;
     this.#type = parts.types.get(keys.type)!;
+    this.#works = new Works(parts, keys, () => parts.onIdle(this));
+    this.#turnParts = {
+      parts,
+      type: this.#type,
+      isRun: () => parts.registry.placement.isWorkflow(keys.type),
+      memory: () => (this.#memory ??= new Map()),
+      runtime: (afterCommit) => this.#runtime(afterCommit),
+    };
   }
 
   get size(): number {
     return this.#queue.length;
   }
 
+  get hasWorks(): boolean {
+    return this.#works.size > 0;
+  }
+
   get isIdle(): boolean {
-    return !this.isBusy && this.#works.size === 0;
+    return !this.isBusy && !this.hasWorks;
   }
 
   get isOwned(): boolean {
     return this.#parts.registry.owns(this.keys.type, this.keys.name, this.#version);
   }
 
+  get isHome(): boolean {
+    return this.#parts.registry.isHome(this.keys.type, this.keys.name, this.#version);
+  }
+
+  /** An object that waits to move takes jobs only while its background work runs, which may need them. */
+  takes(version: number): boolean {
+    const { registry } = this.#parts;
+    const { type, name } = this.keys;
+    return this.hasWorks ? registry.owns(type, name, version) : registry.takes(type, name, version);
+  }
+
   add(job: Job): void {
     this.#queue.push(job);
     if (this.isBusy) return;
     this.isBusy = true;
+    if (!this.hasWorks) this.#version = job.version;
     // The method must not run within its caller's stack. The loop also runs the jobs of later callers.
     Promise.resolve()
       .then(() => withoutContext(() => this.#work()))
       .catch((error: Error) => this.#parts.host.fail(error));
   }
 
-  abortWorks(reason: string): void {
-    for (const work of this.#works) withoutContext(() => work.abort(new StoppedError(reason)));
-    this.#works.clear();
+  /** Rejects the job if it still waits at `startBy`. Returns a function that ends the watch. */
+  watchStart(job: Job): Cancel {
+    return this.#parts.host.clock.wake(job.startBy!, () => this.#rejectWaiting(job));
+  }
+
+  /** Ends a job without effect, unless its method has returned. */
+  withdraw(job: Job): void {
+    job.isWithdrawn = true;
+    if (this.#running?.job === job) this.#parts.running.refuse(this.#running.number, this.#tooLate(job));
+    else this.#rejectWaiting(job);
+  }
+
+  #rejectWaiting(job: Job): void {
+    const index = this.#queue.indexOf(job);
+    if (index < 0) return;
+    this.#queue.splice(index, 1);
+    job.respond({ kind: "rejected", outcome: failed(this.#tooLate(job)) });
+  }
+
+  #tooLate({ request, isWithdrawn }: Job): TimeoutError {
+    const call = `The call of ${request!.method} on ${this.keys.type}/${this.keys.name}`;
+    return new TimeoutError(
+      isWithdrawn
+        ? `${call} was withdrawn, because its caller has failed.`
+        : `${call} could not begin in the time that ${request!.chain.at(-1)} had left, and changed nothing. Do the two objects wait for each other?`,
+    );
+  }
+
+  abortWorks(reason: string, Reason: typeof StoppedError = StoppedError): void {
     this.#memory = undefined;
+    if (this.hasWorks) this.#works.abort(new Reason(reason));
   }
 
   async #work(): Promise<void> {
@@ -108,13 +180,15 @@ export class Activation {
       // Later jobs go into the next commit, so a steady stream of calls cannot delay this one.
       for (
         let left = this.#queue.length;
-        left > 0 && this.#queue.length > 0 && !this.#draft?.isFull;
+        left > 0 && this.#queue.length > 0 && !this.#stored?.draft.isFull;
         left--
       ) {
         const job = this.#queue.shift()!;
+        const now = this.#now;
         if (!this.#mayRun(job)) continue;
-        if (this.#needsRead(job) && !(await this.#read(job))) continue;
-        const running = this.#run(job, this.#draft!);
+        const needsRead = this.#stored?.needsPreparing(job.request, now) ?? true;
+        if (needsRead && !((await this.#read(job, now)) && this.#mayRun(job))) continue;
+        const running = this.#run(job, this.#stored!, now);
         if (running) await running;
       }
       await this.#commit();
@@ -123,40 +197,31 @@ export class Activation {
     this.#parts.onIdle(this);
   }
 
-  #mayRun({ version, deadline, respond }: Job): boolean {
-    const { host, registry } = this.#parts;
-    if (host.clock.now() <= deadline && registry.owns(this.keys.type, this.keys.name, version)) return true;
-    respond({ kind: "redirected", version });
+  #mayRun(job: Job): boolean {
+    const { version, deadline, startBy = deadline, isWithdrawn, respond } = job;
+    const now = this.#parts.host.clock.now();
+    if (now > deadline || !this.takes(version)) respond({ kind: "redirected", version });
+    else if (now > startBy || isWithdrawn) respond({ kind: "rejected", outcome: failed(this.#tooLate(job)) });
+    else return true;
     return false;
   }
 
-  #needsRead({ request }: Job): boolean {
-    return this.#draft === undefined || (request?.id !== undefined && this.#ids === undefined);
-  }
-
   /** Reads what the job needs. If the job cannot run, responds to it and returns false. */
-  async #read(job: Job): Promise<boolean> {
-    const { store } = this.#parts;
+  async #read(job: Job, now: number): Promise<boolean> {
     try {
-      if (this.#draft === undefined) {
-        const entry = await store.get(this.keys.record);
-        const record = entry ? decodeRecord(entry.value) : noRecord;
-        if (record.version > this.#type.version) {
+      if (this.#stored === undefined) {
+        const stored = await StoredObject.read(this.#parts, this.keys);
+        const { version } = stored.draft.record;
+        const { placement } = this.#parts.registry;
+        const isOrphan = placement.isWorkflow(this.keys.type) && placement.newest(this.keys.type) < version;
+        if (version > this.#type.version && !isOrphan) {
           this.abortWorks("A node with a newer version runs this object.");
-          job.respond({ kind: "redirected", version: record.version });
+          job.respond({ kind: "redirected", version });
           return false;
         }
-        this.#draft = new Draft(this.keys, record, entry?.revision ?? 0);
-        this.#ids = undefined;
+        this.#stored = stored;
       }
-      if (this.#needsRead(job)) {
-        const ids = new RecentIds();
-        const [, first, last] = this.#draft.stored.r;
-        if (first <= last)
-          for await (const { value } of store.entries(this.keys.entries("r", first, last)))
-            ids.addEntry(value);
-        this.#ids = ids;
-      }
+      await this.#stored.prepare(job.request, now);
       return true;
     } catch (error) {
       job.respond(
@@ -168,58 +233,64 @@ export class Activation {
     }
   }
 
-  /** Returns a promise only if the method does. */
-  #run(job: Job, draft: Draft): Promise<void> | undefined {
+  /** Returns a promise only if the method has to be awaited. */
+  #run(job: Job, stored: StoredObject, now: number): Promise<void> | undefined {
     const { request } = job;
-    this.#version = job.version;
-    const known = request ? this.#withoutMethod(request, draft) : this.#withoutAlarm(draft);
+    if (!this.hasWorks) this.#version = job.version;
+    const known = request ? this.#withoutMethod(request, stored) : this.#withoutAlarm(job, stored, now);
     if (known !== undefined) return void this.#finished.push({ job, outcome: known });
-    const turn = new Turn(this.#parts, this.#parts.caller, this.#type, draft, request);
+    const turn = new Turn(this.#turnParts, stored.draft, request);
     let ending: Ending;
     try {
-      const value = withoutContext(() => turn.run(() => (this.#memory ??= new Map())));
+      const value = withoutContext(() => turn.run(job.lostAttempts));
       if (typeof (value as PromiseLike<unknown> | null)?.then === "function")
         return this.#await(job, turn, Promise.resolve(value));
       ending = { value };
     } catch (error) {
+      if (turn.calls?.areOpen) return this.#await(job, turn, Promise.reject(error));
       ending = { outcome: threw(error) };
     }
     return void this.#finish(job, turn, ending);
   }
 
   /** Returns the outcome of a call for which no method runs. */
-  #withoutMethod(request: Request, draft: Draft): Outcome | undefined {
-    const { type, name, method, id, ageMs } = request;
-    const recalled = recall(draft.record.sessions, request);
-    let outcome = id === undefined ? undefined : this.#ids!.get(id);
-    const mayBeEvicted =
-      id !== undefined &&
-      ageMs !== undefined &&
-      draft.record.r[1] > 1 &&
-      this.#ids!.beginsAfter(this.#now - ageMs);
-    if (recalled === null || (mayBeEvicted && (recalled ?? outcome) === undefined))
+  #withoutMethod(request: Request, stored: StoredObject): Outcome | undefined {
+    const { type, name, method } = request;
+    const recalled = stored.recallAttempt(request);
+    if (typeof recalled === "string") return recalled;
+    let outcome = recalled === null ? null : stored.recallId(request, this.#now);
+    if (outcome === null) {
+      const what = recalled === null ? "This call" : "The id of this call";
       return failed(
         new OutcomeUnknownError(
-          `${type}/${name} no longer knows the result of this call. Read the object to see whether the call took effect.`,
+          `${what} is too old for ${type}/${name} to tell its result, so the method has not run again. Read the object to see whether the call took effect.`,
         ),
       );
-    if (recalled !== undefined) return recalled;
+    }
     if (!this.#type.methods.has(method))
       outcome ??= failed(
         new UnknownMethodError(
           `The type ${type} has no method ${method}. If the method is new, raise the type's version.`,
         ),
       );
-    if (outcome !== undefined && request.isRetry) draft.remember(request, outcome, this.#now);
+    if (outcome !== undefined && request.isRetry) stored.draft.remember(request, outcome, this.#now);
     return outcome;
   }
 
-  /** Returns an outcome if the alarm is not due. The commit then only removes what was deleted. */
-  #withoutAlarm(draft: Draft): Outcome | undefined {
+  /** Returns an outcome if the alarm is not due, or is parked now. Otherwise a handler must run. */
+  #withoutAlarm({ lostAttempts }: Job, stored: StoredObject, now: number): Outcome | undefined {
+    const { draft } = stored;
     const due = alarmDue(draft.record);
-    if (due !== null && due <= this.#now) return undefined;
-    draft.cleanUp(this.#now);
-    this.#ids = undefined;
+    draft.hasEndedDue = true;
+    if (due === null || due > now) stored.cleanUp(now);
+    else if (lostAttempts === undefined || this.#type.workflow) return undefined;
+    else {
+      draft.record = parked(draft.record);
+      this.#parts.warn(
+        `parked alarm of ${this.keys.type}`,
+        `The alarm of ${this.keys.type}/${this.keys.name} is parked, because its node has failed during ${lostAttempts} attempts. Check whether onAlarm crashes or blocks its process, then set the alarm again.`,
+      );
+    }
     return returned(0, "");
   }
 
@@ -229,15 +300,14 @@ export class Activation {
     const what = `${job.request?.method ?? "onAlarm"} of ${this.keys.type}/${this.keys.name}`;
     const timedOut = (): Error =>
       new TimeoutError(
-        `The method ${what} did not end within ${options.methodTimeoutMs} ms, and changed nothing. Use object.background for long work.`,
+        `The method ${what} did not end within ${options.methodTimeoutMs} ms, and has not changed its object. Use object.background for long work.`,
       );
-    const ended = running
-      .wait(number, {}, options.methodTimeoutMs, { timedOut })
-      .catch((error: Error): Ending => {
-        turn.end(error);
-        turn.isDisturbed ||= error instanceof StoppedError;
-        return { outcome: failed(error) };
-      });
+    this.#running = { job, number };
+    const ended = running.wait(number, {}, options.methodTimeoutMs, { timedOut }).then(
+      (ending) =>
+        "outcome" in ending && turn.calls?.areOpen ? turn.withdrawCalls(true).then(() => ending) : ending,
+      async (error: Error): Promise<Ending> => ({ outcome: failed(await turn.abandon(error)) }),
+    );
     result.then(
       (value) => running.answer(number, { value }),
       (error) => running.answer(number, { outcome: threw(error) }),
@@ -247,35 +317,36 @@ export class Activation {
       this.#finished.length === 0 ||
       (await endsWithin(host.clock, ended, { timeoutMs: patienceMs })) ||
       (await this.#commit(job));
-    if (isValid) return this.#finish(job, turn, await ended);
-    running.refuse(
-      number,
-      new StoppedError("The method has seen changes that were not committed, and runs again."),
-    );
+    if (isValid) this.#finish(job, turn, await ended);
+    else
+      running.refuse(
+        number,
+        new StoppedError("The method has seen changes that were not committed, and runs again."),
+      );
+    this.#running = undefined;
   }
 
   #finish(job: Job, turn: Turn, ending: Ending): void {
-    const { options, counters, host } = this.#parts;
+    const { options, counters, warn } = this.#parts;
     const { request } = job;
-    const draft = this.#draft!;
+    const stored = this.#stored!;
+    const { draft } = stored;
     turn.end();
     if (turn.isDisturbed) return job.respond({ kind: "redirected", version: job.version });
     const [outcome, changes] = settle(turn, ending, request);
     if (changes) draft.apply(changes, options.broadcastsKept);
     if (request === undefined) {
       counters.alarms++;
+      draft.hasEndedDue = true;
       if (isFailure(outcome)) {
+        const { type, name } = this.keys;
         counters.alarm_failures++;
         draft.record = postponed(draft.record, this.#now);
-        host.warn?.(
-          `The alarm of ${this.keys.type}/${this.keys.name} failed, and runs again: ${errorOf(outcome).message}`,
-        );
+        const reason = messagesOf(describeError(errorOf(outcome)));
+        warn(`alarm of ${type}`, `The alarm of ${type}/${name} failed, and runs again: ${reason}`);
       }
     } else if (changes || request.isRetry) draft.remember(request, outcome, this.#now);
-    if (changes && request?.id !== undefined) {
-      draft.rememberId(request.id, outcome, this.#now, options.idsKept);
-      this.#ids!.add(request.id, outcome, this.#now, options.idsKept);
-    }
+    if (changes && request?.id !== undefined) stored.rememberId(request.id, outcome, this.#now);
     this.#finished.push({ job, outcome, turn: isFailure(outcome) ? undefined : turn });
   }
 
@@ -285,20 +356,20 @@ export class Activation {
     const finished = this.#finished;
     if (finished.length === 0) return true;
     this.#finished = [];
-    const { txn, record, makesRoom } = this.#draft!.commit(this.#now);
-    const before = this.#draft!.revision;
+    const stored = this.#stored!;
+    const { txn, record, makesRoom } = stored.draft.commit(this.#now, this.#type.workflow !== undefined);
     const again: Job[] = [];
     try {
       if (txn.do.length > 0) host.reach("objects:before-commit");
       const committed = await committer.commit(txn, makesRoom);
       if (committed !== undefined) {
         if (txn.do.length > 0) host.reach("objects:after-commit");
-        const revision = txn.do.length > 0 ? committed : before;
-        this.#draft = new Draft(this.keys, record ?? noRecord, record ? revision : 0);
+        const revision = txn.do.length > 0 ? committed : stored.draft.revision;
+        if (record) stored.onCommitted(record, revision);
+        else this.#stored = undefined;
         const due = record && dueAt(record);
         for (const { job, outcome, turn } of finished) {
-          if (turn?.isDeleted) this.abortWorks("The object was deleted.");
-          for (const work of turn?.works ?? []) this.#start(work);
+          if (turn) this.#afterCommit(turn);
           job.respond({ kind: "done", outcome, revision });
         }
         if (due !== null && txn.do.length > 0) onDue(this.keys.type, due);
@@ -309,28 +380,33 @@ export class Activation {
     } catch (error) {
       for (const { job } of finished) job.respond(verdictOf(error, job, txn.do.length > 0));
     }
-    this.#draft = undefined;
+    this.#stored = undefined;
     this.#queue = [...again, ...(running ? [running] : []), ...this.#queue];
     return false;
   }
 
-  #start(work: Work): void {
-    const { host, objects, onIdle } = this.#parts;
-    if (!this.isOwned) return;
-    const controller = new AbortController();
-    const { signal } = controller;
-    this.#works.add(controller);
-    this.#parts.counters.works++;
-    const run = async (): Promise<void> => {
-      try {
-        await withoutContext(() => work(signal, objects));
-      } catch (error) {
-        if (!signal.aborted)
-          host.warn?.(`Background work of ${this.keys.type}/${this.keys.name} failed: ${errorText(error)}`);
-      }
-      if (this.#works.delete(controller) && this.isIdle) onIdle(this);
+  #afterCommit({ isDeleted, afterCommit, works }: Turn): void {
+    for (const act of afterCommit) act();
+    if (isDeleted) this.abortWorks("The object was deleted.");
+    if (works.length > 0 && this.isOwned) for (const work of works) void this.#works.start(work);
+  }
+
+  #runtime(afterCommit: Runtime["afterCommit"]): Runtime {
+    const { handover, quarantine, options, counters, warn } = this.#parts;
+    const activation = this;
+    return {
+      get moving() {
+        return handover.movingOf(activation);
+      },
+      lostAttemptsMax: options.lostAttemptsMax,
+      afterCommit,
+      report: (counter, warning) =>
+        afterCommit(() => {
+          counters[counter]++;
+          if (warning !== undefined) warn(`${counter} of ${this.keys.type}`, warning);
+        }),
+      isolate: (lostAttempts) => quarantine.enter(lostAttempts),
     };
-    void run();
   }
 
   get #now(): number {

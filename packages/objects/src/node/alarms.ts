@@ -1,49 +1,60 @@
 import { ChangeWaiter, type ClockJumps } from "@coterie/service-kit";
-import type { Keys } from "@coterie/store";
-import { duePrefix, parseDue } from "../core/keys.ts";
+import { type Keys, type Page, StoreLimitError } from "@coterie/store";
+import { type Due, dueKey, dueValue, ObjectKeys, parseDue } from "../core/keys.ts";
 import type { Activations } from "./activations.ts";
+import type { Committer } from "./committer.ts";
 import type { Parts } from "./parts.ts";
+import type { Quarantine } from "./quarantine.ts";
 import type { Registry } from "./registry.ts";
 
 /** The index is read at least this often, to notice steps of the wall clock and alarms that other nodes have set. */
 const pollMs = 1_000;
+/** After a reading of the whole index, the next one waits this many times as long as that reading took. */
+const restFactor = 100;
+const wholeEveryMsMax = 10_000;
 const runningMax = 256;
 const pageSize = 64;
+/** An object may move between the count of an attempt and its start, so fewer lost attempts prove nothing. */
+const lostAttemptsMin = 3;
+
+export interface AlarmParts extends Parts {
+  readonly registry: Registry;
+  readonly activations: Activations;
+  readonly committer: Committer;
+  readonly quarantine: Quarantine;
+  readonly jumps: ClockJumps | undefined;
+}
 
 /** Wakes the objects of one type that are due and run on this node. It reads the index in the store, and keeps no copy. */
 export class Alarms {
-  readonly #parts: Parts;
-  readonly #registry: Registry;
-  readonly #activations: Activations;
+  readonly #parts: AlarmParts;
   readonly #type: string;
-  readonly #jumps: ClockJumps | undefined;
   readonly #changes: ChangeWaiter;
   readonly #ends: ChangeWaiter;
-  /** The names of the objects that were woken and have not finished. */
-  readonly #running: Set<string> = new Set();
-  /** Those of them that may be due again. */
-  readonly #skipped: Set<string> = new Set();
+  /** The objects that were woken and have not finished, by name. */
+  readonly #running: Map<string, Promise<void>> = new Map();
+  /** Those of them that may be due again, with that time. */
+  readonly #skipped: Map<string, number> = new Map();
   /** The wall clock of the next reading; infinite during a reading. */
   #next = Number.POSITIVE_INFINITY;
+  /**
+   * The next reading begins at this time of the index. The store has to step over recently deleted entries, and nearly all
+   * earlier entries are deleted.
+   */
+  #from = 0;
+  /** When the whole index is read next, for overdue entries that other nodes have written. */
+  #wholeAt = 0;
 
-  constructor(
-    parts: Parts,
-    registry: Registry,
-    activations: Activations,
-    type: string,
-    jumps: ClockJumps | undefined,
-  ) {
+  constructor(parts: AlarmParts, type: string) {
     this.#parts = parts;
-    this.#registry = registry;
-    this.#activations = activations;
     this.#type = type;
-    this.#jumps = jumps;
     this.#changes = new ChangeWaiter(parts.host.clock);
     this.#ends = new ChangeWaiter(parts.host.clock);
   }
 
   /** Makes sure that the index is read by this time of the wall clock. */
   wakeBy(at: number): void {
+    this.#from = Math.min(this.#from, at);
     if (at < this.#next) this.#changes.onChange();
   }
 
@@ -52,40 +63,87 @@ export class Alarms {
     while (!stopped.aborted) {
       const seen = this.#changes.count;
       this.#next = Number.POSITIVE_INFINITY;
-      const next = await this.#startDue().catch(() => Number.POSITIVE_INFINITY);
+      const next = await this.#startDue().catch(() => {
+        this.#from = 0;
+        return Number.POSITIVE_INFINITY;
+      });
       const wall = host.clock.wall();
       this.#next = Math.min(next, wall + pollMs);
       await this.#changes.next([stopped], host.clock.now() + Math.max(1, this.#next - wall), seen);
     }
   }
 
-  /** Returns the time of the first entry that is not due yet. */
+  /** Returns the time of the first entry that is not due yet, if that is soon. */
   async #startDue(): Promise<number> {
-    const { host, store, options, stopped } = this.#parts;
+    const { host, store, options, stopped, jumps, activations } = this.#parts;
     // An alarm that fires by a wrong clock would also set its successor by that clock.
-    if (this.#jumps?.isInDoubt()) return Number.POSITIVE_INFINITY;
-    const now = host.clock.wall();
-    let rest: Keys | null = { prefix: duePrefix(options.prefix, this.#type) };
-    while (rest !== null && !stopped.aborted) {
+    if (jumps?.isInDoubt()) return Number.POSITIVE_INFINITY;
+    const [now, began] = [Math.max(0, Math.floor(host.clock.wall())), host.clock.now()];
+    const from = began >= this.#wholeAt ? 0 : Math.min(this.#from, now);
+    const keyAt = (at: number): string => dueKey(options.prefix, this.#type, at);
+    this.#from = now;
+    let rest: Keys | null = { from: keyAt(from), to: keyAt(now + pollMs) };
+    for (let isFirst = true; rest !== null && !stopped.aborted; isFirst = false) {
       // The index is only a hint, because the object checks its own record. So this node's copy is good enough.
-      const page = await store.range(rest, { limit: pageSize, consistency: "stale" });
-      for (const { key, value } of page.entries) {
-        const { at, name } = parseDue(options.prefix, this.#type, key);
-        if (at > now) return at;
+      const page: Page = await store.range(rest, { limit: pageSize, consistency: "stale" });
+      if (isFirst && from === 0)
+        this.#wholeAt =
+          began + Math.min(wholeEveryMsMax, Math.max(pollMs, restFactor * (host.clock.now() - began)));
+      for (const entry of page.entries) {
+        const due = parseDue(options.prefix, entry);
+        if (due.at > now) return due.at;
         while (this.#running.size >= runningMax && !stopped.aborted) await this.#ends.next([stopped]);
-        if (this.#running.has(name)) this.#skipped.add(name);
-        else if (this.#registry.owns(this.#type, name, Number(value))) void this.#start(name, Number(value));
+        if (this.#running.has(due.name)) this.#skipped.set(due.name, due.at);
+        else if (activations.takesDue(due)) void this.start(due);
       }
-      rest = page.rest as Keys | null;
+      rest = page.rest;
     }
     return Number.POSITIVE_INFINITY;
   }
 
-  async #start(name: string, version: number): Promise<void> {
-    this.#running.add(name);
-    const isCommitted = await this.#activations.runDue(this.#type, name, version);
-    this.#running.delete(name);
-    this.#ends.onChange();
-    if (this.#skipped.delete(name) && isCommitted) this.#changes.onChange();
+  /** Runs what is due for an object, unless that has begun already. Resolves when it has ended. */
+  start(due: Due): Promise<void> {
+    const { name } = due;
+    const running =
+      this.#running.get(name) ??
+      this.#attempt(due).then((isCommitted) => {
+        this.#running.delete(name);
+        this.#ends.onChange();
+        const again = this.#skipped.get(name);
+        this.#skipped.delete(name);
+        // A failure waits for the next poll.
+        if (!isCommitted) this.#from = Math.min(this.#from, due.at, again ?? due.at);
+        else if (again !== undefined) this.wakeBy(again);
+      });
+    this.#running.set(name, running);
+    return running;
+  }
+
+  /**
+   * An alarm that was due when a node failed may have caused the failure. Such an alarm is counted as lost before it runs, and
+   * its commit takes that back. Resolves with whether that commit has succeeded.
+   */
+  async #attempt(due: Due): Promise<boolean> {
+    const { activations, registry, quarantine, committer, options } = this.#parts;
+    const { type, name, at, version, lostAttempts, revision } = due;
+    if (lostAttempts >= Math.max(lostAttemptsMin, options.lostAttemptsMax))
+      return activations.runDue(due, lostAttempts);
+    if (lostAttempts === 0 && at > registry.disturbedAt) return activations.runDue(due);
+    const leave = lostAttempts > 0 ? await quarantine.enter(lostAttempts) : undefined;
+    try {
+      if (!activations.takesDue(due)) return false;
+      const key = new ObjectKeys(options.prefix, type, name).due(at);
+      const put = { put: key, value: dueValue(version, lostAttempts + 1) };
+      // In a full store, the alarm runs without being counted. It may be the one that makes room.
+      const isCurrent = await committer
+        .commit({ if: [[key, "revision", "=", revision]], do: [put] }, false)
+        .then(
+          (committed) => committed !== undefined,
+          (error) => error instanceof StoreLimitError,
+        );
+      return isCurrent && (await activations.runDue(due));
+    } finally {
+      leave?.();
+    }
   }
 }

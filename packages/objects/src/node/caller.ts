@@ -30,6 +30,10 @@ export interface Origin {
   readonly chain: readonly string[];
   /** Returns an id that is the same if the method runs again and makes the same call. */
   idOf(call: string): string | undefined;
+  /** The time by which a call that is made now must have begun. */
+  readonly startBy: number;
+  /** Called for each call that is sent. `withdraw` asks the call's node to end it without effect. */
+  onCall(result: Promise<unknown>, withdraw: () => void): void;
 }
 
 interface Call
@@ -41,6 +45,7 @@ interface Call
   /** The length of the arguments. */
   readonly length: number;
   readonly deadline: number;
+  readonly startBy: number | undefined;
   version: number;
   /** The node that has the current attempt; undefined between attempts. */
   target: Member | undefined;
@@ -48,6 +53,13 @@ interface Call
   tries: number;
   /** Whether an earlier attempt may have had an effect, or may still have one. */
   isRetry: boolean;
+  /** When the current attempt was sent. */
+  sentAt: number;
+  /** The nodes that have failed while they had an attempt. */
+  lostWith: readonly Member[];
+  /** Whether the latest probe has found that the object belongs on another node. */
+  isMisplaced: boolean;
+  isWithdrawn: boolean;
   /** When the next probe or attempt is sent. */
   dueAt: number;
 }
@@ -55,6 +67,8 @@ interface Call
 const probeMs = 500;
 const tickMs = 10;
 const chainMax = 32;
+/** A method that ends its process must not be tried on one node after another. */
+const lostAttemptsMax = 3;
 
 /** Sends the calls of this node to the nodes of their objects, and retries them until they have an outcome. */
 export class Caller {
@@ -68,7 +82,7 @@ export class Caller {
   readonly #byObject: Map<string, Set<number>> = new Map();
   readonly #failures = {
     timedOut: (number: number, ms: number): Error => this.#timedOut(number, ms),
-    aborted: (number: number): void => this.#end(number),
+    aborted: (number: number): void => this.#abandon(this.#calls.get(number)!),
   };
   #numbers = 0;
   #waitingLength = 0;
@@ -100,6 +114,18 @@ export class Caller {
     return known.version;
   }
 
+  /** The lowest version that may run a call. A type that only other nodes define can be called too. */
+  #versionFor(type: string, name: string, method: string): number {
+    const { types } = this.#parts;
+    if (!types.has(type) && this.#registry.knows(type)) {
+      demandName(name);
+      return 1;
+    }
+    const version = this.demandObject(type, name);
+    const isRun = this.#registry.placement.isWorkflow(type);
+    return isRun && !types.get(type)!.workflow?.starts.includes(method) ? 1 : version;
+  }
+
   async call(
     type: string,
     name: string,
@@ -109,7 +135,7 @@ export class Caller {
     origin?: Origin,
   ): Promise<unknown> {
     const { host, store, stopped, counters, options: settings } = this.#parts;
-    const version = this.demandObject(type, name);
+    const version = this.#versionFor(type, name, method);
     checkCall(method, args, options);
     const values = [
       encode(options.caller, "The caller"),
@@ -148,10 +174,15 @@ export class Caller {
       ageMs: options.ageMs,
       since: Math.max(store.revision, this.#revision, this.#registry.revision),
       deadline: host.clock.now() + timeoutMs,
+      startBy: origin?.startBy,
       target: undefined,
       attempt: 0,
       tries: 0,
       isRetry: false,
+      sentAt: 0,
+      lostWith: [],
+      isMisplaced: false,
+      isWithdrawn: false,
       dueAt: 0,
     };
     counters.calls++;
@@ -159,9 +190,9 @@ export class Caller {
     this.#waitingLength += call.length;
     this.#byObject.set(object, numbers.add(number));
     const ended = this.#waiting.wait(number, options, timeoutMs, this.#failures);
+    origin?.onCall(ended.then(demandSuccess), () => this.#withdraw(call));
     this.#try(call);
-    const outcome = await ended;
-    if (isFailure(outcome)) throw errorOf(outcome);
+    const outcome = demandSuccess(await ended);
     options.onSequence?.(sequenceOf(outcome));
     return resultOf(outcome);
   }
@@ -169,7 +200,10 @@ export class Caller {
   #try(call: Call): void {
     const { host, session, counters } = this.#parts;
     const { number, since, type, name, method, values, id, ageMs, chain, version, isRetry } = call;
+    if (call.isWithdrawn) return this.#refuse(call, withdrawn(call));
     const now = host.clock.now();
+    call.isMisplaced = false;
+    call.sentAt = now;
     call.target = this.#registry.placement.owner(type, name, version);
     this.#checkAt(call, now + probeMs);
     if (call.target === undefined) return;
@@ -197,7 +231,35 @@ export class Caller {
       chain,
       isRetry,
       timeoutMs,
+      startMs: call.startBy === undefined ? undefined : Math.floor(call.startBy - now),
     });
+  }
+
+  #withdraw(call: Call): void {
+    if (!this.#calls.has(call.number)) return;
+    call.isWithdrawn = true;
+    if (call.target) this.#probe(call, call.target);
+    else this.#refuse(call, withdrawn(call));
+  }
+
+  #probe({ attempt, isWithdrawn }: Call, target: Member): void {
+    this.#send(target.id, {
+      kind: "probe",
+      session: this.#parts.session,
+      attempt,
+      withdraw: isWithdrawn || undefined,
+    });
+  }
+
+  /** Ends a call that nobody waits for any more. The call of a method must not begin after that. */
+  #abandon(call: Call): void {
+    this.#end(call.number);
+    if (call.startBy !== undefined && call.target) this.#probe({ ...call, isWithdrawn: true }, call.target);
+  }
+
+  #refuse({ number }: Call, error: Error): void {
+    this.#end(number);
+    this.#waiting.refuse(number, error);
   }
 
   /** Only the response to the current attempt counts, because an earlier attempt does not know of the later ones. */
@@ -212,10 +274,8 @@ export class Caller {
     }
     const cause = response.kind === "rejected" ? errorOf(response.outcome) : undefined;
     if (cause !== undefined && !(cause instanceof BusyError)) {
-      this.#end(call.number);
       const text = `The retry of a call to ${call.object} failed, and an earlier attempt may have taken effect: ${cause.message}`;
-      this.#waiting.refuse(call.number, new OutcomeUnknownError(text, { cause }));
-      return;
+      return this.#refuse(call, new OutcomeUnknownError(text, { cause }));
     }
     this.#giveUpAttempt(call, response.kind === "unknown");
     if (response.kind === "redirected" && response.version > call.version) {
@@ -233,12 +293,33 @@ export class Caller {
 
   /** Called when the list of nodes has changed. A node that is still listed finishes or redirects its attempts itself. */
   onPlacement(): void {
+    const { host, options, session } = this.#parts;
     const { members } = this.#registry.placement;
+    const isListed = (member: Member): boolean => members.get(member.id)?.session === member.session;
+    // An overloaded cluster loses many leases at once, and its nodes come back. That says nothing about the call.
+    const hasFailed = ({ sentAt }: Call, target: Member): boolean =>
+      target.session !== session &&
+      (members.has(target.id) || host.clock.now() - sentAt >= options.leaseMs / 2);
     for (const call of this.#calls.values()) {
-      if (call.target && members.get(call.target.id)?.session === call.target.session) continue;
-      this.#giveUpAttempt(call, call.target !== undefined);
-      this.#try(call);
+      const { target } = call;
+      if (target && isListed(target)) continue;
+      if (target && hasFailed(call, target))
+        call.lostWith = [
+          ...call.lostWith.filter((other) => other.session !== target.session && !isListed(other)),
+          target,
+        ];
+      this.#giveUpAttempt(call, target !== undefined);
+      if (call.lostWith.length < lostAttemptsMax) this.#try(call);
+      else this.#giveUpCall(call);
     }
+  }
+
+  #giveUpCall(call: Call): void {
+    const { counters, warn } = this.#parts;
+    const text = `The call of ${call.method} on ${call.object} was given up, because ${lostAttemptsMax} nodes have failed while they had it. Check whether the method crashes or blocks its process.`;
+    counters.calls_given_up++;
+    warn("lost calls", text);
+    this.#refuse(call, new OutcomeUnknownError(text));
   }
 
   #checkAt(call: Call, at: number): void {
@@ -254,19 +335,18 @@ export class Caller {
   }
 
   #tick(): void {
-    const { host, session } = this.#parts;
-    const now = host.clock.now();
+    const now = this.#parts.host.clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const call of this.#calls.values()) {
       if (call.dueAt <= now && call.target) {
         call.dueAt = now + probeMs;
-        this.#send(call.target.id, { kind: "probe", session, attempt: call.attempt });
-        // A node that is listed but unreachable keeps the call only while it is the owner.
-        if (
-          call.target &&
-          this.#registry.placement.owner(call.type, call.name, call.version)?.id !== call.target.id
-        )
-          this.#giveUpAttempt(call, true);
+        const { id } = call.target;
+        this.#probe(call, call.target);
+        // A node that is listed but unreachable keeps the call only while it is the owner. It has until the next probe to
+        // tell all nodes that it holds the object.
+        const wasMisplaced = call.isMisplaced;
+        call.isMisplaced = this.#registry.placement.owner(call.type, call.name, call.version)?.id !== id;
+        if (call.target && call.isMisplaced && wasMisplaced) this.#giveUpAttempt(call, true);
       }
       if (call.dueAt <= now) this.#try(call);
       next = Math.min(next, call.dueAt);
@@ -276,12 +356,13 @@ export class Caller {
   }
 
   #timedOut(number: number, timeoutMs: number): Error {
-    const { object, type, name, method, version, target, isRetry } = this.#calls.get(number)!;
-    this.#end(number);
+    const call = this.#calls.get(number)!;
+    const { object, type, name, method, version, target, isRetry } = call;
+    this.#abandon(call);
     const mayCommit = isRetry || target !== undefined;
     if (
       !mayCommit &&
-      version > this.#parts.types.get(type)!.version &&
+      version > (this.#parts.types.get(type)?.version ?? 1) &&
       !this.#registry.placement.owner(type, name, version)
     )
       return new ObjectVersionError(
@@ -314,6 +395,20 @@ export class Caller {
         }),
     );
   }
+}
+
+function demandSuccess(outcome: Outcome): Outcome {
+  if (isFailure(outcome)) throw errorOf(outcome);
+  return outcome;
+}
+
+function withdrawn({ method, object, isRetry }: Call): Error {
+  return new TimeoutError(
+    `The call of ${method} on ${object} was withdrawn, because its caller has failed.`,
+    {
+      mayCommit: isRetry,
+    },
+  );
 }
 
 export function busy(what: string, max: number): BusyError {

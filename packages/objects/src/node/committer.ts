@@ -7,6 +7,7 @@ type Txn = Commit["txn"];
 
 interface Waiting extends BatchSize {
   readonly txn: Txn;
+  readonly makesRoom: boolean;
   readonly resolve: (revision: number | undefined | Promise<number | undefined>) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -22,7 +23,7 @@ export class Committer {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    if ("store_groups_held" in parts.store.metrics()) return;
+    if (parts.isSharded) return;
     const take = (waiting: Waiting[]): Waiting[] => takeFitting(waiting, mergedMax);
     this.#batcher = new Batcher({ send: (batch) => this.#sendAll(batch), take, batchesMax: 2 });
   }
@@ -30,11 +31,11 @@ export class Committer {
   /** Resolves with the revision, or with undefined if the condition did not hold. Throws the store's errors. */
   commit(txn: Txn, makesRoom: boolean): Promise<number | undefined> {
     const batcher = this.#batcher;
-    if (batcher === undefined || txn.do.length === 0 || makesRoom) return this.#send(txn, makesRoom);
+    if (batcher === undefined || txn.do.length === 0) return this.#send(txn, makesRoom);
     let bytes = 0;
     for (const step of txn.do) bytes += "put" in step ? step.put.length + step.value.length : 1_024;
     return new Promise((resolve, reject) =>
-      batcher.add({ txn, resolve, reject, count: txn.do.length, bytes }),
+      batcher.add({ txn, makesRoom, resolve, reject, count: txn.do.length, bytes }),
     );
   }
 
@@ -50,10 +51,8 @@ export class Committer {
   async #sendAll(batch: readonly Waiting[]): Promise<void> {
     let revision: number | undefined;
     try {
-      revision = await this.#send({
-        if: batch.flatMap(({ txn }) => txn.if),
-        do: batch.flatMap(({ txn }) => txn.do),
-      });
+      const shared = { if: batch.flatMap(({ txn }) => txn.if), do: batch.flatMap(({ txn }) => txn.do) };
+      revision = await this.#send(shared, batch.length === 1 && batch[0]!.makesRoom);
     } catch (error) {
       const hadNoEffect = (error as { mayCommit?: boolean }).mayCommit === false;
       if (batch.length === 1 || !hadNoEffect) {
@@ -61,7 +60,7 @@ export class Committer {
         return;
       }
     }
-    for (const { txn, resolve } of batch)
-      resolve(revision ?? (batch.length > 1 ? this.#send(txn) : undefined));
+    for (const { txn, makesRoom, resolve } of batch)
+      resolve(revision ?? (batch.length > 1 ? this.#send(txn, makesRoom) : undefined));
   }
 }

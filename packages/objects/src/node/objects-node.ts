@@ -10,7 +10,8 @@ import {
 } from "@coterie/host";
 import { ChangeWaiter, ClockJumps, endsWithin } from "@coterie/service-kit";
 import type { Store } from "@coterie/store";
-import { ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
+import { Counters } from "../core/counters.ts";
+import { type Due, ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
 import { isMessage, type Message } from "../core/messages.ts";
 import { hasState } from "../core/record.ts";
 import { typesOf } from "../core/types.ts";
@@ -29,13 +30,20 @@ import { type ObjectsOptions, objectsTable } from "../options.ts";
 import { Activations } from "./activations.ts";
 import { Alarms } from "./alarms.ts";
 import { Caller, checkWait, stubOf } from "./caller.ts";
+import { Committer } from "./committer.ts";
+import { sweepLeftovers } from "./leftovers.ts";
 import type { Parts } from "./parts.ts";
+import { Quarantine } from "./quarantine.ts";
 import { Registry } from "./registry.ts";
+import { Removals } from "./removals.ts";
+import { StrandedAlarms } from "./stranded.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { demandLimit, whole } from "./turn.ts";
+import { limitedWarnings } from "./warnings.ts";
 
-/** How long a node that closes waits for the store and for calls in progress. */
-const closeMs = 2_000;
+/** After the grace period, a node that closes waits this long for its last calls, and as long again for the store. */
+const closeMs = 1_000;
+const checkEveryMs = 10_000;
 
 /**
  * Starts the objects of this node. Resolves once the node is registered in the store, so a majority must be up: `signal` and
@@ -48,6 +56,17 @@ export async function createObjects<Types extends Definitions>(
   options: ObjectsOptions & Pick<Wait, "signal"> = {},
 ): Promise<Objects<Types>> {
   return ObjectsNode.start(host, store, definitions, options);
+}
+
+/**
+ * The first half of closing: hands this node's objects over to other nodes, and waits for the work that runs here. After
+ * `timeoutMs` (default: `graceMs`) or when `signal` is aborted, that work is aborted. Calls still work until `objects` is disposed of.
+ */
+export async function drainObjects(objects: Pick<Objects, "stopped">, wait: Wait = {}): Promise<void> {
+  checkWait("drainObjects", wait);
+  if (!(objects instanceof ObjectsNode))
+    throw new ObjectOptionError("drainObjects takes what createObjects or cluster.objects resolves with.");
+  return objects.drain(wait);
 }
 
 /** Counts the starts on each host, because a host's objects may be closed and created again. */
@@ -67,8 +86,11 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   readonly #caller: Caller;
   readonly #alarms: Map<string, Alarms> = new Map();
   readonly #subscriptions: Subscriptions;
+  readonly #stranded: StrandedAlarms;
+  readonly #removals: Removals;
   readonly #onFailed = (): void => this.stop(this.host.failed.reason);
   #unmeasure: (() => void) | undefined;
+  #drained: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
 
   /** In a test, methods see `testObjects` as `object.objects`. */
@@ -93,6 +115,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       throw error;
     }
     for (const alarms of node.#alarms.values()) void withoutContext(() => alarms.run());
+    void withoutContext(() => node.#keepStore());
     return node;
   }
 
@@ -112,15 +135,6 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       `objects/${host.id}/${host.epoch}/${start}/${host.clock.wall()}/${host.clock.now()}`,
     );
     const session = `${random.uint32().toString(36)}-${random.uint32().toString(36)}`;
-    const counters = {
-      calls: 0,
-      retries: 0,
-      commits: 0,
-      conflicts: 0,
-      works: 0,
-      alarms: 0,
-      alarm_failures: 0,
-    };
     const parts: Parts = {
       objects: testObjects ?? this,
       host,
@@ -128,7 +142,9 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       types,
       options,
       session,
-      counters,
+      isSharded: "store_groups_held" in store.metrics(),
+      counters: new Counters(),
+      warn: limitedWarnings(host),
       stopped: this.#stopped.signal,
     };
     this.definitions = definitions;
@@ -144,17 +160,20 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     const caller = new Caller(parts, registry, (to, message) => this.#send(to, message));
     this.#registry = registry;
     this.#caller = caller;
+    this.#removals = new Removals(parts);
+    this.#stranded = new StrandedAlarms(parts, registry);
+    const shared = { ...parts, registry, committer: new Committer(parts), quarantine: new Quarantine(parts) };
     this.activations = new Activations({
-      ...parts,
-      registry,
+      ...shared,
       caller,
+      removals: this.#removals,
       onDue: (type, at) => this.#alarms.get(type)!.wakeBy(at),
     });
     this.#subscriptions = new Subscriptions(parts);
     // The clock of a test jumps on purpose.
     const jumps = testObjects ? undefined : new ClockJumps(host.clock);
     for (const type of types.keys())
-      this.#alarms.set(type, new Alarms(parts, registry, this.activations, type, jumps));
+      this.#alarms.set(type, new Alarms({ ...shared, activations: this.activations, jumps }, type));
     this.#channel.receive((from, message) => {
       if (isMessage(message)) this.#receive(from, message);
     });
@@ -179,6 +198,22 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.activations.onPlacement();
     this.#caller.onPlacement();
     for (const alarms of this.#alarms.values()) alarms.wakeBy(0);
+  }
+
+  /** Runs what an entry of the index stands for, as if its time had come. For tests, which move the clock. */
+  runDue(due: Due): Promise<void> {
+    return this.#alarms.get(due.type)!.start(due);
+  }
+
+  /** Looks for alarms that cannot run, and removes what earlier releases have left. A check that fails is repeated later. */
+  async #keepStore(): Promise<void> {
+    const { clock } = this.host;
+    for (let isSwept = false; !this.stopped.aborted; ) {
+      await this.#stranded.check().catch(() => {});
+      if (!isSwept)
+        isSwept = await sweepLeftovers(this.#parts, this.#registry, this.#removals).catch(() => false);
+      await new ChangeWaiter(clock).next([this.stopped], clock.now() + checkEveryMs);
+    }
   }
 
   get<Type extends keyof Types & string>(type: Type, name: string, wait: Wait = {}): Stub<Types[Type]> {
@@ -240,6 +275,9 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     return {
       ...this.#parts.counters,
       awake: this.activations.size,
+      moving: this.activations.held,
+      alarms_stranded: this.#stranded.stranded,
+      alarms_parked: this.#stranded.parked,
       calls_waiting: this.#caller.size,
       subscriptions: this.#subscriptions.size,
       nodes: this.#registry.placement.members.size,
@@ -271,23 +309,30 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     return this.#closed;
   }
 
-  /** The node unregisters first, so its objects move at once and its own calls can still end on other nodes. */
+  drain(wait: Wait): Promise<void> {
+    this.#drained ??= this.#drain(wait);
+    return this.#drained;
+  }
+
+  async #drain({ signal, timeoutMs = this.#parts.options.graceMs }: Wait): Promise<void> {
+    if (this.stopped.aborted) return;
+    this.#registry.beginLeaving();
+    await this.#waitWhile(() => this.activations.held > 0 && !signal?.aborted, timeoutMs);
+    this.activations.interrupt();
+  }
+
+  /** The node stays registered for its last calls, because no other node may have their types. */
   async #close(): Promise<void> {
-    const { clock } = this.host;
-    const { signal } = this.#stopped;
-    const deadline = clock.now() + closeMs;
-    const left = this.#registry.leave();
-    this.activations.onPlacement();
-    await endsWithin(clock, left, { signal, timeoutMs: closeMs });
-    const hasOthers = (): boolean =>
-      [...this.#registry.placement.members.keys()].some((id) => id !== this.host.id);
-    const pause = new ChangeWaiter(clock);
-    while (
-      (this.activations.isBusy || (this.#caller.size > 0 && hasOthers())) &&
-      clock.now() < deadline &&
-      !signal.aborted
-    )
-      await pause.next([signal], clock.now() + 5);
+    await this.drain({});
+    await this.#waitWhile(() => this.activations.isBusy || this.#caller.size > 0, closeMs);
+    await endsWithin(this.host.clock, this.#registry.leave(), { signal: this.stopped, timeoutMs: closeMs });
     this.stop();
+  }
+
+  async #waitWhile(holds: () => boolean, timeoutMs: number): Promise<void> {
+    const { clock } = this.host;
+    const deadline = clock.now() + timeoutMs;
+    while (holds() && clock.now() < deadline && !this.stopped.aborted)
+      await new ChangeWaiter(clock).next([this.stopped], clock.now() + 5);
   }
 }

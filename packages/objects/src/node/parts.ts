@@ -1,5 +1,6 @@
 import type { Chosen, Host } from "@coterie/host";
 import type { Store } from "@coterie/store";
+import type { Counters } from "../core/counters.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";
@@ -8,6 +9,8 @@ import type { ObjectsOptions } from "../options.ts";
 export interface Parts {
   readonly host: Host;
   readonly store: Store;
+  /** Whether the store has several shards. A transaction moves all of its keys to one shard. */
+  readonly isSharded: boolean;
   /** What the application uses. */
   readonly objects: Objects;
   readonly types: ReadonlyMap<string, ObjectType>;
@@ -16,8 +19,7 @@ export interface Parts {
   readonly session: string;
   /** Aborted when the node has stopped. */
   readonly stopped: AbortSignal;
-  readonly counters: Record<
-    "calls" | "retries" | "commits" | "conflicts" | "works" | "alarms" | "alarm_failures",
-    number
-  >;
+  readonly counters: Counters;
+  /** Warns the operator, but only a few times a minute for each topic. */
+  readonly warn: (topic: string, text: string) => void;
 }

@@ -3,7 +3,7 @@ import { ChangeWaiter } from "@coterie/service-kit";
 import type { Entry } from "@coterie/store";
 import { decode } from "../core/json.ts";
 import { dataPrefix, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
-import { decodeRecord, noRecord } from "../core/record.ts";
+import { decodeRecord, hasState, noRecord } from "../core/record.ts";
 import type { Broadcast, SubscribeOptions, Subscription } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
 import type { Parts } from "./parts.ts";
@@ -50,11 +50,13 @@ export class Subscriptions {
       try {
         const changes = store.watch({ prefix: dataPrefix(options.prefix) }, { signal });
         if (!isFirst) for (const subscriber of this.#all()) subscriber.onGap();
-        for await (const { key, entry } of changes) {
+        for await (const { key, entry, previous } of changes) {
           const record = recordKeyOf(key);
-          if (entry === null || key[record.length] !== "b") continue;
           for (const subscriber of this.#byObject.get(record) ?? [])
-            subscriber.offer(numberOf(key), entry.value, entry.revision);
+            if (entry !== null && key[record.length] === "b")
+              subscriber.offer(numberOf(key), entry.value, entry.revision);
+            else if (entry === null && key === record && !hasState(previous!.value))
+              subscriber.onRemoved(previous!);
         }
       } catch (error) {
         if (error instanceof StoppedError) return this.close(error);
@@ -118,6 +120,14 @@ class Subscriber implements Subscription {
     this.#changes.onChange();
   }
 
+  /** The record of a deleted object has left the store. A subscriber that has all broadcasts waits for a new object's first. */
+  onRemoved({ value, revision }: Entry): void {
+    const { base, b } = decodeRecord(value);
+    if (this.#position === undefined || revision < this.#revision) return;
+    if ((this.#position || base) < b[2]) this.end({ reason: new BroadcastsLostError(this.#position) });
+    else this.#position = 0;
+  }
+
   onGap(): void {
     this.#isBehind = true;
     this.#changes.onChange();
@@ -131,20 +141,27 @@ class Subscriber implements Subscription {
     while (!signal.aborted) {
       this.#isBehind = false;
       try {
-        const after = this.#position;
-        const range = this.#keys.entries("b", (after ?? 0) + 1, after === undefined ? 1 : after + bufferMax);
-        const { results } = await store.txn({ do: [{ get: this.#keys.record }, { range }] }, { signal });
-        const [entry, entries] = results as readonly [Entry | null, readonly Entry[]];
-        const [, first, last] = (entry ? decodeRecord(entry.value) : noRecord).b;
-        if (
-          after !== undefined &&
-          (after > last || after + 1 < first || (after < last && entries.length === 0))
-        )
-          throw new BroadcastsLostError(after);
-        if (after !== undefined)
-          for (const { key, value } of entries) this.#buffer.push([numberOf(key), value]);
-        this.#position = after === undefined ? last : after + entries.length;
-        this.#isBehind ||= this.#position < last;
+        const from = this.#position;
+        const range = this.#keys.entries(
+          "b",
+          (from ?? 0) + 1,
+          from === undefined ? 1 : Number.MAX_SAFE_INTEGER - 1,
+        );
+        const steps = [{ get: this.#keys.record }, { range, limit: bufferMax }];
+        const [entry, entries] = (await store.txn({ do: steps }, { signal })).results as [
+          Entry | null,
+          Entry[],
+        ];
+        const { base, b } = entry ? decodeRecord(entry.value) : noRecord;
+        const [, first, last] = b;
+        // Position 0 is before the object's first broadcast, whatever number that has.
+        const after = from === undefined ? last : from || base;
+        if (after > last || after + 1 < first || (after < last && entries.length === 0))
+          throw new BroadcastsLostError(from!);
+        const unread = from === undefined ? [] : entries;
+        for (const { key, value } of unread) this.#buffer.push([numberOf(key), value]);
+        this.#position = last === base ? 0 : after + unread.length;
+        this.#isBehind ||= after + unread.length < last;
         this.#revision = entry?.revision ?? 0;
         break;
       } catch (reason) {

@@ -1,29 +1,41 @@
-import { murmur3 } from "@coterie/hashing";
-import { type Wait, withoutContext } from "@coterie/host";
+import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
 import { decode, encode } from "../core/json.ts";
 import { numberOf } from "../core/keys.ts";
 import { callBytesMax, callEntriesMax, pageMax, stateBytesMax, valueBytesMax } from "../core/limits.ts";
 import type { Request } from "../core/messages.ts";
+import { timeMax } from "../core/record.ts";
+import { type Runtime, runtimeKey } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Item, ItemPageOptions, Items, ObjectContext } from "../definition.ts";
 import { ObjectLimitError, ObjectOptionError, ObjectValueError } from "../errors.ts";
-import { type Caller, type Origin, stubOf } from "./caller.ts";
+import { type Caller, stubOf } from "./caller.ts";
+import { InnerCalls } from "./inner-calls.ts";
 import type { Parts } from "./parts.ts";
+import type { Work } from "./works.ts";
 
-export type Work = Parameters<ObjectContext["background"]>[0];
-
-/** The latest time that a `Date` can hold. */
-const timeMax = 8.64e15;
+/** What a turn needs from its object on this node. */
+export interface TurnParts {
+  readonly parts: Parts & { readonly caller: Caller };
+  readonly type: ObjectType;
+  /** Whether the object is a run, which keeps the version that has started it. */
+  readonly isRun: () => boolean;
+  readonly memory: () => Map<unknown, unknown>;
+  readonly runtime: (afterCommit: Runtime["afterCommit"]) => Runtime;
+}
 
 /** One run of a method or of the alarm's handler. It collects the changes, and leaves the draft as it is. */
-export class Turn implements Origin {
+export class Turn {
   readonly works: Work[] = [];
+  readonly afterCommit: (() => void)[] = [];
+  /** Undefined until the method calls another object. */
+  calls: InnerCalls | undefined;
   isDeleted = false;
   /** Whether a read of the store has failed. The method's outcome then says nothing about the object. */
   isDisturbed = false;
-  readonly #parts: Parts;
-  readonly #caller: Caller;
+  readonly #own: TurnParts;
+  readonly #parts: TurnParts["parts"];
+  readonly #beganAt: number;
   readonly #type: ObjectType;
   readonly #draft: Draft;
   readonly #request: Request | undefined;
@@ -35,15 +47,16 @@ export class Turn implements Origin {
   #isAlarmNew: boolean;
   #firstItem: number;
   #bytes = 0;
-  #calls: Map<string, number> | undefined;
+  #hasThrown = false;
   #abandoned: AbortController | undefined;
   #isOver = false;
 
   /** Without a request, the turn handles the alarm. */
-  constructor(parts: Parts, caller: Caller, type: ObjectType, draft: Draft, request: Request | undefined) {
-    this.#parts = parts;
-    this.#caller = caller;
-    this.#type = type;
+  constructor(own: TurnParts, draft: Draft, request: Request | undefined) {
+    this.#own = own;
+    this.#parts = own.parts;
+    this.#type = own.type;
+    this.#beganAt = own.parts.host.clock.now();
     this.#draft = draft;
     this.#request = request;
     this.#before = draft.record;
@@ -52,25 +65,36 @@ export class Turn implements Origin {
     this.#firstItem = draft.record.i[1];
   }
 
-  /** Runs the application's code, and returns or throws what that code does. */
-  run(memory: () => Map<unknown, unknown>): unknown {
-    const { definition, methods, version } = this.#type;
+  /** Runs the application's code, and returns or throws what that code does. A run is told if its alarm was lost too often. */
+  run(lostAttempts?: number): unknown {
+    const { definition, methods, version, workflow } = this.#type;
     const { state, version: from } = this.#before;
-    if (state !== null && from < version && definition.migrate)
+    if (state !== null && from < version && definition.migrate) {
       this.#state = { value: definition.migrate(decode(state), from) };
-    if (this.#state && this.#state.value === undefined)
-      throw new ObjectValueError("migrate must return the new state.");
-    if (this.#request === undefined) return definition.onAlarm?.(this.#context(undefined, memory));
+      if (this.#state.value === undefined) throw new ObjectValueError("migrate must return the new state.");
+    }
+    if (lostAttempts !== undefined) return workflow!.onAlarmLost(this.#context(undefined), lostAttempts);
+    if (this.#request === undefined) return definition.onAlarm?.(this.#context(undefined));
     const [caller, ...args] = this.#request.values.map(decode);
-    return methods
-      .get(this.#request.method)!
-      .call(definition.methods, this.#context(caller, memory), ...args);
+    return methods.get(this.#request.method)!.call(definition.methods, this.#context(caller), ...args);
+  }
+
+  /**
+   * Whether the next call would find this state without a write. So a version that only reads leaves the stored state to the
+   * version before it. The result of a `migrate` that uses the time or random numbers differs, and is stored.
+   */
+  #isStored(state: string): boolean {
+    const { definition, version } = this.#type;
+    const { state: stored, version: from } = this.#before;
+    if (stored === null || from >= version || !definition.migrate) return state === stored;
+    return state === encode(definition.migrate(decode(stored), from), "The state");
   }
 
   /** Returns undefined if the turn has changed nothing. Throws `ObjectValueError` and `ObjectLimitError`. */
   changes(): Changes | undefined {
     const before = this.#before;
-    const { version, initial } = this.#type;
+    const { initial } = this.#type;
+    const version = before.state !== null && this.#own.isRun() ? before.version : this.#type.version;
     const state = this.#state
       ? encode(this.#state.value, "The state", stateBytesMax)
       : (before.state ?? initial);
@@ -86,11 +110,11 @@ export class Turn implements Origin {
     const exists =
       hasData || (!this.isDeleted && (before.state !== null || items.length + broadcasts.length > 0));
     const isSame =
-      (exists ? state === before.state && version === before.version : before.state === null) &&
       alarm === before.alarm &&
       !(this.#isAlarmNew && (before.retry !== null || !this.#request)) &&
       firstItem === before.i[1] &&
-      items.length + broadcasts.length === 0;
+      items.length + broadcasts.length === 0 &&
+      (exists ? this.#isStored(state) : before.state === null);
     if (isSame) return undefined;
     return {
       version,
@@ -103,30 +127,40 @@ export class Turn implements Origin {
     };
   }
 
-  /** From now on, the context rejects changes. With a reason, the method is abandoned. */
-  end(reason?: Error): void {
+  /** From now on, the context rejects changes. */
+  end(): void {
     this.#isOver = true;
-    if (reason === undefined) return;
+  }
+
+  /** Gives up a method that has not ended. Returns the error for its caller, which tells what the method's calls have done. */
+  async abandon(reason: Error): Promise<Error> {
+    const { calls } = this;
+    // A method that was only stopped runs again, and its calls are then recognized.
+    const runsAgain = reason instanceof StoppedError;
+    this.isDisturbed ||= runsAgain;
+    this.end();
+    if (calls?.areOpen && !runsAgain) await this.withdrawCalls(false);
     this.#abandoned ??= new AbortController();
     withoutContext(() => this.#abandoned?.abort(reason));
+    if (runsAgain || !(calls?.mayCommit || calls?.returned)) return reason;
+    const effect = calls.mayCommit
+      ? "may have taken effect, or may still do so"
+      : "that have returned stay in effect";
+    return new TimeoutError(`${reason.message} Its calls to other objects ${effect}.`, {
+      mayCommit: calls.mayCommit,
+    });
+  }
+
+  /** Withdraws the open calls of a method that has failed. A method that has thrown no longer hears of them. */
+  async withdrawCalls(hasThrown: boolean): Promise<void> {
+    this.#isOver = true;
+    this.#hasThrown = hasThrown;
+    await this.calls?.withdraw(this.#parts.stopped);
   }
 
   get sequence(): number {
-    return this.#before.b[2] + this.#broadcasts.length;
-  }
-
-  get chain(): readonly string[] {
-    const { type, name } = this.#draft.keys;
-    return [...(this.#request?.chain ?? []), `${type}/${name}`];
-  }
-
-  idOf(call: string): string | undefined {
-    if (this.#request === undefined) return undefined;
-    this.#calls ??= new Map();
-    const hash = `${murmur3.string!(call, 1).toString(36)}.${murmur3.string!(call, 2).toString(36)}`;
-    const count = (this.#calls.get(hash) ?? 0) + 1;
-    this.#calls.set(hash, count);
-    return `${this.#request.session}.${this.#request.number}.${hash}.${count}`;
+    const last = this.#before.b[2] + this.#broadcasts.length;
+    return last === this.#before.base ? 0 : last;
   }
 
   get #lastItem(): number {
@@ -141,13 +175,33 @@ export class Turn implements Origin {
       );
   }
 
-  #context(caller: unknown, memory: () => Map<unknown, unknown>): ObjectContext {
+  async #call(...[type, name, method, args, options]: Parameters<ObjectContext["call"]>): Promise<unknown> {
+    this.#demandRunning();
+    const { host, caller, options: settings } = this.#parts;
+    const { keys } = this.#draft;
+    const deadline = this.#beganAt + settings.methodTimeoutMs;
+    this.calls ??= new InnerCalls(host.clock, `${keys.type}/${keys.name}`, this.#request, deadline);
+    try {
+      return await caller.call(type, name, method, args, options, this.calls);
+    } catch (error) {
+      // Nothing may await this call any more, and a rejection would then end the process.
+      if (this.#hasThrown) return new Promise(() => {});
+      throw error;
+    }
+  }
+
+  #context(caller: unknown): ObjectContext {
+    const context = this.#publicContext(caller);
+    if (this.#type.workflow === undefined) return context;
+    return Object.assign(context, {
+      [runtimeKey]: this.#own.runtime((act) => void this.afterCommit.push(act)),
+    });
+  }
+
+  #publicContext(caller: unknown): ObjectContext {
     const turn = this;
     const { host, types } = this.#parts;
-    const call: ObjectContext["call"] = async (type, name, method, args, options) => {
-      this.#demandRunning();
-      return this.#caller.call(type, name, method, args, options, this);
-    };
+    const call: ObjectContext["call"] = (...args) => this.#call(...args);
     let items: Items | undefined;
     return {
       type: this.#draft.keys.type,
@@ -155,7 +209,7 @@ export class Turn implements Origin {
       caller,
       objects: this.#parts.objects,
       get memory() {
-        return memory();
+        return turn.#own.memory();
       },
       get state() {
         turn.#state ??= { value: decode(turn.#before.state ?? turn.#type.initial) };
@@ -187,7 +241,7 @@ export class Turn implements Origin {
       broadcast: (message) => this.#add(this.#broadcasts, message, "A broadcast"),
       call,
       get: <Stub>(type: string, name: string, wait?: Wait): Stub => {
-        this.#caller.demandObject(type, name);
+        this.#parts.caller.demandObject(type, name);
         return stubOf((method, args) => call(type, name, method, args, wait), types.get(type)!.methods);
       },
       delete: () => {

@@ -1,9 +1,15 @@
-import type { Chosen } from "@coterie/host";
+import { type Chosen, messagesOf } from "@coterie/host";
 import { encode } from "../core/json.ts";
-import { WorkflowCancelledError, WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
-import { Execution, labelOf } from "./execution.ts";
+import { runtimeOf } from "../core/runtime.ts";
+import {
+  WorkflowCancelledError,
+  WorkflowChangedError,
+  WorkflowParkedError,
+  WorkflowUsageError,
+} from "./errors.ts";
+import { type Command, Execution, labelOf } from "./execution.ts";
 import { Jobs, resume } from "./jobs.ts";
-import { infoOf, shortened, storable } from "./limits.ts";
+import { after, infoOf, shortened, storable } from "./limits.ts";
 import {
   type Cause,
   type Ending,
@@ -11,10 +17,11 @@ import {
   isTurn,
   keyOf,
   type Outcome,
+  type Ready,
   type RunObject,
   type RunState,
 } from "./state.ts";
-import { after, describeStep, type Ready, Steps } from "./steps.ts";
+import { describeStep, isWait, Steps } from "./steps.ts";
 import type { RunFunction, WorkflowOptions } from "./types.ts";
 
 export interface Workflow extends Omit<Chosen<WorkflowOptions>, "earlier"> {
@@ -27,6 +34,7 @@ const bytesPerCallMax = 65_536;
 const pageItems = 200;
 /** A blocked run tries its code again at growing intervals, up to this one. */
 const blockedRetryMsMax = 600_000;
+const hasEndedText = "The run has ended, and no longer waits for this step.";
 
 /**
  * Every call that changes a run ends with this function. It passes all that has happened to the workflow's function, and
@@ -34,6 +42,24 @@ const blockedRetryMsMax = 600_000;
  */
 export function advance(object: RunObject, workflow: Workflow, cancelNow?: string): Promise<void> {
   return new Advance(object, workflow).run(cancelNow);
+}
+
+/** Stops a run until the operator acts. */
+export function park(object: RunObject, reason: string): void {
+  const text = `${reason} Check whether it crashes or blocks its process. Then call resume, or cancel the run.`;
+  block(object, new WorkflowParkedError(text));
+  object.state.run!.isParked = true;
+}
+
+function block(object: RunObject, error: Error): void {
+  const run = object.state.run!;
+  const info = { ...infoOf(error), stack: undefined };
+  if (run.status !== "blocked" || run.error?.code !== info.code)
+    runtimeOf(object).report(
+      "runs_blocked",
+      `Run "${object.name}" of ${object.type} is blocked. ${error.message}`,
+    );
+  Object.assign(run, { status: "blocked", error: info, blockedAt: run.blockedAt ?? object.now });
 }
 
 export const isReplayed = (object: RunObject): boolean => object.memory.has(Execution);
@@ -58,14 +84,26 @@ class Advance {
   async run(cancelNow: string | undefined): Promise<void> {
     const run = this.#run;
     if (cancelNow !== undefined) this.#end({ thrown: new WorkflowCancelledError(cancelNow) });
-    const execution = hasEnded(run) ? undefined : await this.#load();
+    this.#steps.attempts.countLost();
+    if (!this.#isCancelling) this.#parkIfExhausted();
+    const execution = hasEnded(run) || run.isParked ? undefined : await this.#load();
     if (execution !== undefined) await this.#continue(execution);
-    this.#steps.sendNotices();
+    this.#steps.messages.sendNotices();
     if (!hasEnded(run)) return this.#setAlarm();
     const deleteAt = run.endedAt! + this.#workflow.keepMs;
     if (run.outbox.length > 0) this.#object.setAlarm({ afterMs: this.#workflow.recoveryMs });
     else if (deleteAt > this.#steps.now) this.#object.setAlarm({ at: deleteAt });
     else this.#object.delete();
+  }
+
+  get #isCancelling(): boolean {
+    return this.#run.cancellation?.isDelivered === false;
+  }
+
+  #parkIfExhausted(): void {
+    const step = this.#run.open.find((step) => this.#steps.attempts.isExhausted(step));
+    if (step)
+      park(this.#object, `Its node has failed during ${step.lostAttempts} attempts of step "${step.name}".`);
   }
 
   /** Returns the function at the end of its history, or blocks the run. */
@@ -81,28 +119,23 @@ class Advance {
       return execution;
     } catch (error) {
       if (!(error instanceof WorkflowChangedError)) throw error;
-      const { type, name, objects } = this.#object;
-      if (run.status !== "blocked")
-        objects.host.warn?.(`Run "${name}" of ${type} is blocked. ${error.message}`);
-      Object.assign(run, {
-        status: "blocked",
-        error: infoOf(error),
-        blockedAt: run.blockedAt ?? this.#steps.now,
-      });
+      block(this.#object, error);
     }
   }
 
   async #replay(): Promise<Execution> {
-    const { items, name: id, objects } = this.#object;
+    const { items, type, name: id, objects } = this.#object;
     const { version, inputItem } = this.#run;
-    const { functions, stepsMax } = this.#workflow;
+    const { functions, stepsMax, version: newest } = this.#workflow;
     const run = functions.get(version);
     if (run === undefined)
       throw new WorkflowChangedError(
-        `The run has started with version ${version}, which is not registered. Add its function to the option "earlier".`,
+        `The run has started with version ${version}, which is not registered. ${version > newest ? "Start a node with that version." : 'Add its function to the option "earlier".'}`,
       );
     const { value: input } = (await items.get(inputItem)) as Outcome;
-    const execution = new Execution({ id, run, input, stepsMax, clock: objects.host.clock });
+    const { host } = objects;
+    const warn = (text: string): void => host.warn?.(`In run "${id}" of ${type}, ${text}`);
+    const execution = new Execution({ id, run, input, stepsMax, clock: host.clock, warn });
     for (let last = inputItem; execution.turns < this.#run.turns; ) {
       const page = await items.page({ after: last, limit: pageItems });
       for (const { value } of page) if (isTurn(value)) await execution.replay(value);
@@ -114,24 +147,32 @@ class Advance {
   async #continue(execution: Execution): Promise<void> {
     const run = this.#run;
     const { now } = this.#steps;
-    for (let turns = 0, bytes = 0; execution.ending === undefined; turns++) {
+    this.#dropCancelledWaits(execution);
+    for (let turns = 0, bytes = 0; !isOver(execution); turns++) {
       this.#hasMore = turns >= turnsPerCallMax || bytes >= bytesPerCallMax;
       const cause = this.#hasMore ? undefined : await this.#nextCause(execution);
       if (cause === undefined) break;
       const commands = await execution.turn(cause, now);
-      const turn = { cause, at: now, started: commands.map(labelOf) };
+      const turn = {
+        cause,
+        at: now,
+        started: commands.map(labelOf),
+        hasEnded: (execution.ending && !isOver(execution)) || undefined,
+      };
       this.#object.items.add(turn);
       const text = encode(turn, "The history");
       bytes += Buffer.byteLength(text);
       run.digest = keyOf(run.digest, text);
       run.turns++;
+      this.#dropCancelledWaits(execution);
       for (const command of commands) {
+        if (!execution.open.has(command.number)) continue;
         const { number, kind, name, waitMs } = command;
         const childType = command.kind === "child" ? command.type : undefined;
         run.open.push({ number, kind, name, childType, attempts: 0, until: after(now, waitMs) });
       }
     }
-    if (execution.ending !== undefined) {
+    if (execution.ending !== undefined && isOver(execution)) {
       if ("value" in execution.ending) this.#warnOfForgotten(execution);
       return this.#end(execution.ending);
     }
@@ -139,10 +180,26 @@ class Advance {
       const message = "The workflow awaits something that is not a step. Move that call into run.step.";
       return this.#end({ thrown: new WorkflowUsageError(message) });
     }
-    for (const step of run.open) this.#steps.launch(step, execution.open.get(step.number)!);
+    // A call that has reached its limit has not seen whether the run must wind down, so it starts no work then.
+    if (!(this.#hasMore && this.#isWindingDown(execution))) this.#steps.launch(execution.open);
+    this.#parkIfExhausted();
     this.#object.memory.set(Execution, { execution, digest: run.digest });
     const { type, name } = this.#object;
-    if (this.#hasMore) this.#object.background((signal, objects) => resume(objects, type, name, signal));
+    if (this.#hasMore)
+      this.#object.background(async (signal, objects) => void (await resume(objects, type, name, signal)));
+  }
+
+  /** Closes the waits whose signal the function has aborted. */
+  #dropCancelledWaits({ open }: Execution): void {
+    for (const step of this.#run.open.filter(({ number }) => !open.has(number))) {
+      this.#steps.stop(step, new WorkflowCancelledError("The run no longer waits for this step."));
+      this.#steps.remove(step);
+    }
+  }
+
+  /** While a run winds down, only its cleanup steps go on. */
+  #isWindingDown({ ending }: Execution): boolean {
+    return this.#isCancelling || ending !== undefined;
   }
 
   #warnOfForgotten({ open }: Execution): void {
@@ -159,14 +216,14 @@ class Advance {
     const run = this.#run;
     if (run.turns === 0) return { type: "start" };
     let first: Ready | undefined;
-    const isCancelling = run.cancellation?.isDelivered === false;
+    const isWindingDown = this.#isWindingDown(execution);
     for (const step of run.open) {
       // Work that has ended is recorded before a cancellation, so that the function can compensate for it.
-      if (isCancelling && (step.kind === "sleep" || step.kind === "event")) continue;
+      if (step.isStopping || (isWindingDown && isWait(step))) continue;
       const ready = this.#steps.check(step, execution.open.get(step.number)!);
       if (ready !== undefined && (first === undefined || ready.at < first.at)) first = ready;
     }
-    if (first === undefined) return this.#cancellation();
+    if (first === undefined) return isWindingDown ? this.#windDown(execution) : undefined;
     const { value, error } = await first.take();
     const { step } = first;
     const status = error === undefined ? "completed" : "failed";
@@ -175,12 +232,20 @@ class Advance {
     return { type: "end", number: step.number, value, step: { ...info, status } };
   }
 
-  #cancellation(): Cause | undefined {
-    const { cancellation } = this.#run;
-    if (cancellation === undefined || cancellation.isDelivered) return undefined;
-    cancellation.isDelivered = true;
-    this.#stopSteps(new WorkflowCancelledError(cancellation.reason));
-    return { type: "cancel", reason: cancellation.reason };
+  /** Stops all work but cleanup steps. Returns the cancellation once no work runs, so that the function undoes nothing too early. */
+  #windDown(execution: Execution): Cause | undefined {
+    const { cancellation, open } = this.#run;
+    const reason = new WorkflowCancelledError(cancellation?.reason ?? hasEndedText);
+    let mustWait = false;
+    for (const step of open.filter((step) => !isWait(step))) {
+      const isKept = mustFinish(execution.open.get(step.number)!, execution);
+      if (!isKept) this.#steps.askToStop(step, reason);
+      mustWait ||= isKept || this.#steps.isRunning(step);
+    }
+    if (mustWait || !this.#isCancelling) return undefined;
+    cancellation!.isDelivered = true;
+    this.#stopSteps(reason);
+    return { type: "cancel", reason: cancellation!.reason };
   }
 
   #stopSteps(reason: Error): void {
@@ -191,41 +256,59 @@ class Advance {
   #end(ending: Ending): void {
     const run = this.#run;
     const { cancellation } = run;
+    const { report } = runtimeOf(this.#object);
     if ("thrown" in ending) {
       const isCancelled = cancellation !== undefined && ending.thrown instanceof WorkflowCancelledError;
       run.status = isCancelled ? "cancelled" : "failed";
-      run.error = infoOf(ending.thrown);
+      run.error = { ...infoOf(ending.thrown), ...(isCancelled && { stack: undefined }) };
+      const { type, name } = this.#object;
+      if (!isCancelled)
+        report("runs_failed", `Run "${name}" of ${type} has failed: ${messagesOf(run.error)}`);
     } else if (cancellation?.isDelivered) {
       return this.#end({ thrown: new WorkflowCancelledError(cancellation.reason) });
     } else {
       try {
         run.result = storable(ending.value, "The result of the run");
         run.status = "completed";
+        report("runs_completed");
       } catch (thrown) {
         return this.#end({ thrown });
       }
     }
-    this.#stopSteps(new WorkflowCancelledError("The run has ended, and no longer waits for this step."));
+    if (run.open.length > 0) this.#stopSteps(new WorkflowCancelledError(hasEndedText));
     run.endedAt = this.#steps.now;
     run.events = [];
+    run.isParked = undefined;
     if (run.parent !== undefined) run.outbox.push({ kind: "report" });
     this.#object.memory.delete(Execution);
     this.#object.broadcast(run.status);
   }
 
   #setAlarm(): void {
-    const { open, outbox, blockedAt } = this.#run;
-    const { now, isBusy } = this.#steps;
+    const { open, outbox, blockedAt, isParked } = this.#run;
+    const { now, isBusy, isReadyToMove } = this.#steps;
     const { recoveryMs } = this.#workflow;
     const { alarm } = this.#object;
-    const times =
-      blockedAt === undefined
-        ? open.flatMap(({ until }) => until ?? [])
-        : [now + Math.max(recoveryMs, Math.min((now - blockedAt) / 4, blockedRetryMsMax))];
+    const times: number[] = isReadyToMove ? [now] : [];
+    if (blockedAt === undefined) times.push(...open.flatMap(({ until = now }) => (until > now ? until : [])));
+    else if (!isParked)
+      times.push(now + Math.max(recoveryMs, Math.min((now - blockedAt) / 4, blockedRetryMsMax)));
     // An alarm that comes soon enough stays, so that quick steps do not move it each time.
     if (this.#hasMore || outbox.length > 0 || (isBusy && blockedAt === undefined))
       times.push(now + recoveryMs, ...(alarm !== null && alarm > now ? [alarm] : []));
     if (times.length === 0) this.#object.clearAlarm();
     else this.#object.setAlarm({ at: Math.min(...times) });
   }
+}
+
+/** A step that only followed a failure may also be the loser of a race, so a function that has returned does not wait for it. */
+function mustFinish({ cleanup }: Command, { ending }: Execution): boolean {
+  return cleanup === "marked" || (cleanup === "assumed" && !(ending && "value" in ending));
+}
+
+function isOver(execution: Execution): boolean {
+  return (
+    execution.ending !== undefined &&
+    ![...execution.open.values()].some((command) => mustFinish(command, execution))
+  );
 }

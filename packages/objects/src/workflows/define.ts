@@ -1,14 +1,17 @@
 import { chooseOptions, type NoFaults, OptionError, type Storable } from "@coterie/host";
+import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
-import { advance, isReplayed, type Workflow } from "./advance.ts";
+import { advance, isReplayed, park, type Workflow } from "./advance.ts";
+import { backOff } from "./attempts.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
-import { checkName, eventsMax, shortened, storable, workflowTable } from "./limits.ts";
+import { after, checkName, eventsMax, shortened, storable, workflowTable } from "./limits.ts";
 import {
   type Address,
   type HistoryItem,
   hasEnded,
   isTurn,
   keyOf,
+  type OpenStep,
   type Outcome,
   type RunObject,
   type RunState,
@@ -28,6 +31,8 @@ export type WorkflowMethods<Input, Result> = {
   send(object: RunObject, name: string, value?: unknown): Promise<boolean>;
   /** Returns false if the run has ended or is cancelled already. With `force`, the run ends at once, without compensation. */
   cancel(object: RunObject, reason?: string, options?: { readonly force?: boolean }): Promise<boolean>;
+  /** Lets a run that is parked after too many lost attempts try again. Returns false if it is not parked. */
+  resume(object: RunObject): Promise<boolean>;
   /** Returns null if there is no run with this id. */
   inspect(
     object: RunObject,
@@ -54,13 +59,22 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
     >,
 ): WorkflowDefinition<Input, Result> {
   const workflow = workflowOf(definition);
+  const onAlarm = (object: RunObject): unknown => object.state.run && advance(object, workflow);
+  const hooks: WorkflowHooks = {
+    starts: ["start", "_startChild"],
+    onAlarmLost(object: RunObject, lostAttempts) {
+      const { run } = object.state;
+      if (run && !hasEnded(run))
+        park(object, `Its node has failed during ${lostAttempts} attempts to run the workflow's function.`);
+      return onAlarm(object);
+    },
+  };
   return {
+    ...{ [hooksKey]: hooks },
     initial: { run: null },
-    // Objects run on the nodes with the highest version, which have the functions of all runs.
     version: workflow.version,
-    migrate: (state) => state,
     methods: { ...publicMethods(workflow), ...internalMethods(workflow) } as never,
-    onAlarm: (object) => object.state.run && advance(object, workflow),
+    onAlarm,
   };
 }
 
@@ -102,6 +116,14 @@ function publicMethods(workflow: Workflow): WorkflowMethods<unknown, unknown> {
       if (typeof reason !== "string") throw new OptionError("The reason of a cancellation must be a string.");
       const { force } = chooseOptions("cancel", options, { force: { default: false } });
       return cancel(object, workflow, shortened(reason, 500), force);
+    },
+    async resume(object) {
+      const run = existing(object);
+      if (!run.isParked) return false;
+      run.isParked = undefined;
+      for (const step of run.open) step.lostAttempts = undefined;
+      await advance(object, workflow);
+      return true;
     },
     async inspect(object, { before } = {}) {
       const { run } = object.state;
@@ -147,14 +169,35 @@ function internalMethods(
       if (isNew) create(object, workflow, undefined);
       await cancel(object, workflow, "The parent no longer waits for this run.", isNew);
     },
-    async _report(object, { runKey, step: number }: Address, outcome: Outcome) {
-      const { run } = object.state;
-      const step = run?.key === runKey ? run.open.find((step) => step.number === number) : undefined;
+    async _report(object, address: Address, outcome: Outcome) {
+      const step = stepAt(object, address);
       if (step === undefined || step.report !== undefined) return;
       step.report = { item: object.items.add(outcome), at: object.now };
+      // The result may be that of the attempt which has parked the run.
+      if (step.kind === "step") object.state.run!.isParked = undefined;
+      await advance(object, workflow);
+    },
+    /** An attempt has waited for its turn, and now counts if it is lost. Returns whether it may run. */
+    async _begin(object, address: Address, attempt: number, timeoutMs: number) {
+      const step = stepAt(object, address);
+      if (step?.attempts !== attempt || !step.isQueued || step.isStopping) return false;
+      Object.assign(step, { isQueued: undefined, until: after(object.now, timeoutMs) });
+      await advance(object, workflow);
+      return true;
+    },
+    /** A node has aborted an attempt because the run had to move. That attempt does not count as lost. */
+    async _interrupted(object, address: Address, attempt: number) {
+      const step = stepAt(object, address);
+      if (step === undefined) return;
+      if (step.attempts === attempt && !step.isBackingOff) backOff(step, object.now);
+      else if (step.lostAttempts) step.lostAttempts = step.lostAttempts - 1 || undefined;
       await advance(object, workflow);
     },
   };
+}
+
+function stepAt({ state: { run } }: RunObject, { runKey, step }: Address): OpenStep | undefined {
+  return run?.key === runKey ? run.open.find(({ number }) => number === step) : undefined;
 }
 
 function create(object: RunObject, { version }: Workflow, input: unknown, parent?: Address): void {
@@ -197,6 +240,7 @@ async function cancel(
   const run = existing(object);
   if (hasEnded(run) || (run.cancellation !== undefined && !force)) return false;
   run.cancellation ??= { reason, isDelivered: false };
+  run.isParked = undefined;
   await advance(object, workflow, force ? reason : undefined);
   return true;
 }

@@ -1,7 +1,7 @@
 import type { ErrorInfo } from "./types.ts";
 
 /**
- * A step failed and will not be retried. `cause` contains the name, message and code of the step's error.
+ * A step failed and will not be retried. `cause` contains the name, message, code, stack and causes of the step's error.
  * - May have happened: yes
  * - What to do: Catch the error in the workflow and run compensating steps, or let the run fail. The step's failed
  *   attempts may have had side
@@ -50,7 +50,7 @@ export class WorkflowCancelledError extends Error {
 }
 
 /**
- * The workflow function threw an error, so the run has failed. `cause` contains the name, message and code of that error.
+ * The workflow function threw an error, so the run has failed. `cause` describes that error.
  * - May have happened: yes
  * - What to do: Before you start a new run, inspect the failed run to see which steps completed.
  */
@@ -78,6 +78,16 @@ export class WorkflowNotFoundError extends Error {
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";
   readonly code = "WORKFLOW_CHANGED";
+}
+
+/**
+ * Too many attempts of a step were lost with their node, so the run is blocked. `inspect` reports this error.
+ * - May have happened: yes
+ * - What to do: Find out why the step crashes or blocks its process. Deploy a fix and call the run's `resume`, or cancel the run.
+ */
+export class WorkflowParkedError extends Error {
+  override readonly name = "WorkflowParkedError";
+  readonly code = "WORKFLOW_PARKED";
 }
 
 /**

@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { type Chosen, type Clock, chooseOptions, OptionError } from "@coterie/host";
 import { copy } from "../core/json.ts";
 import {
@@ -7,13 +8,28 @@ import {
   WorkflowChangedError,
   WorkflowUsageError,
 } from "./errors.ts";
-import { checkName, durationMsMax, infoOf, openStepsMax, stepTable, storable, waitTable } from "./limits.ts";
+import {
+  checkName,
+  durationMsMax,
+  infoOf,
+  openStepsMax,
+  shortened,
+  stepTable,
+  storable,
+  waitTable,
+} from "./limits.ts";
 import { microtasksDone, rejectQuietly } from "./microtasks.ts";
 import type { Cause, Ending, Turn } from "./state.ts";
 import { StepPromise } from "./step-promise.ts";
-import type { Run, RunFunction, StepContext, StepOptions, WaitOptions } from "./types.ts";
+import type { ErrorInfo, Run, RunFunction, StepContext, StepOptions, WaitOptions } from "./types.ts";
 
-type Request = { readonly name: string; readonly waitMs?: number } & (
+type Request = {
+  readonly name: string;
+  readonly waitMs?: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Whether the step has the option `cleanup`, or counts as cleanup because it directly follows a failure or a cancellation. */
+  readonly cleanup?: "marked" | "assumed" | undefined;
+} & (
   | { readonly kind: "step"; readonly work: (step: StepContext) => unknown; options: Chosen<StepOptions> }
   | { readonly kind: "sleep" | "event" }
   | { readonly kind: "child"; readonly type: string; readonly input: unknown }
@@ -23,9 +39,11 @@ type Request = { readonly name: string; readonly waitMs?: number } & (
 /** A step that the function has started. Its work and its input are not stored: a replay provides them again. */
 export type Command = Request & {
   readonly number: number;
+  /** The wall clock of the turn that has started the step. */
+  readonly at: number;
   readonly promise: StepPromise;
   resolve(value: never): void;
-  reject(error: Error): void;
+  reject(error: unknown): void;
 };
 
 export interface ExecutionOptions {
@@ -34,6 +52,7 @@ export interface ExecutionOptions {
   readonly input: unknown;
   readonly stepsMax: number;
   readonly clock: Clock;
+  readonly warn: (text: string) => void;
 }
 
 /** How the history identifies a step. */
@@ -54,6 +73,9 @@ export class Execution {
   #count = 0;
   #now = 0;
   #isCancelled = false;
+  #isAfterFailure = false;
+  /** The waits that the function has cancelled in this turn, and that have not thrown yet. */
+  readonly #aborted: Command[] = [];
 
   constructor(options: ExecutionOptions) {
     this.#options = options;
@@ -65,27 +87,34 @@ export class Execution {
     this.#started = started;
     this.#now = at;
     const { clock } = this.#options;
-    if (cause.type === "cancel" || (cause.type === "end" && cause.step.status === "failed"))
-      await rejectQuietly(clock, () => this.#deliver(cause));
+    this.#isAfterFailure =
+      cause.type === "cancel" || (cause.type === "end" && cause.step.status === "failed");
+    if (this.#isAfterFailure) await rejectQuietly(clock, () => this.#deliver(cause));
     else {
       this.#deliver(cause);
       await microtasksDone(clock);
     }
+    while (this.#aborted.length > 0)
+      await rejectQuietly(clock, () => {
+        for (const { reject, signal } of this.#aborted.splice(0)) reject(signal!.reason);
+      });
     this.#started = undefined;
     this.turns++;
     return started;
   }
 
   /** Throws `WorkflowChangedError` if the function does not do what the history has. */
-  async replay({ cause, at, started: recorded }: Turn): Promise<void> {
+  async replay({ cause, at, started: recorded, hasEnded }: Turn): Promise<void> {
     const first = this.#count;
     const started = (await this.turn(cause, at)).map(labelOf);
     let same = 0;
     while (same < recorded.length && recorded[same] === started[same]) same++;
-    if (same === recorded.length && same === started.length && this.ending === undefined) return;
+    if (same === recorded.length && same === started.length && (hasEnded || this.ending === undefined))
+      return;
     let code = started[same] === undefined ? "starts no step" : `starts ${started[same]}`;
     if (started[same] === undefined && this.ending !== undefined)
-      code = "value" in this.ending ? "returns" : `throws "${infoOf(this.ending.thrown, 200).message}"`;
+      code =
+        "value" in this.ending ? "returns" : `throws "${shortened(infoOf(this.ending.thrown).message, 200)}"`;
     const waiting = [...this.open.values()].find(({ number }) => number < first + same);
     const history = recorded[same] ?? (waiting ? `a wait for ${labelOf(waiting)}` : "no further step");
     const place = cause.type === "end" ? `After "${cause.step.name}"` : `At the ${cause.type}`;
@@ -106,19 +135,19 @@ export class Execution {
       for (const command of this.open.values()) command.reject(new WorkflowCancelledError(cause.reason));
       this.open.clear();
     } else {
-      const command = this.open.get(cause.number)!;
+      const command = this.open.get(cause.number);
+      // The code may cancel a wait that it did not cancel when the history was written.
+      if (command === undefined) return;
       const { status, kind, name, error } = cause.step;
       this.open.delete(cause.number);
       if (status === "completed") command.resolve(copy(cause.value) as never);
       else if (kind === "event") command.reject(new EventTimeoutError(error!.message));
-      else command.reject(new StepFailedError(name, { ...error! }));
+      else command.reject(new StepFailedError(name, copy(error) as ErrorInfo));
     }
   }
 
   #createRun(): Run {
     const execution = this;
-    const waitMsOf = (call: string, options: WaitOptions): number =>
-      chooseOptions(call, options, waitTable).timeoutMs;
     return {
       id: this.#options.id,
       get now() {
@@ -130,26 +159,30 @@ export class Execution {
       step: (name, work, options = {}) => {
         if (typeof work !== "function")
           throw new OptionError('step takes a name and a function: step("charge", () => charge(order)).');
-        return this.#start({ kind: "step", name, work, options: chooseOptions("step", options, stepTable) });
+        const chosen = chooseOptions("step", options, stepTable);
+        const isAssumed = options.cleanup === undefined && this.#isAfterFailure;
+        const cleanup = chosen.cleanup ? "marked" : isAssumed ? "assumed" : undefined;
+        return this.#start({ kind: "step", name, work, options: chosen, cleanup });
       },
-      sleep: (name, waitMs) => {
+      sleep: (name, waitMs, options = {}) => {
         if (typeof waitMs !== "number" || !(waitMs <= durationMsMax))
           throw new OptionError(
             'sleep takes a name and milliseconds, at most 100 years: sleep("pause", 500).',
           );
-        return this.#start({ kind: "sleep", name, waitMs: Math.max(0, waitMs) });
+        const { signal } = waitOf("sleep", options);
+        return this.#start({ kind: "sleep", name, waitMs: Math.max(0, waitMs), signal });
       },
       waitForEvent: (name, options = {}) =>
-        this.#start({ kind: "event", name, waitMs: waitMsOf("waitForEvent", options) }),
+        this.#start({ kind: "event", name, ...waitOf("waitForEvent", options) }),
       child: (name, type, given, options = {}) => {
         checkName(type, "The type of a child");
         checkName(name + type, "The name of a child, together with its type,");
         const input = storable(given, `The input of child "${name}"`);
-        return this.#start({ kind: "child", name, type, input, waitMs: waitMsOf("child", options) });
+        return this.#start({ kind: "child", name, type, input, ...waitOf("child", options) });
       },
       task: (name, given, options = {}) => {
         const input = storable(given, `The input of task "${name}"`);
-        return this.#start({ kind: "task", name, input, waitMs: waitMsOf("task", options) });
+        return this.#start({ kind: "task", name, input, ...waitOf("task", options) });
       },
     };
   }
@@ -171,14 +204,37 @@ export class Execution {
         `"${name}" exceeds the limit of ${openStepsMax} steps at a time. Start the steps in batches.`,
       );
     const { promise, resolve, reject } = withResolvers();
-    const command = { ...request, number: this.#count++, promise, resolve, reject };
+    const command = { ...request, number: this.#count++, at: this.#now, promise, resolve, reject };
     this.open.set(command.number, command);
     this.#started.push(command);
+    if (request.signal) this.#watch(command, request.signal);
     // The function may await this promise only after other steps.
     promise.catch(() => {});
     promise.isAwaited = false;
     return promise;
   }
+
+  #watch(command: Command, signal: AbortSignal): void {
+    const onAbort = (): void => {
+      if (this.#started === undefined)
+        this.#options.warn(
+          `the signal of ${labelOf(command)} was aborted outside the workflow's function, and is ignored. A replay could not repeat that. Use timeoutMs, an event or cancel instead.`,
+        );
+      else if (this.open.delete(command.number)) this.#aborted.push(command);
+    };
+    if (signal.aborted) return onAbort();
+    const ignore = (): void => signal.removeEventListener("abort", onAbort);
+    // One signal may cancel hundreds of waits.
+    setMaxListeners(0, signal);
+    signal.addEventListener("abort", onAbort);
+    command.promise.then(ignore, ignore);
+  }
+}
+
+/** Throws `OptionError`. */
+function waitOf(call: string, options: WaitOptions): { waitMs: number; signal: AbortSignal | undefined } {
+  const { timeoutMs, signal } = chooseOptions(call, options, waitTable);
+  return { waitMs: timeoutMs, signal: signal ?? undefined };
 }
 
 function withResolvers(): Pick<Command, "promise" | "resolve" | "reject"> {

@@ -1,71 +1,129 @@
 import { withoutContext } from "@coterie/host";
+import { InterruptedError, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import type { Ending, RunObject } from "./state.ts";
 
-export interface Job {
-  readonly controller: AbortController;
+export interface JobOptions {
+  /** The number of a step's attempt. */
+  readonly attempt?: number;
+  /** Called when the job is over. `left` is what the run could not store on this node. */
+  readonly onOver?: (left: Ending | "interrupted" | undefined, objects: Objects) => Promise<unknown>;
+}
+
+export class Job {
   readonly createdAt: number;
-  hasStarted: boolean;
-  /** It stays here until a call to the run stores it, so a failed call does not repeat the work. */
-  ending?: Ending & { readonly at: number };
+  readonly attempt: number | undefined;
+  hasStarted = false;
+  /** It stays here until a call to the run has stored it, so a failed call does not repeat the work. */
+  ending: (Ending & { readonly at: number }) | undefined;
+  readonly #controller: AbortController = new AbortController();
+  readonly signal: AbortSignal = this.#controller.signal;
+  #stopWaiting: (() => void) | undefined;
+
+  constructor(createdAt: number, attempt: number | undefined) {
+    this.createdAt = createdAt;
+    this.attempt = attempt;
+  }
+
+  /** Resolves with undefined after `abandon`. Work that ignores its signal must not keep the object awake. */
+  run(work: (signal: AbortSignal) => unknown): Promise<Ending | undefined> {
+    this.hasStarted = true;
+    return new Promise((resolve) => {
+      this.#stopWaiting = () => resolve(undefined);
+      (async () => work(this.signal))().then(
+        (value) => resolve({ value }),
+        (thrown) => resolve({ thrown }),
+      );
+    });
+  }
+
+  /** Asks the work to stop. */
+  abort(reason: unknown): void {
+    if (this.ending === undefined) withoutContext(() => this.#controller.abort(reason));
+  }
+
+  /** Also ignores how the work ends. */
+  abandon(reason: unknown): void {
+    this.#stopWaiting?.();
+    this.abort(reason);
+  }
 }
 
 /** The background work of one run on this node: attempts of steps, and messages to other runs and to tasks. */
 export class Jobs {
   readonly #jobs: Map<string, Job> = new Map();
-  /** A call to `resume` is on its way, and will see all endings. */
-  #isResuming = false;
+  /** A call to the run that is on its way, and will see all endings. */
+  #resuming: Promise<boolean> | undefined;
 
   get(key: string): Job | undefined {
     return this.#jobs.get(key);
   }
 
-  /** Starts the work after the current call is durable. */
-  start(object: RunObject, key: string, work: (signal: AbortSignal, objects: Objects) => unknown): void {
-    const job: Job = { controller: new AbortController(), createdAt: object.now, hasStarted: false };
+  get hasRunningAttempt(): boolean {
+    for (const { attempt, hasStarted, ending } of this.#jobs.values())
+      if (attempt !== undefined && hasStarted && ending === undefined) return true;
+    return false;
+  }
+
+  /** Starts the work after the current call is durable. It replaces the job with this key. */
+  start(
+    object: RunObject,
+    key: string,
+    work: (signal: AbortSignal, objects: Objects) => unknown,
+    { attempt, onOver }: JobOptions = {},
+  ): void {
+    const job = new Job(object.now, attempt);
     const { type, name } = object;
-    const { clock } = object.objects.host;
-    const { signal } = job.controller;
+    this.#drop(key, this.#jobs.get(key));
     this.#jobs.set(key, job);
     object.background(async (leaving, objects) => {
-      if (signal.aborted || leaving.aborted) return this.drop(key, job);
-      job.hasStarted = true;
-      const leave = (): void => this.drop(key, job, leaving.reason);
+      if (job.signal.aborted || leaving.aborted) return this.#drop(key, job);
+      const leave = (): void => this.#drop(key, job, leaving.reason);
       leaving.addEventListener("abort", leave);
-      const ending = await new Promise<Ending | undefined>((resolve) => {
-        // Work that ignores its signal must not keep the object awake.
-        signal.addEventListener("abort", () => resolve(undefined));
-        (async () => work(signal, objects))().then(
-          (value) => resolve({ value }),
-          (thrown) => resolve({ thrown }),
-        );
-      });
+      const ending = await job.run((signal) => work(signal, objects));
       leaving.removeEventListener("abort", leave);
-      if (ending === undefined) return;
-      job.ending = { ...ending, at: clock.wall() };
-      if (this.#isResuming) return;
-      this.#isResuming = true;
-      await resume(objects, type, name, leaving);
+      let left: Ending | "interrupted" | undefined;
+      if (ending === undefined) left = leaving.reason instanceof InterruptedError ? "interrupted" : undefined;
+      else {
+        job.ending ??= { ...ending, at: objects.host.clock.wall() };
+        const isResumed = await this.#resume(objects, type, name, leaving);
+        if (!isResumed && this.#jobs.get(key) === job && !job.signal.aborted) left = ending;
+      }
+      // The run's alarm makes up for a message that fails.
+      await onOver?.(left, objects).catch(() => {});
     });
+  }
+
+  #resume(objects: Objects, type: string, name: string, signal: AbortSignal): Promise<boolean> {
+    if (this.#resuming) return this.#resuming;
+    const resuming = resume(objects, type, name, signal).finally(() => {
+      if (this.#resuming === resuming) this.#resuming = undefined;
+    });
+    this.#resuming = resuming;
+    return resuming;
   }
 
   /** A call to the run has begun. It may miss work that ends from now on. */
   noteCall(): void {
-    this.#isResuming = false;
+    this.#resuming = undefined;
   }
 
-  drop(key: string, job: Job | undefined = this.#jobs.get(key), reason?: unknown): void {
+  /** Forgets a job, and abandons its work, once the current call is durable. */
+  drop(object: RunObject, key: string, reason?: unknown): void {
+    const job = this.#jobs.get(key);
+    if (job) runtimeOf(object).afterCommit(() => this.#drop(key, job, reason));
+  }
+
+  #drop(key: string, job: Job | undefined, reason?: unknown): void {
     if (this.#jobs.get(key) === job) this.#jobs.delete(key);
-    if (job?.ending === undefined) withoutContext(() => job?.controller.abort(reason));
+    job?.abandon(reason);
   }
 }
 
-/** If this call fails, the run's alarm does the same later. */
-export async function resume(
-  objects: Objects,
-  type: string,
-  name: string,
-  signal: AbortSignal,
-): Promise<void> {
-  await objects.call(type, name, "_resume", [], { signal }).catch(() => {});
+/** Resolves with whether the call has succeeded. Otherwise the run's alarm does the same later. */
+export function resume(objects: Objects, type: string, name: string, signal: AbortSignal): Promise<boolean> {
+  return objects.call(type, name, "_resume", [], { signal }).then(
+    () => true,
+    () => false,
+  );
 }

@@ -1,13 +1,14 @@
-import { OptionError, type OptionTable } from "@coterie/host";
+import { describeError, OptionError, type OptionTable } from "@coterie/host";
 import { decode, encodePart } from "../core/json.ts";
 import { WorkflowUsageError } from "./errors.ts";
-import type { ErrorInfo, StepOptions, WaitOptions, WorkflowOptions } from "./types.ts";
+import type { ErrorInfo, StepOptions, WorkflowOptions } from "./types.ts";
 
 // Together, these limits keep the state of a run and each entry of its history within the limits of objects.
 export const valueBytesMax = 65_536;
 export const openStepsMax = 500;
 export const eventsMax = 200;
 const nameBytesMax = 100;
+const errorLengthMax = 8_000;
 
 /** A hundred years. Longer durations are mistakes, and JSON cannot store Infinity. */
 export const durationMsMax = 3_155_760_000_000;
@@ -25,9 +26,14 @@ export const stepTable: OptionTable<StepOptions> = {
   backoffMs: { default: 1_000, min: 0, max: durationMsMax },
   backoffMsMax: { default: 3_600_000, min: 0, max: durationMsMax },
   timeoutMs: { default: 600_000, max: Number.POSITIVE_INFINITY },
+  cleanup: { default: false },
 };
 
-export const waitTable: OptionTable<WaitOptions> = {
+const isSignal = (value: unknown): boolean =>
+  value === null || typeof (value as AbortSignal).throwIfAborted === "function";
+
+export const waitTable: OptionTable<{ timeoutMs?: number; signal?: AbortSignal | null }> = {
+  signal: { default: null, is: [isSignal, "be an AbortSignal"] },
   timeoutMs: { default: Number.POSITIVE_INFINITY, min: 0, max: Number.POSITIVE_INFINITY },
 };
 
@@ -60,12 +66,11 @@ export function shortened(text: string, bytesMax: number): string {
 }
 
 /** The part of a thrown value that is stored. */
-export function infoOf(error: unknown, messageBytesMax = 700): ErrorInfo {
-  const { name, message, code } = Object(error) as Partial<Record<keyof ErrorInfo, unknown>>;
-  const text = typeof error === "object" && error !== null ? message : String(error);
-  return {
-    name: typeof name === "string" ? shortened(name, 40) : "Error",
-    message: typeof text === "string" ? shortened(text, messageBytesMax) : "An object without a message.",
-    ...((typeof code === "string" || typeof code === "number") && { code: shortened(String(code), 40) }),
-  };
+export function infoOf(thrown: unknown): ErrorInfo {
+  const { code, ...info } = describeError(thrown, errorLengthMax);
+  return code === undefined ? info : { ...info, code: String(code) };
 }
+
+/** The end of a duration; undefined if it has none. */
+export const after = (now: number, ms: number | undefined): number | undefined =>
+  ms === undefined || ms > durationMsMax ? undefined : now + ms;

@@ -1,5 +1,6 @@
 import { OptionError, TimeoutError, type Wait } from "@coterie/host";
 import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
+import { BroadcastsLostError } from "../errors.ts";
 import { notFound } from "./define.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "./errors.ts";
 import { hasEnded } from "./state.ts";
@@ -71,7 +72,10 @@ async function endOf<Types extends Definitions>(
       if (run === undefined) continue;
       if (run === null) throw notFound(type, id);
       if (hasEnded(run)) return run;
-      await ends.next();
+      // A run that was deleted in the meantime has taken its broadcast with it.
+      await ends.next().catch((error: unknown) => {
+        throw error instanceof BroadcastsLostError ? notFound(type, id) : error;
+      });
     }
   } finally {
     await ends[Symbol.asyncDispose]();

@@ -30,6 +30,11 @@ export interface OpenStep {
   attempts: number;
   /** Attempts that were lost with their node are not failures. */
   failures?: number;
+  lostAttempts?: number | undefined;
+  /** The attempt waits until it may run apart from other attempts that were lost repeatedly. */
+  isQueued?: boolean | undefined;
+  /** The run waits only for the work to stop, up to `until`. */
+  isStopping?: boolean;
   error?: ErrorInfo;
   /** The end of a sleep, of a backoff, or of a time limit. */
   until?: number | undefined;
@@ -37,7 +42,17 @@ export interface OpenStep {
   /** The child has started, or the task is stored. */
   isSent?: boolean;
   taskId?: number | undefined;
+  /** The outbox has had the cancellation of the child or task. */
+  isCancelled?: boolean;
+  /** The outcome of a child or a task, or the result of an attempt whose node no longer has the run. */
   report?: Arrival;
+}
+
+/** A step that can end now. `take` is called only for the step whose end the function gets next. */
+export interface Ready {
+  readonly step: OpenStep;
+  readonly at: number;
+  take(): Outcome | Promise<Outcome>;
 }
 
 /** An outcome that came from outside. It stays in an item until the function takes it. */
@@ -63,6 +78,8 @@ export interface RunState {
   status: RunStatus;
   endedAt?: number;
   blockedAt?: number | undefined;
+  /** The run is blocked until `resume` or `cancel`, because too many attempts were lost. */
+  isParked?: boolean | undefined;
   result?: unknown;
   error?: ErrorInfo | undefined;
   /** The number of turns in the history. */
@@ -86,6 +103,8 @@ export interface Turn {
   readonly cause: Cause;
   readonly at: number;
   readonly started: readonly string[];
+  /** The function has ended by now. Later turns are those of cleanup steps. */
+  readonly hasEnded?: true | undefined;
 }
 
 export type HistoryItem = Turn | Outcome;
@@ -95,6 +114,12 @@ export type RunObject = ObjectContext<StoredRun, HistoryItem, RunStatus>;
 export const isTurn = (item: HistoryItem): item is Turn => "cause" in item;
 export const hasEnded = ({ status }: { status: RunStatus }): boolean =>
   status !== "running" && status !== "blocked";
+
+export const jobKeyOf = (run: RunState, step: OpenStep): string => `${run.key} ${step.number}`;
+
+export function addressOf({ type, name: id, state }: RunObject, step: number): Address {
+  return { type, id, runKey: state.run!.key, step };
+}
 
 export function keyOf(...parts: readonly (string | number)[]): string {
   return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 32);

@@ -1,4 +1,4 @@
-import { OptionError } from "@coterie/host";
+import { type ErrorInfo, OptionError } from "@coterie/host";
 import type { Objects } from "../definition.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import { infoOf, storable } from "./limits.ts";
@@ -8,6 +8,7 @@ interface EndedTask {
   readonly isDone: boolean;
   readonly output: unknown;
   readonly error: string | undefined;
+  readonly cause?: ErrorInfo | undefined;
 }
 
 /** The part of `Tasks` of `@coterie/tasks` that workflows use. */
@@ -24,7 +25,7 @@ export interface WorkflowTasks {
     handler: (task: { readonly input: Address; readonly children: readonly EndedTask[] }) => Promise<void>,
     options: { concurrency: number; retryAfterMs: () => number },
   ): Promise<AsyncDisposable>;
-  configure(name: string, options: { attemptsMax: number }): Promise<void>;
+  configure(name: string, options: { attemptsMax: number; lostAttemptsMax?: number }): Promise<void>;
   cancel(id: number): Promise<boolean>;
 }
 
@@ -39,7 +40,8 @@ export async function connectTasks(objects: Connected, tasks: WorkflowTasks): Pr
   if (typeof objects?.call !== "function" || typeof tasks?.addFlow !== "function")
     throw new OptionError("connectTasks takes the objects and the tasks of a node.");
   const name = queueOf(objects);
-  await tasks.configure(name, { attemptsMax: 1_000_000 });
+  // A run would wait for ever for a report that was given up.
+  await tasks.configure(name, { attemptsMax: 1_000_000, lostAttemptsMax: 1_000_000 });
   const worker = await tasks.work(
     name,
     async ({ input: address, children }) => {
@@ -56,8 +58,9 @@ export async function connectTasks(objects: Connected, tasks: WorkflowTasks): Pr
   };
 }
 
-function outcomeOf({ isDone, output, error }: EndedTask): Outcome {
-  if (!isDone || error !== undefined) return { error: infoOf({ name: "TaskFailedError", message: error }) };
+function outcomeOf({ isDone, output, error, cause }: EndedTask): Outcome {
+  if (!isDone || error !== undefined)
+    return { error: infoOf({ name: "TaskFailedError", message: error, cause }) };
   try {
     return { value: storable(output, "The output of the task") };
   } catch (thrown) {

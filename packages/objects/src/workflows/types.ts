@@ -1,4 +1,4 @@
-import type { NoFaults, Storable } from "@coterie/host";
+import type { ErrorInfo as CauseInfo, NoFaults, Storable } from "@coterie/host";
 import type { Objects } from "../definition.ts";
 
 /** What the work of a step gets. */
@@ -7,7 +7,7 @@ export interface StepContext {
   readonly key: string;
   /** The number of the attempt, starting at 1. */
   readonly attempt: number;
-  /** Aborted when the attempt times out, the run is cancelled or ends, or the run leaves this node. */
+  /** Aborted when the attempt times out, the run is cancelled or ends, or this node cannot wait for it any longer. */
   readonly signal: AbortSignal;
   /** Calls objects and other runs. Pass `{ id: key }`, so that a repeated attempt does not repeat the call. */
   readonly objects: Objects;
@@ -22,11 +22,18 @@ export interface StepOptions {
   readonly backoffMsMax?: number;
   /** The time limit of one attempt. Default: ten minutes. */
   readonly timeoutMs?: number;
+  /**
+   * Marks a step that undoes other steps. It starts once all earlier steps have ended, and `cancel` and the end of the run wait
+   * for it. By default, they wait only for a step that directly follows a failure or a cancellation.
+   */
+  readonly cleanup?: boolean;
 }
 
 export interface WaitOptions {
   /** Default: no limit. */
   readonly timeoutMs?: number;
+  /** Cancels the wait, which then throws the signal's reason. Only the workflow's function may abort this signal. */
+  readonly signal?: AbortSignal;
 }
 
 /** The first parameter of a workflow's function. The function may await only the promises of these calls. */
@@ -41,7 +48,7 @@ export interface Run {
     work: ((step: StepContext) => Result | Promise<Result>) & Storable<Awaited<Result>, Check, unknown>,
     options?: StepOptions,
   ): Promise<Result>;
-  sleep(name: string, durationMs: number): Promise<void>;
+  sleep(name: string, durationMs: number, options?: Pick<WaitOptions, "signal">): Promise<void>;
   /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
   waitForEvent<Value = unknown>(name: string, options?: WaitOptions): Promise<Value>;
   /** Runs the workflow that is registered as `type`, and resolves with its result. Throws `StepFailedError`. */
@@ -75,12 +82,11 @@ export interface WorkflowOptions {
 }
 
 export type StepKind = "step" | "sleep" | "event" | "child" | "task";
-/** A run is `blocked` while the code does not match its history. */
+/** A run is `blocked` while the code does not match its history, or while it is parked after too many lost attempts. */
 export type RunStatus = "running" | "blocked" | "completed" | "failed" | "cancelled";
 
-export interface ErrorInfo {
-  readonly name: string;
-  readonly message: string;
+/** What is kept of a thrown error: its name, message, code, stack and causes. */
+export interface ErrorInfo extends CauseInfo {
   readonly code?: string | undefined;
 }
 
@@ -89,6 +95,8 @@ export interface StepInfo {
   readonly kind: StepKind;
   /** How often the work was started. It is 0 for other kinds than `step`. */
   readonly attempts: number;
+  /** How many of the attempts were lost with their node. Undefined if none was. */
+  readonly lostAttempts?: number | undefined;
   /** The error of the latest attempt that has failed. */
   readonly error?: ErrorInfo | undefined;
   /** The run of a child. */

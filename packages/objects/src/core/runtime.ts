@@ -1,0 +1,36 @@
+// What workflows and the node know of each other, beyond the public types.
+import { StoppedError } from "@coterie/host";
+import type { AnyDefinition, ObjectContext } from "../definition.ts";
+import type { Counters } from "./counters.ts";
+
+/** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
+export class InterruptedError extends StoppedError {}
+
+/** What the node offers a run during one call. */
+export interface Runtime {
+  /** Set while the run waits for its work to end before it moves to another node. With `soon`, new work still has time to end. */
+  readonly moving: "soon" | "now" | undefined;
+  readonly lostAttemptsMax: number;
+  /** Calls `act` once the call is durable. */
+  afterCommit(act: () => void): void;
+  /** Counts and warns once the call is durable. */
+  report(counter: keyof Counters, warning?: string): void;
+  /** Waits until work with this many lost attempts may run. Call the result when the work has ended. */
+  isolate(lostAttempts: number): Promise<() => void>;
+}
+
+/** What a workflow's definition tells the node. */
+export interface WorkflowHooks {
+  /** The methods that create a run. They need a node with at least the caller's version. */
+  readonly starts: readonly string[];
+  /** Runs instead of `onAlarm` once too many attempts of the alarm were lost. */
+  onAlarmLost(object: ObjectContext, lostAttempts: number): unknown;
+}
+
+export const runtimeKey: unique symbol = Symbol.for("coterie.objects.runtime");
+export const hooksKey: unique symbol = Symbol.for("coterie.objects.workflow");
+
+export const runtimeOf = (object: object): Runtime => (object as { [runtimeKey]: Runtime })[runtimeKey];
+
+export const hooksOf = (definition: AnyDefinition): WorkflowHooks | undefined =>
+  (definition as { [hooksKey]?: WorkflowHooks })[hooksKey];

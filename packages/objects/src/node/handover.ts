@@ -1,0 +1,106 @@
+import type { Cancel } from "@coterie/host";
+import { holdOf } from "../core/placement.ts";
+import { InterruptedError, type Runtime } from "../core/runtime.ts";
+import type { Activation } from "./activation.ts";
+import type { Parts } from "./parts.ts";
+import type { Registry } from "./registry.ts";
+
+interface Hold {
+  readonly id: string;
+  readonly since: number;
+  readonly cancel: Cancel;
+}
+
+/** Keeps an object on this node while it has running work, although it belongs on another node now. */
+export class Handover {
+  readonly #parts: Parts;
+  readonly #registry: Registry;
+  readonly #holds: Map<Activation, Hold> = new Map();
+  #cancelPublish: Cancel | undefined;
+
+  constructor(parts: Parts, registry: Registry) {
+    this.#parts = parts;
+    this.#registry = registry;
+  }
+
+  get size(): number {
+    return this.#holds.size;
+  }
+
+  /** New work may start in the first half of `moveMs`, so that it has the second half to end. */
+  movingOf(activation: Activation): Runtime["moving"] {
+    if (this.#registry.isLeaving) return "now";
+    const hold = this.#holds.get(activation);
+    if (hold === undefined) return undefined;
+    const { host, options } = this.#parts;
+    return host.clock.now() < hold.since + options.moveMs / 2 ? "soon" : "now";
+  }
+
+  /** Called with the active objects when the list of nodes has changed. */
+  review(active: readonly Activation[]): void {
+    const registry = this.#registry;
+    let hasNew = false;
+    for (const activation of active) {
+      const mustMove = registry.isLeaving || !activation.isHome;
+      if (!mustMove || !registry.isListed) this.release(activation);
+      else if (!this.#holds.has(activation)) {
+        this.#hold(activation);
+        hasNew = true;
+      }
+    }
+    if (hasNew) this.#publish();
+    for (const activation of active) {
+      if (activation.isOwned) continue;
+      this.release(activation);
+      activation.abortWorks("The object has left this node.");
+    }
+  }
+
+  #hold(activation: Activation): void {
+    const { host, options } = this.#parts;
+    const since = host.clock.now();
+    const cancel = host.clock.wake(since + options.moveMs, () => this.#interrupt([activation], "moveMs"));
+    this.#holds.set(activation, { id: holdOf(activation.keys.type, activation.keys.name), since, cancel });
+  }
+
+  /** Lets an object move. Many holds make a long entry, which is therefore written less often. */
+  release(activation: Activation): void {
+    this.#holds.get(activation)?.cancel();
+    if (!this.#holds.delete(activation) || this.#parts.stopped.aborted) return;
+    const { clock } = this.#parts.host;
+    this.#cancelPublish ??= clock.wake(clock.now() + 5 + this.#holds.size / 10, () => this.#publish());
+  }
+
+  #publish(): void {
+    this.#cancelPublish?.();
+    this.#cancelPublish = undefined;
+    this.#registry.hold(new Set([...this.#holds.values()].map(({ id }) => id)));
+  }
+
+  /** Aborts the work of all objects, because the node cannot wait any longer. */
+  interruptAll(active: readonly Activation[]): void {
+    this.#interrupt(active, "graceMs");
+  }
+
+  #interrupt(activations: readonly Activation[], limit: string): void {
+    const { counters, warn } = this.#parts;
+    const working = activations.filter(({ hasWorks }) => hasWorks);
+    for (const activation of activations) this.release(activation);
+    if (working.length === 0) return;
+    this.#publish();
+    const text = "The object must leave this node, and its work has not ended in time.";
+    for (const activation of working) activation.abortWorks(text, InterruptedError);
+    counters.works_interrupted += working.length;
+    const { type, name } = working[0]!.keys;
+    const others = working.length > 1 ? ` and of ${working.length - 1} more objects` : "";
+    warn(
+      limit,
+      `The work of ${type}/${name}${others} is aborted, because it has to leave this node. A workflow's step runs again. To give work more time, raise ${limit === "graceMs" ? "timeoutMs of cluster.close, or graceMs" : limit}.`,
+    );
+  }
+
+  close(): void {
+    this.#cancelPublish?.();
+    for (const activation of this.#holds.keys()) this.release(activation);
+  }
+}

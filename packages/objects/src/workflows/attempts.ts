@@ -1,0 +1,194 @@
+import { messagesOf, TimeoutError } from "@coterie/host";
+import { InterruptedError, type Runtime, runtimeOf } from "../core/runtime.ts";
+import type { CallOptions, Objects } from "../definition.ts";
+import { NonRetryableError, WorkflowUsageError } from "./errors.ts";
+import type { Command } from "./execution.ts";
+import type { Job, JobOptions, Jobs } from "./jobs.ts";
+import { after, infoOf, shortened, storable } from "./limits.ts";
+import {
+  addressOf,
+  jobKeyOf,
+  keyOf,
+  type OpenStep,
+  type Ready,
+  type RunObject,
+  type RunState,
+} from "./state.ts";
+
+type StepCommand = Command & { readonly kind: "step" };
+
+/** After this many lost attempts, a step is suspected of causing the losses. */
+const suspectFrom = 2;
+/** The state has the errors of all open steps, so all but one are short. */
+const openErrorBytesMax = 100;
+
+/** Keeps the latest error of a step that has not ended. */
+export function noteError({ open }: RunState, step: OpenStep, thrown: unknown): void {
+  const error = infoOf(thrown);
+  const hasRoom = !open.some((other) => other !== step && other.error?.stack !== undefined);
+  const { name, code, stack } = error;
+  const short = { name: shortened(name, 40), message: shortened(messagesOf(error), openErrorBytesMax) };
+  step.error = hasRoom && stack ? error : { ...short, code: code && shortened(code, 40) };
+}
+
+/** Lets a step start again at this time. */
+export function backOff(step: OpenStep, until: number): void {
+  Object.assign(step, { isBackingOff: true, isQueued: undefined, until });
+}
+
+/** Starts and repeats the attempts of `run.step`, during one call to the run's object. */
+export class Attempts {
+  /** Whether a step could start, but waits for the run to move to another node. */
+  areDeferred = false;
+  readonly #object: RunObject;
+  readonly #runtime: Runtime;
+  readonly #run: RunState;
+  readonly #jobs: Jobs;
+  readonly #recoveryMs: number;
+  readonly #now: number;
+
+  constructor(object: RunObject, jobs: Jobs, recoveryMs: number, now: number) {
+    this.#object = object;
+    this.#runtime = runtimeOf(object);
+    this.#run = object.state.run!;
+    this.#jobs = jobs;
+    this.#recoveryMs = recoveryMs;
+    this.#now = now;
+  }
+
+  /** Finds the attempts that the state has, and this node does not. It does not need the workflow's function, which may be the cause. */
+  countLost(): void {
+    const { type, name } = this.#object;
+    for (const step of this.#run.open) {
+      if (step.attempts === 0 || step.isBackingOff || step.isStopping || this.#hasResult(step)) continue;
+      const job = this.jobOf(step);
+      // A job never starts if this node has not learned that its call was committed.
+      if (job && (job.hasStarted || Math.abs(this.#now - job.createdAt) < this.#recoveryMs)) continue;
+      if (job || step.isQueued) step.attempts--;
+      else {
+        step.lostAttempts = (step.lostAttempts ?? 0) + 1;
+        const text = `Run "${name}" of ${type} has lost attempt ${step.attempts} of step "${step.name}" with its node.`;
+        this.#runtime.report("steps_lost", step.lostAttempts >= suspectFrom ? text : undefined);
+      }
+      backOff(step, this.#now);
+    }
+  }
+
+  /** Whether so many attempts were lost that the step must not start again. */
+  isExhausted(step: OpenStep): boolean {
+    return (
+      (step.lostAttempts ?? 0) >= this.#runtime.lostAttemptsMax && !step.isStopping && !this.#hasResult(step)
+    );
+  }
+
+  /** The job of the step's latest attempt, if this node has it. */
+  jobOf(step: OpenStep): Job | undefined {
+    const job = this.#jobs.get(jobKeyOf(this.#run, step));
+    return job?.attempt === step.attempts ? job : undefined;
+  }
+
+  /** An attempt that was taken for lost may still end, for instance after it has blocked its process. Its result counts. */
+  #resultOf(step: OpenStep): { readonly value: unknown; readonly at: number } | undefined {
+    const job = this.#jobs.get(jobKeyOf(this.#run, step));
+    return job?.ending !== undefined && "value" in job.ending && !job.signal.aborted ? job.ending : undefined;
+  }
+
+  #hasResult(step: OpenStep): boolean {
+    return step.report !== undefined || this.#resultOf(step) !== undefined;
+  }
+
+  /** Tells whether the step can end. If an attempt has failed and may be repeated, it plans the retry. */
+  check(step: OpenStep, { options }: StepCommand): Ready | undefined {
+    const result = this.#resultOf(step);
+    if (result) return { step, at: result.at, take: () => ({ value: result.value }) };
+    const job = this.jobOf(step);
+    if (job === undefined || step.isBackingOff) return undefined;
+    if (job.ending === undefined && step.until !== undefined && step.until <= this.#now) {
+      const thrown = new TimeoutError(`The attempt has not ended within ${options.timeoutMs} ms.`);
+      job.abandon(thrown);
+      job.ending = { thrown, at: step.until };
+    }
+    if (job.ending === undefined || "value" in job.ending) return undefined;
+    const { thrown, at } = job.ending;
+    const failures = step.failures ?? 0;
+    const isFinal = thrown instanceof NonRetryableError || thrown instanceof WorkflowUsageError;
+    if (!step.isQueued && (isFinal || failures >= options.retries)) {
+      const take: Ready["take"] = () => {
+        this.#runtime.report("step_failures");
+        return { error: infoOf(thrown) };
+      };
+      return { step, at, take };
+    }
+    this.#jobs.drop(this.#object, jobKeyOf(this.#run, step));
+    if (step.isQueued) return void backOff(step, this.#now + this.#recoveryMs);
+    this.#runtime.report("step_failures");
+    step.failures = failures + 1;
+    noteError(this.#run, step, thrown);
+    backOff(
+      step,
+      this.#now + Math.min(options.backoffMs * 2 ** Math.min(failures, 60), options.backoffMsMax),
+    );
+    return undefined;
+  }
+
+  /** Starts the next attempt, if it is due. */
+  launch(step: OpenStep, command: StepCommand): void {
+    if (step.isBackingOff ? step.until! > this.#now : step.attempts > 0) return;
+    if (this.isExhausted(step) || this.#hasResult(step)) return;
+    const { moving } = this.#runtime;
+    if (moving === "now" || (moving === "soon" && !this.#jobs.hasRunningAttempt)) {
+      this.areDeferred = true;
+      return;
+    }
+    const { lostAttempts = 0 } = step;
+    const isQueued = lostAttempts >= suspectFrom;
+    const attempt = ++step.attempts;
+    const until = isQueued ? undefined : after(this.#now, command.options.timeoutMs);
+    Object.assign(step, { isBackingOff: undefined, isQueued: isQueued || undefined, until });
+    const address = addressOf(this.#object, step.number);
+    const { type, id } = address;
+    const key = keyOf(address.runKey, address.step);
+    const { isolate } = this.#runtime;
+    let endIsolation: (() => void) | undefined;
+    const work = async (signal: AbortSignal, objects: Objects): Promise<unknown> => {
+      if (isQueued) {
+        endIsolation = await isolate(lostAttempts);
+        if (signal.aborted) return endIsolation();
+        const args = [address, attempt, command.options.timeoutMs];
+        if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();
+      }
+      const context = { key, attempt, signal, objects: attempt > 1 ? withAge(objects, command.at) : objects };
+      return resultOf(command.name, await command.work(context));
+    };
+    const onOver: JobOptions["onOver"] = async (left, objects) => {
+      endIsolation?.();
+      if (left === "interrupted") await objects.call(type, id, "_interrupted", [address, attempt]);
+      else if (left && "value" in left) await objects.call(type, id, "_report", [address, left]);
+    };
+    this.#jobs.start(this.#object, jobKeyOf(this.#run, step), work, { attempt, onOver });
+  }
+}
+
+function resultOf(name: string, value: unknown): unknown {
+  try {
+    return storable(value, `The result of step "${name}"`);
+  } catch (error) {
+    throw new WorkflowUsageError(`The work was done, and is not repeated. ${(error as Error).message}`);
+  }
+}
+
+/** Tells each object that a call with an id may repeat one from `firstAt`. An object that has forgotten such ids then refuses it. */
+function withAge(objects: Objects, firstAt: number): Objects {
+  const aged = (options: CallOptions | undefined): CallOptions | undefined =>
+    options?.id === undefined
+      ? options
+      : { ageMs: Math.max(0, objects.host.clock.wall() - firstAt), ...options };
+  const call: Objects["call"] = (type, name, method, args, options) =>
+    objects.call(type, name, method, args, aged(options));
+  return new Proxy(objects, {
+    get(target, name) {
+      const member = name === "call" ? call : Reflect.get(target, name);
+      return typeof member === "function" ? member.bind(target) : member;
+    },
+  });
+}

@@ -1,0 +1,126 @@
+import { messagesOf } from "@coterie/host";
+import { runtimeOf } from "../core/runtime.ts";
+import type { Objects } from "../definition.ts";
+import { noteError } from "./attempts.ts";
+import type { Command } from "./execution.ts";
+import type { Job, Jobs } from "./jobs.ts";
+import { infoOf } from "./limits.ts";
+import {
+  addressOf,
+  jobKeyOf,
+  keyOf,
+  type Notice,
+  type OpenStep,
+  type RunObject,
+  type RunState,
+} from "./state.ts";
+import { addTask, tasksOf } from "./tasks.ts";
+
+type Send = (signal: AbortSignal, objects: Objects) => Promise<unknown>;
+
+/** Sends a run's messages to its children, tasks and parent until they have arrived, during one call to the run's object. */
+export class Messages {
+  readonly #object: RunObject;
+  readonly #run: RunState;
+  readonly #jobs: Jobs;
+  readonly #recoveryMs: number;
+  readonly #now: number;
+
+  constructor(object: RunObject, jobs: Jobs, recoveryMs: number, now: number) {
+    this.#object = object;
+    this.#run = object.state.run!;
+    this.#jobs = jobs;
+    this.#recoveryMs = recoveryMs;
+    this.#now = now;
+  }
+
+  /** Starts the child or adds the task, unless that is done. */
+  start(step: OpenStep, command: Command & { kind: "child" | "task" }): void {
+    this.noteSent(step);
+    if (step.isSent) return;
+    const address = addressOf(this.#object, step.number);
+    const { objects } = this.#object;
+    const child = keyOf(address.runKey, address.step);
+    this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
+      command.kind === "task"
+        ? addTask(objects, address, command, signal)
+        : objects.call(command.type, child, "_startChild", [address, { value: command.input }], { signal }),
+    );
+  }
+
+  /** Stores how the start of a child or task has ended. Returns whether the start is still on its way. */
+  noteSent(step: OpenStep): boolean {
+    const job = step.isSent ? undefined : this.#jobs.get(jobKeyOf(this.#run, step));
+    if (job?.ending === undefined) return job?.hasStarted === true;
+    if ("thrown" in job.ending) noteError(this.#run, step, job.ending.thrown);
+    else Object.assign(step, { isSent: true, error: undefined, taskId: job.ending.value ?? undefined });
+    return false;
+  }
+
+  /** Cancels the child or task of a step, unless it has ended. */
+  cancel(step: OpenStep): void {
+    this.noteSent(step);
+    const { number, childType: type, taskId } = step;
+    if (step.report !== undefined || step.isCancelled) return;
+    step.isCancelled = true;
+    if (type) this.#run.outbox.push({ kind: "cancel-child", step: number, type });
+    if (taskId !== undefined) this.#run.outbox.push({ kind: "cancel-task", step: number, taskId });
+  }
+
+  /** Sends the notices of the outbox, and removes those that have arrived or can never arrive. */
+  sendNotices(): void {
+    const run = this.#run;
+    run.outbox = run.outbox.filter((notice) => {
+      const key = `${run.key} ${notice.kind} ${"step" in notice ? notice.step : ""}`;
+      const ending = this.#jobs.get(key)?.ending;
+      const isDone = ending && ("value" in ending || (notice.kind !== "report" && isRefusal(ending.thrown)));
+      if (isDone) this.#jobs.drop(this.#object, key);
+      else this.#repeat(key, ...this.#senderOf(notice));
+      return !isDone;
+    });
+  }
+
+  #senderOf(notice: Notice): [purpose: string, send: Send] {
+    const { objects } = this.#object;
+    const { parent, result: value, error } = this.#run;
+    if (notice.kind === "cancel-task")
+      return [`cancel its task ${notice.taskId}`, () => tasksOf(objects).cancel(notice.taskId)];
+    if (notice.kind === "report")
+      return [
+        `report to its parent "${parent!.id}" of ${parent!.type}`,
+        (signal, calls) =>
+          calls.call(parent!.type, parent!.id, "_report", [parent, { value, error }], { signal }),
+      ];
+    const id = keyOf(this.#run.key, notice.step);
+    return [
+      `cancel its child "${id}" of ${notice.type}`,
+      (signal, calls) => calls.call(notice.type, id, "_cancelChild", [], { signal }),
+    ];
+  }
+
+  /** Starts a message. Starts it again after `recoveryMs` if it has failed, or if the call that created its job has. */
+  #repeat(key: string, purpose: string, send: Send): void {
+    const job = this.#jobs.get(key);
+    const failure = job?.ending !== undefined && "thrown" in job.ending ? job.ending : undefined;
+    if (job !== undefined && !((failure || !job.hasStarted) && this.#isOld(job))) return;
+    if (failure) {
+      const { type, name } = this.#object;
+      const reason = messagesOf(infoOf(failure.thrown));
+      runtimeOf(this.#object).report(
+        "delivery_failures",
+        `Run "${name}" of ${type} cannot ${purpose}, and tries again: ${reason}`,
+      );
+    }
+    this.#jobs.start(this.#object, key, send);
+  }
+
+  #isOld(job: Job): boolean {
+    return Math.abs(this.#now - job.createdAt) >= this.#recoveryMs;
+  }
+}
+
+/** Whether a message has failed for a reason that a retry does not change. */
+export function isRefusal(error: unknown): boolean {
+  const { code, name } = infoOf(error);
+  return code === "OBJECTS_UNKNOWN_METHOD" || name.endsWith("OptionError");
+}
