@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Machine } from "./network.ts";
@@ -84,5 +85,16 @@ export class SoakNode<
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
     child.kill(signal);
     await once(child, "exit");
+  }
+}
+
+/** A free port below the range from which the system takes the ports of outgoing connections, so that it stays free. */
+export async function freePort(): Promise<number> {
+  for (;;) {
+    const [port, server] = [10_000 + Math.floor(Math.random() * 20_000), createServer()];
+    const isFree = await new Promise((done) =>
+      server.once("error", () => done(false)).listen(port, "127.0.0.1", () => server.close(() => done(true))),
+    );
+    if (isFree) return port;
   }
 }

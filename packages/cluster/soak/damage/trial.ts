@@ -1,11 +1,10 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Random, seededRandom } from "@coterie/host";
 import { pick } from "@coterie/simulation";
-import { SoakNode } from "../soak-node.ts";
+import { freePort, SoakNode } from "../soak-node.ts";
 import { damages, drawFile, kindOf } from "./damages.ts";
 import type { Calls, Service } from "./program.ts";
 
@@ -178,16 +177,5 @@ export class DamageTrial implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.stop("SIGKILL")));
     rmSync(this.#folder, { recursive: true, force: true });
-  }
-}
-
-/** A free port below the range from which the system takes the ports of outgoing connections, so that it stays free. */
-async function freePort(): Promise<number> {
-  for (;;) {
-    const [port, server] = [10_000 + Math.floor(Math.random() * 20_000), createServer()];
-    const isFree = await new Promise((done) =>
-      server.once("error", () => done(false)).listen(port, "127.0.0.1", () => server.close(() => done(true))),
-    );
-    if (isFree) return port;
   }
 }
