@@ -1,27 +1,14 @@
-import {
-  BusyError,
-  type Cancel,
-  StoppedError,
-  TimeoutError,
-  type Wait,
-  Waiting,
-  warnOfUnknown,
-} from "@coterie/host";
+import { BusyError, type Cancel, StoppedError, TimeoutError, Waiting } from "@coterie/host";
 import { demandSize, encode } from "../core/json.ts";
 import { demandName } from "../core/keys.ts";
-import { idLengthMax, messageBytesMax, waitingLengthMax } from "../core/limits.ts";
+import { messageBytesMax, waitingLengthMax } from "../core/limits.ts";
 import type { Probe, Request, Response } from "../core/messages.ts";
 import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
 import type { CallOptions } from "../definition.ts";
-import {
-  CallCycleError,
-  ObjectOptionError,
-  ObjectVersionError,
-  OutcomeUnknownError,
-  UnknownMethodError,
-} from "../errors.ts";
+import { CallCycleError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { timeoutMsMax } from "../options.ts";
+import { checkCall } from "./checks.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
 
@@ -413,48 +400,4 @@ function withdrawn({ method, object, isRetry }: Call): Error {
 
 export function busy(what: string, max: number): BusyError {
   return new BusyError(`${max} calls are already waiting for ${what}. Wait for some of them, then retry.`);
-}
-
-/** Throws `ObjectOptionError`. */
-export function checkWait(call: string, options: Wait, others: readonly string[] = []): void {
-  if (typeof options !== "object" || options === null)
-    throw new ObjectOptionError(`The options of ${call} must be an object, not ${String(options)}.`);
-  warnOfUnknown(call, options, ["signal", "timeoutMs", ...others]);
-  const { signal, timeoutMs = 0 } = options;
-  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
-    throw new ObjectOptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);
-  if (signal !== undefined && typeof signal?.throwIfAborted !== "function")
-    throw new ObjectOptionError("signal must be an AbortSignal.");
-}
-
-function checkCall(method: string, args: readonly unknown[], options: CallOptions): void {
-  if (typeof method !== "string" || method.length > 256)
-    throw new ObjectOptionError("The name of a method must be a string of at most 256 characters.");
-  if (!Array.isArray(args)) throw new ObjectOptionError("The arguments of a call must be an array.");
-  checkWait("call", options, ["id", "caller", "ageMs", "onSequence"]);
-  const { id, ageMs = 0, onSequence } = options;
-  if (!Number.isFinite(ageMs) || ageMs < 0)
-    throw new ObjectOptionError(`ageMs must be a number of at least 0, not ${String(ageMs)}.`);
-  if (onSequence !== undefined && typeof onSequence !== "function")
-    throw new ObjectOptionError("onSequence must be a function.");
-  if (id !== undefined && (typeof id !== "string" || id === "" || id.length > idLengthMax))
-    throw new ObjectOptionError(`The id of a call must be a string of 1 to ${idLengthMax} characters.`);
-}
-
-/** An object whose properties call the methods of the same name. The owner decides which exist, as its code may be newer. */
-export function stubOf<Stub>(
-  call: (method: string, args: unknown[]) => Promise<unknown>,
-  known: ReadonlyMap<string, unknown>,
-): Stub {
-  const isMethod = (name: string): boolean =>
-    known.has(name) || !(name === "then" || name === "toJSON" || name in Object.prototype);
-  return new Proxy(
-    {},
-    {
-      get: (target, name) =>
-        typeof name === "string" && isMethod(name)
-          ? (...args: unknown[]) => call(name, args)
-          : Reflect.get(target, name),
-    },
-  ) as Stub;
 }

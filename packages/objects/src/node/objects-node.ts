@@ -29,7 +29,8 @@ import { ObjectOptionError } from "../errors.ts";
 import { type ObjectsOptions, objectsTable } from "../options.ts";
 import { Activations } from "./activations.ts";
 import { Alarms } from "./alarms.ts";
-import { Caller, checkWait, stubOf } from "./caller.ts";
+import { Caller } from "./caller.ts";
+import { checkWait, demandLimit, whole } from "./checks.ts";
 import { Committer } from "./committer.ts";
 import { sweepLeftovers } from "./leftovers.ts";
 import type { Parts } from "./parts.ts";
@@ -37,8 +38,8 @@ import { Quarantine } from "./quarantine.ts";
 import { Registry } from "./registry.ts";
 import { Removals } from "./removals.ts";
 import { StrandedAlarms } from "./stranded.ts";
+import { stubOf } from "./stub.ts";
 import { Subscriptions } from "./subscriptions.ts";
-import { demandLimit, whole } from "./turn.ts";
 import { limitedWarnings } from "./warnings.ts";
 
 /** After the grace period, a node that closes waits this long for its last calls, and as long again for the store. */

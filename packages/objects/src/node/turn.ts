@@ -2,16 +2,18 @@ import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
 import { decode, encode } from "../core/json.ts";
 import { numberOf } from "../core/keys.ts";
-import { callBytesMax, callEntriesMax, pageMax, stateBytesMax, valueBytesMax } from "../core/limits.ts";
+import { callBytesMax, callEntriesMax, stateBytesMax, valueBytesMax } from "../core/limits.ts";
 import type { Request } from "../core/messages.ts";
 import { timeMax } from "../core/record.ts";
 import { type Runtime, runtimeKey } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Item, ItemPageOptions, Items, ObjectContext } from "../definition.ts";
 import { ObjectLimitError, ObjectOptionError, ObjectValueError } from "../errors.ts";
-import { type Caller, stubOf } from "./caller.ts";
+import type { Caller } from "./caller.ts";
+import { demandLimit, whole } from "./checks.ts";
 import { InnerCalls } from "./inner-calls.ts";
 import type { Parts } from "./parts.ts";
+import { stubOf } from "./stub.ts";
 import type { Work } from "./works.ts";
 
 /** What a turn needs from its object on this node. */
@@ -351,16 +353,4 @@ export class Turn {
       page.push({ number, value: decode(unstored[number - storedLast - 1]!) });
     return newestFirst ? page.reverse() : page;
   }
-}
-
-/** Throws `ObjectOptionError`. */
-export function whole(name: string, value: number): number {
-  if (Number.isSafeInteger(value)) return value;
-  throw new ObjectOptionError(`${name} must be a whole number, not ${String(value)}.`);
-}
-
-/** Throws `ObjectOptionError`. */
-export function demandLimit(limit: number): void {
-  if (whole("limit", limit) < 1 || limit > pageMax)
-    throw new ObjectOptionError(`limit must be from 1 to ${pageMax}, not ${limit}.`);
 }
