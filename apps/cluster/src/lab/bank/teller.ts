@@ -77,8 +77,10 @@ export class Teller implements AsyncDisposable {
     while (!signal.aborted) {
       await sleep(auditEveryMs, undefined, { signal }).catch(() => {});
       if (accounts.size === 0 || signal.aborted) continue;
-      const found = await this.#ask<{ cents: number }>("/bank/sum", [...accounts], signal);
-      if (found === undefined) continue;
+      const names = [...accounts];
+      const found = await this.#ask<{ cents: number }>("/bank/sum", names, signal);
+      // Money may have gone to an account that was opened after the request was sent.
+      if (found === undefined || accounts.size > names.length) continue;
       this.#sums++;
       if (found.cents !== 0) this.#missing = found.cents;
     }
