@@ -40,7 +40,7 @@ function infoOf(thrown: unknown, stackMax: number, budget: { left: number }): Er
   const [causeInfo] = cause === undefined || cause === null ? [] : inner(cause);
   const isAggregate =
     Array.isArray(errors) && (name === "AggregateError" || thrown instanceof AggregateError);
-  const text = typeof message === "string" ? message : errorText(thrown);
+  const text = typeof message === "string" ? message : fieldsOf(fields);
   const shown = cut(text, Math.ceil(stackMax / 2));
   // A stack begins with the message, which must leave room for the frames.
   const frames = typeof stack === "string" ? stack.replace(text, () => shown) : undefined;
@@ -53,6 +53,14 @@ function infoOf(thrown: unknown, stackMax: number, budget: { left: number }): Er
     ...(causeInfo && { cause: causeInfo }),
     ...(isAggregate && { errors: errors.slice(0, errorsMax).flatMap(inner) }),
   };
+}
+
+/** Shows a thrown object that has no message, such as `{ status: 402 }`. Nested objects are left out. */
+function fieldsOf(thrown: object): string {
+  const shown = Object.entries(thrown).filter(([, value]) =>
+    ["string", "number", "boolean"].includes(typeof value),
+  );
+  return JSON.stringify(Object.fromEntries(shown));
 }
 
 function cut(text: string, lengthMax: number): string {

@@ -270,3 +270,24 @@ test("migrate needs a version, and a version without migrate keeps the state", a
   await objects.restart({ box: { ...box, version: 2 } });
   t.is(await objects.get("box", "a").add(), 2);
 });
+
+test("an alarm that a full store refuses does not count as lost", async (t) => {
+  const grows = {
+    ...box,
+    onAlarm(object: { state: unknown }) {
+      object.state = "x".repeat(100_000);
+    },
+  };
+  await using objects = await testObjects({ box: grows });
+  const limit = (bytesMax: number) => apiOf(objects.store).propose({ type: "limit", bytesMax });
+  await limit(objects.store.metrics().store_bytes! + 50_000);
+  await objects.get("box", "a").ringIn(0);
+  while (objects.metrics().objects_alarms! < 8 && objects.warnings.length === 0) {
+    // A change of the list of nodes makes the node read the index again.
+    await objects.store.put(`${objects.prefix}nodes/other`, "");
+    await new Promise(setImmediate);
+  }
+  await limit(2 ** 30);
+  await objects.advance(0);
+  t.deepEqual([objects.warnings, objects.store.metrics().store_bytes! > 100_000], [[], true]);
+});

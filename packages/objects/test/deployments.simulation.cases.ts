@@ -214,3 +214,37 @@ test("deployments: parent and child may be defined on different nodes, and a typ
   t.regex(warnings.at(-1)!, /no running node defines invoice/);
   t.true(metric("alarms_stranded") > 0);
 });
+
+test("deployments: a child whose node is down is started and cancelled later, and does not keep its parent from moving", async (t) => {
+  const log: string[] = [];
+  const { world, call, close, open, metric } = await cluster(
+    (host) => {
+      const note = (run: Run, text: string) => run.step(text, () => void log.push(text));
+      const parcel = defineWorkflow({
+        run: (run, ms: number) => run.sleep("pack", ms).then(() => note(run, "ship")),
+      });
+      const order = defineWorkflow({
+        run: (run, ms: number) =>
+          Promise.all([
+            run.child("send", "parcel", ms),
+            run.sleep("pause", 3_000).then(() => note(run, "mail")),
+          ]),
+      });
+      return host.id === "n3" ? { parcel } : ({ order } as never);
+    },
+    { later: ["n2"] },
+  );
+  await call("n1", "order", "cancelled", "start", 100_000);
+  await world.runFor(1_000);
+  await close("n3");
+  for (const name of names) await call("n1", "order", name, "start", 0);
+  await open("n2");
+  await call("n2", "order", "cancelled", "cancel");
+  await call("n2", "order", "late", "start", 0);
+  await world.until(() => metric("commits") > 1_000, 40_000);
+  t.deepEqual([log.length, metric("moving"), metric("commits") < 1_000], [names.length + 1, 0, true]);
+  await open("n3");
+  await world.runFor(150_000);
+  t.is(log.filter((text) => text === "ship").length, names.length + 1);
+  t.like(await call("n1", "order", "cancelled", "inspect"), { status: "cancelled" });
+});

@@ -259,3 +259,65 @@ test("endings: a signal that is aborted outside the workflow's function is ignor
   t.is(await status(), "running");
   t.regex(objects.warnings.join(), /signal of sleep "pause" was aborted outside/);
 });
+
+test("endings: a loop that retries a failed step can be cancelled", async (t) => {
+  const { objects, flow, status } = await started(t, async (run) => {
+    const poll = () => run.step("poll", () => Promise.reject(new Error("Not yet")), { retries: 1 });
+    for (;;)
+      await Promise.any([poll()]).catch((error) => (run.isCancelled ? Promise.reject(error) : undefined));
+  });
+  await objects.advance(2_500);
+  await flow.cancel();
+  await objects.advance(1_000);
+  t.is(await status(), "cancelled");
+});
+
+for (const how of ["a step's timeout", "a child's timeout", "a child's signal", "another branch"])
+  test(`endings: after ${how}, a cleanup step waits for the work that still runs`, async (t) => {
+    const log: string[] = [];
+    const charging = Promise.withResolvers<void>();
+    const charge = () => charging.promise.then(() => void log.push("charge"));
+    const pay = defineWorkflow({ run: (run) => run.step("charge", charge) });
+    const { objects, status } = await started(
+      t,
+      async (run) => {
+        const race = new AbortController();
+        const work = {
+          "a step's timeout": () => run.step("charge", charge, { timeoutMs: 1_000, retries: 0 }),
+          "a child's timeout": () => run.child("pay", "pay", undefined, { timeoutMs: 1_000 }),
+          "a child's signal": () => run.child("pay", "pay", undefined, { signal: race.signal }),
+          "another branch": () =>
+            run
+              .step("reserve", flaky([], "reserve"), { backoffMs: 3_000 })
+              .then(() => run.step("charge", charge)),
+        }[how]!;
+        await Promise.race([work(), run.sleep("limit", 2_000)]).catch(() => {});
+        race.abort();
+        await run.step("refund", () => void log.push("refund"), { cleanup: true });
+      },
+      { pay },
+    );
+    await objects.advance(63_000);
+    t.regex(objects.warnings.join(), /^In run "1" of flow, the cleanup step "refund" still waits for [^,]*$/);
+    charging.resolve();
+    await objects.advance(2_000);
+    t.deepEqual([await status(), log], ["completed", ["charge", "refund"]]);
+  });
+
+test("endings: cancel lets a child finish that is marked as cleanup", async (t) => {
+  const refund = defineWorkflow({ run: (run) => run.sleep("bank", day) });
+  const { objects, flow, status } = await started(
+    t,
+    (run) => run.child("refund", "refund", undefined, { cleanup: true }).then(() => run.sleep("pause", day)),
+    { refund },
+  );
+  await flow.cancel();
+  await objects.advance(day);
+  t.is(await status(), "cancelled");
+  t.like(await flow.inspect(), { steps: [{ name: "refund", status: "completed" }] });
+});
+
+test("endings: a thrown object without a message shows its fields", async (t) => {
+  const { result } = await started(t, () => Promise.reject({ status: 402, headers: { key: "secret" } }));
+  await t.throwsAsync(result(), { message: /has failed: \{"status":402\}$/ });
+});

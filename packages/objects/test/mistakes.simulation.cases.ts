@@ -148,6 +148,17 @@ async function bank() {
             await sleep(host, 2_000);
             await object.call("account", to, "deposit", [1, 2_000]);
           },
+          async both(object, ...others: string[]) {
+            await sleep(host, 2_000);
+            for (const call of others.map((to) => object.call("account", to, "deposit", [1, 2_000])))
+              await call;
+          },
+          forward: (object, to: string) => object.call("account", to, "deposit", [1]),
+          post: (object, to: string) => void object.call("account", to, "deposit", [1]),
+          overflow(object, to: string) {
+            void object.call("account", to, "deposit", [1]);
+            return Symbol();
+          },
           read: (object) => object.state.balance,
         },
       }),
@@ -181,7 +192,7 @@ test("mistakes: transfers that wait for each other create no money", async (t) =
 
 test("mistakes: a method that fails withdraws its calls, and its error tells of those that have returned", async (t) => {
   const { world, send, read } = await bank();
-  for (const method of ["fail", "abort"]) {
+  for (const method of ["fail", "abort", "overflow"]) {
     send("busy", "deposit", 0, 1_000);
     await world.runFor(50);
     await t.throwsAsync(send("a", method, "busy")());
@@ -191,6 +202,27 @@ test("mistakes: a method that fails withdraws its calls, and its error tells of 
   t.is(await read("b"), 100);
   await t.throwsAsync(send("a", "hang", "b", 0)(), { message: /that have returned stay in effect/ });
   t.is(await read("b"), 101);
+});
+
+test("mistakes: a withdrawn call that its method has not awaited yet does not end the process", async (t) => {
+  const { send, read } = await bank();
+  await t.throwsAsync(send("a", "both", "b", "c")(), { name: "TimeoutError" });
+  t.deepEqual([await read("b"), await read("c")], [100, 100]);
+});
+
+test("mistakes: the call of a method that has returned may wait for longer than that method could", async (t) => {
+  const { world, send, read } = await bank();
+  for (const _ of [1, 2]) send("busy", "deposit", 0, 2_000);
+  await world.runFor(50);
+  await send("a", "post", "busy")();
+  t.is(await read("busy"), 101);
+});
+
+test("mistakes: a repeated id does not repeat the calls of a method that changes only other objects", async (t) => {
+  const { ask, read } = await bank();
+  for (const name of ["a", "a", "b"])
+    await ask("n1", (objects) => objects.call("account", name, "forward", ["c"], { id: "once" }));
+  t.is(await read("c"), 102);
 });
 
 test("mistakes: a retry that arrives after its run was deleted does not start the run again", async (t) => {

@@ -1,7 +1,7 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
-import { suite as deployments } from "../simulation/objects-deployments.suite.ts";
 import { suite } from "../simulation/objects.suite.ts";
+import { suite as deployments } from "../simulation/objects-deployments.suite.ts";
 
 test.serial(
   "calls are linearizable, and alarms, steps and broadcasts are not lost, despite faults",

@@ -6,7 +6,7 @@ import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
 import { isSameFlow } from "../src/core/shapes.ts";
-import { encodeError } from "../src/node/error-info.ts";
+import { encodeError } from "../src/node/stored-error.ts";
 import { openQueues } from "../src/node/queues.ts";
 
 /** Node `a` runs this release, and node `b` has the given version. */
@@ -109,5 +109,5 @@ test("the record of an error is bounded, and keeps the frames of its stack", (t)
   cycle.cause = new AggregateError(Array(1_000).fill(cycle));
   t.true(encodeError(cycle).length <= limits.errorLengthMax);
   t.regex(JSON.parse(encodeError(new Error("x".repeat(100_000)))).stack, /ended\.simulation/);
-  t.is(encodeError(new Proxy({}, { get: () => BigInt("invalid") })), undefined);
+  t.is(JSON.parse(encodeError(new Proxy({}, { get: () => BigInt("invalid") }))).name, "Error");
 });

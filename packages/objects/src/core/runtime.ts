@@ -15,6 +15,7 @@ export interface Runtime {
   afterCommit(act: () => void): void;
   /** Counts and warns once the call is durable. */
   report(counter: keyof Counters, warning?: string): void;
+  warn(text: string): void;
   /** Waits until work with this many lost attempts may run. Call the result when the work has ended. */
   isolate(lostAttempts: number): Promise<() => void>;
 }

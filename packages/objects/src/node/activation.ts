@@ -334,6 +334,8 @@ export class Activation {
     turn.end();
     if (turn.isDisturbed) return job.respond({ kind: "redirected", version: job.version });
     const [outcome, changes] = settle(turn, ending, request);
+    if (turn.calls && !isFailure(outcome)) turn.calls.hasSucceeded = true;
+    else if (turn.calls?.areOpen && "value" in ending) void turn.withdrawCalls(true);
     if (changes) draft.apply(changes, options.broadcastsKept);
     if (request === undefined) {
       counters.alarms++;
@@ -405,6 +407,7 @@ export class Activation {
           counters[counter]++;
           if (warning !== undefined) warn(`${counter} of ${this.keys.type}`, warning);
         }),
+      warn: (text) => afterCommit(() => warn(`runs of ${this.keys.type}`, text)),
       isolate: (lostAttempts) => quarantine.enter(lostAttempts),
     };
   }

@@ -133,15 +133,20 @@ export class Alarms {
     try {
       if (!activations.takesDue(due)) return false;
       const key = new ObjectKeys(options.prefix, type, name).due(at);
-      const put = { put: key, value: dueValue(version, lostAttempts + 1) };
-      // In a full store, the alarm runs without being counted. It may be the one that makes room.
-      const isCurrent = await committer
-        .commit({ if: [[key, "revision", "=", revision]], do: [put] }, false)
-        .then(
-          (committed) => committed !== undefined,
-          (error) => error instanceof StoreLimitError,
+      const count = (from: number, count: number): Promise<number | undefined> =>
+        committer.commit(
+          { if: [[key, "revision", "=", from]], do: [{ put: key, value: dueValue(version, count) }] },
+          false,
         );
-      return isCurrent && (await activations.runDue(due));
+      const counted = await count(revision, lostAttempts + 1);
+      if (counted === undefined) return false;
+      if (await activations.runDue(due)) return true;
+      // The process has survived, although the commit has failed.
+      await count(counted, lostAttempts).catch(() => {});
+      return false;
+    } catch (error) {
+      // In a full store, the alarm runs without being counted. It may be the one that makes room.
+      return error instanceof StoreLimitError && (await activations.runDue(due));
     } finally {
       leave?.();
     }

@@ -19,6 +19,8 @@ export interface Origin {
   idOf(call: string): string | undefined;
   /** The time by which a call that is made now must have begun. */
   readonly startBy: number;
+  /** Whether the method has returned. A call that it has not awaited then goes on like any other call. */
+  readonly hasSucceeded: boolean;
   /** Called for each call that is sent. `withdraw` asks the call's node to end it without effect. */
   onCall(result: Promise<unknown>, withdraw: () => void): void;
 }
@@ -32,7 +34,8 @@ interface Call
   /** The length of the arguments. */
   readonly length: number;
   readonly deadline: number;
-  readonly startBy: number | undefined;
+  readonly origin: Origin | undefined;
+  startBy: number | undefined;
   version: number;
   /** The node that has the current attempt; undefined between attempts. */
   target: Member | undefined;
@@ -161,6 +164,7 @@ export class Caller {
       ageMs: options.ageMs,
       since: Math.max(store.revision, this.#revision, this.#registry.revision),
       deadline: host.clock.now() + timeoutMs,
+      origin,
       startBy: origin?.startBy,
       target: undefined,
       attempt: 0,
@@ -241,7 +245,8 @@ export class Caller {
   /** Ends a call that nobody waits for any more. The call of a method must not begin after that. */
   #abandon(call: Call): void {
     this.#end(call.number);
-    if (call.startBy !== undefined && call.target) this.#probe({ ...call, isWithdrawn: true }, call.target);
+    if (call.origin?.hasSucceeded === false && call.target)
+      this.#probe({ ...call, isWithdrawn: true }, call.target);
   }
 
   #refuse({ number }: Call, error: Error): void {
@@ -253,6 +258,12 @@ export class Caller {
   receive(response: Response): void {
     const call = this.#byAttempt.get(response.attempt);
     if (call === undefined || response.session !== this.#parts.session) return;
+    const mayBeLate = response.kind === "rejected" && call.startBy !== undefined && call.origin!.hasSucceeded;
+    if (mayBeLate && errorOf(response.outcome) instanceof TimeoutError) {
+      call.startBy = undefined;
+      this.#giveUpAttempt(call, false);
+      return this.#try(call);
+    }
     if (response.kind === "done") this.#revision = Math.max(this.#revision, response.revision);
     if (response.kind === "done" || (response.kind === "rejected" && !call.isRetry)) {
       this.#end(call.number);

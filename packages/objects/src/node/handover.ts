@@ -7,7 +7,8 @@ import type { Registry } from "./registry.ts";
 
 interface Hold {
   readonly id: string;
-  readonly since: number;
+  /** Until then, new work still has half of the limit to end. */
+  readonly startsUntil: number;
   readonly cancel: Cancel;
 }
 
@@ -27,13 +28,11 @@ export class Handover {
     return this.#holds.size;
   }
 
-  /** New work may start in the first half of `moveMs`, so that it has the second half to end. */
   movingOf(activation: Activation): Runtime["moving"] {
     if (this.#registry.isLeaving) return "now";
     const hold = this.#holds.get(activation);
     if (hold === undefined) return undefined;
-    const { host, options } = this.#parts;
-    return host.clock.now() < hold.since + options.moveMs / 2 ? "soon" : "now";
+    return this.#parts.host.clock.now() < hold.startsUntil ? "soon" : "now";
   }
 
   /** Called with the active objects when the list of nodes has changed. */
@@ -58,9 +57,16 @@ export class Handover {
 
   #hold(activation: Activation): void {
     const { host, options } = this.#parts;
-    const since = host.clock.now();
-    const cancel = host.clock.wake(since + options.moveMs, () => this.#interrupt([activation], "moveMs"));
-    this.#holds.set(activation, { id: holdOf(activation.keys.type, activation.keys.name), since, cancel });
+    const now = host.clock.now();
+    // A node of an earlier release cannot call an object that is held.
+    const isMixed = [...this.#registry.placement.members.values()].some(({ seen }) => !Number.isFinite(seen));
+    const limitMs = isMixed ? Math.min(options.graceMs, options.moveMs) : options.moveMs;
+    // A node that closes sets its own limit.
+    const cancel = this.#registry.isLeaving
+      ? () => {}
+      : host.clock.wake(now + limitMs, () => this.#interrupt([activation], isMixed ? "graceMs" : "moveMs"));
+    const { type, name } = activation.keys;
+    this.#holds.set(activation, { id: holdOf(type, name), startsUntil: now + limitMs / 2, cancel });
   }
 
   /** Lets an object move. Many holds make a long entry, which is therefore written less often. */

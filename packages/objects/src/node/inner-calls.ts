@@ -20,6 +20,7 @@ export class InnerCalls implements Origin {
   readonly chain: readonly string[];
   /** The calls that have returned a result. */
   returned = 0;
+  hasSucceeded = false;
   readonly #clock: Clock;
   readonly #request: Request | undefined;
   readonly #deadline: number;
@@ -53,7 +54,10 @@ export class InnerCalls implements Origin {
     const hash = fingerprint(call);
     const count = (this.#counts.get(hash) ?? 0) + 1;
     this.#counts.set(hash, count);
-    return `${this.#request.session}.${this.#request.number}.${hash}.${count}`;
+    // A method that changes only other objects runs again when its caller repeats an id.
+    const { id, session, number } = this.#request;
+    const outer = id === undefined ? `${session}.${number}` : fingerprint(`${this.chain.at(-1)}\0${id}`);
+    return `${outer}.${hash}.${count}`;
   }
 
   onCall(result: Promise<unknown>, withdraw: () => void): void {

@@ -177,19 +177,23 @@ export class Turn {
       );
   }
 
-  async #call(...[type, name, method, args, options]: Parameters<ObjectContext["call"]>): Promise<unknown> {
+  #call(...args: Parameters<ObjectContext["call"]>): Promise<unknown> {
+    const result: Promise<unknown> = this.#send(...args).catch((error: unknown) => {
+      // The method may never await a call that was withdrawn or came too late, and a rejection would then end the process.
+      if (this.#hasThrown) return new Promise(() => {});
+      if (error instanceof TimeoutError && !this.calls?.hasSucceeded) result.catch(() => {});
+      throw error;
+    });
+    return result;
+  }
+
+  async #send(...[type, name, method, args, options]: Parameters<ObjectContext["call"]>): Promise<unknown> {
     this.#demandRunning();
     const { host, caller, options: settings } = this.#parts;
     const { keys } = this.#draft;
     const deadline = this.#beganAt + settings.methodTimeoutMs;
     this.calls ??= new InnerCalls(host.clock, `${keys.type}/${keys.name}`, this.#request, deadline);
-    try {
-      return await caller.call(type, name, method, args, options, this.calls);
-    } catch (error) {
-      // Nothing may await this call any more, and a rejection would then end the process.
-      if (this.#hasThrown) return new Promise(() => {});
-      throw error;
-    }
+    return caller.call(type, name, method, args, options, this.calls);
   }
 
   #context(caller: unknown): ObjectContext {

@@ -228,8 +228,10 @@ class Advance {
     const { step } = first;
     const status = error === undefined ? "completed" : "failed";
     const info = { ...describeStep(run, step), error: error ?? step.error, endedAt: this.#steps.now };
+    const endsCleanup =
+      (isWindingDown && execution.open.get(step.number)!.cleanup === "assumed") || undefined;
     this.#steps.remove(step);
-    return { type: "end", number: step.number, value, step: { ...info, status } };
+    return { type: "end", number: step.number, value, step: { ...info, status }, endsCleanup };
   }
 
   /** Stops all work but cleanup steps. Returns the cancellation once no work runs, so that the function undoes nothing too early. */
@@ -258,9 +260,13 @@ class Advance {
     const { cancellation } = run;
     const { report } = runtimeOf(this.#object);
     if ("thrown" in ending) {
-      const isCancelled = cancellation !== undefined && ending.thrown instanceof WorkflowCancelledError;
+      const isCancelled = cancellation !== undefined && isCancellation(ending.thrown);
       run.status = isCancelled ? "cancelled" : "failed";
-      run.error = { ...infoOf(ending.thrown), ...(isCancelled && { stack: undefined }) };
+      const thrown =
+        isCancelled && ending.thrown instanceof AggregateError
+          ? new WorkflowCancelledError(cancellation.reason)
+          : ending.thrown;
+      run.error = { ...infoOf(thrown), ...(isCancelled && { stack: undefined }) };
       const { type, name } = this.#object;
       if (!isCancelled)
         report("runs_failed", `Run "${name}" of ${type} has failed: ${messagesOf(run.error)}`);
@@ -279,6 +285,7 @@ class Advance {
     run.endedAt = this.#steps.now;
     run.events = [];
     run.isParked = undefined;
+    run.stopping = undefined;
     if (run.parent !== undefined) run.outbox.push({ kind: "report" });
     this.#object.memory.delete(Execution);
     this.#object.broadcast(run.status);
@@ -290,7 +297,10 @@ class Advance {
     const { recoveryMs } = this.#workflow;
     const { alarm } = this.#object;
     const times: number[] = isReadyToMove ? [now] : [];
-    if (blockedAt === undefined) times.push(...open.flatMap(({ until = now }) => (until > now ? until : [])));
+    if (blockedAt === undefined)
+      times.push(
+        ...open.flatMap(({ until = now, warnAt = now }) => [until, warnAt]).filter((at) => at > now),
+      );
     else if (!isParked)
       times.push(now + Math.max(recoveryMs, Math.min((now - blockedAt) / 4, blockedRetryMsMax)));
     // An alarm that comes soon enough stays, so that quick steps do not move it each time.
@@ -304,6 +314,14 @@ class Advance {
 /** A step that only followed a failure may also be the loser of a race, so a function that has returned does not wait for it. */
 function mustFinish({ cleanup }: Command, { ending }: Execution): boolean {
   return cleanup === "marked" || (cleanup === "assumed" && !(ending && "value" in ending));
+}
+
+/** `Promise.any` wraps the errors of its steps. */
+function isCancellation(thrown: unknown): boolean {
+  return (
+    thrown instanceof WorkflowCancelledError ||
+    (thrown instanceof AggregateError && thrown.errors.some(isCancellation))
+  );
 }
 
 function isOver(execution: Execution): boolean {

@@ -4,7 +4,7 @@ import type { CallOptions, Objects } from "../definition.ts";
 import { NonRetryableError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
 import type { Job, JobOptions, Jobs } from "./jobs.ts";
-import { after, infoOf, shortened, storable } from "./limits.ts";
+import { after, infoOf, shortened, stopMs, storable } from "./limits.ts";
 import {
   addressOf,
   jobKeyOf,
@@ -105,8 +105,7 @@ export class Attempts {
     if (job === undefined || step.isBackingOff) return undefined;
     if (job.ending === undefined && step.until !== undefined && step.until <= this.#now) {
       const thrown = new TimeoutError(`The attempt has not ended within ${options.timeoutMs} ms.`);
-      job.abandon(thrown);
-      job.ending = { thrown, at: step.until };
+      this.#jobs.timeOut(job, thrown, step.until, this.#now + stopMs);
     }
     if (job.ending === undefined || "value" in job.ending) return undefined;
     const { thrown, at } = job.ending;
@@ -136,7 +135,7 @@ export class Attempts {
     if (step.isBackingOff ? step.until! > this.#now : step.attempts > 0) return;
     if (this.isExhausted(step) || this.#hasResult(step)) return;
     const { moving } = this.#runtime;
-    if (moving === "now" || (moving === "soon" && !this.#jobs.hasRunningAttempt)) {
+    if (moving === "now" || (moving === "soon" && !this.#jobs.areRunning)) {
       this.areDeferred = true;
       return;
     }

@@ -170,6 +170,11 @@ function internalMethods(
       await cancel(object, workflow, "The parent no longer waits for this run.", isNew);
     },
     async _report(object, address: Address, outcome: Outcome) {
+      const { run } = object.state;
+      if (run?.key === address.runKey && run.stopping?.some(({ number }) => number === address.step)) {
+        run.stopping = run.stopping.filter(({ number }) => number !== address.step);
+        return advance(object, workflow);
+      }
       const step = stepAt(object, address);
       if (step === undefined || step.report !== undefined) return;
       step.report = { item: object.items.add(outcome), at: object.now };
@@ -191,6 +196,7 @@ function internalMethods(
       if (step === undefined) return;
       if (step.attempts === attempt && !step.isBackingOff) backOff(step, object.now);
       else if (step.lostAttempts) step.lostAttempts = step.lostAttempts - 1 || undefined;
+      object.state.run!.isParked = undefined;
       await advance(object, workflow);
     },
   };

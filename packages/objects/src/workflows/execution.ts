@@ -10,6 +10,7 @@ import {
 } from "./errors.ts";
 import {
   checkName,
+  childTable,
   durationMsMax,
   infoOf,
   openStepsMax,
@@ -21,7 +22,15 @@ import {
 import { microtasksDone, rejectQuietly } from "./microtasks.ts";
 import type { Cause, Ending, Turn } from "./state.ts";
 import { StepPromise } from "./step-promise.ts";
-import type { ErrorInfo, Run, RunFunction, StepContext, StepOptions, WaitOptions } from "./types.ts";
+import type {
+  ChildOptions,
+  ErrorInfo,
+  Run,
+  RunFunction,
+  StepContext,
+  StepOptions,
+  WaitOptions,
+} from "./types.ts";
 
 type Request = {
   readonly name: string;
@@ -87,9 +96,9 @@ export class Execution {
     this.#started = started;
     this.#now = at;
     const { clock } = this.#options;
-    this.#isAfterFailure =
-      cause.type === "cancel" || (cause.type === "end" && cause.step.status === "failed");
-    if (this.#isAfterFailure) await rejectQuietly(clock, () => this.#deliver(cause));
+    const isFailure = cause.type === "cancel" || (cause.type === "end" && cause.step.status === "failed");
+    this.#isAfterFailure = isFailure && !("endsCleanup" in cause && cause.endsCleanup);
+    if (isFailure) await rejectQuietly(clock, () => this.#deliver(cause));
     else {
       this.#deliver(cause);
       await microtasksDone(clock);
@@ -178,11 +187,11 @@ export class Execution {
         checkName(type, "The type of a child");
         checkName(name + type, "The name of a child, together with its type,");
         const input = storable(given, `The input of child "${name}"`);
-        return this.#start({ kind: "child", name, type, input, ...waitOf("child", options) });
+        return this.#start({ kind: "child", name, type, input, ...childOf("child", options) });
       },
       task: (name, given, options = {}) => {
         const input = storable(given, `The input of task "${name}"`);
-        return this.#start({ kind: "task", name, input, ...waitOf("task", options) });
+        return this.#start({ kind: "task", name, input, ...childOf("task", options) });
       },
     };
   }
@@ -235,6 +244,12 @@ export class Execution {
 function waitOf(call: string, options: WaitOptions): { waitMs: number; signal: AbortSignal | undefined } {
   const { timeoutMs, signal } = chooseOptions(call, options, waitTable);
   return { waitMs: timeoutMs, signal: signal ?? undefined };
+}
+
+/** Throws `OptionError`. */
+function childOf(call: string, options: ChildOptions): ReturnType<typeof waitOf> & Pick<Request, "cleanup"> {
+  const { timeoutMs, signal, cleanup } = chooseOptions(call, options, childTable);
+  return { waitMs: timeoutMs, signal: signal ?? undefined, cleanup: cleanup ? "marked" : undefined };
 }
 
 function withResolvers(): Pick<Command, "promise" | "resolve" | "reject"> {

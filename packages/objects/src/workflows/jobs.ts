@@ -14,6 +14,8 @@ export class Job {
   readonly createdAt: number;
   readonly attempt: number | undefined;
   hasStarted = false;
+  /** Whether the work has started and not returned, even if it was abandoned. */
+  isWorking = false;
   /** It stays here until a call to the run has stored it, so a failed call does not repeat the work. */
   ending: (Ending & { readonly at: number }) | undefined;
   readonly #controller: AbortController = new AbortController();
@@ -28,11 +30,16 @@ export class Job {
   /** Resolves with undefined after `abandon`. Work that ignores its signal must not keep the object awake. */
   run(work: (signal: AbortSignal) => unknown): Promise<Ending | undefined> {
     this.hasStarted = true;
+    this.isWorking = true;
     return new Promise((resolve) => {
       this.#stopWaiting = () => resolve(undefined);
+      const end = (ending: Ending): void => {
+        this.isWorking = false;
+        resolve(ending);
+      };
       (async () => work(this.signal))().then(
-        (value) => resolve({ value }),
-        (thrown) => resolve({ thrown }),
+        (value) => end({ value }),
+        (thrown) => end({ thrown }),
       );
     });
   }
@@ -52,6 +59,7 @@ export class Job {
 /** The background work of one run on this node: attempts of steps, and messages to other runs and to tasks. */
 export class Jobs {
   readonly #jobs: Map<string, Job> = new Map();
+  readonly #overdue: Map<Job, number> = new Map();
   /** A call to the run that is on its way, and will see all endings. */
   #resuming: Promise<boolean> | undefined;
 
@@ -59,10 +67,22 @@ export class Jobs {
     return this.#jobs.get(key);
   }
 
-  get hasRunningAttempt(): boolean {
-    for (const { attempt, hasStarted, ending } of this.#jobs.values())
-      if (attempt !== undefined && hasStarted && ending === undefined) return true;
+  get areRunning(): boolean {
+    for (const { hasStarted, ending } of this.#jobs.values())
+      if (hasStarted && ending === undefined) return true;
     return false;
+  }
+
+  /** Gives up an attempt that has timed out, and remembers until `until` whether its work still runs. */
+  timeOut(job: Job, thrown: Error, at: number, until: number): void {
+    job.abandon(thrown);
+    job.ending = { thrown, at };
+    for (const [other, end] of this.#overdue) if (!other.isWorking || end <= at) this.#overdue.delete(other);
+    this.#overdue.set(job, until);
+  }
+
+  hasOverdue(now: number): boolean {
+    return [...this.#overdue].some(([job, until]) => job.isWorking && now < until);
   }
 
   /** Starts the work after the current call is durable. It replaces the job with this key. */

@@ -10,6 +10,9 @@ export const eventsMax = 200;
 const nameBytesMax = 100;
 const errorLengthMax = 8_000;
 
+/** How long a run waits for work that it has asked to stop. */
+export const stopMs = 600_000;
+
 /** A hundred years. Longer durations are mistakes, and JSON cannot store Infinity. */
 export const durationMsMax = 3_155_760_000_000;
 
@@ -29,12 +32,20 @@ export const stepTable: OptionTable<StepOptions> = {
   cleanup: { default: false },
 };
 
+/** An option needs a default, so a missing signal is null. */
+type Wait = { timeoutMs?: number; signal?: AbortSignal | null };
+
 const isSignal = (value: unknown): boolean =>
   value === null || typeof (value as AbortSignal).throwIfAborted === "function";
 
-export const waitTable: OptionTable<{ timeoutMs?: number; signal?: AbortSignal | null }> = {
+export const waitTable: OptionTable<Wait> = {
   signal: { default: null, is: [isSignal, "be an AbortSignal"] },
   timeoutMs: { default: Number.POSITIVE_INFINITY, min: 0, max: Number.POSITIVE_INFINITY },
+};
+
+export const childTable: OptionTable<Wait & { cleanup?: boolean }> = {
+  ...waitTable,
+  cleanup: { default: false },
 };
 
 const bytesOf = (text: string): number => Buffer.byteLength(JSON.stringify(text)) - 2;

@@ -1,4 +1,5 @@
 import { messagesOf } from "@coterie/host";
+import { removedKey, typePrefix } from "../core/keys.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import { noteError } from "./attempts.ts";
@@ -44,7 +45,7 @@ export class Messages {
     this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
       command.kind === "task"
         ? addTask(objects, address, command, signal)
-        : objects.call(command.type, child, "_startChild", [address, { value: command.input }], { signal }),
+        : callChild(objects, command.type, child, "_startChild", [address, { value: command.input }], signal),
     );
   }
 
@@ -94,7 +95,7 @@ export class Messages {
     const id = keyOf(this.#run.key, notice.step);
     return [
       `cancel its child "${id}" of ${notice.type}`,
-      (signal, calls) => calls.call(notice.type, id, "_cancelChild", [], { signal }),
+      (signal, calls) => callChild(calls, notice.type, id, "_cancelChild", [], signal),
     ];
   }
 
@@ -104,6 +105,8 @@ export class Messages {
     const failure = job?.ending !== undefined && "thrown" in job.ending ? job.ending : undefined;
     if (job !== undefined && !((failure || !job.hasStarted) && this.#isOld(job))) return;
     if (failure) {
+      // The next try could hold the run on this node for long.
+      if (runtimeOf(this.#object).moving) return;
       const { type, name } = this.#object;
       const reason = messagesOf(infoOf(failure.thrown));
       runtimeOf(this.#object).report(
@@ -116,6 +119,26 @@ export class Messages {
 
   #isOld(job: Job): boolean {
     return Math.abs(this.#now - job.createdAt) >= this.#recoveryMs;
+  }
+}
+
+/** A type that no running node defines is a mistake, unless it has had runs. Its nodes are then only down, and the call is repeated. */
+async function callChild(
+  objects: Objects,
+  type: string,
+  id: string,
+  method: string,
+  args: readonly unknown[],
+  signal: AbortSignal,
+): Promise<unknown> {
+  try {
+    return await objects.call(type, id, method, args, { signal });
+  } catch (error) {
+    if (!isRefusal(error) || Object.hasOwn(objects.definitions, type)) throw error;
+    const { store, prefix } = objects;
+    const { entries } = await store.range({ prefix: typePrefix(prefix, type) }, { limit: 1, signal });
+    if (entries.length === 0 && (await store.get(removedKey(prefix, type), { signal })) === null) throw error;
+    throw new Error(`No running node defines the workflow ${type}. Start one that does.`);
   }
 }
 

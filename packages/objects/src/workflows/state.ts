@@ -33,6 +33,10 @@ export interface OpenStep {
   lostAttempts?: number | undefined;
   /** The attempt waits until it may run apart from other attempts that were lost repeatedly. */
   isQueued?: boolean | undefined;
+  /** For a step with the option `cleanup`: whether its wait for other work has ended, and when that wait gives a warning. */
+  isFree?: boolean;
+  warnAt?: number | undefined;
+  hasWarned?: boolean;
   /** The run waits only for the work to stop, up to `until`. */
   isStopping?: boolean;
   error?: ErrorInfo;
@@ -87,6 +91,8 @@ export interface RunState {
   /** A hash of the key and the history. It tells whether a function in memory has seen exactly this history. */
   digest: string;
   open: OpenStep[];
+  /** Children and tasks that the function no longer waits for, and that have not reported their end. */
+  stopping?: readonly { readonly number: number; readonly until: number }[] | undefined;
   events: (Arrival & { readonly name: string })[];
   outbox: Notice[];
   cancellation?: { readonly reason: string; isDelivered: boolean };
@@ -96,7 +102,14 @@ export interface RunState {
 export type Cause =
   | { readonly type: "start" }
   | { readonly type: "cancel"; readonly reason: string }
-  | { readonly type: "end"; readonly number: number; readonly value?: unknown; readonly step: EndedStep };
+  | {
+      readonly type: "end";
+      readonly number: number;
+      readonly value?: unknown;
+      readonly step: EndedStep;
+      /** The run winds down, and this step was only assumed to be cleanup. The steps after it are not, so that a retry loop ends. */
+      readonly endsCleanup?: true | undefined;
+    };
 
 /** An entry of the history: a cause, and the steps that the function started in response. */
 export interface Turn {

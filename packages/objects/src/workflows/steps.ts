@@ -4,7 +4,7 @@ import { Attempts } from "./attempts.ts";
 import { EventTimeoutError } from "./errors.ts";
 import type { Command } from "./execution.ts";
 import type { Jobs } from "./jobs.ts";
-import { infoOf } from "./limits.ts";
+import { infoOf, stopMs } from "./limits.ts";
 import { isRefusal, Messages } from "./messages.ts";
 import {
   jobKeyOf,
@@ -17,8 +17,10 @@ import {
 } from "./state.ts";
 import type { StepInfo } from "./types.ts";
 
-/** How long a run waits for work that it has asked to stop. */
-const stopMs = 600_000;
+/** The state remembers this many children and tasks that have not stopped yet. */
+const stoppingMax = 100;
+/** A cleanup step that has waited this long for other work gives a warning. */
+const patienceMs = 60_000;
 
 export function describeStep(run: RunState, step: OpenStep): StepInfo {
   const { name, kind, attempts, lostAttempts, error, childType: type, number } = step;
@@ -36,6 +38,8 @@ export class Steps {
   readonly #object: RunObject;
   readonly #run: RunState;
   readonly #jobs: Jobs;
+  /** The cleanup steps that wait for open steps, whose end will wake the run. */
+  readonly #waiting: Set<OpenStep> = new Set();
 
   constructor(object: RunObject, jobs: Jobs, recoveryMs: number) {
     this.#object = object;
@@ -48,14 +52,15 @@ export class Steps {
 
   /** Whether the run has work in the background, which is lost if this node fails, or work that waits to start. */
   get isBusy(): boolean {
-    return this.#run.open.some((step) =>
-      step.kind === "step" ? !step.isBackingOff || step.until! <= this.now : !isWait(step) && !step.isSent,
-    );
+    return this.#run.open.some((step) => {
+      if (isWait(step) || this.#waiting.has(step)) return false;
+      return step.kind === "step" ? !step.isBackingOff || step.until! <= this.now : !step.isSent;
+    });
   }
 
   /** Whether the run waits only to move. Its new node should then continue at once. */
   get isReadyToMove(): boolean {
-    return this.attempts.areDeferred && !this.#jobs.hasRunningAttempt;
+    return this.attempts.areDeferred && !this.#jobs.areRunning;
   }
 
   /** Tells whether the step can end. */
@@ -88,18 +93,43 @@ export class Steps {
     return { step, at: until, take };
   }
 
-  /** Starts the work of each step that is due. A step with the option `cleanup` waits for the work that it may undo. */
+  /** Starts the work of each step that is due. */
   launch(commands: ReadonlyMap<number, Command>): void {
-    let hasEarlierWork = false;
+    const stopping = this.#run.stopping?.filter(({ until }) => until > this.now);
+    this.#run.stopping = stopping?.length ? stopping : undefined;
     for (const step of this.#run.open) {
       const command = commands.get(step.number)!;
-      if (step.isStopping) hasEarlierWork ||= this.isRunning(step);
-      else if (command.kind === "step" && command.cleanup === "marked") {
-        if (!hasEarlierWork) this.attempts.launch(step, command);
-      } else if (command.kind === "step") this.attempts.launch(step, command);
+      if (step.isStopping || (command.cleanup === "marked" && this.#holdsBack(step, commands))) continue;
+      if (command.kind === "step") this.attempts.launch(step, command);
       else if (command.kind === "child" || command.kind === "task") this.messages.start(step, command);
-      hasEarlierWork ||= !step.isStopping && !isWait(step) && command.cleanup !== "marked";
     }
+  }
+
+  /** A step with the option `cleanup` waits for the work that it may undo. Another branch may have started that work later. */
+  #holdsBack(step: OpenStep, commands: ReadonlyMap<number, Command>): boolean {
+    if (step.isFree) return false;
+    const work = this.#run.open.find((other) => {
+      const { cleanup } = commands.get(other.number)!;
+      if (other.isStopping) return this.isRunning(other);
+      return (
+        !isWait(other) && (cleanup === undefined || (cleanup === "assumed" && other.number < step.number))
+      );
+    });
+    if (work === undefined && this.#run.stopping === undefined && !this.#jobs.hasOverdue(this.now)) {
+      Object.assign(step, { isFree: true, warnAt: undefined });
+      return false;
+    }
+    if (work) this.#waiting.add(step);
+    step.warnAt ??= this.now + patienceMs;
+    if (step.warnAt <= this.now && !step.hasWarned) {
+      const { type, name } = this.#object;
+      const what = work ? `${work.kind} "${work.name}"` : "work that has timed out or was cancelled";
+      step.hasWarned = true;
+      runtimeOf(this.#object).warn(
+        `In run "${name}" of ${type}, the cleanup step "${step.name}" still waits for ${what}.`,
+      );
+    }
+    return true;
   }
 
   /** Aborts the step's signal, or cancels its child or task. The step stays open, but its outcome no longer counts. */
@@ -120,9 +150,13 @@ export class Steps {
     return job?.hasStarted === true && job.ending === undefined && !step.isQueued;
   }
 
-  /** Like `askToStop`, but does not wait. */
+  /** Like `askToStop`, but only cleanup steps wait. */
   stop(step: OpenStep, reason: Error): void {
     if (step.kind === "child" || step.kind === "task") this.messages.cancel(step);
+    if (step.isSent && step.report === undefined && !step.isStopping) {
+      const earlier = this.#run.stopping?.slice(1 - stoppingMax) ?? [];
+      this.#run.stopping = [...earlier, { number: step.number, until: this.now + stopMs }];
+    }
     this.#jobs.drop(this.#object, jobKeyOf(this.#run, step), reason);
   }
 

@@ -23,7 +23,7 @@ export interface StepOptions {
   /** The time limit of one attempt. Default: ten minutes. */
   readonly timeoutMs?: number;
   /**
-   * Marks a step that undoes other steps. It starts once all earlier steps have ended, and `cancel` and the end of the run wait
+   * Marks a step that undoes other steps. It starts once the other steps have ended, and `cancel` and the end of the run wait
    * for it. By default, they wait only for a step that directly follows a failure or a cancellation.
    */
   readonly cleanup?: boolean;
@@ -34,6 +34,12 @@ export interface WaitOptions {
   readonly timeoutMs?: number;
   /** Cancels the wait, which then throws the signal's reason. Only the workflow's function may abort this signal. */
   readonly signal?: AbortSignal;
+}
+
+/** The options of a child or a task. */
+export interface ChildOptions extends WaitOptions {
+  /** Marks work that undoes other steps, as for a step. Default: false. */
+  readonly cleanup?: boolean;
 }
 
 /** The first parameter of a workflow's function. The function may await only the promises of these calls. */
@@ -56,13 +62,13 @@ export interface Run {
     name: string,
     type: string,
     input?: Storable<Input, Check>,
-    options?: WaitOptions,
+    options?: ChildOptions,
   ): Promise<Result>;
   /** Adds a task of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
   task<Result = unknown, Input = unknown, Check = NoFaults>(
     name: string,
     input?: Storable<Input, Check>,
-    options?: WaitOptions,
+    options?: ChildOptions,
   ): Promise<Result>;
 }
 
