@@ -39,7 +39,8 @@ test(`the examples print the expected output: ${Object.keys(printed).join(", ")}
   const options = [...args.slice(0, -1), "--input-type=module", "--eval", all];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, options, { cwd });
   t.deepEqual(stdout.split("--\n"), [...Object.values(printed), ""]);
-  t.is(stderr, "");
+  // One invoice fails on purpose.
+  t.regex(stderr, /^.*Message 2 of invoices has failed permanently.*\n\(Use .*\n$/);
 });
 
 let nextPort = 12_000 + (process.pid % 15_000);

@@ -6,8 +6,8 @@ import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
 import { isSameFlow } from "../src/core/shapes.ts";
-import { encodeError } from "../src/node/stored-error.ts";
 import { openQueues } from "../src/node/queues.ts";
+import { encodeError } from "../src/node/stored-error.ts";
 
 /** Node `a` runs this release, and node `b` has the given version. */
 async function start(version = 4) {

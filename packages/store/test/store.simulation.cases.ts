@@ -134,7 +134,11 @@ for (const groups of [1, 2])
       seed: 4,
       nodes: 3,
       start: (host, voters) =>
-        createStore(withHost(host, { warn: (text) => warnings.push(text) }), { log: createRaft, voters, groups }),
+        createStore(withHost(host, { warn: (text) => warnings.push(text) }), {
+          log: createRaft,
+          voters,
+          groups,
+        }),
     });
     await world.until(() => world.node("n1")?.status().leader != null, 10_000);
     const store = callsOf(world);

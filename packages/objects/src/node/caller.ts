@@ -242,7 +242,7 @@ export class Caller {
     });
   }
 
-  /** Ends a call that nobody waits for any more. The call of a method must not begin after that. */
+  /** Ends a call whose caller has stopped waiting. The call of a method must not begin after that. */
   #abandon(call: Call): void {
     this.#end(call.number);
     if (call.origin?.hasSucceeded === false && call.target)

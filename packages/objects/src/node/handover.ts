@@ -1,9 +1,18 @@
 import type { Cancel } from "@coterie/host";
+import type { ObjectKeys } from "../core/keys.ts";
 import { holdOf } from "../core/placement.ts";
 import { InterruptedError, type Runtime } from "../core/runtime.ts";
-import type { Activation } from "./activation.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
+
+/** An object that runs a method, a commit or background work on this node. */
+export interface ActiveObject {
+  readonly keys: ObjectKeys;
+  readonly isOwned: boolean;
+  readonly isHome: boolean;
+  readonly hasWorks: boolean;
+  abortWorks(reason: string, Reason?: typeof InterruptedError): void;
+}
 
 interface Hold {
   readonly id: string;
@@ -16,7 +25,7 @@ interface Hold {
 export class Handover {
   readonly #parts: Parts;
   readonly #registry: Registry;
-  readonly #holds: Map<Activation, Hold> = new Map();
+  readonly #holds: Map<ActiveObject, Hold> = new Map();
   #cancelPublish: Cancel | undefined;
 
   constructor(parts: Parts, registry: Registry) {
@@ -28,34 +37,34 @@ export class Handover {
     return this.#holds.size;
   }
 
-  movingOf(activation: Activation): Runtime["moving"] {
+  movingOf(object: ActiveObject): Runtime["moving"] {
     if (this.#registry.isLeaving) return "now";
-    const hold = this.#holds.get(activation);
+    const hold = this.#holds.get(object);
     if (hold === undefined) return undefined;
     return this.#parts.host.clock.now() < hold.startsUntil ? "soon" : "now";
   }
 
   /** Called with the active objects when the list of nodes has changed. */
-  review(active: readonly Activation[]): void {
+  review(active: readonly ActiveObject[]): void {
     const registry = this.#registry;
     let hasNew = false;
-    for (const activation of active) {
-      const mustMove = registry.isLeaving || !activation.isHome;
-      if (!mustMove || !registry.isListed) this.release(activation);
-      else if (!this.#holds.has(activation)) {
-        this.#hold(activation);
+    for (const object of active) {
+      const mustMove = registry.isLeaving || !object.isHome;
+      if (!mustMove || !registry.isListed) this.release(object);
+      else if (!this.#holds.has(object)) {
+        this.#hold(object);
         hasNew = true;
       }
     }
     if (hasNew) this.#publish();
-    for (const activation of active) {
-      if (activation.isOwned) continue;
-      this.release(activation);
-      activation.abortWorks("The object has left this node.");
+    for (const object of active) {
+      if (object.isOwned) continue;
+      this.release(object);
+      object.abortWorks("The object has left this node.");
     }
   }
 
-  #hold(activation: Activation): void {
+  #hold(object: ActiveObject): void {
     const { host, options } = this.#parts;
     const now = host.clock.now();
     // A node of an earlier release cannot call an object that is held.
@@ -64,15 +73,15 @@ export class Handover {
     // A node that closes sets its own limit.
     const cancel = this.#registry.isLeaving
       ? () => {}
-      : host.clock.wake(now + limitMs, () => this.#interrupt([activation], isMixed ? "graceMs" : "moveMs"));
-    const { type, name } = activation.keys;
-    this.#holds.set(activation, { id: holdOf(type, name), startsUntil: now + limitMs / 2, cancel });
+      : host.clock.wake(now + limitMs, () => this.#interrupt([object], isMixed ? "graceMs" : "moveMs"));
+    const { type, name } = object.keys;
+    this.#holds.set(object, { id: holdOf(type, name), startsUntil: now + limitMs / 2, cancel });
   }
 
   /** Lets an object move. Many holds make a long entry, which is therefore written less often. */
-  release(activation: Activation): void {
-    this.#holds.get(activation)?.cancel();
-    if (!this.#holds.delete(activation) || this.#parts.stopped.aborted) return;
+  release(object: ActiveObject): void {
+    this.#holds.get(object)?.cancel();
+    if (!this.#holds.delete(object) || this.#parts.stopped.aborted) return;
     const { clock } = this.#parts.host;
     this.#cancelPublish ??= clock.wake(clock.now() + 5 + this.#holds.size / 10, () => this.#publish());
   }
@@ -84,18 +93,18 @@ export class Handover {
   }
 
   /** Aborts the work of all objects, because the node cannot wait any longer. */
-  interruptAll(active: readonly Activation[]): void {
+  interruptAll(active: readonly ActiveObject[]): void {
     this.#interrupt(active, "graceMs");
   }
 
-  #interrupt(activations: readonly Activation[], limit: string): void {
+  #interrupt(objects: readonly ActiveObject[], limit: string): void {
     const { counters, warn } = this.#parts;
-    const working = activations.filter(({ hasWorks }) => hasWorks);
-    for (const activation of activations) this.release(activation);
+    const working = objects.filter(({ hasWorks }) => hasWorks);
+    for (const object of objects) this.release(object);
     if (working.length === 0) return;
     this.#publish();
     const text = "The object must leave this node, and its work has not ended in time.";
-    for (const activation of working) activation.abortWorks(text, InterruptedError);
+    for (const object of working) object.abortWorks(text, InterruptedError);
     counters.works_interrupted += working.length;
     const { type, name } = working[0]!.keys;
     const others = working.length > 1 ? ` and of ${working.length - 1} more objects` : "";
@@ -107,6 +116,6 @@ export class Handover {
 
   close(): void {
     this.#cancelPublish?.();
-    for (const activation of this.#holds.keys()) this.release(activation);
+    for (const object of this.#holds.keys()) this.release(object);
   }
 }

@@ -138,7 +138,9 @@ export class StoreNode implements Store {
         return void (await this.#page(keys, 1, { revision, signal }));
       } catch (error) {
         if (error instanceof FutureRevisionError)
-          return this.#host.warn?.(`A watch skips all changes until revision ${revision + 1}. ${error.message}`);
+          return this.#host.warn?.(
+            `A watch skips all changes until revision ${revision + 1}. ${error.message}`,
+          );
         // A watch waits for a leader without a time limit.
         this.feed.check();
         await this.feed.next([signal], this.#host.clock.now() + retryMs);
