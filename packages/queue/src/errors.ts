@@ -73,14 +73,15 @@ export class GroupLimitError extends Error {
 }
 
 /**
- * The queue cannot be removed because it still has messages or consumers.
- * - May have happened: check `mayCommit`
+ * The queue cannot be removed because it still has messages or consumers. If a consumer has arrived during `remove`, waiting
+ * messages may have been purged.
+ * - May have happened: no
  * - What to do: Close the queue's consumers, drain or purge its messages, and then remove the queue.
  */
 export class QueueInUseError extends Error {
   readonly code = "QUEUE_IN_USE";
   override readonly name = "QueueInUseError";
-  readonly mayCommit: boolean = false;
+  readonly mayCommit = false;
   constructor(queue: string) {
     super(`The queue ${queue} still has consumers or messages: close the consumers first.`);
   }
