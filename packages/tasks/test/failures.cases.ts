@@ -141,6 +141,7 @@ test("a repeated flow returns its own ids or an error, also after it has ended",
     await world.runFor(1_000);
     t.deepEqual(await addAll(album("a", "x", "x")), [first]);
     t.is(await ask(({ tasks }) => tasks.add("album", 1, { id: "a" })), first.id);
+    t.is((await addAll(album("a")))[0].id, first.id);
     for (const other of [
       album("a", "x", "x", "x"),
       album("a", "x"),

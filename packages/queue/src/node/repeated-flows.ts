@@ -4,6 +4,7 @@ import type { State } from "../core/state.ts";
 import { FlowConflictError } from "../errors.ts";
 
 // For a known id, the group adds nothing, and returns consecutive numbers from the root's on, whichever messages have them.
+// A repetition without children gets only the root's number, which is always right.
 
 type Flows = readonly (readonly FlowPut[])[];
 
@@ -16,9 +17,10 @@ export function checkBeforePut(state: State, flows: Flows): void {
     const key = JSON.stringify([queue, id]);
     const shape = shapeOf(flow);
     const known = state.queues.get(queue)?.numberOf(id);
-    if ((shapes.get(key) ?? shape) !== shape || (known !== undefined && !isSameFlow(state, flow, known)))
-      throw new FlowConflictError(queue, id, false);
-    shapes.set(key, shape);
+    const differs =
+      (shapes.get(key) ?? shape) !== shape || (known !== undefined && !isSameFlow(state, flow, known));
+    if (differs && flow.length > 1) throw new FlowConflictError(queue, id, false);
+    if (!shapes.has(key)) shapes.set(key, shape);
   }
 }
 
@@ -27,7 +29,7 @@ export function checkAfterPut(state: State, flows: Flows, numbers: readonly numb
   let at = 0;
   for (const flow of flows) {
     const { queue, id } = flow[0]!;
-    if (id !== undefined && !isSameFlow(state, flow, numbers[at]!))
+    if (id !== undefined && flow.length > 1 && !isSameFlow(state, flow, numbers[at]!))
       throw new FlowConflictError(queue, id, flows.length > 1);
     at += flow.length;
   }
