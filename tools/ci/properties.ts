@@ -2,4 +2,8 @@
 // selects other cases, `FC_SEED=$RANDOM npm test` new cases in each run. A failure reports its seed.
 import fc from "fast-check";
 
-fc.configureGlobal({ seed: Number(process.env.FC_SEED ?? 1) });
+fc.configureGlobal({
+  seed: Number(process.env.FC_SEED ?? 1),
+  // Without this setting, fast-check draws at most 10 items, whatever `maxLength` says.
+  defaultSizeToMaxWhenMaxSpecified: true,
+});

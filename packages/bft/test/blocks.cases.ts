@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Which blocks a member accepts, and when it stores, applies and passes them on.
 import { logStart, Recovery } from "@coterie/log-engine";
 import test from "ava";

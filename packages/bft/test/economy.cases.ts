@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The work that members avoid: signatures that no quorum needs, small blocks, and status messages.
 import test from "ava";
 import { FakeSignatures } from "../simulation/fake-signatures.ts";

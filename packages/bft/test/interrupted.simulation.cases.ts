@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { interruptCall, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";

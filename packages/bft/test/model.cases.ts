@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { deepEqual, ok } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { BatchPool } from "../src/core/batch-pool.ts";
 import { bytesOf, Requests } from "../src/core/requests.ts";

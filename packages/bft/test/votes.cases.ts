@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What a member accepts, keeps and passes on of the votes of others.
 import test from "ava";
 import { FakeSignatures } from "../simulation/fake-signatures.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { BlockFetcher } from "../src/core/block-fetcher.ts";
 import { HeaderChain, regtest } from "../src/index.ts";

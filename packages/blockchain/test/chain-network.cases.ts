@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/node-kit";
 import test from "ava";
 import { ChainCore } from "../src/core/chain-core.ts";

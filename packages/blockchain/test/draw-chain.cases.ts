@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { drawChain, HeaderChain, regtest } from "../src/index.ts";
 import { headerAfter } from "./support/mined.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
 import { createBlockchain, simulatedMiner } from "../src/index.ts";

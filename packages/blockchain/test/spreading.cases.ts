@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What a node tells its peers, and what it does about what they tell it.
 import { seededRandom } from "@coterie/node-kit";
 import test from "ava";

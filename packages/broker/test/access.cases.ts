@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { limits } from "../src/core/access/changing.ts";
 import { checkTopic } from "../src/core/access/checking.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect, credentials } from "amqplib";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // How links and connections of AMQP 1.0 end, and what they leave behind. The client is real, the socket and the log are not.
 import { once } from "node:events";
 import { duplexPair } from "node:stream";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { once } from "node:events";
 import test from "ava";
 import rhea from "rhea";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { readProperties } from "../src/amqp/properties.ts";
 import { declare, Harness, operation, subscribe } from "./harness.ts";
 

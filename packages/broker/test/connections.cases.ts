@@ -1,4 +1,3 @@
-// @ts-nocheck
 // How a node treats its connections, in virtual time.
 import test from "ava";
 import { leaseMs } from "../src/core/machine.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { once } from "node:events";
 import { duplexPair } from "node:stream";
 import test from "ava";

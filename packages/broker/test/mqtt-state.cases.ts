@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { retainedBytesMax } from "../src/core/mqtt/retained.ts";
 import { declare, empty, Harness, operation, subscribe } from "./harness.ts";

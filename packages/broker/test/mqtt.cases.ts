@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { Pattern } from "../src/core/access/pattern.ts";
 import { PatternError, quoted } from "../src/core/access/pattern-syntax.ts";

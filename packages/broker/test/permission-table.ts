@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Requests of users with few rights, and what RabbitMQ 4.2.5 answers to them.
 import { connect } from "amqplib";
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { applyPolicies } from "../src/core/queue-policies.ts";
 import { TestChannel } from "./channel.ts";

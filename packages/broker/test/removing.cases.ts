@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What is deleted, unbound or purged has no further effect, and its space is used again.
 import test from "ava";
 import { MemoryMachine } from "../src/core/machine.ts";

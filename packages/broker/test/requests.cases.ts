@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { readProperties } from "../src/amqp/properties.ts";
 import { FloatValue } from "../src/amqp/table.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { packMessages, unpackMessages } from "../src/core/message.ts";
 import { TestChannel, table } from "./channel.ts";

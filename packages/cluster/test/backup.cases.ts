@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { writeBackup } from "../src/backup/backup-file.ts";
 import { checkBackup } from "../src/index.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/cluster.suite.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";

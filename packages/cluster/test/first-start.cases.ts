@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { openAtomicFile } from "@coterie/storage";
 import test from "ava";
 import { firstStep } from "../src/core/founding.ts";

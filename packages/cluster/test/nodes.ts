@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createMembership } from "@coterie/gossip";
 import { NodeHealth } from "@coterie/host";
 import { World } from "@coterie/simulation";

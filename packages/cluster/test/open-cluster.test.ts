@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { mkdtempSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

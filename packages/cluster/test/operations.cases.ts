@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { addressOf, began, founders, greeting, hold, Nodes } from "./nodes.ts";
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { equal, ok } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { queryObjects } from "node:v8";
 import { World } from "@coterie/simulation";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { message, newCore, node, sent, tasks } from "./support/core.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { coordinationMachine } from "../src/core/machine.ts";
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";

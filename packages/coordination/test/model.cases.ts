@@ -1,4 +1,3 @@
-// @ts-nocheck: the model and the drawn commands have no types.
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";

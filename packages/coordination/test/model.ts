@@ -1,4 +1,3 @@
-// @ts-nocheck: the model and the drawn commands have no types.
 import { deepStrictEqual } from "node:assert/strict";
 import { limits } from "../src/core/limits.ts";
 

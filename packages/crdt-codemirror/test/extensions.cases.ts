@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What other extensions and the program do to a bound editor.
 import { Compartment, EditorState, StateEffect, Transaction } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What a browser's input methods and other users do to an editor, without a browser.
 import test from "ava";
 import { carets, redo, undo } from "../src/index.ts";

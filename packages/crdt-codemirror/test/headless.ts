@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { Transaction } from "@codemirror/state";
 import { EditorView, ViewPlugin } from "@codemirror/view";
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { EditorState } from "@codemirror/state";
 import { createText } from "@coterie/crdt";
 import { replicated } from "../src/index.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Rights that change, deleted documents and attachments, as pages see them.
 import { readdir, readFile } from "node:fs/promises";
 import { createText } from "@coterie/crdt";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The connection and the local copy of a page, with mocked timers, sockets and storage.
 import { mock } from "node:test";
 import test from "ava";

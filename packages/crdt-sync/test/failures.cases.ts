@@ -1,4 +1,3 @@
-// @ts-nocheck
 // A failure affects only what has caused it, and the status says so.
 import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";

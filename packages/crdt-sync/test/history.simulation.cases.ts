@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createText, schema } from "@coterie/crdt";
 import { World } from "@coterie/simulation";
 import test from "ava";

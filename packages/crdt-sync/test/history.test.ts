@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Versions and authors, as pages see them.
 import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What pages, servers and a browser's storage guarantee to each other.
 import { createDocument, createRichText, createText, encodeVersion, schema } from "@coterie/crdt";
 import test from "ava";

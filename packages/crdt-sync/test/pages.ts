@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Pages, one browser's storage and document servers in one process, in virtual time.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createText } from "@coterie/crdt";

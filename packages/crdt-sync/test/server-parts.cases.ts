@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";
 import { Catalog } from "../src/server/catalog.ts";

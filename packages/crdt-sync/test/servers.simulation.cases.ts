@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createDocument, schema as types } from "@coterie/crdt";
 import { World } from "@coterie/simulation";
 import test from "ava";

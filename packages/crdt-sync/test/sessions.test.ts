@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Whole sessions of pages, a browser and a server that fail at any time.
 import { deepStrictEqual as equal } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What editors rely on: a text inside a document, and the undoing of formats that overlap.
 import test from "ava";
 import { createDocument, createRichText, Reader, schema, textIn } from "../src/index.ts";

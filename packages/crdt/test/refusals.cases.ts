@@ -1,4 +1,3 @@
-// @ts-nocheck
 // A call that fails must leave nothing behind. Each session runs on two replicas with the same id. One of them also gets calls
 // that fail, and must stay equal to the other in everything that a user can see.
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createHybridClock, hybridStamp } from "@coterie/clocks";
 import { DhtCore } from "../src/core/dht-core.ts";
 import { identifierOf } from "../src/core/identifiers.ts";

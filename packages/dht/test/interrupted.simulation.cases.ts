@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { interruptCall } from "@coterie/simulation";
 import test from "ava";
 import { Table } from "../simulation/table.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { identifierOf, xor } from "../src/core/identifiers.ts";
 import { DeletionCheck } from "../src/core/kademlia/deletion-check.ts";

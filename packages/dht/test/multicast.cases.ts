@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { MulticastCore } from "../src/core/multicast/multicast-core.ts";
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // One node's rounds of repair, against replicas that only answer.
 import test from "ava";
 import { identifierBits } from "../src/core/identifiers.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { placeAmong, RingFounding } from "../src/core/chord/ring-founding.ts";
 import { RangeSet } from "../src/core/placement/range-set.ts";

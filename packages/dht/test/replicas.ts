@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { Replica } from "../src/core/storage/replica.ts";
 
 /** An entry of 100 bytes if its key has one character. */

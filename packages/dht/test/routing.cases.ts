@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Requests, searches and contacts, with answers that the test gives.
 import test from "ava";
 import { QuorumCall } from "../src/core/calls/quorum-call.ts";

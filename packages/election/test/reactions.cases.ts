@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { BullyCore } from "../src/core/bully-core.ts";
 import { RingCore } from "../src/core/ring-core.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 import test from "ava";
 import { Call } from "../src/grpc/call.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 import { Machine, openStore, stateLimits } from "@coterie/store/face";
 import { addAuth } from "../src/service/auth.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // A connection frame by frame, on a socket in memory.
 import { EventEmitter } from "node:events";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import * as grpc from "@grpc/grpc-js";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";

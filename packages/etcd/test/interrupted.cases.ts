@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { EventEmitter, getEventListeners } from "node:events";
 import { Readable } from "node:stream";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
 import { Members } from "../src/service/members.ts";

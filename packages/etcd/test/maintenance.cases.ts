@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createHash } from "node:crypto";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";

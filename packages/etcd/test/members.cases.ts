@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { addMaintenance } from "../src/service/maintenance.ts";
 import { Members, memberIdOf } from "../src/service/members.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What etcd promises its clients, in maps: keys with their history, leases, and users with their permissions. Keys and values are
 // strings with one character per byte.
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { Health } from "../src/monitoring/health.ts";
 import { LogSampler } from "../src/monitoring/log-sampler.ts";

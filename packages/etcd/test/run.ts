@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { execFile, spawnSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts } from "@coterie/bench";

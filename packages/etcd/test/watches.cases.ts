@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { Calls } from "../src/calls.ts";
 import * as wire from "../src/gen/etcd.ts";

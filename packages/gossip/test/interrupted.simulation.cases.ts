@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { interruptCall, jsonCodec, World } from "@coterie/simulation";
 import test from "ava";
 import { settings } from "../simulation/gossip.suite.ts";

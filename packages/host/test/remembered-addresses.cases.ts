@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { setImmediate as turn } from "node:timers/promises";
 import test from "ava";
 import { RememberedAddresses, watchPeers } from "../src/remembered-addresses.ts";

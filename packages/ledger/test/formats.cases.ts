@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createHash } from "node:crypto";
 import test from "ava";
 import { bundleBytes, readBundle, writeBundle } from "../src/core/bundle.ts";

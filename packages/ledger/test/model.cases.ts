@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";

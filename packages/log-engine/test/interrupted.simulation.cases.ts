@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
 import { Registers } from "../src/contract/registers.ts";

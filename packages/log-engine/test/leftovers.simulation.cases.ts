@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { getEventListeners } from "node:events";
 import { jsonCodec } from "@coterie/host";
 import { collectionSizes, World, watchTimers } from "@coterie/simulation";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { getEventListeners } from "node:events";
 import test from "ava";
 import * as errors from "../src/errors.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { Recovery } from "../src/core/recovery.ts";
 import { GroupStateError } from "../src/errors.ts";

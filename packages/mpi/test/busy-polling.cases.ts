@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { BusyPolling } from "../src/local-transport/busy-polling.ts";
 

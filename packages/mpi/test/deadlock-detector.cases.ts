@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { Processes } from "./processes.ts";
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { max, min, product, sum } from "../src/index.ts";
 

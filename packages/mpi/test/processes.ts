@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { MpiCore } from "../src/core/mpi-core.ts";
 
 /** Cores that exchange frames in virtual time, without hosts. */

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { Arbiter } from "../src/core/arbiter.ts";
 import { Epochs } from "../src/core/epochs.ts";

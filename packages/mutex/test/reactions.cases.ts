@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { TokenRingCore } from "../src/core/token-ring-core.ts";
 

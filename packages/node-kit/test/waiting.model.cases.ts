@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Compares `Waiting` with a list of callers, in random sequences of answers, timeouts and aborts.
 import { getEventListeners } from "node:events";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What an outbox does on every database.
 import { setTimeout as sleep } from "node:timers/promises";
 import { openCluster } from "@coterie/cluster";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { Members } from "@coterie/log-engine";
 import test from "ava";
 import { ballotOf, ballotStep, nextBallot } from "../src/core/log/ballots.ts";

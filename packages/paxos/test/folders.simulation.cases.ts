@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createRaft, createRaftGroups } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";

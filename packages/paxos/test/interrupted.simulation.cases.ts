@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { interruptedCases } from "@coterie/raft/contract";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";

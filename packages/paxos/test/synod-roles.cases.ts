@@ -1,4 +1,3 @@
-// @ts-nocheck
 // One node of an agreement in each of its roles, with the messages that it sends for each input.
 import { seededRandom } from "@coterie/host";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 import test from "ava";
 import { quorumsOf } from "../src/core/quorums.ts";

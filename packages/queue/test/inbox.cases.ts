@@ -1,4 +1,3 @@
-// @ts-nocheck: the log has only what an inbox needs.
 import { StoppedError, TimeoutError, Waiting } from "@coterie/host";
 import test from "ava";
 import { DeliveryLostError } from "../src/index.ts";

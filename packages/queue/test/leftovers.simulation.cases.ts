@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { getEventListeners } from "node:events";
 import { createRaft } from "@coterie/raft";
 import { collectionSizes, World, watchTimers } from "@coterie/simulation";

@@ -1,4 +1,3 @@
-// @ts-nocheck: the log has only what puts need.
 import { SessionExpiredError } from "@coterie/state-machine";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { createQueues } from "../src/index.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Members with new and restored folders, on cores without a host.
 import test from "ava";
 import { commands } from "./cores.ts";

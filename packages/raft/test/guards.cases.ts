@@ -1,4 +1,3 @@
-// @ts-nocheck
 // A core refuses invalid options, and stops rather than break a rule of the algorithm.
 import test from "ava";
 import { defaultLeaderOptions } from "../src/core/leader-options.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { tried } from "../simulation/raft.suite.ts";
 import { interruptedCases } from "../src/contract/worlds/interrupted.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { Members } from "@coterie/log-engine";
 import test from "ava";
 import { Quiescence } from "../src/core/quiescence-state.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What a leader knows and checks before it changes the members, and what a member does with abandoned proposals.
 import test from "ava";
 import { Proposals } from "../src/core/pending-proposals.ts";

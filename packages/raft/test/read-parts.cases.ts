@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The parts that decide when a read may be served, against simple models.
 import { seededRandom } from "@coterie/host";
 import { Members } from "@coterie/log-engine";

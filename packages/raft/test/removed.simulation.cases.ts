@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { withHost } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { Cores } from "@coterie/raft/testing";
 import { RaftCore } from "../src/core/raft-core.ts";
 

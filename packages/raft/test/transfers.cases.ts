@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { commands } from "./cores.ts";
 import { RunningCores, voters } from "./running-cores.ts";

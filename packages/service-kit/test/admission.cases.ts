@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { Admission } from "../src/index.ts";
 import { TestClock } from "./clock.ts";

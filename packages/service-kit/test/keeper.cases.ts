@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { StoppedError, seededRandom, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { SessionKeeper } from "../src/index.ts";

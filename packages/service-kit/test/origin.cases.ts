@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { interruptCall, jsonCodec, World } from "../src/index.ts";
 

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Compares the event queue, the bytes of a file and a disk with simple models, in random sequences of calls.
 import { seededRandom } from "@coterie/host";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Bytes as released versions have stored them. Later versions must write the same bytes and be able to read them.
 import test from "ava";
 import * as errors from "../src/errors.ts";

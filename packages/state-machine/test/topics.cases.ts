@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import fc from "fast-check";
 import { Topics } from "../src/index.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The contract must reject disks that break it, and the layers above must pass a disk's errors on.
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import fc from "fast-check";
 import { memoryDisk, openCompactingJournal } from "../src/index.ts";

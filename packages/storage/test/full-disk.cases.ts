@@ -1,4 +1,3 @@
-// @ts-nocheck
 // On a full disk, removing old data must work, and make room for new data.
 import test from "ava";
 import { DiskFullError, memoryDisk, openSnapshots } from "../src/index.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { extentOf, moveOffHotShard, nextMove } from "../src/core/balance.ts";
 import { compact } from "../src/core/codec.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // How leases, watches and the store itself end, and what they leave behind.
 import { getEventListeners } from "node:events";
 import { createRaft } from "@coterie/raft";

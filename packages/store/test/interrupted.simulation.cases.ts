@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createRaft } from "@coterie/raft";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 import test from "ava";
 import { extentOf, moveOffHotShard, nextMove } from "../src/core/balance.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The codecs fall back to the general encoding when a template does not match, which hides most mistakes in templates.
 import { values } from "@coterie/state-machine";
 import test from "ava";

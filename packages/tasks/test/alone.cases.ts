@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";

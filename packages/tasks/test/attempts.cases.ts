@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { leastLoaded } from "../src/index.ts";

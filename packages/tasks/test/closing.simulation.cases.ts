@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";

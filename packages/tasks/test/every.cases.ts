@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { fingerprintOf } from "../src/schedules/identity.ts";
 import { start } from "./small-world.ts";

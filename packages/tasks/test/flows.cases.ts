@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { leastLoaded } from "../src/index.ts";
 import { start } from "./small-world.ts";

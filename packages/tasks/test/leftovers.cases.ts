@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { getEventListeners } from "node:events";
 import { collectionSizes, watchTimers } from "@coterie/simulation";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { CronTimes, schedule } from "../src/schedule.ts";
 

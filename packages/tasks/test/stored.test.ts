@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Listing and changing stored tasks, and what happens after a refusal.
 import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // After a message was refused, the same sender must work as if it had never been asked to send it.
 import { setImmediate as turn } from "node:timers/promises";
 import { createPusher, createRpc, createTopics, createWorker, memoryNetwork } from "@coterie/transport";

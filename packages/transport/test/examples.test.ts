@@ -1,5 +1,3 @@
-// @ts-nocheck
-
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Interrupts each call that waits at one turn of the event loop after another. Nothing may be left of it, and the next call must succeed.
 import { getEventListeners } from "node:events";
 import { setImmediate as turn } from "node:timers/promises";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Several nodes that use one service differently must not disturb each other.
 import { setImmediate as turn } from "node:timers/promises";
 import { createPusher, createStreams, createTopics, createWorker, memoryNetwork } from "@coterie/transport";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { envelope, kinds } from "../src/rpc/envelope.ts";
 import { Once } from "../src/rpc/once.ts";

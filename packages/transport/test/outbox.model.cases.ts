@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Compares an outbox with a list of its records, in random sequences of calls.
 import { setImmediate as turn } from "node:timers/promises";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { interruptedCases } from "@coterie/raft/contract";
 import test from "ava";
 import { createZab } from "../src/index.ts";

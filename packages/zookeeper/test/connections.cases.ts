@@ -1,4 +1,3 @@
-// @ts-nocheck
 // How a server ends connections, and what it leaves behind, in virtual time.
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { getEventListeners, once } from "node:events";
 import { createServer } from "node:net";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { queryObjects } from "node:v8";
 import { createRaft } from "@coterie/raft";
 import { interruptCall, World } from "@coterie/simulation";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import { values } from "@coterie/state-machine";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What ZooKeeper promises its clients: a tree of nodes by path, and sessions.
 import { code, op } from "../src/core/codes.ts";
 

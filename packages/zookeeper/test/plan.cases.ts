@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { settingsOf } from "../src/options.ts";
 import { plan, stores } from "./plans.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { readFileSync } from "node:fs";
 import { createConnection } from "node:net";
 import { connect } from "node:tls";

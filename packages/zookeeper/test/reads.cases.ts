@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 import test from "ava";
 import { openToAll, Perms, superUser } from "../src/core/acl.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Reads the deployment files, and returns the containers as Docker and Kubernetes would start them.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

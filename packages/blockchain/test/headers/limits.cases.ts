@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { drawChain } from "../../src/core/draw-chain.ts";
 import { asert, asertBits, retarget } from "../../src/core/headers/difficulty.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { hashFromBytes } from "../../src/core/headers/hash.ts";
 import { headersAfter, locatorOf } from "../../src/core/headers/locator.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import test from "ava";
 import { draftPayment } from "../../src/core/ledger/draft-payment.ts";
 import { Mempool } from "../../src/core/ledger/mempool.ts";

@@ -1,5 +1,3 @@
-// @ts-nocheck
-
 import { readBlock } from "../../src/core/ledger/block.ts";
 import { BlockChain } from "../../src/core/ledger/block-chain.ts";
 import { networkRules } from "../../src/core/ledger/network.ts";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 import { decisionMachine } from "../../src/core/replicated/decision-machine.ts";
 import { startOf } from "../../src/core/transaction-id.ts";

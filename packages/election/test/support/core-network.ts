@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { seededRandom } from "@coterie/host";
 
 /** Participants without hosts. They exchange messages in virtual time, and crash when a test says so. */

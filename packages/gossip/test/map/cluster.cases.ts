@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { hybridStamp } from "@coterie/clocks";
 import { seededRandom } from "@coterie/host";
 import test from "ava";

@@ -1,4 +1,3 @@
-// @ts-nocheck
 import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
