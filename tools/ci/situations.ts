@@ -1,4 +1,5 @@
 // For tests that draw their inputs: proves that the drawn inputs reached the rare cases that the test is about.
+import fc from "fast-check";
 
 /** The rare situations that a test is meant to reach, such as "full", "expired" or "second page". */
 export class Situations<Name extends string> {
@@ -20,3 +21,23 @@ export class Situations<Name extends string> {
     return [...this.#counts].filter(([, count]) => count === 0).map(([name]) => name);
   }
 }
+
+/**
+ * Draws up to `maxLength` steps. Each case first draws a weight for every kind of step, and leaves some kinds out (swarm testing).
+ * With equal weights, opposite steps cancel each other: a queue that is pushed and popped equally often is never full.
+ */
+export function swarm<Step>(kinds: readonly fc.Arbitrary<Step>[], maxLength: number): fc.Arbitrary<Step[]> {
+  const weight = fc.noBias(fc.constantFrom(0, 1, 1, 2, 6));
+  return fc
+    .array(weight, { minLength: kinds.length, maxLength: kinds.length })
+    .filter((weights) => weights.some((chosen) => chosen > 0))
+    .chain((weights) => {
+      const weighted = kinds.map((arbitrary, i) => ({ arbitrary, weight: weights[i]! }));
+      return fc.array(fc.oneof(...weighted), { maxLength, size: "max" });
+    });
+}
+
+/** Draws where a clock or a counter starts. A start at 0 hides a forgotten value, and a small one hides a cut to 32 bits. */
+export const origins: fc.Arbitrary<number> = fc.noBias(
+  fc.constantFrom(0, 1_000_003, 2 ** 31 - 20, 2 ** 32 - 20, 1_800_000_000_000),
+);
