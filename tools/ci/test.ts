@@ -1,4 +1,5 @@
-// Runs everything that must pass: lint, format, this folder's checks, types and all tests. Ends with `N passed, N failed`.
+// Runs everything that must pass: lint, format, this folder's checks, types and all tests.
+// It lists the skipped tests, and ends with `N passed, N failed`.
 
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,6 +14,8 @@ process.env.NODE_COMPILE_CACHE = join(root, "node_modules/.cache/compiled");
 
 let passed = 0;
 let failed = 0;
+/** The tests that cannot run on this machine, as `project: title`. It is a set, because a project may run twice. */
+const skipped = new Set<string>();
 /** Failures other than tests. They are counted apart, because a second run of the tests does not repeat them. */
 const failedSteps: string[] = [];
 
@@ -35,6 +38,8 @@ function count(text: string): void {
     lines.push(line);
     if (lines.length > linesMax) lines.shift();
   }
+  const skip = /^(.*?)\s*- \[skip\] (.*)$/.exec(line);
+  if (skip) skipped.add(`${skip[1]} ${skip[2]}`.trim());
   const m =
     /(?:^|\s)(\d+) (?:tests? (passed|failed|remained pending after a timeout)|(uncaught exception|unhandled rejection)s?)$/.exec(
       line,
@@ -181,5 +186,7 @@ if (failed > 0)
 for (const one of flaky) console.log(`\n${one}`);
 for (const command of failedSteps) console.log(`\nFailed, see its output above: ${command}`);
 failed += failedSteps.length;
+console.log(`\n${skipped.size} skipped${skipped.size > 0 ? ":" : ""}`);
+for (const title of [...skipped].sort()) console.log(`  ${title}`);
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 && passed > 0 ? 0 : 1;

@@ -99,10 +99,10 @@ function nodesIn(out: string): { readonly pids: number[]; readonly urls: string[
   return { pids: rows.map((row) => Number(row[1])), urls: rows.map((row) => row[2]!) };
 }
 
-test.serial(
+// Windows has no signals.
+test.serial.skipIf(process.platform === "win32")(
   "start prints addresses, restarts a killed node, and stops all processes on Ctrl-C",
   async (t) => {
-    if (process.platform === "win32") return t.pass("Windows has no signals");
     const run = coterie(t, "start", "--nodes", "2", "--port", "0", "--directory", await temporaryFolder(t));
     const { pids, urls } = nodesIn(await run.saw("Ctrl-C stops the cluster."));
     t.is(pids.length, 2);
@@ -157,18 +157,21 @@ test.serial("--once loads a file, kills the leader half-way and loses nothing", 
   t.regex(out, /200\s+│\s+200\s+│\s+0\s+│/);
 });
 
-test.serial("Ctrl-C interrupts --once, and its folder is removed", async (t) => {
-  if (process.platform === "win32") return t.pass("Windows has no signals");
-  const scratch = await temporaryFolder(t);
-  const lines = join(scratch, "lines.txt");
-  await writeFile(lines, "line\n".repeat(1_000_000));
-  const args = ["start", "--once", "--input", lines, "--nodes", "3"];
-  const run = coterieIn({ TMPDIR: scratch }, t, ...args);
-  await run.saw("loading 1000000 lines");
-  run.child.kill("SIGINT");
-  t.is((await run.ended).code, 130);
-  t.deepEqual(await readdir(scratch), ["lines.txt"]);
-});
+// Windows has no signals.
+test.serial.skipIf(process.platform === "win32")(
+  "Ctrl-C interrupts --once, and its folder is removed",
+  async (t) => {
+    const scratch = await temporaryFolder(t);
+    const lines = join(scratch, "lines.txt");
+    await writeFile(lines, "line\n".repeat(1_000_000));
+    const args = ["start", "--once", "--input", lines, "--nodes", "3"];
+    const run = coterieIn({ TMPDIR: scratch }, t, ...args);
+    await run.saw("loading 1000000 lines");
+    run.child.kill("SIGINT");
+    t.is((await run.ended).code, 130);
+    t.deepEqual(await readdir(scratch), ["lines.txt"]);
+  },
+);
 
 const usage: [name: string, args: string[], code: number, message: RegExp][] = [
   ["--once without a file", ["start", "--once"], 2, /--input FILE/],

@@ -53,8 +53,8 @@ test("the first start installs packages and reports that on standard error, the 
   t.regex((await launch("get", "d")).err, /installing packages/);
 });
 
-test("a signal to npm stops the program", async (t) => {
-  if (process.platform === "win32") return t.pass("Windows has no signals");
+// Windows has no signals.
+test.skipIf(process.platform === "win32")("a signal to npm stops the program", async (t) => {
   const { root, npm, launch } = await clone(t);
   await launch("get", "a");
   const { scripts } = JSON.parse(await readFile(join(import.meta.dirname, "../../../package.json"), "utf8"));
@@ -123,23 +123,25 @@ test("the sources are bundled again after a change, and run unbundled if bundlin
   t.is((await launch("get")).out, "get\n");
 });
 
+// Only Linux has the workspace's Node for Linux.
 for (const platform of ["linux", "darwin", "win32"])
-  test(`on ${platform} a script gets its arguments unchanged and pnpm on its path, and returns its exit code`, async (t) => {
-    if (platform === "linux" && process.platform !== "linux")
-      return t.pass("it requires the workspace's Node for Linux");
-    const { root, npm, runOn, asked } = await clone(t);
-    const printed = { "process.execPath": process.execPath, "process.env.PATH": "path-with-pnpm" };
-    const recorder = await readFile(npm, "utf8");
-    await writeFile(npm, recorder.replace('"noise"', `${JSON.stringify(printed)}[process.argv.at(-1)]`));
-    const program = `console.log(JSON.stringify([process.execArgv, process.argv.slice(2), process.env.PATH])); process.exitCode = 3;`;
-    await writeFile(join(root, "program.ts"), program);
-    const args = ["a b", "it's", '"%PATH%" & $HOME', "--source", ""];
-    const script = ["tools/launch/run.mjs", "--generate", "--source", "program.ts"] as const;
-    const { code, out, err } = await runOn(machine(platform), ...script, ...args);
-    t.is(code, 3, err);
-    t.deepEqual(JSON.parse(out), [["--conditions=@coterie/source"], args, "path-with-pnpm"]);
-    t.regex(await asked(), /pnpm install --frozen-lockfile.*\npnpm exec nx run-many -t generate/);
-  });
+  test.skipIf(platform === "linux" && process.platform !== "linux")(
+    `on ${platform} a script gets its arguments unchanged and pnpm on its path, and returns its exit code`,
+    async (t) => {
+      const { root, npm, runOn, asked } = await clone(t);
+      const printed = { "process.execPath": process.execPath, "process.env.PATH": "path-with-pnpm" };
+      const recorder = await readFile(npm, "utf8");
+      await writeFile(npm, recorder.replace('"noise"', `${JSON.stringify(printed)}[process.argv.at(-1)]`));
+      const program = `console.log(JSON.stringify([process.execArgv, process.argv.slice(2), process.env.PATH])); process.exitCode = 3;`;
+      await writeFile(join(root, "program.ts"), program);
+      const args = ["a b", "it's", '"%PATH%" & $HOME', "--source", ""];
+      const script = ["tools/launch/run.mjs", "--generate", "--source", "program.ts"] as const;
+      const { code, out, err } = await runOn(machine(platform), ...script, ...args);
+      t.is(code, 3, err);
+      t.deepEqual(JSON.parse(out), [["--conditions=@coterie/source"], args, "path-with-pnpm"]);
+      t.regex(await asked(), /pnpm install --frozen-lockfile.*\npnpm exec nx run-many -t generate/);
+    },
+  );
 
 test("the scripts that start, build and test the project use no syntax that cmd.exe lacks", async (t) => {
   const cwd = join(import.meta.dirname, "../../..");

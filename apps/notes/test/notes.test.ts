@@ -115,7 +115,9 @@ inBrowser("Enter, Backspace and pasted lists change items, and a silent server i
   await page.keyboard.press("Backspace");
   await page.locator("ol > li").nth(2).locator(".cm-focused").waitFor();
 
-  if (process.platform === "win32") return t.pass("Windows cannot suspend a process");
+  t.deepEqual(errors, []);
+  // Windows cannot suspend a process.
+  if (process.platform === "win32") return;
   // A frozen server keeps its connections open.
   child.kill("SIGSTOP");
   await page.keyboard.type("s");

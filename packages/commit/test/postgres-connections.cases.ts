@@ -98,205 +98,205 @@ async function withServer(t: ExecutionContext): Promise<{ pool: Pool }> {
   return { pool: accounts };
 }
 
-if (postgresPrograms !== undefined) {
-  test.serial(
-    "a connection that breaks at any query leaves no locks and no undecided transaction",
-    async (t) => {
-      const { pool } = await withServer(t);
-      const check = async (one: Case, row: number): Promise<void> => {
-        const name = `${one.at}, ${one.arrives ? "the answer" : "the query"} is lost`;
-        const participant = await open(brokenPool(pool, one));
-        const add = `UPDATE account SET money = money + 1 WHERE id = ${row}`;
-        t.is(await run(participant, next(), add, one.end ?? "commit"), one.commits, name);
-        // The row is free, and another transaction of the same participant can have it.
-        t.true(await run(participant, next(), add, "commit"), name);
-        const { rows } = await pool.query("SELECT money FROM account WHERE id = $1", [row]);
-        t.is(rows[0].money, one.commits ? 102 : 101, name);
-      };
-      await Promise.all(cases.map(check));
-      t.deepEqual((await pool.query("SELECT gid FROM pg_prepared_xacts")).rows, []);
-    },
-  );
+const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
 
-  test.serial("a transaction that the server prepares late is found and ended as decided", async (t) => {
+onPostgres(
+  "a connection that breaks at any query leaves no locks and no undecided transaction",
+  async (t) => {
     const { pool } = await withServer(t);
-    const directory = await mkdtemp(join(tmpdir(), "commit-"));
-    t.teardown(() => rm(directory, { recursive: true, force: true }));
-    await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
-    const west = postgres({ name: "west", pool });
-    const other = keyValues({ name: "other" });
-    await using coordinator = await createCoordinator(host, { participants: [west, other] });
-    const { transaction } = await coordinator.transaction(async (tx) => {
-      await tx.on(west).query("UPDATE account SET money = 1 WHERE id = 1");
-      tx.on(other).put("x", 1);
-    });
-    const late = transaction.replace(/[^:]+$/, "zz");
-    const client = await pool.connect();
-    await client.query("BEGIN");
-    await client.query("UPDATE account SET money = 2 WHERE id = 1");
-    await client.query(`PREPARE TRANSACTION 'coterie:shop:west:${late}'`);
-    client.release();
-    while ((await pool.query("SELECT 1 FROM pg_prepared_xacts")).rows.length > 0) await pause(100);
-    t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 1);
-    t.deepEqual(coordinator.inDoubt(), []);
+    const check = async (one: Case, row: number): Promise<void> => {
+      const name = `${one.at}, ${one.arrives ? "the answer" : "the query"} is lost`;
+      const participant = await open(brokenPool(pool, one));
+      const add = `UPDATE account SET money = money + 1 WHERE id = ${row}`;
+      t.is(await run(participant, next(), add, one.end ?? "commit"), one.commits, name);
+      // The row is free, and another transaction of the same participant can have it.
+      t.true(await run(participant, next(), add, "commit"), name);
+      const { rows } = await pool.query("SELECT money FROM account WHERE id = $1", [row]);
+      t.is(rows[0].money, one.commits ? 102 : 101, name);
+    };
+    await Promise.all(cases.map(check));
+    t.deepEqual((await pool.query("SELECT gid FROM pg_prepared_xacts")).rows, []);
+  },
+);
+
+onPostgres("a transaction that the server prepares late is found and ended as decided", async (t) => {
+  const { pool } = await withServer(t);
+  const directory = await mkdtemp(join(tmpdir(), "commit-"));
+  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
+  const west = postgres({ name: "west", pool });
+  const other = keyValues({ name: "other" });
+  await using coordinator = await createCoordinator(host, { participants: [west, other] });
+  const { transaction } = await coordinator.transaction(async (tx) => {
+    await tx.on(west).query("UPDATE account SET money = 1 WHERE id = 1");
+    tx.on(other).put("x", 1);
   });
+  const late = transaction.replace(/[^:]+$/, "zz");
+  const client = await pool.connect();
+  await client.query("BEGIN");
+  await client.query("UPDATE account SET money = 2 WHERE id = 1");
+  await client.query(`PREPARE TRANSACTION 'coterie:shop:west:${late}'`);
+  client.release();
+  while ((await pool.query("SELECT 1 FROM pg_prepared_xacts")).rows.length > 0) await pause(100);
+  t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 1);
+  t.deepEqual(coordinator.inDoubt(), []);
+});
 
-  test.serial("slow PREPARE TRANSACTION and COMMIT are waited for", async (t) => {
-    const { pool } = await withServer(t);
-    await pool.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(7); RETURN NULL; END $$;
+onPostgres("slow PREPARE TRANSACTION and COMMIT are waited for", async (t) => {
+  const { pool } = await withServer(t);
+  await pool.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(7); RETURN NULL; END $$;
       CREATE CONSTRAINT TRIGGER checked AFTER UPDATE ON account DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow()`);
-    const participant = await open(pool);
-    const add = (row: number) => `UPDATE account SET money = 101 WHERE id = ${row}`;
-    const committed = [run(participant, next(), add(1), "commit"), run(participant, next(), add(2), "alone")];
-    t.deepEqual(await Promise.all(committed), [true, true]);
-  });
+  const participant = await open(pool);
+  const add = (row: number) => `UPDATE account SET money = 101 WHERE id = ${row}`;
+  const committed = [run(participant, next(), add(1), "commit"), run(participant, next(), add(2), "alone")];
+  t.deepEqual(await Promise.all(committed), [true, true]);
+});
 
-  if (pgbouncer === undefined)
-    test("PgBouncer is skipped: it was not found (Debian: install pgbouncer)", (t) => t.pass());
-  else
-    test.serial("behind PgBouncer, an abandoned query keeps no lock", async (t) => {
-      const { pool } = await withServer(t);
-      const { pool: pooler, stop } = await startPgbouncer((await sharedServers())[0]);
-      t.teardown(stop);
-      const participant = await open(pooler);
-      const id = next();
-      await participant.perform(id, { text: "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE" });
-      await participant.perform(id, { text: "UPDATE account SET money = 1 WHERE id = 1" });
-      const slow = t.throwsAsync(participant.perform(id, { text: "SELECT pg_sleep(1000)" }));
-      await pause(500);
-      await participant.abort(id);
-      await slow;
-      t.true(await run(participant, next(), "UPDATE account SET money = 2 WHERE id = 1", "commit"));
-      const { rows } = await pool.query("SELECT 1 FROM pg_stat_activity WHERE query LIKE '%pg_sleep(1000)'");
-      t.deepEqual(rows, []);
-    });
-
-  test.serial("queries that PostgreSQL cannot prepare are rejected", async (t) => {
+onPostgres.skipIf(pgbouncer === undefined)(
+  "behind PgBouncer, an abandoned query keeps no lock",
+  async (t) => {
     const { pool } = await withServer(t);
-    const participant = await open(pool);
-    const notifying = next();
-    await participant.perform(notifying, { text: "UPDATE account SET money = 1 WHERE id = 1" });
-    await participant.perform(notifying, { text: "SELECT pg_notify('orders', 'paid')" });
-    await t.throwsAsync(participant.prepare(notifying, []), { message: /NOTIFY/ });
-    await participant.abort(notifying);
-    const ending = next();
-    await participant.perform(ending, { text: "UPDATE account SET money = 1 WHERE id = 1" });
-    const harmless = `SELECT '; COMMIT', E'\\'; END', $a$; END $a$ AS "; END"; -- ; END\n SELECT 2 AS last`;
-    t.deepEqual(await participant.perform(ending, { text: harmless }), { rows: [{ last: 2 }], rowCount: 1 });
+    const { pool: pooler, stop } = await startPgbouncer((await sharedServers())[0]);
+    t.teardown(stop);
+    const participant = await open(pooler);
+    const id = next();
+    await participant.perform(id, { text: "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE" });
+    await participant.perform(id, { text: "UPDATE account SET money = 1 WHERE id = 1" });
+    const slow = t.throwsAsync(participant.perform(id, { text: "SELECT pg_sleep(1000)" }));
+    await pause(500);
+    await participant.abort(id);
+    await slow;
+    t.true(await run(participant, next(), "UPDATE account SET money = 2 WHERE id = 1", "commit"));
+    const { rows } = await pool.query("SELECT 1 FROM pg_stat_activity WHERE query LIKE '%pg_sleep(1000)'");
+    t.deepEqual(rows, []);
+  },
+);
+
+onPostgres("queries that PostgreSQL cannot prepare are rejected", async (t) => {
+  const { pool } = await withServer(t);
+  const participant = await open(pool);
+  const notifying = next();
+  await participant.perform(notifying, { text: "UPDATE account SET money = 1 WHERE id = 1" });
+  await participant.perform(notifying, { text: "SELECT pg_notify('orders', 'paid')" });
+  await t.throwsAsync(participant.prepare(notifying, []), { message: /NOTIFY/ });
+  await participant.abort(notifying);
+  const ending = next();
+  await participant.perform(ending, { text: "UPDATE account SET money = 1 WHERE id = 1" });
+  const harmless = `SELECT '; COMMIT', E'\\'; END', $a$; END $a$ AS "; END"; -- ; END\n SELECT 2 AS last`;
+  t.deepEqual(await participant.perform(ending, { text: harmless }), { rows: [{ last: 2 }], rowCount: 1 });
+  for (const text of [
+    "COMMIT",
+    "/* so */ rollback",
+    "PREPARE TRANSACTION 'x'",
+    "SELECT ';'; COMMIT; SELECT 1",
+  ])
+    await t.throwsAsync(participant.perform(ending, { text }), { code: "COTERIE_OPTION" }, text);
+  await participant.abort(ending);
+  t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 100);
+});
+
+onPostgres("notifications without changes are sent on commit, and never after an abort", async (t) => {
+  const { pool } = await withServer(t);
+  await pool.query(
+    "CREATE FUNCTION tell(text) RETURNS void LANGUAGE sql AS $$ SELECT pg_notify('orders', $1) $$",
+  );
+  const listener = await pool.connect();
+  t.teardown(() => listener.release(true));
+  const heard: unknown[] = [];
+  listener.on("notification", ({ payload }) => heard.push(payload));
+  await listener.query("LISTEN orders");
+  const participant = await open(pool);
+  for (const end of ["abort", "commit"] as const)
     for (const text of [
-      "COMMIT",
-      "/* so */ rollback",
-      "PREPARE TRANSACTION 'x'",
-      "SELECT ';'; COMMIT; SELECT 1",
+      `NOTIFY orders, '${end}'`,
+      `SELECT pg_notify('orders', '${end}')`,
+      `SELECT Tell('${end}')`,
     ])
-      await t.throwsAsync(participant.perform(ending, { text }), { code: "COTERIE_OPTION" }, text);
-    await participant.abort(ending);
-    t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 100);
+      await run(participant, next(), text, end);
+  while (heard.length < 3) await pause(10);
+  t.deepEqual(heard, ["commit", "commit", "commit"]);
+  const counting = next();
+  await participant.perform(counting, {
+    text: "SET LOCAL lock_timeout = 100; SELECT count(*) FROM account",
   });
+  t.is(await participant.prepare(counting, []), "read-only");
+});
 
-  test.serial("notifications without changes are sent on commit, and never after an abort", async (t) => {
-    const { pool } = await withServer(t);
-    await pool.query(
-      "CREATE FUNCTION tell(text) RETURNS void LANGUAGE sql AS $$ SELECT pg_notify('orders', $1) $$",
-    );
-    const listener = await pool.connect();
-    t.teardown(() => listener.release(true));
-    const heard: unknown[] = [];
-    listener.on("notification", ({ payload }) => heard.push(payload));
-    await listener.query("LISTEN orders");
-    const participant = await open(pool);
-    for (const end of ["abort", "commit"] as const)
-      for (const text of [
-        `NOTIFY orders, '${end}'`,
-        `SELECT pg_notify('orders', '${end}')`,
-        `SELECT Tell('${end}')`,
-      ])
-        await run(participant, next(), text, end);
-    while (heard.length < 3) await pause(10);
-    t.deepEqual(heard, ["commit", "commit", "commit"]);
-    const counting = next();
-    await participant.perform(counting, {
-      text: "SET LOCAL lock_timeout = 100; SELECT count(*) FROM account",
-    });
-    t.is(await participant.prepare(counting, []), "read-only");
-  });
-
-  test.serial("weak durability settings are overridden or cause a warning", async (t) => {
-    const { pool } = await withServer(t);
-    await pool.query(`CREATE FUNCTION durable() RETURNS trigger LANGUAGE plpgsql AS
+onPostgres("weak durability settings are overridden or cause a warning", async (t) => {
+  const { pool } = await withServer(t);
+  await pool.query(`CREATE FUNCTION durable() RETURNS trigger LANGUAGE plpgsql AS
         $$ BEGIN ASSERT current_setting('synchronous_commit') <> 'off'; RETURN NULL; END $$;
       CREATE CONSTRAINT TRIGGER checked AFTER UPDATE ON account DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION durable()`);
-    const warnings: string[] = [];
-    const participant = postgres({ name: "weak", pool });
-    await participant.recover({ ...diskHost(), warn: (text) => warnings.push(text) });
-    t.regex(warnings.join("\n"), /^weak can lose .* fsync = on.*$/);
-    const text = "SET LOCAL synchronous_commit = off; UPDATE account SET money = 1 WHERE id = 1";
-    t.true(await run(participant, next(), text, "alone"));
-  });
+  const warnings: string[] = [];
+  const participant = postgres({ name: "weak", pool });
+  await participant.recover({ ...diskHost(), warn: (text) => warnings.push(text) });
+  t.regex(warnings.join("\n"), /^weak can lose .* fsync = on.*$/);
+  const text = "SET LOCAL synchronous_commit = off; UPDATE account SET money = 1 WHERE id = 1";
+  t.true(await run(participant, next(), text, "alone"));
+});
 
-  test.serial("a prepared transaction that the server has lost is reported as damage", async (t) => {
-    const { pool } = await withServer(t);
-    const directory = await mkdtemp(join(tmpdir(), "commit-"));
-    t.teardown(() => rm(directory, { recursive: true, force: true }));
-    await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
-    const west = postgres({ name: "west", pool });
-    const commit = west.commit.bind(west);
-    west.commit = (id) => pool.query(`ROLLBACK PREPARED 'coterie:shop:west:${id}'`).then(() => commit(id));
-    const other = keyValues({ name: "other" });
-    await using coordinator = await createCoordinator(host, { participants: [west, other] });
-    const damaged: string[] = [];
-    coordinator.on("damage", ({ participant }) => damaged.push(participant));
-    const outcome = await coordinator.transaction(async (tx) => {
-      await tx.on(west).query("UPDATE account SET money = 1 WHERE id = 1");
-      tx.on(other).put("x", 1);
+onPostgres("a prepared transaction that the server has lost is reported as damage", async (t) => {
+  const { pool } = await withServer(t);
+  const directory = await mkdtemp(join(tmpdir(), "commit-"));
+  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
+  const west = postgres({ name: "west", pool });
+  const commit = west.commit.bind(west);
+  west.commit = (id) => pool.query(`ROLLBACK PREPARED 'coterie:shop:west:${id}'`).then(() => commit(id));
+  const other = keyValues({ name: "other" });
+  await using coordinator = await createCoordinator(host, { participants: [west, other] });
+  const damaged: string[] = [];
+  coordinator.on("damage", ({ participant }) => damaged.push(participant));
+  const outcome = await coordinator.transaction(async (tx) => {
+    await tx.on(west).query("UPDATE account SET money = 1 WHERE id = 1");
+    tx.on(other).put("x", 1);
+  });
+  t.like(outcome, { status: "committed", heuristic: [{ node: "shop", name: "west" }] });
+  t.deepEqual(damaged, ["west"]);
+});
+
+onPostgres("serialization failures on one row are retried without calling the work again", async (t) => {
+  const { pool } = await withServer(t);
+  const directory = await mkdtemp(join(tmpdir(), "commit-"));
+  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
+  const west = postgres({ name: "west", pool });
+  await using coordinator = await createCoordinator(host, { participants: [west], timeoutMs: patienceMs });
+  let calls = 0;
+  const increment = () =>
+    coordinator.transaction(async (tx) => {
+      calls++;
+      await tx.on(west).query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+      await tx.on(west).query("UPDATE account SET money = money + 1 WHERE id = 1");
     });
-    t.like(outcome, { status: "committed", heuristic: [{ node: "shop", name: "west" }] });
-    t.deepEqual(damaged, ["west"]);
-  });
+  await Promise.all(Array.from({ length: 20 }, increment));
+  t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 120);
+  t.is(calls, 20);
+  t.log(`${coordinator.metrics().aborted_total} retries`);
+});
 
-  test.serial("serialization failures on one row are retried without calling the work again", async (t) => {
-    const { pool } = await withServer(t);
-    const directory = await mkdtemp(join(tmpdir(), "commit-"));
-    t.teardown(() => rm(directory, { recursive: true, force: true }));
-    await using host = await createHost({ id: "shop", listen: "tcp://127.0.0.1:*", directory });
-    const west = postgres({ name: "west", pool });
-    await using coordinator = await createCoordinator(host, { participants: [west], timeoutMs: patienceMs });
-    let calls = 0;
-    const increment = () =>
-      coordinator.transaction(async (tx) => {
-        calls++;
-        await tx.on(west).query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
-        await tx.on(west).query("UPDATE account SET money = money + 1 WHERE id = 1");
-      });
-    await Promise.all(Array.from({ length: 20 }, increment));
-    t.is((await pool.query("SELECT money FROM account WHERE id = 1")).rows[0].money, 120);
-    t.is(calls, 20);
-    t.log(`${coordinator.metrics().aborted_total} retries`);
-  });
-
-  test.serial(
-    "an error that arrives together with the server's greeting does not end the process",
-    async (t) => {
-      const [server] = await sharedServers();
-      class Interrupted extends Client {
-        constructor() {
-          super(server.address);
-          this.once("connect", () => this.emit("error", new Error("The server is shutting down.")));
-        }
+onPostgres(
+  "an error that arrives together with the server's greeting does not end the process",
+  async (t) => {
+    const [server] = await sharedServers();
+    class Interrupted extends Client {
+      constructor() {
+        super(server.address);
+        this.once("connect", () => this.emit("error", new Error("The server is shutting down.")));
       }
-      const pool = new Pool({ Client: Interrupted });
-      t.teardown(() => pool.end());
-      await t.notThrowsAsync(open(pool));
-    },
-  );
+    }
+    const pool = new Pool({ Client: Interrupted });
+    t.teardown(() => pool.end());
+    await t.notThrowsAsync(open(pool));
+  },
+);
 
-  test.serial("after a failover that lost the transaction, it counts as not committed", async (t) => {
-    const { pool } = await withServer(t);
-    const behind = brokenPool(pool, { at: /^COMMIT/, arrives: false });
-    const participant = await open({
-      connect: behind.connect,
-      query: (text, values) => pool.query(text, text.includes("txid_status") ? [String(2 ** 40)] : values),
-    });
-    t.false(await run(participant, next(), "UPDATE account SET money = 1 WHERE id = 1", "alone"));
+onPostgres("after a failover that lost the transaction, it counts as not committed", async (t) => {
+  const { pool } = await withServer(t);
+  const behind = brokenPool(pool, { at: /^COMMIT/, arrives: false });
+  const participant = await open({
+    connect: behind.connect,
+    query: (text, values) => pool.query(text, text.includes("txid_status") ? [String(2 ** 40)] : values),
   });
-}
+  t.false(await run(participant, next(), "UPDATE account SET money = 1 WHERE id = 1", "alone"));
+});

@@ -4,26 +4,26 @@ import { type PostgresSession, postgres } from "../src/index.ts";
 import { diskHost } from "./support/disk-host.ts";
 import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
-if (postgresPrograms !== undefined)
-  test.serial("PostgreSQL: the whole contract", async (t) => {
-    t.timeout(300_000);
-    const [server] = await sharedServers();
-    const host = diskHost();
-    const pool = server.pool();
-    for (const { name, run } of participantContract) {
-      await pool.query("DROP TABLE IF EXISTS x");
-      await pool.query("CREATE TABLE x (key int PRIMARY KEY, value text)");
-      const trial: ParticipantUnderTest<PostgresSession> = {
-        host,
-        open: async () => postgres({ name: "store", pool: server.pool() }),
-        write: (session, value) =>
-          session.query("INSERT INTO x VALUES (1, $1) ON CONFLICT (key) DO UPDATE SET value = $1", [value]),
-        read: async (session) =>
-          (await session.query<{ value: string }>("SELECT value FROM x")).rows[0]?.value,
-      };
-      await run(trial);
-      const { rows } = await pool.query("SELECT gid FROM pg_prepared_xacts");
-      t.deepEqual(rows, [], name);
-      t.log(name);
-    }
-  });
+const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+
+onPostgres("PostgreSQL: the whole contract", async (t) => {
+  t.timeout(300_000);
+  const [server] = await sharedServers();
+  const host = diskHost();
+  const pool = server.pool();
+  for (const { name, run } of participantContract) {
+    await pool.query("DROP TABLE IF EXISTS x");
+    await pool.query("CREATE TABLE x (key int PRIMARY KEY, value text)");
+    const trial: ParticipantUnderTest<PostgresSession> = {
+      host,
+      open: async () => postgres({ name: "store", pool: server.pool() }),
+      write: (session, value) =>
+        session.query("INSERT INTO x VALUES (1, $1) ON CONFLICT (key) DO UPDATE SET value = $1", [value]),
+      read: async (session) => (await session.query<{ value: string }>("SELECT value FROM x")).rows[0]?.value,
+    };
+    await run(trial);
+    const { rows } = await pool.query("SELECT gid FROM pg_prepared_xacts");
+    t.deepEqual(rows, [], name);
+    t.log(name);
+  }
+});

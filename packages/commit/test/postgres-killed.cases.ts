@@ -51,62 +51,57 @@ function runTeller(folder: string, servers: readonly PostgresServer[], ...trap: 
   });
 }
 
-if (postgresPrograms !== undefined) {
-  test.serial("the total is unchanged when the coordinator's process is killed at any phase", async (t) => {
-    t.timeout(patienceMs);
-    const { west, east } = await twoServers();
-    await using stack = new AsyncDisposableStack();
+const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+
+onPostgres("the total is unchanged when the coordinator's process is killed at any phase", async (t) => {
+  t.timeout(patienceMs);
+  const { west, east } = await twoServers();
+  await using stack = new AsyncDisposableStack();
+  const directory = await mkdtemp(join(tmpdir(), "commit-"));
+  stack.defer(() => rm(directory, { recursive: true, force: true }));
+  const pools = [west.pool(), east.pool()];
+  for (const [point, nth] of phasesFrom(3)) {
+    t.is(await runTeller(directory, [west, east], point, String(nth)), "SIGKILL", point);
+    t.is(await runTeller(directory, [west, east]), "committed", point);
+    await checkBooks(t, pools, `${point}, ${nth}`);
+  }
+});
+
+onPostgres("the total is unchanged when a server is killed at any phase", async (t) => {
+  t.timeout(patienceMs);
+  const { west, east } = await twoServers();
+  await using stack = new AsyncDisposableStack();
+  for (const [point, nth] of phasesFrom(1)) {
     const directory = await mkdtemp(join(tmpdir(), "commit-"));
     stack.defer(() => rm(directory, { recursive: true, force: true }));
-    const pools = [west.pool(), east.pool()];
-    for (const [point, nth] of phasesFrom(3)) {
-      t.is(await runTeller(directory, [west, east], point, String(nth)), "SIGKILL", point);
-      t.is(await runTeller(directory, [west, east]), "committed", point);
-      await checkBooks(t, pools, `${point}, ${nth}`);
-    }
-  });
-
-  test.serial("the total is unchanged when a server is killed at any phase", async (t) => {
-    t.timeout(patienceMs);
-    const { west, east } = await twoServers();
-    await using stack = new AsyncDisposableStack();
-    for (const [point, nth] of phasesFrom(1)) {
-      const directory = await mkdtemp(join(tmpdir(), "commit-"));
-      stack.defer(() => rm(directory, { recursive: true, force: true }));
-      await using host = await createHost({ id: "teller", listen: "tcp://127.0.0.1:*", directory });
-      let again: Promise<void> | undefined;
-      const pools = { west: west.pool(), east: east.pool() };
-      const trap = trapped(host, point, nth, () => {
-        east.killNow();
-        again = east.kill().then(() => east.start());
-      });
-      await using bank = await openBank(trap, pools);
-      const outcomes = [(await bank.move()).status];
-      t.not(again, undefined, `${point}, ${nth}: the point was not reached`);
-      await again;
-      while (outcomes.at(-1) !== "committed" || bank.coordinator.metrics().undelivered !== 0)
-        outcomes.push((await bank.move(2_000)).status);
-      await checkBooks(t, Object.values(pools), `${point}, ${nth}`);
-      t.log(`${point}, ${nth}: ${outcomes.join(", ")}`);
-    }
-  });
-
-  test.serial("the example moves money until the balance is too low", async (t) => {
-    t.timeout(patienceMs);
-    const servers = await sharedServers();
-    for (const server of servers) await server.pool().query("CREATE DATABASE example");
-    const directory = await mkdtemp(join(tmpdir(), "commit-"));
-    t.teardown(() => rm(directory, { recursive: true, force: true }));
-    const urls = servers.map(
-      ({ folder }) => `postgres://coterie@/example?host=${encodeURIComponent(folder)}`,
-    );
-    const example = join(import.meta.dirname, "../examples/bank.ts");
-    const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, example, ...urls], {
-      cwd: directory,
+    await using host = await createHost({ id: "teller", listen: "tcp://127.0.0.1:*", directory });
+    let again: Promise<void> | undefined;
+    const pools = { west: west.pool(), east: east.pool() };
+    const trap = trapped(host, point, nth, () => {
+      east.killNow();
+      again = east.kill().then(() => east.start());
     });
-    t.regex(
-      stdout,
-      /^1 committed \n2 committed \n3 aborted .*account_money_check.*\nsavings: 20\n20\n160\n$/,
-    );
+    await using bank = await openBank(trap, pools);
+    const outcomes = [(await bank.move()).status];
+    t.not(again, undefined, `${point}, ${nth}: the point was not reached`);
+    await again;
+    while (outcomes.at(-1) !== "committed" || bank.coordinator.metrics().undelivered !== 0)
+      outcomes.push((await bank.move(2_000)).status);
+    await checkBooks(t, Object.values(pools), `${point}, ${nth}`);
+    t.log(`${point}, ${nth}: ${outcomes.join(", ")}`);
+  }
+});
+
+onPostgres("the example moves money until the balance is too low", async (t) => {
+  t.timeout(patienceMs);
+  const servers = await sharedServers();
+  for (const server of servers) await server.pool().query("CREATE DATABASE example");
+  const directory = await mkdtemp(join(tmpdir(), "commit-"));
+  t.teardown(() => rm(directory, { recursive: true, force: true }));
+  const urls = servers.map(({ folder }) => `postgres://coterie@/example?host=${encodeURIComponent(folder)}`);
+  const example = join(import.meta.dirname, "../examples/bank.ts");
+  const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, example, ...urls], {
+    cwd: directory,
   });
-}
+  t.regex(stdout, /^1 committed \n2 committed \n3 aborted .*account_money_check.*\nsavings: 20\n20\n160\n$/);
+});

@@ -2,21 +2,22 @@ import test from "ava";
 import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 import { runExample } from "./support/run-example.ts";
 
-if (postgresPrograms !== undefined)
-  test.serial("PostgreSQL: the README's example moves money between two servers", async (t) => {
-    const servers = await sharedServers();
-    const pools = servers.map((server) => server.pool());
-    for (const pool of pools)
-      await pool.query(
-        "CREATE SCHEMA readme; CREATE TABLE readme.account AS SELECT generate_series(7, 8) AS id, 100 AS money",
-      );
-    const [west, east] = servers.map(
-      ({ folder }) => `postgres://coterie@/postgres?host=${folder}&options=-csearch_path%3Dreadme`,
+const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+
+onPostgres("PostgreSQL: the README's example moves money between two servers", async (t) => {
+  const servers = await sharedServers();
+  const pools = servers.map((server) => server.pool());
+  for (const pool of pools)
+    await pool.query(
+      "CREATE SCHEMA readme; CREATE TABLE readme.account AS SELECT generate_series(7, 8) AS id, 100 AS money",
     );
-    t.is(await runExample("README.md", { WEST_URL: west!, EAST_URL: east! }), "committed");
-    const totals = pools.map((pool) => pool.query("SELECT sum(money)::int FROM readme.account"));
-    t.deepEqual(
-      (await Promise.all(totals)).map(({ rows }) => rows[0].sum),
-      [170, 230],
-    );
-  });
+  const [west, east] = servers.map(
+    ({ folder }) => `postgres://coterie@/postgres?host=${folder}&options=-csearch_path%3Dreadme`,
+  );
+  t.is(await runExample("README.md", { WEST_URL: west!, EAST_URL: east! }), "committed");
+  const totals = pools.map((pool) => pool.query("SELECT sum(money)::int FROM readme.account"));
+  t.deepEqual(
+    (await Promise.all(totals)).map(({ rows }) => rows[0].sum),
+    [170, 230],
+  );
+});

@@ -5,9 +5,6 @@ import "./postgres-contract.cases.ts";
 import "./postgres-failover.cases.ts";
 import "./postgres-killed.cases.ts";
 import "./postgres-readme.cases.ts";
-import { postgresPrograms, stopSharedServers } from "./support/postgres-server.ts";
-
-if (postgresPrograms === undefined)
-  test("PostgreSQL is skipped: initdb was not found (Debian: install postgresql)", (t) => t.pass());
+import { stopSharedServers } from "./support/postgres-server.ts";
 
 test.after.always(stopSharedServers);

@@ -55,16 +55,19 @@ const story = [
   ["auth/role/list", {}, { roles: undefined }],
 ];
 
-const servers = { "this server": startServer, ...(hasEtcd ? { etcd: () => Original.start() } : {}) };
+const servers = { "this server": startServer, etcd: () => Original.start() };
 for (const [name, start] of Object.entries(servers))
-  test.serial(`${name} serves 64-bit numbers, leases and users in JSON`, async (t) => {
-    await using server = await start();
-    for (const [path, request, expected] of story) {
-      const body = typeof request === "string" ? request : JSON.stringify(request);
-      const response = await fetch(`http://${server.address}/v3/${path}`, { method: "POST", body });
-      t.like(await response.json(), { code: undefined, ...expected }, `${path} ${body}`);
-    }
-  });
+  test.serial.runIf(name !== "etcd" || hasEtcd)(
+    `${name} serves 64-bit numbers, leases and users in JSON`,
+    async (t) => {
+      await using server = await start();
+      for (const [path, request, expected] of story) {
+        const body = typeof request === "string" ? request : JSON.stringify(request);
+        const response = await fetch(`http://${server.address}/v3/${path}`, { method: "POST", body });
+        t.like(await response.json(), { code: undefined, ...expected }, `${path} ${body}`);
+      }
+    },
+  );
 
 test.serial("the role root shows all keys, as in etcd 3.6", async (t) => {
   await using server = await startServer();

@@ -29,8 +29,12 @@ function ownersOf(placement: Placement): string[] {
   return keys.map((key) => placement.owner(key));
 }
 
-function testEach(title: string, body: (t: import("ava").ExecutionContext, subject: Subject) => void): void {
-  for (const subject of subjects) test(`${subject.name}: ${title}`, (t) => body(t, subject));
+function testEach(
+  title: string,
+  body: (t: import("ava").ExecutionContext, subject: Subject) => void,
+  chosen = subjects,
+): void {
+  for (const subject of chosen) test(`${subject.name}: ${title}`, (t) => body(t, subject));
 }
 
 testEach("a single node owns all keys", (t, { make }) => {
@@ -53,36 +57,39 @@ testEach("the order in which nodes are given matters only for ordered strategies
   }
 });
 
-testEach("owners depend only on the present nodes, not on earlier ones", (t, { make, ordered }) => {
-  if (ordered) return t.pass();
-  const ids = nodeIds(8);
-  fc.assert(
-    fc.property(
-      fc.array(fc.constantFrom(...ids), { maxLength: 30 }),
-      fc.infiniteStream(fc.nat(3)),
-      (flips, weights) => {
-        const weight = (id: string) => 1 + (Number(id.at(-1)) % 3);
-        const there = new Set(ids.slice(0, 3));
-        const placement = make([...there].map((id) => ({ id, weight: weight(id) })));
-        for (const id of flips) {
-          if (there.has(id) && there.size > 1) {
-            placement.remove(id);
-            there.delete(id);
-          } else if (!there.has(id)) {
-            placement.add({ id, weight: weight(id) });
-            there.add(id);
+testEach(
+  "owners depend only on the present nodes, not on earlier ones",
+  (t, { make }) => {
+    const ids = nodeIds(8);
+    fc.assert(
+      fc.property(
+        fc.array(fc.constantFrom(...ids), { maxLength: 30 }),
+        fc.infiniteStream(fc.nat(3)),
+        (flips, weights) => {
+          const weight = (id: string) => 1 + (Number(id.at(-1)) % 3);
+          const there = new Set(ids.slice(0, 3));
+          const placement = make([...there].map((id) => ({ id, weight: weight(id) })));
+          for (const id of flips) {
+            if (there.has(id) && there.size > 1) {
+              placement.remove(id);
+              there.delete(id);
+            } else if (!there.has(id)) {
+              placement.add({ id, weight: weight(id) });
+              there.add(id);
+            }
+            if (weights.next().value === 0) placement.owner("key");
           }
-          if (weights.next().value === 0) placement.owner("key");
-        }
-        const fresh = make([...there].sort().map((id) => ({ id, weight: weight(id) })));
-        t.deepEqual(ownersOf(placement), ownersOf(fresh));
-        t.is(placement.fingerprint(), fresh.fingerprint());
-      },
-    ),
-    { numRuns: 15 },
-  );
-  return undefined;
-});
+          const fresh = make([...there].sort().map((id) => ({ id, weight: weight(id) })));
+          t.deepEqual(ownersOf(placement), ownersOf(fresh));
+          t.is(placement.fingerprint(), fresh.fingerprint());
+        },
+      ),
+      { numRuns: 15 },
+    );
+    return undefined;
+  },
+  subjects.filter(({ ordered }) => !ordered),
+);
 
 testEach("removing the last node added restores the placement", (t, { make }) => {
   const placement = make(nodeIds(7));

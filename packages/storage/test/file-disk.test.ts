@@ -8,6 +8,7 @@ import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
 import { fileDisk } from "../src/index.ts";
+import { canMount, ownMounts } from "./support/namespaces.ts";
 
 async function folder(use: (root: string) => Promise<unknown>): Promise<void> {
   const root = await mkdtemp(join(tmpdir(), "coterie-disk-"));
@@ -76,7 +77,7 @@ test("a file where a folder should be causes an error", (t) =>
     await t.throwsAsync(fileDisk(root).createFolder("journal"), { code: "DISK_FAILED", message: /EEXIST/ });
   }));
 
-test("a read-only file system is reported as read-only, not as missing", (t) =>
+test.runIf(canMount)("a read-only file system is reported as read-only, not as missing", (t) =>
   folder(async (root) => {
     const program = `
       const { fileDisk } = await import(${JSON.stringify(import.meta.resolve("../src/index.ts"))});
@@ -84,14 +85,15 @@ test("a read-only file system is reported as read-only, not as missing", (t) =>
     `;
     const script = 'mount -t tmpfs -o ro none "$0" && exec "$@"';
     const node = [process.execPath, ...process.execArgv, "--input-type=module", "-e", program, root];
-    const namespaces = process.getuid?.() === 0 ? "-m" : "-rm";
-    const { stdout, status, error } = spawnSync("unshare", [namespaces, "sh", "-c", script, root, ...node], {
+    const [command, ...args] = ownMounts;
+    const { stdout, stderr, status } = spawnSync(command, [...args, "sh", "-c", script, root, ...node], {
       encoding: "utf8",
     });
-    if (error || status !== 0) return t.pass("this machine does not allow mounting: not tested");
+    t.is(status, 0, stderr);
     t.regex(stdout, /^read-only .*mount it for writing/);
     t.true(stdout.includes(join(root, "data")), stdout);
-  }));
+  }),
+);
 
 /** Runs `use` while syncs hang and intervals do not fire by themselves. `use` gets functions that end a sync and pass time. */
 async function withHangingSyncs(use: (endSync: () => void, pass: (ms: number) => void) => Promise<void>) {
@@ -166,15 +168,17 @@ test("a file whose call has failed carries out the next calls, in order", (t) =>
     t.deepEqual(file.readNow!(0, 1), Uint8Array.of(5));
   }));
 
-test.serial("calls wait for a free file descriptor, and the process warns once", (t) =>
-  folder(async (root) => {
-    if (process.platform === "win32") return t.pass("Windows has no ulimit");
-    const program = join(import.meta.dirname, "support/starved-disk.ts");
-    const node = [process.execPath, "--conditions=@coterie/source", program, root];
-    const run = spawnSync("sh", ["-c", 'ulimit -n 200 && exec "$@"', "sh", ...node], { encoding: "utf8" });
-    t.is(run.stdout, "stored\n", run.stderr);
-    t.is(run.stderr.match(/no free file descriptor/g)?.length, 1);
-  }),
+// Windows has no ulimit.
+test.serial.skipIf(process.platform === "win32")(
+  "calls wait for a free file descriptor, and the process warns once",
+  (t) =>
+    folder(async (root) => {
+      const program = join(import.meta.dirname, "support/starved-disk.ts");
+      const node = [process.execPath, "--conditions=@coterie/source", program, root];
+      const run = spawnSync("sh", ["-c", 'ulimit -n 200 && exec "$@"', "sh", ...node], { encoding: "utf8" });
+      t.is(run.stdout, "stored\n", run.stderr);
+      t.is(run.stderr.match(/no free file descriptor/g)?.length, 1);
+    }),
 );
 
 /** Runs `use` as if on another system, whose functions of `node:fs/promises` are `replaced`. */

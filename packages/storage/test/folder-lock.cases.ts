@@ -6,6 +6,7 @@ import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import test from "ava";
 import { lockFolder } from "../src/index.ts";
+import { canMount, container, hasContainers } from "./support/namespaces.ts";
 
 const program = join(import.meta.dirname, "support/locker.ts");
 
@@ -41,35 +42,29 @@ function start(directory: string, wrapper: readonly string[] = [], mode = "proce
   };
 }
 
-const root = process.getuid?.() === 0;
-/** Other namespaces, as in containers. The killed process must be the one that holds the lock. */
-const container = ["unshare", root ? "-nm" : "-rnm"];
-
 test.beforeEach((t) => t.timeout(180_000));
 
-test("a lock holds between containers, and ends when its process is killed", (t) =>
+test.runIf(hasContainers)("a lock holds between containers, and ends when its process is killed", (t) =>
   folder(async (directory) => {
     const first = start(directory, container);
-    if ((await first.said) === "") return t.pass("this machine does not allow namespaces: not tested");
     t.is(await first.said, "held");
     t.is(await start(directory, container).said, "HOST_FOLDER_IN_USE");
     await t.throwsAsync(lockFolder(directory), { code: "HOST_FOLDER_IN_USE" });
     await first.kill();
     await (await lockFolder(directory))[Symbol.asyncDispose]();
-  }));
+  }),
+);
 
-test("the lock holds for every path to the folder", (t) =>
+test.runIf(hasContainers && canMount)("the lock holds for every path to the folder", (t) =>
   folder(async (directory) => {
-    if (process.platform !== "linux") return t.pass("only Linux has bind mounts");
     const [real, other] = [join(directory, "real"), join(directory, "other")];
     await Promise.all([mkdir(real), mkdir(other)]);
     const lock = await lockFolder(real);
     const bind = ["sh", "-c", `mount --bind "${real}" "${other}" && exec "$@"`, "sh"];
-    const said = await start(other, [...container, ...bind]).said;
-    if (said === "") t.pass("this machine does not allow mounting: not tested");
-    else t.is(said, "HOST_FOLDER_IN_USE");
+    t.is(await start(other, [...container, ...bind]).said, "HOST_FOLDER_IN_USE");
     await lock[Symbol.asyncDispose]();
-  }));
+  }),
+);
 
 test("workers of node:cluster and worker threads are refused like other processes", (t) =>
   folder(async (directory) => {
@@ -84,29 +79,35 @@ test("workers of node:cluster and worker threads are refused like other processe
     await lock[Symbol.asyncDispose]();
   }));
 
-test("a process without free file descriptors survives, and keeps its lock", (t) =>
-  folder(async (directory) => {
-    if (process.platform !== "linux") return t.pass("Linux alone says which locks are held");
-    const first = start(directory, ["sh", "-c", 'ulimit -n 200 && exec "$@"', "sh"], "starved");
-    t.is(await first.said, "held\nalive");
-    // In another network namespace the second process does not see the first one's socket: only the lock on the file refuses it.
-    const other = start(directory, container);
-    if ((await other.said) !== "") t.is(await other.said, "HOST_FOLDER_IN_USE");
-    await Promise.all([first.kill(), other.kill()]);
-  }));
+// Linux alone says which locks are held.
+test.skipIf(process.platform !== "linux")(
+  "a process without free file descriptors survives, and keeps its lock",
+  (t) =>
+    folder(async (directory) => {
+      const first = start(directory, ["sh", "-c", 'ulimit -n 200 && exec "$@"', "sh"], "starved");
+      t.is(await first.said, "held\nalive");
+      // In another network namespace the second process does not see the first one's socket: only the lock on the file refuses it.
+      const other = start(directory, hasContainers ? container : []);
+      t.is(await other.said, "HOST_FOLDER_IN_USE");
+      await Promise.all([first.kill(), other.kill()]);
+    }),
+);
 
-test("copying the folder in the locking process releases the lock only for a moment", (t) =>
-  folder(async (directory) => {
-    if (process.platform !== "linux") return t.pass("Linux alone says which locks are held");
-    const lock = await lockFolder(directory, () => t.fail("no other process was there"));
-    const { ino } = await stat(join(directory, "host/lock"));
-    const isHeld = async () => (await readFile("/proc/locks", "latin1")).includes(`:${ino} `);
-    t.true(await isHeld());
-    await cp(directory, `${directory}.copy`, { recursive: true });
-    await rm(`${directory}.copy`, { recursive: true });
-    // The system has released the lock by now, unless the process has taken it again.
-    while (!(await isHeld())) await setTimeout(50);
-    t.is(await start(directory).said, "HOST_FOLDER_IN_USE");
-    await lock[Symbol.asyncDispose]();
-    t.false(await isHeld());
-  }));
+// Linux alone says which locks are held.
+test.skipIf(process.platform !== "linux")(
+  "copying the folder in the locking process releases the lock only for a moment",
+  (t) =>
+    folder(async (directory) => {
+      const lock = await lockFolder(directory, () => t.fail("no other process was there"));
+      const { ino } = await stat(join(directory, "host/lock"));
+      const isHeld = async () => (await readFile("/proc/locks", "latin1")).includes(`:${ino} `);
+      t.true(await isHeld());
+      await cp(directory, `${directory}.copy`, { recursive: true });
+      await rm(`${directory}.copy`, { recursive: true });
+      // The system has released the lock by now, unless the process has taken it again.
+      while (!(await isHeld())) await setTimeout(50);
+      t.is(await start(directory).said, "HOST_FOLDER_IN_USE");
+      await lock[Symbol.asyncDispose]();
+      t.false(await isHeld());
+    }),
+);

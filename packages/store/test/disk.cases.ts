@@ -120,7 +120,6 @@ test("synced data survives a power failure, whatever else was written", async (t
 
 /** The files under this path that the process has open, where the system can tell. */
 function openFiles(path: string): string[] {
-  if (!existsSync("/proc/self/fd")) return [];
   const files = readdirSync("/proc/self/fd").map((name) => {
     try {
       return readlinkSync(`/proc/self/fd/${name}`);
@@ -131,18 +130,21 @@ function openFiles(path: string): string[] {
   return files.filter((file) => file.startsWith(path));
 }
 
-test("a snapshot whose receiver stops in the middle leaves no connection open", async (t) => {
-  const folder = await folderFor(t);
-  const disk = open(join(folder, "state"));
-  await disk.open();
-  for (let i = 1; i <= 200; i++) disk.apply(put(`${i}`, "x".repeat(1_000)), { index: i, time: i });
-  disk.store(new Map());
-  const before = openFiles(folder).length;
-  for (let i = 0; i < 20; i++) for (const _ of disk.snapshot()) break;
-  // SQLite keeps a file descriptor for the next connection.
-  t.true(openFiles(folder).length <= before + 1);
-  await disk.close();
-});
+test.runIf(existsSync("/proc/self/fd"))(
+  "a snapshot whose receiver stops in the middle leaves no connection open",
+  async (t) => {
+    const folder = await folderFor(t);
+    const disk = open(join(folder, "state"));
+    await disk.open();
+    for (let i = 1; i <= 200; i++) disk.apply(put(`${i}`, "x".repeat(1_000)), { index: i, time: i });
+    disk.store(new Map());
+    const before = openFiles(folder).length;
+    for (let i = 0; i < 20; i++) for (const _ of disk.snapshot()) break;
+    // SQLite keeps a file descriptor for the next connection.
+    t.true(openFiles(folder).length <= before + 1);
+    await disk.close();
+  },
+);
 
 test("snapshots can be restored from memory to disk and back, and an interrupted one changes nothing", async (t) => {
   const folder = await folderFor(t);

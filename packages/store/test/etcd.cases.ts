@@ -92,45 +92,39 @@ const steps = fc
   );
 const transaction = fc.record({ if: fc.array(comparison, { maxLength: 2 }), do: steps, else: steps });
 
-if (!hasEtcd) test("etcd is not compared with: there is none here (Debian: etcd-server)", (t) => t.pass());
-else
-  test("returns the same as etcd for random transactions and old revisions", async (t) => {
-    await using etcd = await Etcd.start();
-    const state = new State(stateLimits);
-    for (const [i, drawn] of fc.sample(transaction, { numRuns: 150, seed: 1 }).entries()) {
-      // Revisions near the latest, so that some conditions hold.
-      const near = ({ target, operand, ...rest }: Comparison): Comparison => {
-        const isRevision = target === "created" || target === "revision";
-        return { ...rest, target, operand: isRevision ? state.keyspace.revision - Number(operand) : operand };
-      };
-      const command = { type: "transaction", ...drawn, if: drawn.if.map(near) } as const;
-      const done = state.apply(command, { index: i + 1, time: 0 }) as Done;
-      const answer = await etcd.ask<EtcdTxn>("kv/txn", {
-        compare: command.if.map(compareOf),
-        success: command.do.map(requestOf),
-        failure: command.else.map(requestOf),
-      });
-      t.deepEqual(
-        [done.revision, done.succeeded, done.answers.map(answerSeen)],
-        [
-          Number(answer.header.revision),
-          answer.succeeded ?? false,
-          (answer.responses ?? []).map(responseSeen),
-        ],
-        JSON.stringify(command),
-      );
-    }
-    const last = state.keyspace.revision;
-    const compacted = Math.floor(last / 2);
-    state.apply({ type: "compact", revision: compacted }, { index: 1_000, time: 0 });
-    await etcd.ask("kv/compaction", { revision: compacted });
-    for (const revision of [compacted - 1, compacted, compacted + 1, last - 1, last, last + 1]) {
-      const [read] = fc.sample(get, { numRuns: 1, seed: revision });
-      const query = { revision, if: [], do: [{ ...read!, keys: allKeys }], else: [] };
-      const result = state.read(query);
-      const asked = etcd.ask<EtcdRange>("kv/range", { ...rangeOf(allKeys), limit: read!.limit, revision });
-      if (result.refused === undefined)
-        t.deepEqual(answerSeen(result.answers[0]!), responseSeen({ response_range: await asked }));
-      else await t.throwsAsync(asked, { message: result.refused === "compacted" ? /compacted/ : /future/ });
-    }
-  });
+test.runIf(hasEtcd)("returns the same as etcd for random transactions and old revisions", async (t) => {
+  await using etcd = await Etcd.start();
+  const state = new State(stateLimits);
+  for (const [i, drawn] of fc.sample(transaction, { numRuns: 150, seed: 1 }).entries()) {
+    // Revisions near the latest, so that some conditions hold.
+    const near = ({ target, operand, ...rest }: Comparison): Comparison => {
+      const isRevision = target === "created" || target === "revision";
+      return { ...rest, target, operand: isRevision ? state.keyspace.revision - Number(operand) : operand };
+    };
+    const command = { type: "transaction", ...drawn, if: drawn.if.map(near) } as const;
+    const done = state.apply(command, { index: i + 1, time: 0 }) as Done;
+    const answer = await etcd.ask<EtcdTxn>("kv/txn", {
+      compare: command.if.map(compareOf),
+      success: command.do.map(requestOf),
+      failure: command.else.map(requestOf),
+    });
+    t.deepEqual(
+      [done.revision, done.succeeded, done.answers.map(answerSeen)],
+      [Number(answer.header.revision), answer.succeeded ?? false, (answer.responses ?? []).map(responseSeen)],
+      JSON.stringify(command),
+    );
+  }
+  const last = state.keyspace.revision;
+  const compacted = Math.floor(last / 2);
+  state.apply({ type: "compact", revision: compacted }, { index: 1_000, time: 0 });
+  await etcd.ask("kv/compaction", { revision: compacted });
+  for (const revision of [compacted - 1, compacted, compacted + 1, last - 1, last, last + 1]) {
+    const [read] = fc.sample(get, { numRuns: 1, seed: revision });
+    const query = { revision, if: [], do: [{ ...read!, keys: allKeys }], else: [] };
+    const result = state.read(query);
+    const asked = etcd.ask<EtcdRange>("kv/range", { ...rangeOf(allKeys), limit: read!.limit, revision });
+    if (result.refused === undefined)
+      t.deepEqual(answerSeen(result.answers[0]!), responseSeen({ response_range: await asked }));
+    else await t.throwsAsync(asked, { message: result.refused === "compacted" ? /compacted/ : /future/ });
+  }
+});

@@ -311,32 +311,35 @@ test("a process exits after closing its transport, even if a peer has not receiv
   t.deepEqual({ stdout, status, signal }, { stdout: "1000\n", status: 0, signal: null });
 });
 
+// Windows has no ulimit.
 for (const sockets of ["net", "libzmq"])
-  test(`${sockets}: a process survives a connection that breaks while it has no free file descriptor`, async (t) => {
-    if (process.platform === "win32") return t.pass("Windows has no ulimit");
-    const heard = new Set<string>();
-    const start = async (listen: string) => {
-      const peer = await listenOnLoopback(t, "peer", { listen });
-      peer.open("text", text).receive((_, said) => heard.add(said));
-      return peer;
-    };
-    const peer = await start("tcp://127.0.0.1:*");
-    const { address } = peer;
-    const node = [
-      process.execPath,
-      "--conditions=@coterie/source",
-      `${import.meta.dirname}/support/starved.ts`,
-    ];
-    const child = spawn("sh", ["-c", 'ulimit -n 200 && exec "$@"', "sh", ...node, address], {
-      env: { ...process.env, COTERIE_SOCKETS: sockets },
-    });
-    t.teardown(() => child.kill("SIGKILL"));
-    await until(t, () => heard.has("first"), "the first connection");
-    child.stdin.write("starve\n");
-    await once(child.stdout, "data");
-    await sleep(20);
-    await peer[Symbol.asyncDispose]();
-    await start(address);
-    await until(t, () => heard.has("again") || child.signalCode !== null, "the second connection");
-    t.is(child.signalCode, null);
-  });
+  test.skipIf(process.platform === "win32")(
+    `${sockets}: a process survives a connection that breaks while it has no free file descriptor`,
+    async (t) => {
+      const heard = new Set<string>();
+      const start = async (listen: string) => {
+        const peer = await listenOnLoopback(t, "peer", { listen });
+        peer.open("text", text).receive((_, said) => heard.add(said));
+        return peer;
+      };
+      const peer = await start("tcp://127.0.0.1:*");
+      const { address } = peer;
+      const node = [
+        process.execPath,
+        "--conditions=@coterie/source",
+        `${import.meta.dirname}/support/starved.ts`,
+      ];
+      const child = spawn("sh", ["-c", 'ulimit -n 200 && exec "$@"', "sh", ...node, address], {
+        env: { ...process.env, COTERIE_SOCKETS: sockets },
+      });
+      t.teardown(() => child.kill("SIGKILL"));
+      await until(t, () => heard.has("first"), "the first connection");
+      child.stdin.write("starve\n");
+      await once(child.stdout, "data");
+      await sleep(20);
+      await peer[Symbol.asyncDispose]();
+      await start(address);
+      await until(t, () => heard.has("again") || child.signalCode !== null, "the second connection");
+      t.is(child.signalCode, null);
+    },
+  );

@@ -87,21 +87,24 @@ test.serial("the watchdog spares a silent peer as long as its machine accepts co
   await until(t, () => alarms === 1, "the machine is unreachable");
 });
 
-test.serial("both kinds of sockets reach each other by a path and by a host name", async (t) => {
-  if (process.platform === "win32") return t.pass("Node.js has no Unix sockets on Windows");
-  const folder = mkdtempSync(`${tmpdir()}/zmtp-`);
-  t.teardown(() => rmSync(folder, { recursive: true }));
-  // As if a killed process had left it behind.
-  writeFileSync(`${folder}/net`, "");
-  const paths = [`${folder}/libzmq`, ...(process.platform === "linux" ? [`@${folder}`] : [])];
-  const a = await listenOnLoopback(t, "a", { sockets: "net", listen: `ipc://${folder}/net` });
-  const wait = { timeoutMs: 30_000 };
-  for (const listen of [...paths.map((path) => `ipc://${path}`), "tcp://127.0.0.1:*"]) {
-    const b = await listenOnLoopback(t, "b", { sockets: "libzmq", listen });
-    t.is(await a.discover(b.address.replace("127.0.0.1", "localhost"), wait), "b");
-    t.is(await b.discover(a.address, wait), "a");
-  }
-});
+// Node.js has no Unix sockets on Windows.
+test.serial.skipIf(process.platform === "win32")(
+  "both kinds of sockets reach each other by a path and by a host name",
+  async (t) => {
+    const folder = mkdtempSync(`${tmpdir()}/zmtp-`);
+    t.teardown(() => rmSync(folder, { recursive: true }));
+    // As if a killed process had left it behind.
+    writeFileSync(`${folder}/net`, "");
+    const paths = [`${folder}/libzmq`, ...(process.platform === "linux" ? [`@${folder}`] : [])];
+    const a = await listenOnLoopback(t, "a", { sockets: "net", listen: `ipc://${folder}/net` });
+    const wait = { timeoutMs: 30_000 };
+    for (const listen of [...paths.map((path) => `ipc://${path}`), "tcp://127.0.0.1:*"]) {
+      const b = await listenOnLoopback(t, "b", { sockets: "libzmq", listen });
+      t.is(await a.discover(b.address.replace("127.0.0.1", "localhost"), wait), "b");
+      t.is(await b.discover(a.address, wait), "a");
+    }
+  },
+);
 
 test.serial(
   "a process that exits right after closing delivers its messages, without a native addon",

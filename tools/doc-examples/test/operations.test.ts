@@ -20,46 +20,49 @@ async function freePort() {
   return port;
 }
 
-test("server.js is live without a majority, and ready after recover.js has run", async (t) => {
-  if (process.platform === "win32") return t.pass("Windows has no signals");
-  t.timeout(120_000);
-  await using project = await createProject([
-    ["server.js", codeOf("production.md")],
-    ["recover.js", codeOf("backup.md")],
-  ]);
-  const cwd = project.folder;
-  const seed = `tcp://127.0.0.1:${await freePort()}`;
-  const shared = { founders: ["a", "b", "c"], seeds: [seed], log: () => {} };
-  const nodes = await Promise.all([
-    openCluster({ ...shared, id: "a", listen: seed, directory: join(cwd, "data/coterie") }),
-    openCluster({ ...shared, id: "b", directory: join(cwd, "data/b") }),
-    openCluster({ ...shared, id: "c", directory: join(cwd, "data/c") }),
-  ]);
-  await nodes[0].services(["queues", "store"]);
-  await Promise.all(nodes.map((node) => node.close()));
+// Windows has no signals.
+test.skipIf(process.platform === "win32")(
+  "server.js is live without a majority, and ready after recover.js has run",
+  async (t) => {
+    t.timeout(120_000);
+    await using project = await createProject([
+      ["server.js", codeOf("production.md")],
+      ["recover.js", codeOf("backup.md")],
+    ]);
+    const cwd = project.folder;
+    const seed = `tcp://127.0.0.1:${await freePort()}`;
+    const shared = { founders: ["a", "b", "c"], seeds: [seed], log: () => {} };
+    const nodes = await Promise.all([
+      openCluster({ ...shared, id: "a", listen: seed, directory: join(cwd, "data/coterie") }),
+      openCluster({ ...shared, id: "b", directory: join(cwd, "data/b") }),
+      openCluster({ ...shared, id: "c", directory: join(cwd, "data/c") }),
+    ]);
+    await nodes[0].services(["queues", "store"]);
+    await Promise.all(nodes.map((node) => node.close()));
 
-  const port = await freePort();
-  const get = (path) => fetch(`http://127.0.0.1:${port}${path}`).catch(() => undefined);
-  async function serve(path, inspect) {
-    const env = { ...process.env, HOST: "127.0.0.1", PORT: String(port) };
-    const child = spawn(process.execPath, [source, "server.js"], { cwd, env, stdio: "ignore" });
-    const exit = once(child, "exit");
-    t.teardown(() => child.kill("SIGKILL"));
-    while (child.exitCode === null && !(await get(path))?.ok) await setTimeout(100);
-    await inspect();
-    child.kill("SIGTERM");
-    // Windows ends the process without running its handler.
-    t.is((await exit)[0], process.platform === "win32" ? null : 0);
-  }
-  const recover = async (...args) =>
-    (await promisify(execFile)(process.execPath, [source, "recover.js", ...args], { cwd })).stdout;
+    const port = await freePort();
+    const get = (path) => fetch(`http://127.0.0.1:${port}${path}`).catch(() => undefined);
+    async function serve(path, inspect) {
+      const env = { ...process.env, HOST: "127.0.0.1", PORT: String(port) };
+      const child = spawn(process.execPath, [source, "server.js"], { cwd, env, stdio: "ignore" });
+      const exit = once(child, "exit");
+      t.teardown(() => child.kill("SIGKILL"));
+      while (child.exitCode === null && !(await get(path))?.ok) await setTimeout(100);
+      await inspect();
+      child.kill("SIGTERM");
+      // Windows ends the process without running its handler.
+      t.is((await exit)[0], process.platform === "win32" ? null : 0);
+    }
+    const recover = async (...args) =>
+      (await promisify(execFile)(process.execPath, [source, "recover.js", ...args], { cwd })).stdout;
 
-  t.regex(await recover(), /^queues .*index.*term.* unchanged$/m);
-  await serve("/livez", async () => t.is((await get("/readyz")).status, 503));
-  t.regex(await recover("--accept-loss"), /^queues .* recovered$/m);
-  await serve("/readyz", async () => {
-    const metrics = await (await get("/metrics")).text();
-    for (const name of codeOf("monitoring.md").match(/coterie_\w+/g))
-      t.regex(metrics, new RegExp(`^${name}[ {]`, "m"), `the alert rules use ${name}`);
-  });
-});
+    t.regex(await recover(), /^queues .*index.*term.* unchanged$/m);
+    await serve("/livez", async () => t.is((await get("/readyz")).status, 503));
+    t.regex(await recover("--accept-loss"), /^queues .* recovered$/m);
+    await serve("/readyz", async () => {
+      const metrics = await (await get("/metrics")).text();
+      for (const name of codeOf("monitoring.md").match(/coterie_\w+/g))
+        t.regex(metrics, new RegExp(`^${name}[ {]`, "m"), `the alert rules use ${name}`);
+    });
+  },
+);

@@ -12,46 +12,49 @@ import { eventually, ProcessCluster } from "../processes/cluster.ts";
 const long = process.env.COTERIE_MEMBERS !== undefined;
 const count = Number(process.env.COTERIE_MEMBERS ?? 5);
 
-test("a killed member fails, a stopped one recovers, and a one-way cut causes no failure", async (t) => {
-  if (process.platform === "win32") return t.pass("Windows cannot suspend a process");
-  t.timeout(900_000);
-  await using cluster = await ProcessCluster.start(count);
-  const { members } = cluster;
+// Windows cannot suspend a process.
+test.skipIf(process.platform === "win32")(
+  "a killed member fails, a stopped one recovers, and a one-way cut causes no failure",
+  async (t) => {
+    t.timeout(900_000);
+    await using cluster = await ProcessCluster.start(count);
+    const { members } = cluster;
 
-  // Killed: every other member reports it as failed.
-  cluster.member("m2").signal("SIGKILL");
-  const left = cluster.without("m2");
-  t.true(await eventually(() => left.every(({ states }) => states.m2 === "failed")), "m2 is failed to all");
+    // Killed: every other member reports it as failed.
+    cluster.member("m2").signal("SIGKILL");
+    const left = cluster.without("m2");
+    t.true(await eventually(() => left.every(({ states }) => states.m2 === "failed")), "m2 is failed to all");
 
-  // Stopped: it is alive at all members again after it resumes.
-  cluster.member("m3").signal("SIGSTOP");
-  const burners = long ? [burn(), burn()] : [];
-  if (long) await sleep(10_000);
-  t.true(await eventually(() => left.some(({ states }) => states.m3 !== "alive")), "m3 was noticed");
-  cluster.member("m3").signal("SIGCONT");
-  t.true(await eventually(() => cluster.agree(left)), "m3 is alive to all again");
-  for (const burner of burners) burner.kill();
+    // Stopped: it is alive at all members again after it resumes.
+    cluster.member("m3").signal("SIGSTOP");
+    const burners = long ? [burn(), burn()] : [];
+    if (long) await sleep(10_000);
+    t.true(await eventually(() => left.some(({ states }) => states.m3 !== "alive")), "m3 was noticed");
+    cluster.member("m3").signal("SIGCONT");
+    t.true(await eventually(() => cluster.agree(left)), "m3 is alive to all again");
+    for (const burner of burners) burner.kill();
 
-  // Cut in one direction: other members can still reach it.
-  const first = cluster.member("m1");
-  const { asked } = first;
-  first.tell({ cut: "m4" });
-  t.true(await eventually(() => first.asked > asked), "m1 starts indirect probes");
-  if (long) await sleep(10_000);
-  t.true(await eventually(() => cluster.agree(left)), "all members stay alive during the cut");
-  first.tell({ mend: true });
+    // Cut in one direction: other members can still reach it.
+    const first = cluster.member("m1");
+    const { asked } = first;
+    first.tell({ cut: "m4" });
+    t.true(await eventually(() => first.asked > asked), "m1 starts indirect probes");
+    if (long) await sleep(10_000);
+    t.true(await eventually(() => cluster.agree(left)), "all members stay alive during the cut");
+    first.tell({ mend: true });
 
-  // Left: it is not reported as failed.
-  cluster.member("m5").tell({ leave: true });
-  t.true(await eventually(() => cluster.without("m2", "m5").every(({ states }) => states.m5 === "left")));
+    // Left: it is not reported as failed.
+    cluster.member("m5").tell({ leave: true });
+    t.true(await eventually(() => cluster.without("m2", "m5").every(({ states }) => states.m5 === "left")));
 
-  if (!long) return;
-  const wrong = members.flatMap(({ id, failed }) => failed.map((about) => ({ id, about })));
-  t.deepEqual(
-    wrong.filter(({ id, about }) => id !== "m3" && about !== "m2" && about !== "m3"),
-    [],
-  );
-});
+    if (!long) return;
+    const wrong = members.flatMap(({ id, failed }) => failed.map((about) => ({ id, about })));
+    t.deepEqual(
+      wrong.filter(({ id, about }) => id !== "m3" && about !== "m2" && about !== "m3"),
+      [],
+    );
+  },
+);
 
 /** Keeps a CPU core busy. */
 function burn(): { kill(): void } {
