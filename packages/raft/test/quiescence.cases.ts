@@ -153,6 +153,17 @@ test("a confirmation from before the last write does not let a leader rest", (t)
   t.false(cores.put("a", "1").run(1_000).leader.is.isQuiet);
 });
 
+test("a late response from a follower's unconfirmed folder wakes the leader, which then learns the follower's log again", (t) => {
+  const cores = resting();
+  const last = cores.sent.findLast(({ from }) => from === "c");
+  t.true(last.message.body.value.resting);
+  cores.filter = (e) => (e.message.body.$case === "appendRequest" ? undefined : e);
+  cores.receive({ ...last, message: { ...last.message, newborn: true } });
+  t.false(cores.run(50).leader.is.isQuiet);
+  cores.filter = (e) => e;
+  t.deepEqual([quiet(cores.run(1_000)), cores.leader.core.lag("c")], [abc, 0]);
+});
+
 test("a read keeps its member awake until it is confirmed, and a lost leader is not followed into rest", (t) => {
   const cores = resting();
   cores.filter = (e) => (e.message.body.$case === "readRequest" ? undefined : e);

@@ -4,6 +4,7 @@ import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
 import { isUnconfirmed, type LogEnd, noteWentBack, type Restored } from "./disk-identity.ts";
 import { appendOwn, becomeFollower } from "./leadership.ts";
 import { Progress } from "./progress.ts";
+import { noteActivity } from "./quiescence.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
 
 // A folder that was restored from a backup lacks the votes and entries that its member stored after the backup, and other
@@ -209,6 +210,8 @@ export function resetProgress(s: ReplicationState, from: NodeId): void {
   progress.isUnconfirmed = true;
   progress.answeredAt = s.now;
   s.progress.set(from, progress);
+  // The member may lack entries now. Even a response that says that the member rests can lead here.
+  if (s.quiescence.quiet) noteActivity(s);
 }
 
 /** A greeting with a different mark means that the member has a new folder, and numbers its commands from 1 again. */
