@@ -1,19 +1,23 @@
 // npm run simulate -- PROTOCOL --seeds N [--from S] [--replay FILE] [--no-shrink] [--plant BUG] [--json]
+// npm run simulate -- all --minutes N
+import { randomInt } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { type PlantedBug, parsePlan } from "@coterie/simulation";
 import { SingleBar } from "cli-progress";
 import Table from "cli-table3";
-import { Command, InvalidArgumentError } from "commander";
-import { runSeeds, Worker } from "./pool.ts";
-import { findSuites, plantedBugs } from "./suites.ts";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { runAll } from "./all.ts";
+import { runSeeds, type Seeds, Worker } from "./pool.ts";
+import { findSuites, plantedBugs, soundSuites } from "./suites.ts";
 import { Tally } from "./tally.ts";
 import { testedBugs, tryBug } from "./tested.ts";
 
 interface Options {
   readonly seeds: number;
-  readonly from: number;
+  readonly minutes?: number;
+  readonly from?: number;
   readonly replay?: string;
   readonly shrink: boolean;
   readonly twice: boolean;
@@ -32,6 +36,20 @@ function wholeNumber(text: string): number {
   return value;
 }
 
+function positiveNumber(text: string): number {
+  const value = Number(text);
+  if (!Number.isFinite(value) || value <= 0) throw new InvalidArgumentError("It must be a number above 0.");
+  return value;
+}
+
+/** A run with a time limit begins at a fresh seed, so that each run tries new worlds. */
+function seedsOf({ seeds, minutes, from, twice }: Options): Seeds {
+  if (seeds === 0) throw new Error("--seeds 0 runs no world, and would check nothing");
+  if (minutes === undefined) return { from: from ?? 1, count: seeds, twice };
+  const untilMs = performance.now() + minutes * 60_000;
+  return { from: from ?? randomInt(1_000_000, 2 ** 31), count: Number.POSITIVE_INFINITY, untilMs, twice };
+}
+
 function say(options: Options, text: string): void {
   if (!options.json) console.log(text);
 }
@@ -44,6 +62,7 @@ function fileOf(protocol: string): string {
 }
 
 async function main(protocol: string, options: Options): Promise<void> {
+  if (protocol === "all") return huntAll(options);
   if (options.planted) return findPlanted(protocol, options);
   const file = fileOf(protocol);
   using stack = new DisposableStack();
@@ -53,17 +72,39 @@ async function main(protocol: string, options: Options): Promise<void> {
     await replay(protocol, workers[0]!, options.replay, options);
     return;
   }
-  if (options.seeds === 0) throw new Error("--seeds 0 runs no world, and would check nothing");
   const { failure, summary, tally } = await hunt(protocol, workers, options);
   if (options.json && failure === undefined) console.log(JSON.stringify(summary));
   if (failure === undefined) {
-    if (tally.silent.length === 0) return;
-    console.error(`NOT CHECKED: no call of the kinds ${tally.silent.join(", ")} was answered in any world`);
+    if (tally.unchecked === undefined) return;
+    console.error(tally.unchecked);
     process.exitCode = 1;
     return;
   }
   say(options, `violation: seed ${failure.seed}: ${failure.kind}`);
   await explain(protocol, workers[0]!, { seed: failure.seed }, options, summary);
+}
+
+/** Runs every suite. A violation ends only its own suite, and is not shrunk, so that the run ends in time. */
+async function huntAll(options: Options): Promise<void> {
+  if (options.replay || options.plant || options.planted)
+    throw new Error("--replay, --plant and --planted need the name of one suite instead of all");
+  const seeds = seedsOf(options);
+  say(options, `all suites, from seed ${seeds.from}`);
+  const results = await runAll(soundSuites(), seeds, Math.max(1, options.jobs), (result) => {
+    const { suite, worlds, events, failure = "ok" } = result;
+    console.log(
+      options.json ? JSON.stringify(result) : `${suite}: ${worlds} worlds, ${events} events: ${failure}`,
+    );
+  });
+  const failed = results.filter(({ failure }) => failure !== undefined);
+  const worlds = results.reduce((sum, result) => sum + result.worlds, 0);
+  say(options, `\n${results.length} suites, ${worlds} worlds, ${failed.length} failed`);
+  for (const { suite, seed, worlds } of failed) {
+    const which =
+      seed === undefined ? `--from ${seeds.from} --seeds ${worlds + 1}` : `--from ${seed} --seeds 1`;
+    say(options, `repeat: npm run simulate -- ${suite} ${which}${seeds.twice ? " --twice" : ""}`);
+  }
+  if (failed.length > 0) process.exitCode = 1;
 }
 
 type Hunt = Awaited<ReturnType<typeof hunt>>;
@@ -80,19 +121,17 @@ async function hunt(protocol: string, workers: readonly Worker[], options: Optio
     clearOnComplete: true,
     hideCursor: true,
   });
-  if (process.stderr.isTTY && !options.json) bar.start(options.seeds, 0, { rate: 0, events: 0 });
-  const failure = await runSeeds(
-    workers,
-    { from: options.from, count: options.seeds, twice: options.twice },
-    (answer) => {
-      sum.worlds++;
-      sum.events += answer.events;
-      tally.add(answer);
-      sum.virtualMs += answer.virtualMs;
-      const rates = { rate: (sum.worlds / seconds()).toFixed(1), events: Math.round(sum.events / seconds()) };
-      bar.update(sum.worlds, rates);
-    },
-  );
+  const seeds = seedsOf(options);
+  if (options.minutes !== undefined) say(options, `${protocol}, from seed ${seeds.from}`);
+  else if (process.stderr.isTTY && !options.json) bar.start(seeds.count, 0, { rate: 0, events: 0 });
+  const failure = await runSeeds(workers, seeds, (answer) => {
+    sum.worlds++;
+    sum.events += answer.events;
+    tally.add(answer);
+    sum.virtualMs += answer.virtualMs;
+    const rates = { rate: (sum.worlds / seconds()).toFixed(1), events: Math.round(sum.events / seconds()) };
+    bar.update(sum.worlds, rates);
+  });
   bar.stop();
   const summary = {
     suite: protocol,
@@ -196,7 +235,7 @@ async function huntPlanted(file: string, bugs: readonly PlantedBug[], options: O
     using stack = new DisposableStack();
     const suiteFile = bug.suite === undefined ? file : fileOf(bug.suite);
     const workers = Array.from({ length: options.jobs }, () => stack.use(new Worker(suiteFile, bug.name)));
-    const seeds = { from: options.from, count: bug.withinSeeds, twice: false };
+    const seeds = { from: options.from ?? 1, count: bug.withinSeeds, twice: false };
     const failure = await runSeeds(workers, seeds, () => {});
     const found = failure ? `seed ${failure.seed}` : "NOT FOUND";
     table.push([bug.name, bug.what, found, failure?.kind ?? "", bug.withinSeeds]);
@@ -214,9 +253,14 @@ await new Command("simulate")
   .description(
     "Runs seeded worlds of a protocol: faulty network, faulty disks, crashes. Exit code 1 on a violation.",
   )
-  .argument("<protocol>", `one of: ${[...suites.keys()].join(", ")}`)
+  .argument("<protocol>", `all, or one of: ${[...suites.keys()].join(", ")}`)
   .option("--seeds <n>", "how many worlds", wholeNumber, 100)
-  .option("--from <seed>", "the first seed", wholeNumber, 1)
+  .addOption(
+    new Option("--minutes <n>", "run worlds for this long instead; all suites share the time")
+      .argParser(positiveNumber)
+      .conflicts(["seeds", "replay", "planted"]),
+  )
+  .option("--from <seed>", "the first seed (default: 1, or a fresh seed with --minutes)", wholeNumber)
   .option("--replay <file>", "run a saved plan instead")
   .option("--shrink", "make a failing plan smaller (the default)", true)
   .option("--no-shrink", "leave a failing plan as it is")

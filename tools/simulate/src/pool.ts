@@ -33,6 +33,9 @@ export type Progress = (runs: number, steps: number) => void;
 
 type Reply = Answer | { readonly broken: string } | { readonly runs: number; readonly steps: number };
 
+/** A world that takes longer than this is in an endless loop. */
+const silenceMs = 10 * 60_000;
+
 /** One child process that runs one world at a time. */
 export class Worker implements Disposable {
   readonly #child: ChildProcess;
@@ -48,15 +51,18 @@ export class Worker implements Disposable {
   run(task: Task, onProgress: Progress = () => {}): Promise<Answer> {
     const child = this.#child;
     return new Promise((resolve, reject) => {
-      const exited = (code: number | null): void =>
-        end(() => reject(new Error(`a worker ended with code ${code}`)));
+      const fail = (why: string): void => end(() => reject(new Error(`seed ${task.seed}: ${why}`)));
+      const exited = (code: number | null): void => fail(`a worker ended with code ${code}`);
+      const silence = setTimeout(() => fail(`the world did not end within ${silenceMs / 1000} s`), silenceMs);
       const end = (settle: () => void): void => {
+        clearTimeout(silence);
         child.off("message", heard).off("exit", exited);
         settle();
       };
       const heard = (reply: Reply): void => {
+        silence.refresh();
         if ("runs" in reply) onProgress(reply.runs, reply.steps);
-        else if ("broken" in reply) end(() => reject(new Error(reply.broken)));
+        else if ("broken" in reply) fail(reply.broken);
         else end(() => resolve(reply));
       };
       child.on("message", heard).on("exit", exited);
@@ -69,16 +75,28 @@ export class Worker implements Disposable {
   }
 }
 
+/** The seeds to run. */
+export interface Seeds {
+  readonly from: number;
+  readonly count: number;
+  /** No world begins after this time of `performance.now()`, except the first. Default: no limit. */
+  readonly untilMs?: number;
+  /** Whether to run each world twice, and compare the runs. */
+  readonly twice: boolean;
+}
+
 /** Runs seeds on several workers until one fails. Resolves with the failure of the lowest seed, or with undefined. */
 export async function runSeeds(
   workers: readonly Worker[],
-  seeds: { readonly from: number; readonly count: number; readonly twice: boolean },
+  seeds: Seeds,
   onWorld: (answer: Answer) => void,
 ): Promise<Answer | undefined> {
   let next = seeds.from;
   const failures: Answer[] = [];
+  const { untilMs = Number.POSITIVE_INFINITY } = seeds;
+  const hasTime = (): boolean => next === seeds.from || performance.now() < untilMs;
   const work = async (worker: Worker): Promise<void> => {
-    while (failures.length === 0 && next < seeds.from + seeds.count) {
+    while (failures.length === 0 && next < seeds.from + seeds.count && hasTime()) {
       const seed = next++;
       const answer = await worker.run({ seed, twice: seeds.twice, shrink: false, draw: false });
       onWorld(answer);

@@ -12,6 +12,11 @@ export function findSuites(): ReadonlyMap<string, string> {
   return new Map(files.map((file) => [basename(file, ".suite.ts"), join(root, file)]));
 }
 
+/** The suites that `simulate all` runs. It leaves out `naive`, the example that is broken on purpose. */
+export function soundSuites(): ReadonlyMap<string, string> {
+  return new Map([...findSuites()].filter(([name]) => name !== "naive"));
+}
+
 /** The planted bugs of a suite, from `planted.ts` in the same folder. */
 export async function plantedBugs(suiteFile: string): Promise<readonly PlantedBug[]> {
   return (await bugTable(suiteFile)).planted ?? [];

@@ -14,11 +14,13 @@ export class Tally {
     for (const [kind, times] of faults) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + times);
   }
 
-  /** Kinds of calls that were made at least a hundred times and never answered, so that the worlds did not check them. */
-  get silent(): readonly string[] {
-    return [...this.#answers]
+  /** Names the kinds of calls that were made at least a hundred times and never answered. Undefined if there are none. */
+  get unchecked(): string | undefined {
+    const silent = [...this.#answers]
       .filter(([, { asked, answered }]) => answered === 0 && asked >= 100)
       .map(([kind]) => kind);
+    if (silent.length === 0) return undefined;
+    return `NOT CHECKED: no call of the kinds ${silent.join(", ")} was answered in any world`;
   }
 
   toString(): string {

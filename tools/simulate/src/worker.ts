@@ -5,6 +5,8 @@ import { loadSuite } from "./suites.ts";
 
 const [file, bug] = process.argv.slice(2);
 const loading = loadSuite(file!, bug || undefined);
+// The first task reports the error.
+loading.catch(() => {});
 
 async function run(task: Task): Promise<Answer> {
   // Loads the suite first, because the bug must be planted before the changed file is loaded.

@@ -3,6 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
+import { runAll } from "../src/all.ts";
+import { findSuites, soundSuites } from "../src/suites.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "simulate-"));
 test.after.always(() => rmSync(folder, { recursive: true }));
@@ -61,6 +63,36 @@ test("a violation exits with 1, and is shrunk, printed, drawn and saved for a re
   t.is(JSON.parse(again.output).violation.kind, "history");
 });
 
+test("with a time limit, each run begins at a fresh seed", async (t) => {
+  const first = async () =>
+    /^number, from seed (\d+)\nnumber: [1-9]/.exec(
+      (await simulate("number", "--minutes", "0.001")).output,
+    )[1];
+  t.not(await first(), await first());
+});
+
+test("all suites share the time, and one that fails does not stop the others", async (t) => {
+  const suites = findSuites();
+  const some = new Map([
+    ["naive", suites.get("naive")],
+    ["missing", join(folder, "missing.ts")],
+    ["number", suites.get("number")],
+  ]);
+  const seeds = { from: 1, count: Number.POSITIVE_INFINITY, untilMs: performance.now(), twice: false };
+  const [naive, missing, number] = await runAll(some, seeds, 1, () => {});
+  t.like(naive, { seed: 1, failure: "VIOLATION, seed 1: history" });
+  t.regex(missing.failure, /^BROKEN, seed 1: /);
+  t.deepEqual(
+    [number.worlds, number.failure],
+    [1, undefined],
+    "a suite runs one world even if no time is left",
+  );
+  t.deepEqual(
+    [...suites.keys()].filter((name) => !soundSuites().has(name)),
+    ["naive"],
+  );
+});
+
 test("invalid arguments exit with 2 and a one-line error", async (t) => {
   const unknown = await simulate("nothing-of-this-name");
   t.is(unknown.code, 2);
@@ -73,6 +105,8 @@ test("invalid arguments exit with 2 and a one-line error", async (t) => {
   const none = await simulate("naive", "--seeds", "0");
   t.is(none.code, 2);
   t.regex(none.errors, /would check nothing/);
+  const both = await simulate("all", "--minutes", "1", "--seeds", "5");
+  t.regex(both.errors, /'--minutes <n>' cannot be used with option '--seeds <n>'/);
   const bug = await simulate("naive", "--seeds", "1", "--plant", "no-such-bug");
   t.is(bug.code, 2);
   t.regex(bug.errors, /no planted bug "no-such-bug"/);
