@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./applier.cases.ts";
+import "./check-state-machine.cases.ts";
 import "./destroyed.cases.ts";
 import "./feed.cases.ts";
 import "./group-journal.cases.ts";

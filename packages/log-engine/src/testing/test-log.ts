@@ -10,7 +10,13 @@ import type { LogOptions } from "../options.ts";
 import type { LogEvents, ReplicatedLog } from "../replicated-log.ts";
 import { FixedLeaderCore, type FixedMessage } from "./fixed-leader.ts";
 
-export { checkStateMachine, type Model, type StateMachineCheck } from "./check-state-machine.ts";
+export type { CheckRun, Choice } from "./check-run.ts";
+export {
+  checkStateMachine,
+  type Model,
+  type StateMachineCheck,
+  type StateMachineTest,
+} from "./check-state-machine.ts";
 
 /** One member of a group whose first member always leads. Only for tests: while that member is down, nothing is decided. */
 export function createFixedLeaderLog<Command, Result, Query, Answer>(
