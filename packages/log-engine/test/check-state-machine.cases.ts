@@ -129,7 +129,7 @@ test("each sequence of checkStateMachine has its own subset of the commands", as
     return { key };
   };
   await check({ restoresInPieces: true }, { draw, seeds: 60, commands: 30 });
-  t.deepEqual(new Set([...used.values()].map((keys) => keys.size)), new Set([1, 2, 3]));
+  t.deepEqual([...new Set([...used.values()].map((keys) => keys.size))].sort(), [1, 2, 3]);
 });
 
 test.serial("FC_SEED selects the sequences of checkStateMachine", async (t) => {
