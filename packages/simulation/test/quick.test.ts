@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./contract.cases.ts";
+import "./every-step.cases.ts";
 import "./interrupt.cases.ts";
 import "./judged.cases.ts";
 import "./network.cases.ts";

@@ -3,8 +3,19 @@ import type { Trace } from "../report/trace.ts";
 import { type Delay, drawDelay } from "../time/chance.ts";
 import { hashText } from "../time/digest.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";
-import type { Machine } from "../world/machine.ts";
+import type { Fate, Machine, NodeStep } from "../world/machine.ts";
 import { folderOf, type Inode } from "./platter.ts";
+
+/** The operations that change the disk. */
+const stepTypes: Readonly<Record<string, NodeStep["type"]>> = {
+  write: "write",
+  truncate: "write",
+  sync: "sync",
+  fsync: "sync",
+  create: "name",
+  rename: "name",
+  remove: "name",
+};
 
 /** The `Disk` of one process, on the platter of its machine. `platter.ts` describes the fault model. */
 export class SimulatedDisk implements Disk {
@@ -21,7 +32,8 @@ export class SimulatedDisk implements Disk {
   }
 
   open(path: string, options?: { readonly create?: boolean }): Promise<DiskFile> {
-    return this.#soon("open", path, () => {
+    const creates = options?.create && !this.machine.platter.find(path);
+    return this.#soon(creates ? "create" : "open", path, () => {
       const { platter } = this.machine;
       const inode = platter.find(path);
       if (platter.hasFolder(path)) throw new DiskError(`${path} is a folder`);
@@ -62,7 +74,9 @@ export class SimulatedDisk implements Disk {
   async syncFolder(folder: string): Promise<void> {
     checkPath(folder);
     const { platter } = this.machine;
-    await this.finish("fsync", folder, platter.model.sync, this.#queue, () => {
+    const fate = this.step("fsync", folder);
+    await this.finish("fsync", folder, slowed(platter.model.sync, fate), this.#queue, () => {
+      if (fate === "fails") throw ioError("sync", folder);
       if (!platter.hasFolder(folder)) throw new FileNotFoundError(`${folder} does not exist`);
       platter.syncFolder(folder);
     });
@@ -80,11 +94,19 @@ export class SimulatedDisk implements Disk {
     return this.machine.leads(this.#life);
   }
 
+  /** Announces an operation if it changes the disk, and returns its fate. */
+  step(operation: string, path: string): Fate {
+    const type = stepTypes[operation];
+    return type ? this.machine.step(this.#life, type, () => `${operation} ${path}`) : 0;
+  }
+
   /** Calls `act` now, and resolves after the delay. Never resolves if the process has ended by then. */
   begin<T>(operation: string, path: string, delay: Delay, queue: Completions, act: () => T): Promise<T> {
+    const fate = this.step(operation, path);
     if (!this.alive) return new Promise(() => {});
     let outcome: () => T;
     try {
+      if (fate === "fails") throw ioError(operation, path);
       const value = act();
       outcome = () => value;
     } catch (error) {
@@ -92,7 +114,7 @@ export class SimulatedDisk implements Disk {
         throw error;
       };
     }
-    return this.finish(operation, path, delay, queue, outcome);
+    return this.finish(operation, path, slowed(delay, fate), queue, outcome);
   }
 
   /** Calls `act` after the delay, and then resolves. Does neither if the process has ended by then. */
@@ -163,9 +185,11 @@ class SimulatedFile implements DiskFile {
     this.#check();
     const { platter } = this.#disk.machine;
     const mark = platter.mark;
-    await this.#disk.finish("sync", this.path, this.#model.sync, this.#queue, () =>
-      platter.sync(this.#inode, mark, this.path),
-    );
+    const fate = this.#disk.step("sync", this.path);
+    await this.#disk.finish("sync", this.path, slowed(this.#model.sync, fate), this.#queue, () => {
+      if (fate === "fails") platter.failingSyncs++;
+      platter.sync(this.#inode, mark, this.path);
+    });
   }
 
   async close(): Promise<void> {
@@ -188,6 +212,14 @@ class SimulatedFile implements DiskFile {
   #check(): void {
     if (!this.#open) throw new DiskError(`${this.path} is closed`);
   }
+}
+
+function slowed(delay: Delay, fate: Fate): Delay {
+  return fate === "fails" || fate === 0 ? delay : { ...delay, minMs: delay.minMs + fate };
+}
+
+function ioError(operation: string, path: string): DiskError {
+  return new DiskError(`${operation} of ${path} failed: i/o error of the simulated disk`);
 }
 
 function checkPath(path: string): void {

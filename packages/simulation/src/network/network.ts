@@ -20,7 +20,7 @@ import type { Trace } from "../report/trace.ts";
 import { type Delay, drawDelay, happens } from "../time/chance.ts";
 import { hashBytes } from "../time/digest.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";
-import { anyLife, type Machine } from "../world/machine.ts";
+import { anyLife, type Fate, type Machine } from "../world/machine.ts";
 
 /** How a network treats messages. Probabilities are per message, from 0 to 1. */
 export interface NetworkModel {
@@ -176,6 +176,7 @@ export class Network {
     bytes: Uint8Array,
     text: (() => string) | undefined,
     deliver: () => void,
+    fate: Fate = 0,
   ): boolean {
     const { now } = this.#timeline;
     this.counts.sent++;
@@ -191,11 +192,15 @@ export class Network {
       this.#trace?.lost(id, from.id, to.id, "refused");
       return false;
     }
-    if (link.factor === Number.POSITIVE_INFINITY || happens(link.random, link.model.loss)) {
+    if (
+      fate === "fails" ||
+      link.factor === Number.POSITIVE_INFINITY ||
+      happens(link.random, link.model.loss)
+    ) {
       this.#lose(id, from, to);
       return true;
     }
-    const arrival = arrivalOf(link, link[lane], now, bytes.length);
+    const arrival = arrivalOf(link, link[lane], now, bytes.length, fate);
     this.#arrange(arrival, id, from, to, link, bytes, deliver);
     if (happens(link.random, link.model.duplicate)) {
       this.counts.duplicated++;
@@ -252,11 +257,11 @@ function reckon(link: Link): void {
 }
 
 /** Queues a message and returns when it will arrive. */
-function arrivalOf(link: Link, wire: Wire, now: number, length: number): number {
+function arrivalOf(link: Link, wire: Wire, now: number, length: number, lateMs: number): number {
   const { model, random } = link;
   const leaves = model.bytesPerMs > 0 ? Math.max(now, wire.free) + length / model.bytesPerMs : now;
   wire.free = leaves;
-  const arrival = leaves + drawDelay(random, model.delay) * link.factor;
+  const arrival = leaves + lateMs + drawDelay(random, model.delay) * link.factor;
   if (happens(random, model.reorder))
     return arrival + drawDelay(random, model.delay) * latecomerFactor * link.factor;
   wire.lastArrival = Math.max(arrival, wire.lastArrival + orderGapMs);

@@ -147,9 +147,11 @@ export class SimulatedTransport implements Transport {
     const text = describe && (() => describe(channel.name, message));
     const { name } = channel;
     const from = this.id;
-    const taken = network.carry(this.#machine, target, channel.lane, bytes, text, () =>
-      target.host?.transport.arrive(from, name, bytes),
-    );
+    const fate =
+      to === from ? 0 : this.#machine.step(this.#life, "message", () => `send ${name} ${typeOf(message)}`);
+    if (!this.#alive) return false;
+    const deliver = (): void => target.host?.transport.arrive(from, name, bytes);
+    const taken = network.carry(this.#machine, target, channel.lane, bytes, text, deliver, fate);
     if (taken) this.counts.recordsSent++;
     else this.counts.droppedOutboxFull++;
     return taken;
@@ -193,6 +195,16 @@ export class SimulatedTransport implements Transport {
     this.#channels.clear();
     for (const giveUp of this.#giveUp) giveUp();
   }
+}
+
+/** The type of a message, as far as the usual fields tell it. */
+function typeOf(message: unknown, depth = 3): string {
+  if (typeof message !== "object" || message === null || ArrayBuffer.isView(message) || depth === 0)
+    return "";
+  const { $case, case: oneOf, type, kind } = message as Record<string, unknown>;
+  const own = $case ?? oneOf ?? type ?? kind;
+  if (typeof own === "string") return own;
+  return Object.values(message).reduce<string>((found, part) => found || typeOf(part, depth - 1), "");
 }
 
 /** Where a simulated machine listens. */

@@ -11,7 +11,7 @@ import { SimulatedDisk } from "../disk/disk.ts";
 import { SimulatedTransport, type TransportParts } from "../network/transport.ts";
 import type { Trace } from "../report/trace.ts";
 import type { Timeline } from "../time/timeline.ts";
-import type { Machine } from "./machine.ts";
+import type { Fate, Machine } from "./machine.ts";
 
 /** What the host needs from its world. */
 export interface HostParts extends TransportParts {
@@ -64,6 +64,11 @@ export class SimulatedHost implements Host {
 
   reach(point: string): void {
     if (this.#machine.leads(this.#life)) this.#parts.reached(this.#machine, point);
+  }
+
+  /** Announces a step outside the world, and returns its fate. */
+  step(text: string): Fate {
+    return this.#machine.step(this.#life, "outside", () => text);
   }
 
   metrics(): Readonly<Record<string, number>> {

@@ -22,6 +22,18 @@ export interface Event {
 
 export const anyLife = -1;
 
+/** Something that a node is about to do, with an effect outside its process. */
+export interface NodeStep {
+  readonly node: NodeId;
+  /** `name`: a file is created, renamed or removed. `outside`: a step that a test has declared with `outsideStep`. */
+  readonly type: "write" | "sync" | "name" | "message" | "outside";
+  /** Such as "sync log/1.wal", or a message's channel and type. */
+  readonly text: string;
+}
+
+/** What happens to a step: it fails (a message is lost), or it takes so many milliseconds longer. */
+export type Fate = "fails" | number;
+
 /**
  * A machine of the world. Its clock and disk survive crashes. `life` numbers the runs of the node's process. Code of earlier
  * processes has no effect.
@@ -48,11 +60,18 @@ export class Machine {
   host: any;
   /** The result of the node's start function, once it has resolved. */
   running: unknown;
+  /** Called before each step. It may crash the machine. */
+  onStep: ((step: NodeStep) => Fate) | undefined;
 
   constructor(id: NodeId, index: number, platter: Platter) {
     this.id = id;
     this.index = index;
     this.platter = platter;
+  }
+
+  /** Announces a step of the process `life`, and returns its fate. The process may have ended afterwards. */
+  step(life: number, type: NodeStep["type"], text: () => string): Fate {
+    return this.onStep && this.leads(life) ? this.onStep({ node: this.id, type, text: text() }) : 0;
   }
 
   leads(life: number): boolean {

@@ -7,7 +7,7 @@ import { hashText } from "../time/digest.ts";
 import { orderGapMs, Timeline } from "../time/timeline.ts";
 import { type HostParts, SimulatedHost } from "./host.ts";
 import { Loop } from "./loop.ts";
-import { type Event, type Kind, Machine } from "./machine.ts";
+import { type Event, type Fate, type Kind, Machine, type NodeStep } from "./machine.ts";
 import { CrashPoints } from "./points.ts";
 
 /** Options of a world. */
@@ -171,6 +171,39 @@ export class World<Node> {
     this.#timeline.schedule(this.now, kind, machine, machine.life, salt, () => {
       if (machine.running !== undefined) act(machine.running as Node);
     });
+  }
+
+  /**
+   * Runs the world until a node has started and `act` has ended on it. Returns the result of `act`, or throws its error. Also
+   * throws if that takes more than `withinMs`.
+   */
+  async call<Value>(
+    id: NodeId,
+    act: (node: Node) => Value | Promise<Value>,
+    withinMs = 60_000,
+  ): Promise<Value> {
+    const untilMs = this.now + withinMs;
+    let ending: (() => Value) | undefined;
+    await this.until(() => this.node(id) !== undefined, withinMs);
+    this.on(id, async (node) => {
+      try {
+        const value = await act(node);
+        ending = () => value;
+      } catch (error) {
+        ending = () => {
+          throw error;
+        };
+      }
+    });
+    await this.run(untilMs, () => ending !== undefined);
+    if (ending) return ending();
+    const what = this.node(id) === undefined ? `Node ${id} is not running` : `A call on ${id} has not ended`;
+    throw new Error(`${what} after ${withinMs} ms.`, { cause: this.failures.at(-1)?.error });
+  }
+
+  /** Calls `decide` before each write, sync and message of any node, in place of the previous function. It may crash nodes. */
+  onStep(decide: ((step: NodeStep) => Fate) | undefined): void {
+    for (const machine of this.#machines) machine.onStep = decide;
   }
 
   /** Adds a text to the digest, such as what a client has seen. */
