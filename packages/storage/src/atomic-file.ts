@@ -75,7 +75,7 @@ export async function openAtomicFile(
         const text = `the value of ${path} must have at most ${valueBytesMax} bytes, not ${given.length}`;
         return Promise.reject(new InvalidOptionError(text));
       }
-      const copy = given.slice();
+      const copy = new Uint8Array(given);
       // After a failure all later calls reject with the same error.
       last = last.then(() => replaceBy(copy));
       return last;

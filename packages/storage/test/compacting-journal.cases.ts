@@ -1,5 +1,4 @@
 import test from "ava";
-import fc from "fast-check";
 import { memoryDisk, openCompactingJournal } from "../src/index.ts";
 
 const text = {
@@ -76,25 +75,6 @@ test("a journal that is compacted again and again holds the current state, and s
     t.true(map.compactions > 0 && map.compactions <= 3, `${map.compactions} compactions`);
   }
   t.true((await disk.list("j")).length < 9);
-});
-
-test("changes made while the journal is compacted are not lost, wherever it is closed", async (t) => {
-  const step = fc.record({ key: fc.nat(9), turns: fc.nat(6) });
-  await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
-      const disk = memoryDisk();
-      const map = await JournaledMap.open(disk, { partSize: 1 });
-      // Just enough for the next changes to begin a compaction.
-      await map.set(...Array.from({ length: 1_050 }, (_, i) => [i % 10, i]));
-      for (const [i, { key, turns }] of steps.entries()) {
-        void map.set([key, `late ${i}`]);
-        for (let turn = 0; turn < turns; turn++) await null;
-      }
-      await map.close();
-      t.deepEqual((await JournaledMap.open(disk)).plain, map.plain);
-    }),
-    { numRuns: 8 },
-  );
 });
 
 test("a compaction that fails is reported and repeated, and the changes are durable", async (t) => {

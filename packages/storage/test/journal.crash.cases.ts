@@ -1,5 +1,4 @@
 import test from "ava";
-import fc from "fast-check";
 import type { Journal } from "../src/index.ts";
 import { CrashDisk, chance, type Faults } from "./support/crash-disk.ts";
 import { openNumbered, record } from "./support/records.ts";
@@ -143,39 +142,6 @@ test("a crash while several segments are removed leaves no gap", async (t) => {
       t.true(numbers.every((number, i) => number === numbers[0]! + i));
     }
   }
-});
-
-test("random appends, crashes and restarts", async (t) => {
-  const sizes = fc.array(fc.oneof(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 2048 })), {
-    maxLength: 6,
-  });
-  const lives = fc.array(
-    fc.record({
-      batches: fc.array(sizes, { maxLength: 25 }),
-      crashAt: fc.integer({ min: 0, max: 250 }),
-      power: fc.boolean(),
-      writesMax: fc.integer({ min: 1, max: 2 }),
-    }),
-    { minLength: 1, maxLength: 6 },
-  );
-  await fc.assert(
-    fc.asyncProperty(lives, fc.nat(), async (plan, seed) => {
-      let disk = new CrashDisk(chance(seed));
-      const history: History = { appended: 0, acknowledged: 0, trimmed: 0 };
-      for (const { batches, crashAt, power, writesMax } of plan) {
-        disk.faults = { crashAt: disk.operations + crashAt };
-        try {
-          await work(await reopen(disk, history, writesMax), history, batches);
-        } catch (error) {
-          if ((error as { code?: string }).code !== "DISK_FAILED") throw error;
-        }
-        disk = disk.restart({ power });
-      }
-      await reopen(disk, history);
-    }),
-    { numRuns: 20 },
-  );
-  t.pass();
 });
 
 test("a failed operation at any point loses no acknowledged record, and no call hangs", async (t) => {

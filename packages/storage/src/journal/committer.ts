@@ -184,6 +184,7 @@ export class GroupCommitter implements FolderWriter {
     await this.#running;
     this.#markTimer?.stop();
     await this.#marking?.catch(() => {});
+    await this.#segments.close();
     await this.#closing;
   }
 
@@ -303,6 +304,11 @@ export class GroupCommitter implements FolderWriter {
     if (this.#unanswered > 0) await this.#answered;
     if (this.#isBroken) throw this.#failure!;
     this.#rolls = false;
+    if (this.#offset === segmentHeaderBytes) {
+      // Recovery takes an empty segment for the end of the journal, so a segment that is left must contain a durable mark.
+      await this.#writeMark();
+      await this.#files[0]!.sync();
+    }
     const next = await this.#segments.advance();
     for (const [i, former] of this.#files.entries()) {
       this.#files[i] = await this.#disk.open(next.path);
@@ -318,11 +324,16 @@ export class GroupCommitter implements FolderWriter {
    */
   #mark(): void {
     if (this.#running || this.#marked || this.#failure || this.#offset === segmentHeaderBytes) return;
-    const mark = encodeMark(this.#segment.base + this.#offset, this.#durable, this.#identity);
-    this.#marking = this.#files[0]!.write(this.#offset, [mark]);
+    this.#marking = this.#writeMark();
     this.#marking.catch((cause: unknown) => this.#fail(cause as Error));
+  }
+
+  #writeMark(): Promise<void> {
+    const offset = this.#offset;
+    const mark = encodeMark(this.#segment.base + offset, this.#durable, this.#identity);
     this.#offset += mark.length;
     this.#marked = true;
+    return this.#files[0]!.write(offset, [mark]);
   }
 
   #rejectAll(error: Error): void {

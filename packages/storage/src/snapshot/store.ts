@@ -150,14 +150,13 @@ class FolderOfSnapshots implements SnapshotStore {
 
   async #keepOnly(count: number): Promise<void> {
     for (const sequence of this.#sequences.slice(count)) this.#left.add(sequence);
-    if (this.#left.size === 0) return;
     this.#sequences = this.#sequences.slice(0, count);
-    // Oldest first, so that a crash in between never leaves an old snapshot without the newer ones.
+    // Oldest first and one at a time, so that a crash in between never leaves an old snapshot without the newer ones.
     for (const sequence of [...this.#left].sort((a, b) => a - b)) {
       await this.#disk.remove(this.#path(sequence));
+      await this.#disk.syncFolder(this.#folder);
       this.#left.delete(sequence);
     }
-    await this.#disk.syncFolder(this.#folder);
   }
 
   #path(sequence: number): string {
