@@ -113,24 +113,30 @@ test("a node that fails permanently during its transaction does not block others
   }
 });
 
-test("write skew: two transactions that each read what the other writes are not both committed", async (t) => {
+test("write skew: two transactions that each read what the other writes take effect one after the other", async (t) => {
   for (let seed = 1; seed <= 2; seed++) {
     const world = await cluster(seed);
+    const bothHaveRead = Promise.withResolvers<void>();
+    const reads: number[] = [];
     const skewed =
-      (from: "savings" | "orders", to: "savings" | "orders") => (tx: Transaction, member: Member) =>
-        tx
-          .on(member[from])
-          .get<number>("x")
-          .then((value = 0) => tx.on(member[to]).put("x", value + 1));
+      (from: "savings" | "orders", to: "savings" | "orders") => async (tx: Transaction, member: Member) => {
+        const value = (await tx.on(member[from]).get<number>("x")) ?? 0;
+        if (reads.push(value) === 2) bothHaveRead.resolve();
+        await bothHaveRead.promise;
+        await tx.on(member[to]).put("x", value + 1);
+      };
     const both = [
-      begin(world, "n1", skewed("savings", "orders"), 1),
-      begin(world, "n2", skewed("orders", "savings"), 1),
+      begin(world, "n1", skewed("savings", "orders")),
+      begin(world, "n2", skewed("orders", "savings")),
     ];
-    await world.until(() => both.every(({ outcome }) => outcome !== undefined), 30_000);
-    const values = await run(world, "n3", read);
-    // In any serial order, the values are 1 and 2.
-    if (both.every(({ outcome }) => outcome!.status === "committed"))
-      t.notDeepEqual(values.status === "committed" && values.result, [1, 1], `seed ${seed}`);
+    await world.until(() => both.every(({ outcome }) => outcome !== undefined), 60_000);
+    t.deepEqual(reads.slice(0, 2), [0, 0], "both read before either wrote");
+    t.deepEqual(
+      both.map(({ outcome }) => outcome!.status),
+      ["committed", "committed"],
+    );
+    // One of them has run again. With write skew, both values would be 1.
+    const { result } = await run(world, "n3", read);
+    t.deepEqual(result.toSorted(), [1, 2], `seed ${seed}`);
   }
-  t.pass();
 });
