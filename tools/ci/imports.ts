@@ -1,61 +1,11 @@
 // Rejects import cycles between source files, including type-only imports. In apps/cluster, rejects product files that import
 // the laboratory.
 //
-//   node tools/ci/imports.ts                  checks all folders in `clean`
-//   node tools/ci/imports.ts packages/raft    checks a folder that is not in the list yet
+//   node tools/ci/imports.ts                  checks all apps, packages and tools
+//   node tools/ci/imports.ts packages/raft    checks one folder
 import { readFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { pathsToCheck, root, sourceFiles } from "./source-files.ts";
-
-/** Folders without cycles. Add a package here once the script finds no cycles in it. */
-const clean: readonly string[] = [
-  "apps",
-  "tools",
-  "packages/bft",
-  "packages/blockchain",
-  "packages/broker",
-  "packages/checker",
-  "packages/clocks",
-  "packages/commit",
-  "packages/coordination",
-  "packages/coterie",
-  "packages/crdt",
-  "packages/crdt-codemirror",
-  "packages/crdt-prosemirror",
-  "packages/crdt-react",
-  "packages/crdt-sync",
-  "packages/crdt-tiptap",
-  "packages/dht",
-  "packages/election",
-  "packages/etcd",
-  "packages/gossip",
-  "packages/hashing",
-  "packages/host",
-  "packages/ledger",
-  "packages/log-engine",
-  "packages/mpi",
-  "packages/mutex",
-  "packages/node-kit",
-  "packages/objects",
-  "packages/options",
-  "packages/outbox",
-  "packages/paxos",
-  "packages/ports",
-  "packages/queue",
-  "packages/storage",
-  "packages/store",
-  "packages/simulation",
-  "packages/tasks",
-  "packages/transport",
-  "packages/service-kit",
-  "packages/tasks",
-  "packages/zookeeper",
-  "packages/raft",
-  "packages/replicated-log",
-  "packages/state-machine",
-  "packages/tasks",
-  "packages/zab",
-];
 
 /** The folder of the product. Its files must not import the laboratory; only `main.ts` imports both. */
 const product = "apps/cluster/src/";
@@ -116,7 +66,7 @@ function findLabImports(imports: Imports): readonly string[] {
 
 if (import.meta.main) {
   const imports = new Map<string, Map<string, number>>();
-  for (const path of pathsToCheck(clean))
+  for (const path of pathsToCheck(["apps", "packages", "tools"]))
     for (const file of sourceFiles(path, /\.[cm]?[jt]s$/))
       imports.set(file, importsOf(file, readFileSync(file, "utf8")));
   const cycles = findCycles(imports).map((cycle) =>

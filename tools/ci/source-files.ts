@@ -30,8 +30,8 @@ export function* sourceFiles(path: string, name: RegExp): Generator<string> {
   }
 }
 
-/** The files and folders to check: the command-line arguments, relative to the repository's root, or `clean`. */
-export function pathsToCheck(clean: readonly string[]): readonly string[] {
+/** The files and folders to check: the command-line arguments, relative to the repository's root, or `all`. */
+export function pathsToCheck(all: readonly string[]): readonly string[] {
   const given = process.argv.slice(2);
-  return (given.length > 0 ? given : clean).map((path) => join(root, path));
+  return (given.length > 0 ? given : all).map((path) => join(root, path));
 }
