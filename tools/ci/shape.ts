@@ -4,11 +4,11 @@
 //   src/node/      runs the core on a host
 //   src/options.ts src/errors.ts src/index.ts
 //
-// and that no two source files of a package have the same name. In all packages, checks that each file of test cases is run.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { basename, join, relative, resolve } from "node:path";
-
-const packages = resolve(import.meta.dirname, "../../packages");
+// and that no two source files of a package have the same name. In all projects, checks that each test is run, and that the
+// type checker sees each test of types.
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import { root } from "./source-files.ts";
 
 const needed = ["core", "node", "options.ts", "errors.ts", "index.ts"];
 const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+node\/)/;
@@ -41,25 +41,32 @@ function faultsOf(folder: string): string[] {
   return faults;
 }
 
-/** ava runs a file `*.cases.ts` only if another test file imports it. */
-function unusedCasesOf(folder: string): string[] {
-  const tests = join(folder, "test");
-  if (!existsSync(tests)) return [];
-  const files = readdirSync(tests, { recursive: true, encoding: "utf8" }).filter((file) =>
-    file.endsWith(".ts"),
+/** Finds tests that nothing runs or checks. */
+function testFaultsOf(folder: string): string[] {
+  const files = globSync("test/**/*.{ts,tsx}", { cwd: folder }).sort();
+  const texts = files.map((file) => readFileSync(join(folder, file), "utf8"));
+  const all = texts.join("\n");
+  const configs = globSync("tsconfig*.json", { cwd: folder }).map((file) =>
+    readFileSync(join(folder, file), "utf8"),
   );
-  const all = files.map((file) => readFileSync(join(tests, file), "utf8")).join("\n");
-  return files
-    .filter((file) => file.endsWith(".cases.ts") && !all.includes(`/${basename(file)}"`))
-    .map((file) => `no test file imports test/${file}`);
+  return files.flatMap((file, i) => {
+    const isOfTypes = file.endsWith(".types.ts");
+    // ava runs such a file only if another test file imports it.
+    const hasCases = file.endsWith(".cases.ts") || (isOfTypes && texts[i]!.includes('from "ava"'));
+    if (hasCases && !all.includes(`/${basename(file)}"`)) return [`no test file imports ${file}`];
+    if (isOfTypes && !configs.some((config) => config.includes("test/**/*.types.ts")))
+      return [`no tsconfig file includes ${file}: add "test/**/*.types.ts" to one`];
+    if (!isOfTypes && /^\s*\/\/ @ts-/m.test(texts[i]!))
+      return [`${file} has a @ts- comment, but only tests named *.types.ts are type-checked`];
+    return [];
+  });
 }
 
 let found = 0;
-for (const name of readdirSync(packages).sort()) {
-  const folder = join(packages, name);
-  if (!existsSync(join(folder, "package.json"))) continue;
-  for (const fault of [...(isProtocol(folder) ? faultsOf(folder) : []), ...unusedCasesOf(folder)]) {
-    console.error(`shape: ${relative(resolve(packages, ".."), folder)}: ${fault}`);
+for (const manifest of globSync("{packages,apps,tools}/*/package.json", { cwd: root }).sort()) {
+  const folder = join(root, dirname(manifest));
+  for (const fault of [...(isProtocol(folder) ? faultsOf(folder) : []), ...testFaultsOf(folder)]) {
+    console.error(`shape: ${relative(root, folder)}: ${fault}`);
     found++;
   }
 }

@@ -7,7 +7,7 @@ import "./document.cases.ts";
 import "./document-leaves.cases.ts";
 import "./document-parts.cases.ts";
 import "./document-tree.cases.ts";
-import "./document-types.cases.ts";
+import "./documents.types.ts";
 import "./document-undo.cases.ts";
 import "./document-updates.cases.ts";
 import "./editors.cases.ts";

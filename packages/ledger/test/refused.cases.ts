@@ -66,7 +66,6 @@ test("a secret key in the wrong place is refused, and the error does not contain
     () => verifyReceipt("", "", { log: secret }),
     () => verifyReceipt("", "", { log: verifierOf(secret), previousKeys: [secret] }),
     () => verifyKeys("", secret),
-    // @ts-expect-error: the types differ too.
     () => verifyKeys("", createKey(name)),
     () => auditLedger(folder, { log: secret }),
     () => createWitness(folder, { key, logs: [secret] }),

@@ -1,8 +1,8 @@
 import "./sessions.cases.ts";
 import "./calls.cases.ts";
-import "./types.cases.ts";
+import "./calls.types.ts";
 import "./values.cases.ts";
-import "./value-types.cases.ts";
+import "./values.types.ts";
 import "./workflows.cases.ts";
 import "./workflows.simulation.cases.ts";
 import "./endings.cases.ts";

@@ -1,4 +1,3 @@
-import type { Tasks } from "@coterie/tasks";
 import test, { type ExecutionContext } from "ava";
 import { testObjects } from "../src/testing.ts";
 import {
@@ -13,11 +12,7 @@ import {
   WorkflowCancelledError,
   WorkflowFailedError,
   WorkflowNotFoundError,
-  type WorkflowTasks,
 } from "../src/workflows/index.ts";
-
-// The package does not depend on @coterie/tasks, so only this line checks that the types fit.
-((tasks: Tasks): WorkflowTasks => tasks) satisfies unknown;
 
 const day = 86_400_000;
 const never = () => new Promise<never>(() => {});

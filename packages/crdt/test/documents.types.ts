@@ -14,6 +14,7 @@ import {
   type MovableListView,
   type RecordView,
   type RichTextView,
+  type Schema,
   type SetView,
   type Step,
   schema,
@@ -143,3 +144,5 @@ test("code that does not match the schema does not compile", (t) => {
   const leaf: LeafSchema<"counter", unknown, number> = counter();
   t.is(leaf.kind, "counter");
 });
+
+schema.map({ title: schema.text(), notes: schema.record(schema.richText()) }) satisfies Schema;

@@ -1,0 +1,11 @@
+// A page's calls get their types from the definitions on the server.
+import type { client } from "./support/gateway.ts";
+
+export async function use(pages: ReturnType<typeof client>): Promise<number> {
+  const page = pages.open("counter", "a", { load: "count", onLoad: (count) => count satisfies number });
+  // @ts-expect-error: the schema wants a boolean
+  await page.call("fail", { isPublic: 1 });
+  // @ts-expect-error: the method is not listed
+  await page.call("shout", "x");
+  return await page.call("add", "2");
+}
