@@ -35,7 +35,7 @@ export interface StateMachineTest<Machine, Command, Result, Settings = undefined
   /** Returns what reads show, which must be equal on all copies. Finds indexes and counts that `restore` does not rebuild. */
   readonly observe?: (machine: Machine) => unknown;
   /** Whether the result says that the command was refused. A refused command must not have changed anything. */
-  readonly isRefused?: (result: Result) => boolean;
+  readonly isRefused?: (result: Result, machine: Machine) => boolean;
   /** The rare situations that the sequences are meant to reach. The check fails if `run.reach` never reports one of them. */
   readonly situations?: readonly string[];
   /** The largest usual time between two commands, in milliseconds. Default: 100. */
@@ -55,6 +55,7 @@ export interface StateMachineCheck<Machine, Command, Result>
   readonly draw: (random: Random, machine: Machine, at: LogPosition) => Command;
   readonly model?: () => Model<Command, Result>;
   readonly inspect?: (machine: Machine, command: Command, result: Result) => void;
+  readonly isRefused?: (result: Result) => boolean;
 }
 
 interface Step<Command> {
@@ -197,7 +198,7 @@ async function play<Machine extends Checked<Command, Result>, Command, Result, S
     const random = run.reseed(seed);
     const { result, emitted } = group.apply(command, at);
     if (model) same("the result differs from the model's", result, model.apply(command, at));
-    if (check.isRefused?.(result)) {
+    if (check.isRefused?.(result, machine)) {
       const before = await stored(machine);
       same("a repeated command is no longer refused", group.apply(command, at), { result, emitted: [] });
       same("a refused command changes the state", await stored(machine), before);

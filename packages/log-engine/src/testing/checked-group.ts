@@ -28,7 +28,7 @@ export class CheckedGroup<Machine extends Checked<Command, Result>, Command, Res
   /** A former copy, which has missed the commands since it was replaced. */
   #behind: Member<Machine> | undefined;
   #snapshot: Buffer | undefined;
-  #sinceSnapshot: { command: Command; at: LogPosition; outcome: Outcome<Result> }[] = [];
+  #sinceSnapshot: { command: Command; at: LogPosition; result: Result }[] = [];
   /** Reads a copy's version of `#snapshot` while the copy applies further commands. */
   #reader: Reader | undefined;
 
@@ -49,7 +49,7 @@ export class CheckedGroup<Machine extends Checked<Command, Result>, Command, Res
     const outcome = applyTo(this.#original, command, at);
     for (const copy of this.#copies)
       same("a restored copy gives another result", applyTo(copy, command, at), outcome);
-    this.#sinceSnapshot.push({ command, at, outcome });
+    this.#sinceSnapshot.push({ command, at, result: outcome.result });
     return outcome;
   }
 
@@ -76,8 +76,13 @@ export class CheckedGroup<Machine extends Checked<Command, Result>, Command, Res
       // A member that repairs itself goes back to an earlier snapshot.
       copy = replaced;
       await restore(copy.machine, this.#snapshot, random);
-      for (const { command, at, outcome } of this.#sinceSnapshot)
-        same("a copy that went back to a snapshot gives another result", applyTo(copy, command, at), outcome);
+      // The copy need not emit its events a second time.
+      for (const { command, at, result } of this.#sinceSnapshot)
+        same(
+          "a copy that went back to a snapshot gives another result",
+          applyTo(copy, command, at).result,
+          result,
+        );
     } else {
       copy = (drawn < 0.75 && this.#behind) || this.#create();
       this.#behind = replaced;
