@@ -2,147 +2,162 @@ import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
-import { CoordinationModel } from "./model.ts";
+import { CoordinationModel, situations } from "./model.ts";
 
-/** Lowers the limits during a test, so that drawn commands reach them. */
-function lowerLimits(t) {
-  const before = { ...limits };
-  Object.assign(limits, {
-    treeBytesMax: 100,
-    filesMax: 9,
-    sessionsMax: 4,
-    requestsMax: 3,
-    manyRequestsMax: 5,
-    cachesMax: 2,
-    pageMax: 2,
-    changesMax: 12,
-  });
-  t.teardown(() => Object.assign(limits, before));
-}
+const usualLimits = { ...limits };
+const restoreLimits = (t) => t.teardown(() => Object.assign(limits, usualLimits));
 
-const paths = ["/a", "/a/b", "/a/c", "/a/b/d", "/e", "/acl/ops", "/acl"];
+/** `/ab` begins like `/a`, but is not in that folder. */
+const paths = ["/a", "/a/b", "/a/c", "/a/b/d", "/ab", "/acl/ops", "/acl", "/locks/door", "/locks"];
 const clients = ["x", "y"];
-const names = ["lock", "door"];
 
-function drawCommand(random, machine, { index }) {
-  const pick = (items) => items[random.between(0, items.length - 1)];
-  const isLikely = (probability) => random.float() < probability;
-  const path = pick(paths);
-  const open = Array.from({ length: index }, (_, i) => i + 1).filter(
-    (session) => machine.query({ type: "news", session, after: 0, told: [] }) !== null,
-  );
-  const session = isLikely(0.95) ? (pick(open) ?? 1) : random.between(1, index);
-  const request = random.between(1, 5);
-  const revision = machine.query({ type: "revision" });
-  const file = machine.query({ type: "read", path });
-  const expected = isLikely(0.6) ? undefined : pick([0, file?.revision ?? 0, revision]);
-  const token = Math.max(
-    0,
-    ...open.flatMap((one) =>
-      machine.query({ type: "news", session: one, after: 0, told: [] }).held.map(([, token]) => token),
-    ),
-  );
-  const holding = isLikely(0.8) ? undefined : { name: pick(names), token: isLikely(0.8) ? token : revision };
-  const content = path === "/acl/ops" ? pick(["x", "y", "x y", "*"]) : "z".repeat(random.between(0, 9));
-  const owner = isLikely(0.7) ? null : session;
-  const list = () => pick(["ops", "*", undefined]);
+function drawCommand(model, { pick, isLikely, between, oneOf, uses, settings }) {
+  const names = ["lock", "door", "gate"].slice(0, settings.locks);
+  const somePath = () => pick(uses("rights") ? paths : paths.slice(0, 5));
+  const path = isLikely(0.03) ? "/" : somePath();
+  const session = (isLikely(0.97) && pick([...model.sessions.keys()])) || 1;
+  const request = between(1, 6);
+  const { revision } = model;
+  const near = (number = 0) => (isLikely(0.7) ? undefined : pick([0, number, number, number + 1, revision]));
+  const expected = near(model.files.get(path)?.revision);
+  const name = pick(names);
+  const token = model.locks.get(name)?.token ?? revision;
+  const holding =
+    uses("holding") && isLikely(0.3) ? { name, token: token + pick([0, 0, 0, -1, 1]) } : undefined;
+  const contentOf = (at) => {
+    const text = at === "/acl/ops" ? pick(["x", "y", "x y", "y\nx", "xy", "*"]) : "z".repeat(between(0, 9));
+    return isLikely(0.3) ? new TextEncoder().encode(text) : text;
+  };
+  const owner = isLikely(settings.ephemeral) ? session : null;
+  const list = () => pick(["ops", "ops", "*", "*", "*", "missing", undefined]);
+  const acl = (at) => ({
+    type: "acl",
+    path: at,
+    acl: { read: list(), write: list(), change: list() },
+    expected: near(model.files.get(at)?.aclRevision),
+  });
   const change = () => {
-    const type = pick(["write", "write", "remove", "check"]);
-    const about = { type, path: pick(paths), expected: isLikely(0.8) ? undefined : pick([0, revision]) };
+    const [type, at] = [pick(["write", "write", "remove", "check"]), somePath()];
+    const about = { type, path: at, expected: near(model.files.get(at)?.revision) };
     return type === "write"
-      ? { ...about, content: "t", isEphemeral: owner !== null && isLikely(0.5) }
+      ? { ...about, content: contentOf(at), isEphemeral: owner !== null && isLikely(0.5) }
       : about;
   };
-  const acquire = () => ({
-    type: "acquire",
-    session,
-    request,
-    name: pick(names),
-    mayWait: isLikely(0.7),
-    places: pick([1, 2, Number.POSITIVE_INFINITY]),
-    delayMs: pick([0, 300]),
-    ...(isLikely(0.3) && { isOneOfMany: true }),
+  const open = () => ({
+    type: "open",
+    client: pick(["member", ...clients]),
+    ttlMs: between(3, settings.ttlMsMax),
   });
-  const write = () => ({ type: "write", path, content, expected, session: owner, holding });
-  const command = pick([
-    ...[write, write, write, acquire, acquire, acquire],
-    () => ({ type: "open", client: pick(["member", ...clients]), ttlMs: random.between(300, 2_000) }),
-    () => ({
-      type: "keep-alive",
-      session,
-      live: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].filter(() => isLikely(0.8)),
-      upTo: random.between(0, 10),
-      seen: random.between(0, revision),
-    }),
-    () => ({ type: pick(["close", "close", "revoke"]), session: isLikely(0.3) ? session : 0 }),
-    () => ({ type: "release", session, request }),
-    () => ({ type: "cache", session, request: request + 5, folder: pick(["/", ...paths]) }),
-    () => ({ type: "remove", path, expected, holding }),
-    () => ({
-      type: "together",
-      changes: Array.from({ length: random.between(1, 4) }, change),
-      session: owner,
-      holding,
-    }),
-    () => ({
-      type: "acl",
-      path: pick(["/", ...paths]),
-      acl: { read: list(), write: list(), change: list() },
-      expected: isLikely(0.8) ? undefined : 0,
-    }),
-  ])();
-  if (command.type === "open")
-    return command.client === "member" ? command : { ...command, as: command.client };
+  if (uses("rights") && revision === 0) return acl("/");
+  const command =
+    model.sessions.size < 2 && isLikely(0.7)
+      ? open()
+      : oneOf({
+          open,
+          write: [
+            3,
+            () => ({ type: "write", path, content: contentOf(path), expected, session: owner, holding }),
+          ],
+          acquire: [
+            4,
+            () => ({
+              type: "acquire",
+              session,
+              request,
+              name,
+              mayWait: isLikely(0.8),
+              places: uses("shared") ? pick([1, 2, 3, Number.POSITIVE_INFINITY]) : 1,
+              delayMs: pick([0, between(1, 6), between(1, 30)]),
+              ...(isLikely(0.3) && { isOneOfMany: true }),
+            }),
+          ],
+          "keep-alive": [
+            2,
+            () => ({
+              type: "keep-alive",
+              session,
+              live: Array.from({ length: 10 }, (_, i) => i + 1).filter(() => isLikely(0.8)),
+              upTo: between(0, 10),
+              ...(isLikely(0.9) && { seen: pick([revision, between(0, revision)]) }),
+            }),
+          ],
+          close: [0.4, () => ({ type: "close", session })],
+          revoke: [0.3, () => ({ type: "revoke", session })],
+          release: () => ({ type: "release", session, request }),
+          cache: () => ({ type: "cache", session, request: between(7, 10), folder: pick(["/", path, path]) }),
+          remove: () => ({ type: "remove", path, expected, holding }),
+          together: () => ({
+            type: "together",
+            changes: Array.from({ length: between(1, 4) }, change),
+            session: owner,
+            holding,
+          }),
+          acl: () => (uses("rights") ? acl(pick(["/", path, path])) : undefined),
+        });
   // A member verifies the names of clients. Members' own commands have no name.
-  const client = clients.find((as) =>
-    machine.query({ type: "news", session: command.session, after: 0, told: [], as }),
-  );
-  const as =
-    typeof command.session === "number" && isLikely(0.95) ? client : pick([undefined, undefined, ...clients]);
-  return as === undefined ? command : { ...command, as };
+  const client = command.client ?? model.sessions.get(command.session)?.client;
+  const as = client && isLikely(0.9) ? client : pick(["member", "member", ...clients]);
+  return as === "member" || !uses("rights") ? command : { ...command, as };
 }
 
 test.serial(
   "drawn commands: files, locks, caches and rights are as documented, on members and restored copies",
   async (t) => {
-    lowerLimits(t);
-    let model = new CoordinationModel();
-    let before = 0;
+    restoreLimits(t);
+    let model = null;
     await t.notThrowsAsync(
       checkStateMachine({
+        seeds: 100,
+        commands: 70,
+        // Short times, so that commands arrive just before and just when leases and delays end.
+        pauseMsMax: 3,
+        situations,
+        settings(random) {
+          const drawn = {
+            treeBytesMax: random.between(30, 200),
+            filesMax: random.between(3, 12),
+            sessionsMax: random.between(2, 5),
+            requestsMax: random.between(2, 4),
+            manyRequestsMax: 5,
+            cachesMax: random.between(1, 3),
+            pageMax: random.between(1, 4),
+            changesMax: random.between(2, 12),
+          };
+          Object.assign(limits, drawn);
+          return {
+            ...drawn,
+            ephemeral: random.between(0, 2) * 0.45,
+            locks: random.between(1, 3),
+            ttlMsMax: random.between(10, 80),
+          };
+        },
         create(emit) {
-          const granted = [];
-          const machine = coordinationMachine({
-            granted(grant) {
-              granted.push(grant);
-              emit(grant);
-            },
-            changed: () => {},
-            awaited: (session) => emit(session),
-          });
-          return Object.assign(machine, { granted });
+          const own = { changed: [], nowMs: 777 };
+          const listener = {
+            granted: (granted) => emit({ granted }),
+            awaited: (awaited) => emit({ awaited }),
+            revoked: (revoked) => emit({ revoked }),
+            // A restored copy may report a change that is none.
+            changed: (revision) => own.changed.push(revision),
+          };
+          return Object.assign(
+            coordinationMachine(listener, () => own.nowMs),
+            { own },
+          );
         },
-        model() {
-          model = new CoordinationModel();
-          before = 0;
-          return model;
-        },
+        model: ({ reach }) => (model = new CoordinationModel(reach)),
+        draw: (_random, _machine, _at, run) => drawCommand(model, run),
         isRefused: (result) => "refused" in result,
-        inspect(machine) {
-          t.deepEqual(machine.granted.splice(0), model.granted);
-          model.compare(machine, before);
-          before = model.revision;
-        },
-        pauseMsMax: 200,
-        seeds: 5,
-        draw: drawCommand,
+        inspect: (machine, command, _result, run, { emitted }) =>
+          model.compare(machine, command, emitted, run),
       }),
     );
   },
 );
 
 test.serial("thousands of sessions, locks, caches and files leave nothing behind", (t) => {
-  lowerLimits(t);
+  restoreLimits(t);
+  Object.assign(limits, { changesMax: 12 });
   const machine = coordinationMachine({ granted: () => {}, changed: () => {}, awaited: () => {} });
   let index = 0;
   const run = (command) => machine.apply(command, { index: ++index, time: index });

@@ -1,10 +1,35 @@
-import { deepStrictEqual } from "node:assert/strict";
+import { deepStrictEqual, ok } from "node:assert/strict";
 import { limits } from "../src/core/limits.ts";
 
 const parentOf = (path) => path.slice(0, path.lastIndexOf("/")) || "/";
 const isWithin = (folder, path) => folder === "/" || path === folder || path.startsWith(`${folder}/`);
-const sizeOf = (text) => text.length * 2;
+const sizeOf = (content) => content.length * (typeof content === "string" ? 2 : 1);
 const refused = (reason, more) => ({ refused: reason, ...more });
+
+export const situations = [
+  ...["open", "acquire", "cache", "write", "together", "acl"].map((type) => `${type}: full`),
+  ...["acquire", "cache", "write", "remove", "together", "acl"].map((type) => `${type}: denied`),
+  ...["write", "remove", "together", "acl"].map((type) => `${type}: conflict`),
+  ...["write", "remove", "together"].map((type) => `${type}: lock`),
+  ...["write: ephemeral", "remove: has-children", "keep-alive: session"],
+  "a lease ends in this millisecond",
+  "a lease ends in the next millisecond",
+  "two sessions expire at once",
+  "a session ends with ephemeral files",
+  "a revoked session is closed while it holds a lock",
+  "a delay ends in this millisecond",
+  "a second holder is lost during a delay",
+  "two waiting requests are granted at once",
+  "a transaction is undone",
+  "a writer waits for two caches",
+  "a client's cache waits for a change of rights",
+  "changes are forgotten",
+  "a second page of changes",
+  "a second page of files",
+  "a second page of locks",
+  "a second page of sessions",
+  "a client does not see a change",
+];
 
 /** What users are promised of files, locks, caches and rights, in maps and lists. */
 export class CoordinationModel {
@@ -18,22 +43,43 @@ export class CoordinationModel {
   delayed = new Set();
   /** All changes of files. */
   changes = [];
-  granted = [];
+  /** Changes up to this revision are no longer kept. */
+  forgotten = 0;
+  /** What the latest command must report to its listener. */
+  events = {};
+  /** The revision, and what the caches had seen, before the latest command. */
+  before = {};
+
+  constructor(reach) {
+    this.reach = reach;
+  }
 
   apply(command, { index, time }) {
     this.time = time;
-    this.granted = [];
+    this.events = { granted: [], awaited: [], revoked: [] };
+    this.before = { revision: this.revision, seen: this.seenByCaches() };
+    const ends = [...this.sessions.values()].map(({ expiresAt }) => expiresAt - time);
+    this.reach("a lease ends in this millisecond", ends.includes(0));
+    this.reach("a lease ends in the next millisecond", ends.includes(1));
+    this.reach("two sessions expire at once", ends.filter((ms) => ms <= 0).length > 1);
     for (const [id, { expiresAt }] of [...this.sessions]) if (expiresAt <= time) this.end(id, true);
     for (const name of [...this.delayed]) {
       if (this.locks.get(name)?.freeAt > time) continue;
+      this.reach("a delay ends in this millisecond", this.locks.get(name)?.freeAt === time);
       this.delayed.delete(name);
       if (this.locks.has(name)) this.pass(name);
     }
     const before = this.revision;
     const result = this.perform(command, index);
     const changes = this.changesAfter(before);
-    const isUnseen = [...this.sessions.values()].some((session) => this.concerns(session, changes));
-    return isUnseen ? { ...result, unseen: this.revision } : result;
+    const awaited = [...this.sessions.keys()].filter((id) => this.concerns(this.sessions.get(id), changes));
+    this.events.awaited = awaited;
+    this.reach("a writer waits for two caches", awaited.length > 1);
+    const refusal = `${command.type}: ${result.refused}`;
+    if (situations.includes(refusal)) this.reach(refusal);
+    if (this.changesAfter(this.forgotten).length >= 2 * limits.changesMax)
+      this.forgotten = this.changes.at(-limits.changesMax).revision - 1;
+    return awaited.length > 0 ? { ...result, unseen: this.revision } : result;
   }
 
   perform(command, index) {
@@ -82,27 +128,44 @@ export class CoordinationModel {
   }
 
   close({ session }) {
-    this.end(session, this.sessions.get(session).isRevoked === true);
+    const { isRevoked = false } = this.sessions.get(session);
+    this.reach(
+      "a revoked session is closed while it holds a lock",
+      isRevoked && this.heldBy(session).length > 0,
+    );
+    this.end(session, isRevoked);
     return { done: true };
   }
 
   revoke({ session }) {
     this.sessions.get(session).isRevoked = true;
+    this.events.revoked.push(session);
     return { done: true };
   }
 
   /** Ends waiting requests first, so that the session does not get locks that it would lose at once. */
   end(id, isLost) {
     const { requests } = this.sessions.get(id);
-    const held = [...requests].filter(([request, name]) => this.tokenOf(name, id, request) > 0);
+    const held = this.heldBy(id);
     for (const request of [...requests.keys()].reverse())
       if (!held.some(([one]) => one === request)) this.endRequest({ session: id, request }, false);
     for (const [request] of held) this.endRequest({ session: id, request }, isLost);
-    for (const [path, { owner }] of [...this.files]) if (owner === id) this.remove({ path });
+    this.reach("a session ends with ephemeral files", this.filesOf(id).length > 1);
+    for (const path of this.filesOf(id)) this.remove({ path });
     this.sessions.delete(id);
   }
 
+  filesOf(session) {
+    return [...this.files.keys()].filter((path) => this.files.get(path).owner === session).sort();
+  }
+
   // Locks
+
+  heldBy(session) {
+    return [...this.sessions.get(session).requests]
+      .map(([request, name]) => [request, this.tokenOf(name, session, request)])
+      .filter(([, token]) => token > 0);
+  }
 
   isHolder = (session, request) => (claim) => claim.session === session && claim.request === request;
 
@@ -116,12 +179,14 @@ export class CoordinationModel {
     const lock = this.locks.get(name);
     const { holders, waiting } = lock;
     if (lock.freeAt > this.time) return;
+    const count = holders.length;
     while (waiting.length > 0 && [waiting[0], ...holders].every(({ places }) => holders.length < places)) {
       const next = waiting.shift();
       if (holders.length === 0) lock.token = ++this.revision;
-      holders.push(next);
+      holders.push({ ...next, since: this.time });
+      this.reach("two waiting requests are granted at once", holders.length > count + 1);
       lock.client = this.sessions.get(next.session).client;
-      this.granted.push({ session: next.session, request: next.request, token: lock.token });
+      this.events.granted.push({ session: next.session, request: next.request, token: lock.token });
     }
     if (holders.length === 0) this.locks.delete(name);
   }
@@ -162,6 +227,7 @@ export class CoordinationModel {
     lock.holders = lock.holders.filter((claim) => claim !== holder);
     lock.waiting = lock.waiting.filter((claim) => !this.isHolder(session, request)(claim));
     if (isLost && holder?.delayMs > 0) {
+      this.reach("a second holder is lost during a delay", lock.freeAt > this.time + holder.delayMs);
       lock.freeAt = Math.max(lock.freeAt, this.time + holder.delayMs);
       this.delayed.add(name);
     }
@@ -178,7 +244,14 @@ export class CoordinationModel {
   }
 
   record(path, type) {
-    this.changes.push({ revision: ++this.revision, path, type, readers: this.files.get(path).acl?.read });
+    const { acl, owner } = this.files.get(path);
+    this.changes.push({
+      revision: ++this.revision,
+      path,
+      type,
+      readers: acl?.read,
+      isEphemeral: owner !== null,
+    });
     return this.revision;
   }
 
@@ -241,6 +314,7 @@ export class CoordinationModel {
       const change = { type, path, expected, content, session: isEphemeral ? session : null, as };
       const result = this.denial(change) ?? this[type](change);
       if (result?.refused) {
+        this.reach("a transaction is undone", this.revision > revision + 1);
         Object.assign(this, { revision, files });
         this.changes.length = count;
         return { ...result, at, path };
@@ -277,7 +351,7 @@ export class CoordinationModel {
   }
 
   isOn(list, client) {
-    const names = this.files.get(`/acl/${list}`)?.content.split(" ") ?? [];
+    const names = `${Buffer.from(this.files.get(`/acl/${list}`)?.content ?? "")}`.split(/[ \n]/);
     return list === "*" || names.includes(client) || names.includes("*");
   }
 
@@ -314,10 +388,17 @@ export class CoordinationModel {
     return { done: true };
   }
 
+  seenByCaches() {
+    return [...this.sessions]
+      .filter(([, { caches }]) => caches.size > 0)
+      .map(([id, { seen }]) => `${id} ${seen}`);
+  }
+
   /** Whether files that the session caches may have changed. A change of rights concerns all files that a client caches. */
   concerns({ caches, isClients }, changes) {
     if (caches.size === 0) return false;
     const isOfRights = changes.some(({ type, path }) => type === "rights" || isWithin("/acl", path));
+    this.reach("a client's cache waits for a change of rights", isOfRights && isClients === true);
     const paths = [...changes.map(({ path }) => path), ...(isOfRights ? ["/acl"] : [])];
     return (
       (isClients && isOfRights) ||
@@ -333,74 +414,183 @@ export class CoordinationModel {
     );
   }
 
-  /** Compares everything that can be read. `before` is the revision before the latest command. */
-  compare(machine, before) {
-    const { revision } = this;
-    deepStrictEqual(machine.query({ type: "revision" }), revision, "the revision");
-    for (const as of [undefined, "x"]) {
-      for (const [path, { content, revision, instance, owner, acl, aclRevision = 0 }] of this.files) {
-        const lacks = this.may(as, "read", path) ? undefined : refused("denied", { right: "read", path });
-        const file = { content, revision, instance, isEphemeral: owner !== null };
-        deepStrictEqual(machine.query({ type: "read", path, as }), lacks ?? file, path);
-        deepStrictEqual(
-          machine.query({ type: "acl", path, as }),
-          lacks ?? { ...acl, revision: aclRevision },
-          `the ACL of ${path}`,
-        );
-        const names = this.childrenOf(path).filter((name) =>
-          this.may(as, "read", `${path === "/" ? "" : path}/${name}`),
-        );
-        if (!lacks) deepStrictEqual([...pagesOf(machine, path, as)], names, `the files in ${path}`);
-      }
-      if (!this.may(as, "read", "/")) continue;
-      const [changes, expected] = [[...changesOf(machine, before, as)], this.changesAfter(before, as)];
-      // The files of a session that ends are removed in any order.
-      const named = (all) => all.map(({ type, path }) => `${type} ${path}`).sort();
-      deepStrictEqual(named(changes), named(expected), "what a watch returns");
-      const revisions = (all) => all.map((one) => one.revision);
-      if (as === undefined)
-        deepStrictEqual(revisions(changes), revisions(expected), "the revisions of changes");
-    }
-    for (const [session, open] of this.sessions) {
-      const all = [...open.requests].map(([request, name]) => [
-        request,
-        this.tokenOf(name, session, request),
-      ]);
-      const held = all.filter(([, token]) => token > 0);
-      const isOutdated = this.concerns(open, this.changesAfter(before));
-      const news = { revision, held, isOutdated, isNews: isOutdated || held.length > 0 };
-      deepStrictEqual(
-        machine.query({ type: "news", session, after: before, told: [] }),
-        news,
-        `session ${session}`,
-      );
-    }
-    const last = this.changes.at(-1);
-    if (last === undefined) return;
-    const isUnseen = [...this.sessions.values()].some(
-      (one) => one.seen < last.revision && this.concerns(one, [last]),
-    );
-    const isOfRights = last.type === "rights" || isWithin("/acl", last.path);
-    const paths = [last.path, ...(isOfRights ? ["/acl"] : [])];
+  /** Compares the events of the latest command, and what reads show now. */
+  compare(machine, command, emitted, run) {
+    const ofKind = (kind) => emitted.flatMap((event) => event[kind] ?? []);
+    const awaited = ofKind("awaited").sort((a, b) => a - b);
     deepStrictEqual(
-      machine.query({ type: "settled", paths, revision: last.revision }),
+      { granted: ofKind("granted"), awaited, revoked: ofKind("revoked") },
+      this.events,
+      "the events",
+    );
+    const seen = this.seenByCaches();
+    const changed = machine.own.changed.splice(0);
+    if (this.revision > this.before.revision || this.before.seen.some((one) => !seen.includes(one)))
+      deepStrictEqual(changed, [this.revision], "watches and writers are not woken");
+    const { type, as, isOneOfMany } = command;
+    const needs = [true, type === "cache", as || type === "acl", type === "revoke", isOneOfMany];
+    deepStrictEqual(machine.versionOf(command), needs.findLastIndex(Boolean), "the version of the command");
+    deepStrictEqual(machine.query({ type: "revision" }), this.revision, "the revision");
+    const sizes = [this.revision, this.bytes(), this.files.size, this.sessions.size, this.locks.size];
+    deepStrictEqual(machine.digest(), sizes.join(), "the digest");
+    this.adoptOrder(machine);
+    const reader = run.pick([undefined, undefined, "x", "y"]);
+    const ask = (query) => machine.query({ ...query, as: reader });
+    this.compareFiles(ask, reader, run);
+    this.compareChanges(ask, reader, run);
+    this.compareCaches(ask, reader, run);
+    const passedMs = run.pick([0, 2, 100]);
+    machine.own.nowMs += passedMs;
+    this.compareOverview(ask, reader, this.time + passedMs, run);
+  }
+
+  /** The files of a session that ends are removed in any order. */
+  adoptOrder(machine) {
+    const after = Math.max(this.forgotten, this.before.revision);
+    const actual = [];
+    for (let from = after; from < this.revision; ) {
+      const { changes, upTo } = machine.query({ type: "changes", path: "/", after: from });
+      ok(upTo > from, "a watch makes no progress");
+      actual.push(...changes);
+      from = upTo;
+    }
+    const removals = this.changesAfter(this.before.revision).filter(({ type }) => type === "removed");
+    for (const { revision, path } of actual) {
+      const own = removals.find((one) => one.revision === revision);
+      const other = removals.find((one) => one.path === path && one.isEphemeral && !one.isPlaced);
+      if (!own?.isEphemeral || !other) continue;
+      [own.path, own.readers, other.path, other.readers] = [other.path, other.readers, own.path, own.readers];
+      own.isPlaced = true;
+    }
+  }
+
+  readDenial(as, path) {
+    return this.denial({ type: "check", as, path });
+  }
+
+  compareFiles(ask, as, { between }) {
+    for (const path of new Set([...this.files.keys(), "/a/b", "/acl/ops"])) {
+      const lacks = this.readDenial(as, path);
+      const { content, revision, instance, owner, aclRevision = 0 } = this.files.get(path) ?? {};
+      const file =
+        content === undefined ? null : { content, revision, instance, isEphemeral: owner !== null };
+      deepStrictEqual(ask({ type: "read", path }), lacks ?? file, path);
+      const acl = { ...this.aclOf(path), revision: aclRevision };
+      deepStrictEqual(ask({ type: "acl", path }), lacks ?? acl, `the ACL of ${path}`);
+      const [after, limit] = [[undefined, undefined, "a", "aa", "b"][between(0, 4)], between(1, 3)];
+      const all = this.childrenOf(path).filter(
+        (name) => name > (after ?? "") && this.may(as, "read", `${path === "/" ? "" : path}/${name}`),
+      );
+      const { page: names, next } = pageOf(all, limit);
+      deepStrictEqual(
+        ask({ type: "list", path, after, limit }),
+        lacks ?? { names, next },
+        `the files in ${path}`,
+      );
+      this.reach("a second page of files", !lacks && after !== undefined && next !== undefined);
+    }
+  }
+
+  compareChanges(ask, as, { pick, between }) {
+    const { forgotten } = this;
+    const [path, after] = [pick(["/", "/", "/a", "/a/b"]), between(forgotten - 1, this.revision + 1)];
+    const within = (client) =>
+      this.changesAfter(Math.max(after, forgotten), client).filter((one) => isWithin(path, one.path));
+    const changes = within(as)
+      .slice(0, limits.pageMax)
+      .map(({ revision, path, type }) => ({ revision, path, type }));
+    const upTo = changes[limits.pageMax - 1]?.revision ?? Math.max(after, this.revision);
+    const lacks = this.readDenial(as, path);
+    deepStrictEqual(ask({ type: "changes", path, after }), lacks ?? { changes, upTo, forgotten }, "a watch");
+    if (lacks) return;
+    this.reach("changes are forgotten", forgotten > Math.max(0, after));
+    this.reach("a second page of changes", within(as).length > limits.pageMax);
+    this.reach("a client does not see a change", within(as).length < within().length);
+  }
+
+  compareCaches(ask, as, { pick, between, isLikely }) {
+    const { revision, forgotten } = this;
+    for (const [session, open] of this.sessions) {
+      const held = this.heldBy(session);
+      const told = [1, 2, 3, 4, 5, 6].filter(() => isLikely(0.7));
+      const after = pick([this.before.revision, between(forgotten - 1, revision)]);
+      const isOutdated =
+        (open.caches.size > 0 && after < forgotten && after < revision) ||
+        this.concerns(open, this.changesAfter(after));
+      const isNews = isOutdated || held.some(([request]) => !told.includes(request));
+      const news = this.isOpen(session, as) ? { revision, held, isOutdated, isNews } : null;
+      deepStrictEqual(ask({ type: "news", session, after, told }), news, `session ${session}`);
+    }
+    deepStrictEqual(
+      ask({ type: "settled", paths: ["/a"], revision: revision + 1 }),
+      false,
+      "a future change",
+    );
+    const change = pick(this.changes.slice(-3));
+    if (change === undefined) return;
+    const isUnseen = [...this.sessions.values()].some(
+      (one) => one.seen < change.revision && this.concerns(one, [change]),
+    );
+    const isOfRights = change.type === "rights" || isWithin("/acl", change.path);
+    const paths = [change.path, ...(isOfRights ? ["/acl"] : [])];
+    deepStrictEqual(
+      ask({ type: "settled", paths, revision: change.revision }),
       !isUnseen,
       "whether caches have seen a change",
     );
   }
-}
 
-function* pagesOf(machine, path, as, after) {
-  const { names, next } = machine.query({ type: "list", path, after, limit: 2, as });
-  yield* names;
-  if (next !== undefined) yield* pagesOf(machine, path, as, next);
-}
+  /** The lists of locks and sessions for operators. */
+  compareOverview(ask, as, now, { pick, between }) {
+    const limit = between(1, 3);
+    const nodes = (claims) => claims.map(({ session }) => this.sessions.get(session).client);
+    const after = pick(["", "", "door", "e"]);
+    const readable = [...this.locks.keys()].filter(
+      (name) => name > after && this.may(as, "read", `/locks/${name}`),
+    );
+    const { page: names, next } = pageOf(readable.sort(), limit);
+    const locks = names.map((name) => {
+      const { holders, token, waiting } = this.locks.get(name);
+      const sessions = holders.map(({ session }) => session);
+      const heldForMs = holders[0] && now - holders[0].since;
+      return { name, holders: nodes(holders), sessions, token, heldForMs, waiting: nodes(waiting) };
+    });
+    deepStrictEqual(ask({ type: "locks", after, limit }), { names, locks, next }, "the list of locks");
+    this.reach("a second page of locks", after !== "" && next !== undefined);
 
-function* changesOf(machine, before, as) {
-  for (let after = before; after < machine.query({ type: "revision" }); ) {
-    const { changes, upTo, forgotten } = machine.query({ type: "changes", path: "/", after, as });
-    if (forgotten > after) throw new Error("the latest changes are not kept");
-    yield* changes.map(({ revision, path, type }) => ({ revision, path, type }));
-    after = upTo;
+    const first = pick([0, 0, ...this.sessions.keys()]);
+    const ids = pageOf(
+      [...this.sessions.keys()].filter((id) => id > first && this.isOpen(id, as)),
+      limit,
+    );
+    const sessions = ids.page.map((id) => {
+      const { client, ttlMs, expiresAt, isRevoked = false, requests } = this.sessions.get(id);
+      const named = (isHeld) =>
+        [...requests]
+          .filter(([request, name]) => this.tokenOf(name, id, request) > 0 === isHeld)
+          .map(([, name]) => name);
+      const [locks, waitsFor, files] = [named(true), named(false), this.filesOf(id)];
+      const counts = { locks: locks.length, waitsFor: waitsFor.length, files: files.length };
+      const expiresInMs = Math.max(0, expiresAt - 1 - now);
+      return {
+        id,
+        node: client,
+        leaseMs: ttlMs,
+        expiresInMs,
+        isEnding: isRevoked,
+        locks,
+        waitsFor,
+        files,
+        counts,
+      };
+    });
+    const expected = { sessions, next: ids.next };
+    deepStrictEqual(ask({ type: "sessions", after: first, limit }), expected, "the list of sessions");
+    this.reach("a second page of sessions", first > 0 && ids.next !== undefined);
   }
 }
+
+const pageOf = (all, limit) => ({
+  page: all.slice(0, limit),
+  next: all.length > limit ? all[limit - 1] : undefined,
+});
