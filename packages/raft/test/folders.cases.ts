@@ -68,9 +68,23 @@ test("a member with a new disk counts again once it was removed and added", (t) 
   t.deepEqual(commands(cores.put("a", "1").get("a")), ["1"]);
 });
 
-test("voters that never answer greetings are taken for an earlier version", (t) => {
+test("a new disk does not count just because its greetings are lost, or the voters were down", (t) => {
+  const cores = group().put("a", "1");
+  cores.down = new Set(["a", "b"]);
+  cores.replaceDisk("c");
+  cores.run(4_000).down.clear();
+  cores.filter = (envelope) => (envelope.from === "c" ? undefined : envelope);
+  t.true(cores.run(8_000).get("c").is.isUnconfirmed);
+  cores.filter = (envelope) => envelope;
+  t.deepEqual(cores.run(1_000).get("c").is.strangerTo, ["a", "b"]);
+});
+
+test("a leader of an earlier version that never answers greetings accepts a new disk", (t) => {
   const cores = group();
-  cores.filter = (envelope) => (envelope.message.body.$case === "greeting" ? undefined : envelope);
+  cores.filter = (envelope) => {
+    delete envelope.message.body.value.commitTerm;
+    return envelope.message.body.$case === "greeting" ? undefined : envelope;
+  };
   cores.replaceDisk("c");
   t.is(cores.run(500).leader.core.lag("c"), Number.POSITIVE_INFINITY);
   t.is(cores.run(4_000).leader.core.lag("c"), 0);

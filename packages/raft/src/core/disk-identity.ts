@@ -38,6 +38,7 @@ export interface KnownFolderCopies {
 
 /** The greetings that were sent to a voter, and the voter's replies. */
 interface Asked {
+  /** How many greetings followed a heartbeat of an earlier version. */
   times: number;
   at: number;
   /** The number of consecutive replies that name a different mark for this member. */
@@ -99,15 +100,14 @@ export class DiskIdentity {
 
   /**
    * Drops the marks of nodes that are no longer voters in these committed members, because such a node may return with a new
-   * folder. Returns whether there were any.
+   * folder. Returns whether the identity has changed. It must then be stored, or a restart would drop later marks again.
    */
   dropRemoved(members: Members): boolean {
     if (members.index <= this.compared) return false;
     this.askAt = 0;
     this.compared = members.index;
-    const removed = [...this.met.keys()].filter((id) => !members.isVoter(id));
-    for (const id of removed) this.met.delete(id);
-    return removed.length > 0;
+    for (const id of this.met.keys()) if (!members.isVoter(id)) this.met.delete(id);
+    return true;
   }
 
   /** The identity as stored in the hard state. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { tally, votersExcept } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer } from "../gen/leader.ts";
+import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
 import {
   asksForReports,
@@ -13,7 +13,7 @@ import {
 
 // Members introduce their folders to each other, and a member with a new folder is confirmed. See disk-identity.ts.
 
-/** A peer that sends messages but leaves this many greetings unanswered runs a version that does not support greetings. */
+/** A leader of an earlier version that leaves this many greetings unanswered does not support greetings. */
 const unansweredMax = 8;
 /**
  * A voter may not know yet that this member was removed and added again. The voter will soon learn this, so the first refusals
@@ -26,7 +26,8 @@ export function greet(s: ReplicationState): void {
   for (const id of votersExcept(s.members, s.id)) greetVoter(s, id);
 }
 
-function greetVoter(s: ReplicationState, id: NodeId): void {
+/** `mayIgnore`: the voter is up, and may run a version without greetings. */
+function greetVoter(s: ReplicationState, id: NodeId, mayIgnore = false): void {
   const { mark, asked: all, copies } = s.identity!;
   const asked = all.get(id) ?? { times: 0, at: Number.NEGATIVE_INFINITY, refusals: 0, answer: undefined };
   all.set(id, asked);
@@ -34,7 +35,7 @@ function greetVoter(s: ReplicationState, id: NodeId): void {
   if (asked.answer === "welcome" && !asksForReport) return;
   if (s.now - asked.at < s.options.heartbeatIntervalMs) return;
   asked.at = s.now;
-  asked.times++;
+  if (mayIgnore && ++asked.times > unansweredMax) asked.answer ??= "welcome";
   const { firstMembers } = s.members.configuration;
   const restored = asksForReport ? { restored: copies!.restored!.at } : {};
   s.send(id, { $case: "greeting", value: { mark, firstMembers, ...restored } });
@@ -78,9 +79,10 @@ export function onGreetingMessage(
   const { identity } = s;
   noteCountingVoter(s, from, message);
   if (identity !== null && (!identity.isIntroduced || asksForReports(s)) && from !== s.id) {
-    greetVoter(s, from);
-    const asked = identity.asked.get(from)!;
-    if (asked.answer === undefined && asked.times > unansweredMax) asked.answer = "welcome";
+    // Silence alone proves nothing: the greetings may be lost, and their receiver may know an earlier disk of this member.
+    const isEarlierVersion =
+      body?.$case === "heartbeat" && (body.value as Heartbeat).commitTerm === undefined;
+    greetVoter(s, from, isEarlierVersion);
   }
   return body?.$case === "greeting" || body?.$case === "greetingAnswer";
 }

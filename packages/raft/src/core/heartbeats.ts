@@ -23,16 +23,20 @@ export function sendHeartbeat(s: ReplicationState, peer: NodeId, progress: Progr
   progress.commitSent = Math.max(progress.commitSent, leaderCommit);
   // A follower that lacks entries must not rest.
   const rests = s.quiescence.restsFrom !== null && holdsEverything(s, progress);
-  const commitTerm = s.options.marksFolder ? s.log.term(leaderCommit) : undefined;
   const value = {
     leaderCommit,
-    ...(commitTerm ? { commitTerm } : {}),
+    ...commitTermFor(s, leaderCommit),
     round: s.reads.round,
     firstMembers: firstMembersFor(s, progress),
     ...(rests ? { rest: true } : {}),
     ...s.freshness.for(peer),
   };
   s.send(peer, { $case: "heartbeat", value });
+}
+
+/** The term of the entry that a heartbeat names; 0 if it is unknown. The field also shows that this leader answers greetings. */
+export function commitTermFor(s: ReplicationState, index: number): { readonly commitTerm?: number } {
+  return s.options.marksFolder ? { commitTerm: s.log.term(index) ?? 0 } : {};
 }
 
 /** When the next heartbeats are due. On a host with many groups, all groups send them at the same time, to share messages. */

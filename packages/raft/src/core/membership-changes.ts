@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { Configuration, EntryKind, type Member, Members, tally } from "@coterie/log-engine";
+import { commitTermFor } from "./heartbeats.ts";
 import { appendOwn, becomeFollower } from "./leadership.ts";
 import { askToCampaign, successor } from "./leadership-transfer.ts";
 import { mayBeAlive } from "./quiescence.ts";
@@ -216,6 +217,9 @@ export function probeNodes(s: ReplicationState, ids: readonly NodeId[]): void {
   const round = ++s.reads.round;
   for (const id of ids) {
     if (id === s.id || s.progress.has(id)) continue;
-    s.send(id, { $case: "heartbeat", value: { leaderCommit: 0, round, firstMembers } });
+    s.send(id, {
+      $case: "heartbeat",
+      value: { leaderCommit: 0, ...commitTermFor(s, 0), round, firstMembers },
+    });
   }
 }

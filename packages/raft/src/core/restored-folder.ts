@@ -50,7 +50,8 @@ export function asksForReports({ identity }: ReplicationState): boolean {
 /** A heartbeat names an entry that this member has acknowledged. If the log lacks that entry, the folder has gone back. */
 export function noticeLostEntries(s: ReplicationState, from: NodeId, heartbeat: Heartbeat): void {
   const { identity, log } = s;
-  const { leaderCommit, commitTerm = log.term(leaderCommit) } = heartbeat;
+  const { leaderCommit } = heartbeat;
+  const commitTerm = heartbeat.commitTerm || log.term(leaderCommit);
   if (!identity?.isConfirmed || leaderCommit <= s.commit) return;
   if (leaderCommit <= log.lastIndex && log.term(leaderCommit) === commitTerm) return;
   identity.isConfirmed = false;
