@@ -5,6 +5,7 @@ import type { Act, Member } from "./member.ts";
 /** The steps of all nodes in one transaction. */
 interface Record {
   readonly prepared: Set<NodeId>;
+  readonly voted: Set<NodeId>;
   committedAt: NodeId | undefined;
   readonly abortedAt: Set<NodeId>;
 }
@@ -21,6 +22,7 @@ export function commitInvariants(): Invariant<Member>[] {
   const judge = (id: NodeId, { transaction, what }: Act): string | undefined => {
     const record = records.get(transaction) ?? {
       prepared: new Set(),
+      voted: new Set(),
       committedAt: undefined,
       abortedAt: new Set(),
     };
@@ -28,8 +30,10 @@ export function commitInvariants(): Invariant<Member>[] {
     // Work that was aborted before any vote may arrive again after a restart; the first attempt does not count.
     if ((what === "prepared" || what === "read only") && !record.prepared.has(id))
       record.abortedAt.delete(id);
+    if (what === "prepared" || what === "read only") record.voted.add(id);
     if (what === "prepared") record.prepared.add(id);
-    else if (what === "aborted") record.abortedAt.add(id);
+    // A late copy of an operation may also begin the work again after the vote and a restart. Undoing that work decides nothing.
+    else if (what === "aborted" || (what === "abandoned" && !record.voted.has(id))) record.abortedAt.add(id);
     else if (what === "committed") {
       record.committedAt = id;
       if (!record.prepared.has(id)) return `AC3: ${id} commits ${transaction}, which it has not prepared`;

@@ -15,7 +15,8 @@ import {
 /** A step of a participant in a transaction. */
 export interface Act {
   readonly transaction: TransactionId;
-  readonly what: "prepared" | "read only" | "committed" | "committed alone" | "aborted";
+  /** `abandoned`: aborted without having been prepared. */
+  readonly what: "prepared" | "read only" | "committed" | "committed alone" | "aborted" | "abandoned";
 }
 
 /** The parts of a node that simulated clients use. */
@@ -95,7 +96,8 @@ function recorded(
       await inner.commit(transaction);
     },
     async abort(transaction) {
-      acts.push({ transaction, what: "aborted" });
+      const isPrepared = acts.some((act) => act.transaction === transaction && act.what === "prepared");
+      acts.push({ transaction, what: isPrepared ? "aborted" : "abandoned" });
       await inner.abort(transaction);
     },
     async commitAlone(transaction) {

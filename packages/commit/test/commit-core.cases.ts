@@ -194,17 +194,32 @@ test("a participant without news from the coordinator aborts, unless it has prep
 
 test("an in-doubt participant asks the others, and one that has not voted aborts and says so", (t) => {
   const b = working();
-  b.receive("a", message(foreign, prepare()), 1);
+  b.receive(
+    "a",
+    message(foreign, { $case: "prepare", value: { ...prepare().value, incarnations: [1, 1] } }),
+    1,
+  );
   b.participants.prepared("store", foreign, "yes", 2);
   b.drain();
   b.advance(1_000);
   b.advance(2_000);
-  const requests = sent(b.drain()).filter(({ kind }) => kind.$case === "ask");
-  t.deepEqual(requests, [{ to: "c", kind: { $case: "ask", value: "store" } }]);
+  const requests = b.drain().filter(({ message }) => message?.kind.$case === "ask");
+  t.deepEqual(sent(requests), [{ to: "c", kind: { $case: "ask", value: "store" } }]);
+
+  // This one may have voted before its restart, and a late copy of the operation has begun the work again.
+  const restarted = node("c", { incarnation: 2 });
+  restarted.participants.work("store", foreign, 10_000, 0);
+  restarted.receive("b", requests[0].message, 3);
+  restarted.participants.followed("store", foreign, 4);
+  restarted.receive("b", requests[0].message, 5);
+  t.deepEqual(sent(restarted.drain()), []);
+  restarted.receive("a", message(foreign, decision(false)), 6);
+  restarted.receive("b", requests[0].message, 7);
+  t.deepEqual(sent(restarted.drain()), [{ to: "b", kind: decision(false) }], "it passes a decision on");
 
   const c = node("c");
   c.participants.work("store", foreign, 10_000, 0);
-  c.receive("b", message(foreign, requests[0]!.kind), 3);
+  c.receive("b", requests[0].message, 3);
   const effects = c.drain();
   t.deepEqual(tasks(effects), ["abort"]);
   t.deepEqual(sent(effects), [{ to: "b", kind: decision(false) }]);
@@ -259,4 +274,16 @@ test("an operator's decision is stored first, and later compared with the coordi
 test("an id names its coordinator, and invalid ids are recognized", (t) => {
   t.deepEqual(originOf(foreign), { node: "a", log: "log", startedAt: 1_000, serial: 1 });
   for (const id of ["", "a", "a:b:c", "a::1:2", "a:b:1:2:3"]) t.is(originOf(id), undefined);
+});
+
+test("a participant that an operator has overruled tells the others the coordinator's decision", (t) => {
+  const b = working();
+  b.receive("a", message(foreign, prepare()), 1);
+  b.participants.prepared("store", foreign, "yes", 2);
+  b.participants.force("store", foreign, false);
+  b.participants.followed("store", foreign, 3);
+  b.receive("a", message(foreign, decision(true)), 4);
+  b.drain();
+  b.receive("c", message(foreign, { $case: "ask", value: "store" }), 5);
+  t.deepEqual(sent(b.drain()), [{ to: "c", kind: decision(true) }]);
 });

@@ -12,6 +12,10 @@ export interface Branch {
   recovered: boolean;
   /** The other participants. */
   peers: readonly Site[];
+  /** The incarnation of each participant that carried out its operations, by `siteKey`. It is not kept over a restart. */
+  incarnations?: ReadonlyMap<string, number>;
+  /** Whether the participant has given the work up on its own, without a vote or a decision. */
+  isAbandoned?: boolean;
   /** While `working`: the time at which the participant aborts on its own. */
   expiresAt: number;
   backoff: Backoff;
@@ -21,7 +25,11 @@ export interface Branch {
   forcedTo: boolean | undefined;
 }
 
-export type BranchOutcome = "committed" | "aborted" | "read-only";
+/**
+ * `abandoned` does not prove that the transaction aborts. The work may have been a late copy of an operation for which an earlier
+ * incarnation of this node has voted.
+ */
+export type BranchOutcome = "committed" | "aborted" | "abandoned" | "read-only";
 
 export function keyOf(name: string, transaction: TransactionId): string {
   return `${name}/${transaction}`;

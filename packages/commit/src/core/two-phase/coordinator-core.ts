@@ -390,13 +390,14 @@ export class CoordinatorCore {
 
   #sendPrepare(open: OpenTransaction): void {
     const participants = [...open.branches.values()].map(({ site }) => site);
+    const incarnations = [...open.branches.values()].map(({ incarnation = 0 }) => incarnation);
     for (const branch of open.branches.values()) {
       if (branch.state !== "working" && branch.state !== "asked") continue;
       branch.state = "asked";
       const { operations, incarnation = 0 } = branch;
       this.#send(branch.site, open.id, {
         $case: "prepare",
-        value: { operations, incarnation, participants, members: [...open.members] },
+        value: { operations, incarnation, participants, incarnations, members: [...open.members] },
       });
     }
     this.#alarm.by(open.backoff.at);

@@ -2,7 +2,7 @@ import type { NodeId } from "@coterie/host";
 import type { Vote } from "../../gen/commit.ts";
 import type { Arbiters } from "../arbiters.ts";
 import { type CommitEffect, type MessageKind, sendTo } from "../effects.ts";
-import { arbiterOf, originOf, type Site, type TransactionId } from "../transaction-id.ts";
+import { arbiterOf, originOf, type Site, siteKey, type TransactionId } from "../transaction-id.ts";
 import type { Branch } from "./branches.ts";
 
 /** Messages of this node's participants to the coordinator, to the nodes that decide in its place, and to each other. */
@@ -49,6 +49,18 @@ export class ParticipantMessages {
 
   done(name: string, transaction: TransactionId, heuristic: boolean): void {
     this.sendToCoordinator(name, transaction, { $case: "done", value: { heuristic } });
+  }
+
+  /** Asks the other participants for the decision. */
+  askPeers({ name, transaction, peers, incarnations }: Branch): void {
+    for (const peer of peers) {
+      const message = { transaction, participant: peer.name, incarnation: incarnations?.get(siteKey(peer)) };
+      this.#emit({
+        type: "send",
+        to: peer.node,
+        message: { ...message, kind: { $case: "ask", value: name } },
+      });
+    }
   }
 
   sendToCoordinator(name: string, transaction: TransactionId, kind: MessageKind): void {

@@ -151,12 +151,13 @@ export class ParticipantsCore {
 
   // --- Messages ------------------------------------------------------------------------------------------------------
 
-  receive(from: NodeId, { transaction, participant: name, kind }: Message, now: number): void {
+  receive(from: NodeId, message: Message, now: number): void {
+    const { transaction, participant: name, kind } = message;
     // Until a participant has recovered its prepared transactions, it could deny a vote that it gave before the restart.
     if (!this.isReady(name)) return;
     if (kind?.$case === "prepare") this.#prepare(name, transaction, kind.value, now);
     else if (kind?.$case === "decision") this.#applyDecision(name, transaction, kind.value, now);
-    else if (kind?.$case === "ask") this.#answerPeer(from, kind.value, name, transaction, now);
+    else if (kind?.$case === "ask") this.#answerPeer({ node: from, name: kind.value }, message, now);
     else if (kind?.$case === "wait") {
       const branch = this.#branchOf(name, transaction);
       if (branch?.phase === "prepared") this.#restartTimer(branch, now);
@@ -164,7 +165,7 @@ export class ParticipantsCore {
   }
 
   #prepare(name: string, transaction: TransactionId, request: Prepare, now: number): void {
-    const { operations, incarnation, participants, members } = request;
+    const { operations, incarnation, participants, incarnations = [], members } = request;
     const branch = this.#branchOf(name, transaction);
     const outcome = this.#outcomes.get(keyOf(name, transaction));
     if (outcome === "read-only") return this.#messages.readOnly(name, transaction, participants);
@@ -178,7 +179,7 @@ export class ParticipantsCore {
     if (branch.phase === "prepared") return this.#sendVote(branch, now);
     if (branch.phase !== "working") return;
     if (branch.operations !== operations || incarnation !== this.#options.incarnation) {
-      this.#abort(branch, now);
+      this.#abandon(branch, now);
       return this.#messages.refuse(
         name,
         transaction,
@@ -188,6 +189,7 @@ export class ParticipantsCore {
     this.#enter(branch, "preparing");
     const here = siteKey({ node: this.#options.node, name });
     branch.peers = participants.filter((site) => siteKey(site) !== here);
+    branch.incarnations = new Map(participants.map((site, i) => [siteKey(site), incarnations[i] ?? 0]));
     const task: Task = { type: "prepare", transaction, participants: branch.peers };
     // The deciding nodes must still be known after a crash, so they are stored before the vote unless the id names them.
     if (members.length === 0 || arbiterOf(transaction) !== undefined) this.#task(name, task);
@@ -206,7 +208,8 @@ export class ParticipantsCore {
     if (branch === undefined) {
       // The transaction has ended, or its operations have not arrived yet. An early abort must still prevent these operations.
       if (commit) this.#messages.done(name, transaction, false);
-      else if (!this.#outcomes.has(keyOf(name, transaction))) this.#setOutcome(name, transaction, "aborted");
+      else if ((this.#outcomes.get(keyOf(name, transaction)) ?? "abandoned") === "abandoned")
+        this.#setOutcome(name, transaction, "aborted");
     } else if (branch.phase === "prepared")
       if (commit) this.#commit(branch, now);
       else this.#abort(branch, now);
@@ -218,15 +221,19 @@ export class ParticipantsCore {
 
   /**
    * Cooperative termination (Bernstein, Hadzilacos and Goodman 1987, chapter 7): a participant that cannot reach the
-   * coordinator asks the other participants. A participant that has not voted yet aborts, and reports the abort.
+   * coordinator asks the other participants. A participant that has not voted yet aborts. It reports that abort only if it is
+   * still the incarnation whose vote the coordinator needs.
    */
-  #answerPeer(asker: NodeId, peer: string, name: string, transaction: TransactionId, now: number): void {
+  #answerPeer(asker: Site, { participant: name, transaction, incarnation }: Message, now: number): void {
     const branch = this.#branchOf(name, transaction);
-    if (branch?.phase === "working") this.#abort(branch, now);
-    const known = branch?.phase ?? this.#outcomes.get(keyOf(name, transaction));
+    if (branch?.phase === "working") this.#abandon(branch, now);
+    const known = branch?.isAbandoned
+      ? "abandoned"
+      : (branch?.phase ?? this.#outcomes.get(keyOf(name, transaction)));
     const value = known === "committing" || known === "committed";
-    if (value || known === "aborting" || known === "aborted")
-      this.#messages.send(asker, peer, transaction, { $case: "decision", value });
+    const neverVotes = known === "abandoned" && incarnation === this.#options.incarnation;
+    if (value || known === "aborting" || known === "aborted" || neverVotes)
+      this.#messages.send(asker.node, asker.name, transaction, { $case: "decision", value });
   }
 
   // --- Results of participants' tasks --------------------------------------------------------------------------------
@@ -322,6 +329,8 @@ export class ParticipantsCore {
     const { name, transaction, forcedTo } = branch;
     const damage = forcedTo !== commit;
     this.#end(branch, forcedTo ? "committed" : "aborted");
+    // Participants that ask must learn the coordinator's decision, and not the operator's.
+    this.#setOutcome(name, transaction, commit ? "committed" : "aborted");
     const value: Heuristic = { transaction, participant: name, commit: forcedTo === true };
     this.#emit({ type: "persist", records: [{ kind: { $case: "settled", value } }], whenDurable: [] });
     if (damage) this.#emit({ type: "damage", name, transaction, commit });
@@ -344,7 +353,7 @@ export class ParticipantsCore {
     for (const branch of [...this.#branches.values()]) {
       if (branch.phase === "working") {
         // The participant has not voted, and the coordinator's time limit has passed.
-        if (now >= branch.expiresAt) this.#abort(branch, now);
+        if (now >= branch.expiresAt) this.#abandon(branch, now);
         else this.#alarm.by(branch.expiresAt);
       } else if (branch.phase !== "preparing") {
         if (branch.backoff.due(now)) this.#repeat(branch, now);
@@ -354,7 +363,7 @@ export class ParticipantsCore {
   }
 
   #repeat(branch: Branch, now: number): void {
-    const { phase, name, transaction, peers, backoff } = branch;
+    const { phase, name, transaction, backoff } = branch;
     if (phase === "committing") this.#task(name, { type: "commit", transaction });
     else if (phase === "aborting") this.#task(name, { type: "abort", transaction });
     else if (phase === "forcing") this.forced(name, transaction);
@@ -366,8 +375,7 @@ export class ParticipantsCore {
       if (backoff.count < 2) return;
       const members = this.#options.arbiters.membersOf(transaction);
       if (members.length > 0) this.#options.arbiters.terminate(transaction, members, now);
-      for (const { node, name: peer } of peers)
-        this.#messages.send(node, peer, transaction, { $case: "ask", value: name });
+      this.#messages.askPeers(branch);
     }
   }
 
@@ -391,14 +399,19 @@ export class ParticipantsCore {
     this.#task(branch.name, { type: "abort", transaction: branch.transaction });
   }
 
+  #abandon(branch: Branch, now: number): void {
+    branch.isAbandoned = true;
+    this.#abort(branch, now);
+  }
+
   #restartTimer(branch: Branch, now: number): void {
     branch.backoff = new Backoff(this.#options.resendIntervalMs, now);
     this.#alarm.by(branch.backoff.at);
   }
 
-  #end(branch: Branch, outcome: BranchOutcome): void {
+  #end(branch: Branch, outcome: Exclude<BranchOutcome, "abandoned">): void {
     this.#branches.delete(keyOf(branch.name, branch.transaction));
-    this.#setOutcome(branch.name, branch.transaction, outcome);
+    this.#setOutcome(branch.name, branch.transaction, branch.isAbandoned ? "abandoned" : outcome);
     this.#options.observe(branch.transaction, outcome, branch.name);
   }
 
