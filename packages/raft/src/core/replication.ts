@@ -129,7 +129,9 @@ export function onAppendResponse(s: ReplicationState, from: NodeId, response: Ap
   const isNew = progress.accept(response.index);
   if (progress.state === "probe" && (isNew || response.index === progress.next - 1))
     progress.becomeReplicate();
-  else if (progress.state === "snapshot" && s.log.term(progress.match) !== undefined) progress.becomeProbe();
+  // The response has overtaken the end of the transfer. In an idle group, no probe would follow.
+  else if (progress.state === "snapshot" && s.log.term(progress.match) !== undefined)
+    progress.becomeReplicate();
   if (isNew) advanceCommit(s);
 }
 
