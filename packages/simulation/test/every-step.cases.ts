@@ -92,10 +92,10 @@ function copy({ waitMs = 100, silence = "fails", faults }) {
   });
 }
 
-test("a slow peer and a lost message find a success that comes too early", async (t) => {
+test("a slow peer, a lost message and a cut find a success that comes too early", async (t) => {
   const { kinds, failed } = await copy({ faults: undefined });
   t.true(kinds.includes("peer: send copy stored") && failed > 5);
-  for (const fault of ["slow", "error"])
+  for (const fault of ["slow", "error", "cut"])
     await t.throwsAsync(copy({ silence: "succeeds", faults: [fault] }), {
       message: new RegExp(`^${fault} at step 1 of 6 \\(n1: send copy store\\)`),
     });

@@ -198,11 +198,11 @@ export class SimulatedTransport implements Transport {
 }
 
 /** The type of a message, as far as the usual fields tell it. */
-function typeOf(message: unknown, depth = 3): string {
+function typeOf(message: unknown, depth = 5): string {
   if (typeof message !== "object" || message === null || ArrayBuffer.isView(message) || depth === 0)
     return "";
-  const { $case, case: oneOf, type, kind } = message as Record<string, unknown>;
-  const own = $case ?? oneOf ?? type ?? kind;
+  const { $case, case: oneOf, method, type, kind } = message as Record<string, unknown>;
+  const own = $case ?? oneOf ?? method ?? type ?? kind;
   if (typeof own === "string") return own;
   return Object.values(message).reduce<string>((found, part) => found || typeOf(part, depth - 1), "");
 }
