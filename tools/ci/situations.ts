@@ -41,3 +41,8 @@ export function swarm<Step>(kinds: readonly fc.Arbitrary<Step>[], maxLength: num
 export const origins: fc.Arbitrary<number> = fc.noBias(
   fc.constantFrom(0, 1_000_003, 2 ** 31 - 20, 2 ** 32 - 20, 1_800_000_000_000),
 );
+
+/** Draws any Unicode character, as the `unit` of `fc.string`. The unit "binary" does the same, but takes two seconds to set up. */
+export const anyCharacter: fc.Arbitrary<string> = fc
+  .oneof(fc.nat(0x7f), fc.nat(0x7ff), fc.nat(0xffff), fc.nat(0x10_ffff))
+  .map((code) => String.fromCodePoint(code).toWellFormed());

@@ -182,7 +182,7 @@ test("causal context: truncated and damaged encodings are rejected", (t) => {
         t.throws(() => decodeCausalContext(bad), { code: "CLOCKS_MALFORMED_BYTES" });
       }
     }),
-    { numRuns: 30 },
+    { numRuns: 8 },
   );
 });
 

@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { origins } from "../../../tools/ci/situations.ts";
 import {
   compare,
   createHybridClock,
@@ -55,23 +56,23 @@ test("stamps always increase, even if the machine's clock does not", (t) => {
   const step = fc.oneof(
     fc.record({ to: fc.integer({ min: 0, max: 50 }) }),
     fc.constant("now" as const),
-    fc.record({ receive: fc.tuple(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 3 })) }),
+    fc.record({ receive: fc.tuple(fc.integer({ min: 0, max: 60 }), fc.constantFrom(0, 1, 3, 65_534)) }),
   );
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-      const machine = new Machine(0);
+    fc.property(fc.array(step, { maxLength: 60 }), origins, (steps, origin) => {
+      const machine = new Machine(origin);
       const clock = createHybridClock(machine, { driftMaxMs: 20 });
       let last: HybridStamp | undefined;
       for (const s of steps) {
         if (s !== "now" && "to" in s) {
-          machine.ms = s.to;
+          machine.ms = origin + s.to;
           continue;
         }
         let now: HybridStamp;
         if (s === "now") {
           now = clock.now();
         } else {
-          const remote = hybridStamp(...s.receive);
+          const remote = hybridStamp(origin + s.receive[0], s.receive[1]);
           if (remote.wallMs - machine.ms > 20) {
             t.throws(() => clock.receive(remote), { code: "CLOCKS_DRIFT" });
             continue;

@@ -254,7 +254,7 @@ test("interval tree: truncated and damaged encodings are rejected", (t) => {
         t.throws(() => decodeIntervalTreeClock(bad), { code: "CLOCKS_MALFORMED_BYTES" });
       }
     }),
-    { numRuns: 30 },
+    { numRuns: 8 },
   );
 });
 

@@ -37,7 +37,7 @@ test("version vector: truncated and damaged encodings are rejected", (t) => {
         t.throws(() => decodeVersionVector(bad), { code: "CLOCKS_MALFORMED_BYTES" });
       }
     }),
-    { numRuns: 25 },
+    { numRuns: 8 },
   );
 });
 

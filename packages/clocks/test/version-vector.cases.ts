@@ -34,15 +34,22 @@ test("compare is the pointwise order, for any rosters", (t) => {
 
 test("vectors with the same roster compare and merge like any others", (t) => {
   fc.assert(
-    fc.property(model, fc.array(id), fc.array(id), (base, ticksA, ticksB) => {
-      const start = versionVector(dots(base).map((dot) => ({ ...dot, counter: Math.min(dot.counter, 1e6) })));
-      const a = ticksA.filter((name) => base.has(name)).reduce((v, name) => v.increment(name), start);
-      const b = ticksB.filter((name) => base.has(name)).reduce((v, name) => v.increment(name), start);
-      const rebuilt = versionVector([...b]);
-      t.is(compare(a, b), compare(a, rebuilt));
-      t.true(same(a.merge(b), a.merge(rebuilt)));
-      t.true(same(a.meet(b), a.meet(rebuilt)));
-    }),
+    fc.property(
+      model,
+      fc.array(id, { maxLength: 20 }),
+      fc.array(id, { maxLength: 20 }),
+      (base, ticksA, ticksB) => {
+        const start = versionVector(
+          dots(base).map((dot) => ({ ...dot, counter: Math.min(dot.counter, 1e6) })),
+        );
+        const a = ticksA.filter((name) => base.has(name)).reduce((v, name) => v.increment(name), start);
+        const b = ticksB.filter((name) => base.has(name)).reduce((v, name) => v.increment(name), start);
+        const rebuilt = versionVector([...b]);
+        t.is(compare(a, b), compare(a, rebuilt));
+        t.true(same(a.merge(b), a.merge(rebuilt)));
+        t.true(same(a.meet(b), a.meet(rebuilt)));
+      },
+    ),
   );
 });
 

@@ -24,7 +24,8 @@ export class Table {
   cut = new Set();
   settled = new Set();
 
-  constructor(count, { kind = "members", ...options } = {}) {
+  constructor(count, { kind = "members", origin = 0, ...options } = {}) {
+    this.now = origin;
     this.kind = kind;
     this.options = options;
     this.members = Array.from({ length: count }, (_, i) => `n${i + 1}`);

@@ -155,18 +155,17 @@ test("a node owns exactly the arcs whose owners include it, for any history of m
 });
 
 test("the owners before a node joined are among the candidates", (t) => {
-  for (const zones of [12, 5, 3, 2])
-    for (let i = 0; i < 20; i++) {
-      const id = identifierOf(`key ${i}`);
-      const candidates = placement("n0", nodes, zones).candidates(id);
-      for (const young of nodes) {
-        const before = placement("n0", [], zones)
-          .with(nodes.filter((node) => node !== young))
-          .arcOf(id).owners;
-        for (const owner of before)
-          t.true(candidates.includes(owner), `${zones} zones, ${young} came, ${owner}`);
-      }
+  for (const zones of [12, 5, 3, 2]) {
+    const now = placement("n0", nodes, zones);
+    for (const young of nodes) {
+      const before = now.with(nodes.filter((node) => node !== young));
+      const ids = Array.from({ length: 60 }, (_, i) => identifierOf(`key ${i}`));
+      const missed = ids.filter(
+        (id) => !before.arcOf(id).owners.every((owner) => now.candidates(id).includes(owner)),
+      );
+      t.deepEqual(missed, [], `${zones} zones, ${young} came`);
     }
+  }
 });
 
 const copies = 3;

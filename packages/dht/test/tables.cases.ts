@@ -1,5 +1,7 @@
-import { seededRandom } from "@coterie/host";
+import assert from "node:assert/strict";
 import test from "ava";
+import fc from "fast-check";
+import { origins, Situations, swarm } from "../../../tools/ci/situations.ts";
 import { Table } from "./cores.ts";
 
 const kinds = ["members", "ring", "kademlia"];
@@ -12,38 +14,113 @@ const entriesOf = (records) => {
   return entries;
 };
 
-for (const kind of kinds) {
-  test(`${kind}: reads return the last confirmed write while nodes join, leave, fail and restart`, (t) => {
-    const random = seededRandom(kind);
-    const table = new Table(5, { kind });
-    const written = new Map();
-    const pick = (list) => list[random.between(0, list.length - 1)];
-    for (let i = 0; i < 8; i++) {
-      for (const key of keysOf(8)) {
-        const isDeleted = random.float() < 0.3;
-        const ending = isDeleted
-          ? table.delete(pick(table.members), key)
-          : table.put(pick(table.members), key, `${i}`);
-        t.is(ending, "done", `${i}: ${key}`);
-        written.set(key, isDeleted ? undefined : `${i}`);
-      }
-      const id = pick(table.members);
-      if (i % 4 === 0) table.join(`new${i}`);
-      else if (i % 4 === 1) table.fail(id);
-      else if (i % 4 === 2) {
-        table.stop(id);
-        table.start(id, table.disk(id));
-      } else {
-        t.true(table.leave(id), `${id} leaves`);
-        table.fail(id);
-        table.join(`next${i}`);
-      }
-      table.run(3_000);
-      for (const [key, value] of written) t.is(table.get(pick(table.members), key), value, `${i}: ${key}`);
-    }
-    for (const id of table.members) t.is(table.metrics(id).calls, 0);
-  });
+const step = (name, fields = {}) => fc.record({ name: fc.constant(name), node: fc.nat(), ...fields });
+const key = fc.constantFrom(...keysOf(6));
+const steps = swarm(
+  [
+    step("put", { key, length: fc.constantFrom(1, 1, 200, 700) }),
+    fc.oneof(step("delete", { key }), step("race", { key })),
+    step("get", { key }),
+    step("isolate"),
+    step("run", { ms: fc.constantFrom(1, 60, 700) }),
+    step("restart", { isCompacted: fc.boolean() }),
+    step("change", { how: fc.constantFrom("join", "fail", "leave") }),
+  ],
+  40,
+);
+const settings = fc.record({ batchBytesMax: fc.constantFrom(300, 4_000), origin: origins });
 
+test("reads return the last confirmed write while nodes join, leave, fail and restart", (t) => {
+  const situations = new Situations(
+    ...["join", "fail", "leave", "an unconfirmed write", "two writes at once"],
+    ...["a write during a handover", "a restart during a handover", "an entry that fills a message"],
+  );
+  const propertyOf = (kind) =>
+    fc.property(steps, settings, (plan, options) => {
+      const table = new Table(5, { kind, ...options });
+      /** What a read may return: the last confirmed write, and the unconfirmed ones after it. */
+      const allowed = new Map(keysOf(6).map((key) => [key, [undefined]]));
+      let [serial, changedAt, isolated] = [0, -Infinity, undefined];
+      const isHandingOver = () => table.now < changedAt + 3_000;
+      const write = (id, key, value) => {
+        situations.reach("a write during a handover", isHandingOver());
+        const ending = value === undefined ? table.delete(id, key) : table.put(id, key, value);
+        situations.reach("an unconfirmed write", ending !== "done");
+        assert.ok(ending === "done" || isolated, `${ending} without a fault`);
+        allowed.set(key, ending === "done" ? [value] : [...allowed.get(key), value]);
+      };
+      const calm = () => {
+        if (isolated) changedAt = table.now;
+        table.cut.clear();
+        isolated = undefined;
+        table.run(Math.max(0, changedAt + 3_000 - table.now));
+      };
+      const actions = {
+        put(id, { key, length }) {
+          situations.reach("an entry that fills a message", length > options.batchBytesMax);
+          write(id, key, `${++serial}`.padEnd(length, "."));
+        },
+        delete: (id, { key }) => write(id, key, undefined),
+        race(id, { key }) {
+          if (isolated) return;
+          const values = [`${++serial}`, `${++serial}`];
+          const other = table.members.find((node) => node !== id);
+          const { ending } = table.begin(other, key, { value: Buffer.from(values[0]), deleted: false });
+          write(id, key, values[1]);
+          table.run(5_000, () => ending() !== undefined);
+          situations.reach("two writes at once", ending()?.type === "done");
+          const winner = table.get(id, key);
+          assert.ok(values.includes(winner));
+          allowed.set(key, [winner]);
+        },
+        get(id, { key }) {
+          const found = table.get(id, key, isolated ? 500 : 5_000);
+          if (found !== "timeout" || !isolated)
+            assert.ok(allowed.get(key).includes(found), `${key} is ${found}`);
+        },
+        isolate(id) {
+          const wasIsolated = isolated;
+          calm();
+          if (wasIsolated) return;
+          isolated = id;
+          for (const other of table.members)
+            if (other !== id) table.cut.add(`${id}>${other}`).add(`${other}>${id}`);
+        },
+        run: (_, { ms }) => table.run(ms),
+        restart(id, { isCompacted }) {
+          situations.reach("a restart during a handover", isHandingOver());
+          const records = table.disk(id, isCompacted);
+          table.stop(id);
+          table.start(id, records);
+        },
+        change(id, { how }) {
+          calm();
+          if (how !== "join" && table.members.length === 5) {
+            table.join(`new${++serial}`);
+            table.run(3_000);
+          }
+          if (how === "leave") assert.ok(table.leave(id), `${id} cannot leave`);
+          if (how === "join") table.join(`new${++serial}`);
+          else table.fail(id);
+          situations.reach(how);
+          changedAt = table.now;
+        },
+      };
+      for (const next of plan) actions[next.name](table.members[next.node % table.members.length], next);
+      calm();
+      for (const id of table.members) {
+        for (const key of allowed.keys()) actions.get(id, { key });
+        assert.equal(table.metrics(id).calls, 0);
+      }
+      for (const [key, values] of allowed)
+        if (!values.includes(undefined)) assert.ok(table.holders(key).length >= 3, `${key} lacks copies`);
+    });
+  for (const [kind, numRuns] of Object.entries({ members: 6, ring: 14, kademlia: 25 }))
+    fc.assert(propertyOf(kind), { numRuns });
+  t.deepEqual(situations.missed, []);
+});
+
+for (const kind of kinds) {
   test(`${kind}: a node restarted from its disk has the same entries as before, also from a compacted journal`, (t) => {
     const table = new Table(5, { kind });
     for (const key of keysOf(30)) table.put("n1", key, key);

@@ -36,7 +36,7 @@ function change(net, random) {
 
 for (const [name, Core] of Object.entries(algorithms)) {
   test(`${name}: after crashes, restarts, partitions and lost messages, all nodes that hear each other agree`, (t) => {
-    for (let seed = 1; seed <= 8; seed++) {
+    for (let seed = 1; seed <= 24; seed++) {
       const random = seededRandom(seed);
       const net = network(Core, idsOf(random.between(1, 6)), seed);
       for (let i = 0; i < 8; i++) {

@@ -13,6 +13,7 @@ import "./map/map-core.cases.ts";
 import "./map/map-node.simulation.cases.ts";
 import "./map/merkle.cases.ts";
 import "./map/tombstones.cases.ts";
+import "./membership/cluster.model.cases.ts";
 import "./membership/hostile.cases.ts";
 import "./membership/mass-join.cases.ts";
 import "./membership/member-list.cases.ts";

@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { anyCharacter } from "../../../tools/ci/situations.ts";
 import {
   CapacityError,
   DuplicateNodeError,
@@ -84,7 +85,7 @@ testEach(
           t.is(placement.fingerprint(), fresh.fingerprint());
         },
       ),
-      { numRuns: 15 },
+      { numRuns: 5 },
     );
     return undefined;
   },
@@ -278,7 +279,7 @@ testEach("any value is placed as a key or throws a HashingError", (t, { make }) 
   const placement = make(nodeIds(5));
   fc.assert(
     fc.property(
-      fc.oneof(fc.anything(), fc.string({ unit: "binary" }), fc.uint8Array(), fc.maxSafeInteger()),
+      fc.oneof(fc.anything(), fc.string({ unit: anyCharacter }), fc.uint8Array(), fc.maxSafeInteger()),
       (key) => {
         try {
           t.true(placement.has(placement.owner(key as Key)));

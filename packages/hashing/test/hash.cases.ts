@@ -1,6 +1,7 @@
 import { runInNewContext } from "node:vm";
 import test from "ava";
 import fc from "fast-check";
+import { anyCharacter } from "../../../tools/ci/situations.ts";
 import { KeyHash } from "../src/hash/key.ts";
 import { negativeLog, toUnitInterval } from "../src/hash/logarithm.ts";
 import { cellStart, mix, scale } from "../src/hash/mix.ts";
@@ -34,7 +35,7 @@ test("murmur3 returns the published values", (t) => {
 
 test("a string has the hash of its UTF-8 bytes", (t) => {
   fc.assert(
-    fc.property(fc.oneof(fc.string(), fc.string({ unit: "binary" })), fc.nat(), (text, seed) => {
+    fc.property(fc.oneof(fc.string(), fc.string({ unit: anyCharacter })), fc.nat(), (text, seed) => {
       t.is(murmur3.string!(text, seed), murmur3.bytes(bytesOf(text), seed));
     }),
   );

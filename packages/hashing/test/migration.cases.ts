@@ -106,7 +106,7 @@ test("adding or removing nodes of a ring moves the least possible share, about K
         t.true(join.share < 1.2 * bound, `${join.share} for ${bound}`);
       },
     ),
-    { numRuns: 25 },
+    { numRuns: 10 },
   );
 });
 

@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { Situations, swarm } from "../../../tools/ci/situations.ts";
 import { ClusterGuard } from "../src/cluster-guard.ts";
 import {
   type ClusterIdentity,
@@ -237,21 +238,22 @@ test("a greeting fits in 1,024 bytes with the longest names", (t) => {
 
 test("the voters of a cluster never split, in whatever order they meet", (t) => {
   const ids = ["a", "b", "c", "d", "e"];
-  const step = fc.record({
-    from: fc.nat(4),
-    to: fc.nat(4),
-    what: fc.constantFrom("link", "link", "link", "restart", "decide"),
-  });
+  const situations = new Situations("two settled nodes meet", "a settled node restarts");
+  const kinds = ["link", "link", "link", "restart", "decide"].map((what) =>
+    fc.record({ from: fc.nat(4), to: fc.nat(4), what: fc.constant(what) }),
+  );
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+    fc.property(swarm(kinds, 60), (steps) => {
       const nodes = ids.map(fresh);
       const links = ids.map(() => new Set<number>());
       for (const { from, to, what } of steps) {
         const node = nodes[from]!;
         if (what === "restart") {
+          situations.reach("a settled node restarts", node.lineage.settled);
           nodes[from] = node.restart();
           links[from]!.clear();
         } else if (what === "link" && from !== to) {
+          situations.reach("two settled nodes meet", node.lineage.settled && nodes[to]!.lineage.settled);
           const refused = link(node, nodes[to]!);
           if (refused) throw new Error(refused);
           links[from]!.add(to);
@@ -260,7 +262,7 @@ test("the voters of a cluster never split, in whatever order they meet", (t) => 
       }
     }),
   );
-  t.pass();
+  t.deepEqual(situations.missed, []);
 });
 
 test("a cluster settles once all configured peers were met, and a disconnected one is no longer expected", (t) => {

@@ -1,7 +1,6 @@
 import type { Host } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";
-import fc from "fast-check";
 import * as errors from "../src/errors.ts";
 import { EntryKind } from "../src/gen/log.ts";
 import type { Entry } from "../src/index.ts";
@@ -21,17 +20,6 @@ function hostOn(disk: Host["disk"]): Host {
     },
   } as unknown as Host;
 }
-
-const writes = fc.array(
-  fc.record({
-    /** How many entries the write replaces; 0 if it only appends. */
-    back: fc.oneof({ weight: 4, arbitrary: fc.constant(0) }, fc.integer({ min: 1, max: 60 })),
-    count: fc.integer({ min: 1, max: 400 }),
-    length: fc.integer({ min: 0, max: 200 }),
-    kind: fc.constantFrom(EntryKind.COMMAND, EntryKind.COMMAND, EntryKind.NOOP),
-  }),
-  { minLength: 1, maxLength: 12 },
-);
 
 /** Writes like a log, with another term for every write, and returns the entries that the log has then. */
 async function write(
@@ -62,58 +50,6 @@ async function write(
 }
 
 const protocol = { name: "raft", errors };
-
-test("entries are read back as they were last written, from any position and in pieces of any size", async (t) => {
-  const reads = fc.array(
-    fc.record({
-      share: fc.double({ min: 0, max: 1, noNaN: true }),
-      bytesMax: fc.integer({ min: 1, max: 30_000 }),
-    }),
-    { minLength: 1, maxLength: 6 },
-  );
-  await fc.assert(
-    fc.asyncProperty(writes, reads, fc.boolean(), async (list, wanted, restart) => {
-      const disk = memoryDisk();
-      let { journal } = await GroupJournal.open(hostOn(disk), protocol, bootstrap, sizes);
-      const log = await write(journal, list);
-      if (restart) {
-        await journal.close();
-        const opened = await GroupJournal.open(hostOn(disk), protocol, bootstrap, sizes);
-        journal = opened.journal;
-        const { log: recovered } = opened.recovery.finish({ index: 0, term: 0, time: 0 }, members, 0);
-        t.is(recovered.lastIndex, log.length);
-        const places = log.map(({ index }) => Object.values(recovered.position(index)).join());
-        t.deepEqual(
-          places,
-          log.map(({ index, term, time }) => `${index},${term},${time}`),
-        );
-      }
-      for (const { share, bytesMax } of wanted) {
-        const from = 1 + Math.floor(share * (log.length - 1));
-        const found: Entry[] = [];
-        while (found.length < log.length - from + 1) {
-          const piece = await journal.read(from + found.length, log.length, bytesMax);
-          if (piece.length === 0) break;
-          found.push(...piece);
-        }
-        t.is(
-          found.map(plain).join("\n"),
-          log
-            .slice(from - 1)
-            .map(plain)
-            .join("\n"),
-        );
-      }
-      await journal.close();
-    }),
-    { numRuns: 15 },
-  );
-});
-
-/** All fields of an entry as a string, for comparisons. */
-function plain({ data, ...entry }: Entry): string {
-  return `${Object.values(entry)} ${Buffer.from(data).toString("base64")}`;
-}
 
 test("compacted entries cannot be read", async (t) => {
   const { journal } = await GroupJournal.open(hostOn(memoryDisk()), protocol, bootstrap, sizes);

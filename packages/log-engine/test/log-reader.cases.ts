@@ -79,8 +79,9 @@ test("a reader returns each entry once and in order, from memory or disk, and as
         found.push(...scene.read(200));
         scene.answer();
       }
-      t.deepEqual(found, scene.entries);
+      t.true(found.length === scene.entries.length && found.every((entry, i) => entry === scene.entries[i]));
     }),
+    { numRuns: 40 },
   );
 });
 

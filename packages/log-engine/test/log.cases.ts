@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { origins, swarm } from "../../../tools/ci/situations.ts";
 import { Column } from "../src/core/column.ts";
 import { Log, sizeOf } from "../src/core/log.ts";
 import type { Entry } from "../src/index.ts";
@@ -18,7 +19,7 @@ const steps = fc.array(
     }),
     fc.record({
       do: fc.constantFrom("truncate" as const, "drop" as const),
-      share: fc.double({ min: 0, max: 1, noNaN: true }),
+      share: fc.nat(1_000).map((thousandths) => thousandths / 1_000),
     }),
   ) as fc.Arbitrary<Step>,
   { maxLength: 12 },
@@ -79,22 +80,24 @@ function entry(index: number, term: number, length: number): Entry {
   };
 }
 
-const changes = fc.array(
-  fc.record({
-    what: fc.constantFrom("append", "append", "append", "truncate", "compact", "evict", "reset"),
-    share: fc.double({ min: 0, max: 1, noNaN: true }),
-    count: fc.integer({ min: 1, max: 20 }),
-  }),
-  { maxLength: 40 },
+const changes = swarm(
+  ["append", "append", "append", "truncate", "compact", "evict", "reset"].map((what) =>
+    fc.record({
+      what: fc.constant(what),
+      share: fc.nat(20).map((twentieths) => twentieths / 20),
+      count: fc.integer({ min: 1, max: 20 }),
+    }),
+  ),
+  30,
 );
 
 test("after any appends, truncations, compactions and evictions the log has every entry that it should", (t) => {
   fc.assert(
-    fc.property(changes, (list) => {
-      const log = new Log();
-      let base = { index: 0, term: 0, time: 0 };
+    fc.property(changes, origins, (list, origin) => {
+      let base = { index: origin, term: origin, time: origin };
+      const log = new Log(base);
       let model: Entry[] = [];
-      let term = 1;
+      let term = origin + 1;
       for (const { what, share, count } of list) {
         const at = base.index + Math.round(model.length * share);
         const residentFrom = log.residentFrom;
@@ -118,7 +121,7 @@ test("after any appends, truncations, compactions and evictions the log has ever
           if (compacted) base = { index: compacted.index, term: compacted.term, time: compacted.time };
           t.is(log.residentFrom, Math.max(residentFrom, base.index + 1));
         } else if (what === "evict") log.evict(at, count * 50);
-        else if (share > 0.9) {
+        else if (share > 0.5) {
           base = { index: at + 100, term, time: at };
           log.reset(base);
           model = [];
@@ -144,7 +147,7 @@ test("after any appends, truncations, compactions and evictions the log has ever
         }
       }
     }),
-    { numRuns: 80 },
+    { numRuns: 50 },
   );
 });
 

@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { Situations, swarm } from "../../../tools/ci/situations.ts";
 import { Log, logStart, positionOf } from "../src/core/log.ts";
 import { Persistence } from "../src/core/persistence.ts";
 import { Recovery } from "../src/core/recovery.ts";
@@ -88,19 +89,29 @@ class Disk {
   }
 }
 
-const share = fc.double({ min: 0, max: 0.99, noNaN: true });
-const step = fc.oneof(
-  fc.tuple(fc.constant("append"), fc.integer({ min: 1, max: 6 })),
-  fc.tuple(fc.constantFrom("truncate", "compact"), share),
-  fc.tuple(fc.constant("install"), fc.integer({ min: 1, max: 4 })),
-  fc.tuple(fc.constantFrom("change", "promise", "take", "take", "complete", "complete")),
+const share = fc.nat(99).map((percent) => percent / 100);
+const anySteps = swarm(
+  [
+    fc.tuple(fc.constant("append"), fc.integer({ min: 1, max: 6 })),
+    ...["truncate", "compact"].map((name) => fc.tuple(fc.constant(name), share)),
+    fc.tuple(fc.constant("install"), fc.integer({ min: 1, max: 4 })),
+    ...["change", "promise", "take", "take", "take", "complete"].map((name) => fc.constant([name])),
+  ],
+  40,
 );
 
 test("a crash at any time leaves everything that was reported as durable", (t) => {
+  const situations = new Situations("truncate", "compact", "install", "change", "promise");
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
+    fc.property(anySteps, (steps) => {
       const disk = new Disk();
+      disk.append(6);
+      disk.take();
+      disk.complete();
       for (const [name, value] of [...steps, ["take"], ...steps.map(() => ["complete"]), ["complete"]]) {
+        // Each of these steps also happens while a write is in progress and the log has durable entries.
+        if (situations.missed.includes(name))
+          situations.reach(name, disk.writing.length > 0 && disk.persistence.stable > disk.snapshot.index);
         const kept = disk[name](value) ?? [];
         const { log, persistence } = disk;
         const { log: found, state } = disk.recovered();
@@ -125,8 +136,9 @@ test("a crash at any time leaves everything that was reported as durable", (t) =
         "nothing is left to write",
       );
     }),
-    { numRuns: 60 },
+    { numRuns: 80 },
   );
+  t.deepEqual(situations.missed, []);
 });
 
 test("a completed write that was not the next one, or of an entry that has changed unnoticed, is an error", (t) => {

@@ -8,6 +8,7 @@ import "./groups/failure-detector.cases.ts";
 import "./groups/shared-channel.cases.ts";
 import "./groups/shared-journal.cases.ts";
 import "./groups/shared-timer.cases.ts";
+import "./journals.model.cases.ts";
 import "./leader-finder.cases.ts";
 import "./log-reader.cases.ts";
 import "./log.cases.ts";

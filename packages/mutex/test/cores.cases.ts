@@ -98,7 +98,7 @@ const byPermission = { "Ricart and Agrawala": RicartAgrawalaCore, Maekawa: Maeka
 
 for (const [name, Core] of Object.entries(byPermission)) {
   test(`${name}: after lost messages, crashes and callers that give up, each node gets the lock and then all are idle`, (t) => {
-    for (let seed = 1; seed <= 10; seed++) {
+    for (let seed = 1; seed <= 30; seed++) {
       const random = seededRandom(seed);
       const net = network(Core, random.between(1, 7), seed);
       const clients = work(net, random);
@@ -239,7 +239,7 @@ for (const [name, Core] of Object.entries(byPermission)) {
 }
 
 test("token ring: after lost messages, crashes and callers that give up, each node gets the lock", (t) => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= 30; seed++) {
     const random = seededRandom(seed);
     const net = network(TokenRingCore, random.between(1, 6), seed);
     const clients = work(net, random);

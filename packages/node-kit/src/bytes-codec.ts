@@ -11,7 +11,7 @@ export const bytesCodec: Codec<Uint8Array> = {
     while (reader.pos < end) {
       const tag = reader.uint32();
       // A copy, because the transport reuses the buffer that the message was read from.
-      if (tag === 10) bytes = reader.bytes().slice();
+      if (tag === 10) bytes = new Uint8Array(reader.bytes());
       else reader.skip(tag & 7);
     }
     return bytes;

@@ -19,7 +19,8 @@ test("decoded bytes are a copy, and fields that are not known are skipped", (t) 
     .uint32(10)
     .bytes(Uint8Array.from([1, 2]))
     .finish();
-  const decoded = bytesCodec.decode(encoded);
+  // The `slice` of a Buffer is no copy.
+  const decoded = bytesCodec.decode(Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length));
   encoded.fill(9);
   t.deepEqual(decoded, Uint8Array.from([1, 2]));
   t.throws(() => bytesCodec.decode(Uint8Array.from([10, 200])));

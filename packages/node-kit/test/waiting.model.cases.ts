@@ -1,6 +1,7 @@
 // Compares `Waiting` with a list of callers, in random sequences of answers, timeouts and aborts.
 import { getEventListeners } from "node:events";
 import test from "ava";
+import { Situations } from "../../../tools/ci/situations.ts";
 import { seededRandom, Waiting } from "../src/index.ts";
 
 /** A clock that the test advances. Alarms run in the order of their times. */
@@ -26,23 +27,25 @@ class HandClock {
   }
 }
 
-/** A random step of a test. Ends all waits only rarely. */
-function drawStep(random) {
-  const kinds = ["wait", "wait", "wait", "wait", "answer", "answerUpTo", "refuse", "abort", "pass", "pass"];
-  return {
+/** Random steps. Each case leaves out some kinds of steps, and ends all waits only rarely. */
+function drawSteps(random) {
+  const ends = ["answer", "answerUpTo", "refuse", "abort", "pass", "pass"].filter(() => random.float() < 0.7);
+  const kinds = ["wait", "wait", "wait", "wait", ...ends];
+  return Array.from({ length: 50 }, (_, i) => ({
     do: random.float() < 0.02 ? "refuseAll" : kinds[random.between(0, kinds.length - 1)],
-    id: random.between(0, 30),
+    id: random.between(0, Math.ceil(i / 2)),
     ms: random.between(1, 20),
     bytes: random.between(0, 9),
     signal: random.between(0, 2),
-  };
+  }));
 }
 
 test("each caller gets its own result exactly once, and nothing is left of callers that are no longer waiting", async (t) => {
-  for (let run = 0; run < 60; run++) {
-    const random = seededRandom(run);
-    const steps = Array.from({ length: 40 }, () => drawStep(random));
+  const situations = new Situations("answer", "answerUpTo", "refuse", "abort", "pass", "refuseAll", "wait");
+  for (let run = 0; run < 50; run++) {
+    const steps = drawSteps(seededRandom(`${process.env.FC_SEED ?? 1}/${run}`));
     const clock = new HandClock();
+    clock.time = (run % 2) * 2 ** 32;
     const waiting = new Waiting(clock);
     const controllers = [0, 1, 2].map(() => new AbortController());
     const cancelled = [];
@@ -59,6 +62,7 @@ test("each caller gets its own result exactly once, and nothing is left of calle
       callers = callers.filter((caller) => !isEnded(caller));
     };
     for (const one of steps) {
+      const before = callers.length + Number(one.do === "wait");
       if (one.do === "wait") {
         const id = expected.length;
         const { signal } = controllers[one.signal];
@@ -98,6 +102,7 @@ test("each caller gets its own result exactly once, and nothing is left of calle
       } else if (one.do === "abort") {
         const { signal } = controllers[one.signal];
         controllers[one.signal].abort(new Error("aborted"));
+        if (one.ms > 4) controllers[one.signal] = new AbortController();
         end(
           (caller) => caller.signal === signal,
           () => "aborted",
@@ -118,7 +123,9 @@ test("each caller gets its own result exactly once, and nothing is left of calle
         t.is(clock.alarms.size, 0);
       }
       await new Promise((resolve) => setImmediate(resolve));
-      t.deepEqual(results, expected);
+      // Each kind of step ends a wait at some time.
+      situations.reach(one.do, callers.length < before);
+      t.is(results.join(), expected.join());
       t.is(waiting.size, callers.length);
       t.is(
         waiting.bytes,
@@ -136,4 +143,5 @@ test("each caller gets its own result exactly once, and nothing is left of calle
       expected.flatMap((result, id) => (result === "aborted" ? [id] : [])).sort(),
     );
   }
+  t.deepEqual(situations.missed, []);
 });

@@ -2,6 +2,7 @@
 import { seededRandom } from "@coterie/host";
 import test from "ava";
 import fc from "fast-check";
+import { Situations, swarm } from "../../../tools/ci/situations.ts";
 import { SparseBytes } from "../src/disk/bytes.ts";
 import { calmDisk, Platter } from "../src/disk/platter.ts";
 import { EventQueue } from "../src/time/queue.ts";
@@ -104,17 +105,16 @@ test("a file that stores only its used pages has the same bytes as a plain one",
 });
 
 test("a disk keeps what was synced before a power failure, and everything if only the process ends", (t) => {
-  const step = fc.oneof(
-    { weight: 5, arbitrary: change.filter((one) => one.do !== "clear") },
-    {
-      weight: 3,
-      arbitrary: fc.constantFrom({ do: "sync" }, { do: "sync", isLate: true }, { do: "sync", fails: true }),
-    },
-    { weight: 2, arbitrary: fc.constant({ do: "power" }) },
-    { weight: 1, arbitrary: fc.constantFrom({ do: "copy" }, { do: "restore" }, { do: "full" }) },
-  );
+  const situations = new Situations("a durable change", "a lost change", "restored");
+  const write = change.filter((one) => one.do !== "clear");
+  const sync = fc.constant({ do: "sync" });
+  const kinds = [
+    ...[write, write, sync, fc.constant({ do: "power" })],
+    fc.oneof(sync, fc.constantFrom({ do: "sync", isLate: true }, { do: "sync", fails: true })),
+    fc.constantFrom({ do: "copy" }, { do: "restore" }, { do: "full" }),
+  ];
   fc.assert(
-    fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), fc.nat(), (steps, seed) => {
+    fc.property(swarm(kinds, 40), fc.nat(), (steps, seed) => {
       const platter = new Platter(seededRandom(seed), calmDisk);
       const create = () => {
         platter.create("f");
@@ -148,12 +148,15 @@ test("a disk keeps what was synced before a power failure, and everything if onl
           }
         } else if (one.do === "power") {
           platter.powerFailure();
+          situations.reach("a durable change", isDurable && !hasFailed && live.length > 0);
+          situations.reach("a lost change", !live.equals(read()));
           // What a failed sync has covered may be lost, although a later sync succeeds.
           if (isDurable && !hasFailed) t.true(live.equals(read()));
           [live, isDurable, hasFailed] = [read(), true, false];
           platter.powerFailure();
         } else if (one.do === "copy") copy = { content: live, disk: platter.copy() };
         else if (one.do === "restore" && copy !== undefined) {
+          situations.reach("restored", !live.equals(copy.content));
           platter.restore(copy.disk);
           [live, isDurable, hasFailed] = [copy.content, true, false];
         } else if (one.do === "full") {
@@ -170,4 +173,5 @@ test("a disk keeps what was synced before a power failure, and everything if onl
     }),
     { numRuns: 100 },
   );
+  t.deepEqual(situations.missed, []);
 });

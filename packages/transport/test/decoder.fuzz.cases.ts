@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { anyCharacter } from "../../../tools/ci/situations.ts";
 import { Channels } from "../src/channels.ts";
 import { Counters } from "../src/metrics.ts";
 import { Outbox, outboxLimits } from "../src/outbox.ts";
@@ -128,7 +129,7 @@ test("invalid identities are refused, however long or strange", (t) => {
   ])
     t.is(parseIdentity(bad), undefined, bad);
   fc.assert(
-    fc.property(fc.string({ maxLength: 255, unit: "binary" }), (bytes) => {
+    fc.property(fc.string({ maxLength: 255, unit: anyCharacter }), (bytes) => {
       parseIdentity(bytes);
     }),
   );

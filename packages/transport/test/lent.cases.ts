@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Codec } from "@coterie/ports";
 import test from "ava";
@@ -59,7 +60,7 @@ test("lent bytes arrive in their place, and are not copied", (t) => {
       for (const { bytes, lent } of packed(sent)) channels.deliver("a", bytes, lent);
       const long = sent.flat().filter(({ length }) => length >= lentBytesMin);
       const same = heard.flat().filter((part) => long.some((one) => one === part));
-      t.deepEqual(heard, sent);
+      t.true(isDeepStrictEqual(heard, sent));
       t.is(same.length, long.length);
       t.is(counters.malformed, 0);
     }),

@@ -2,6 +2,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import test from "ava";
 import fc from "fast-check";
+import { Situations, swarm } from "../../../tools/ci/situations.ts";
 import { Counters } from "../src/metrics.ts";
 import { frameBytes, Outbox, outboxLimits } from "../src/outbox.ts";
 import { channelId } from "../src/wire/frame.ts";
@@ -25,20 +26,27 @@ const channel = (droppable) => ({
   lend: false,
 });
 
-const step = fc.oneof(
-  {
-    weight: 6,
-    arbitrary: fc.record({ do: fc.constant("push"), length: fc.nat(700), droppable: fc.boolean() }),
-  },
-  { weight: 1, arbitrary: fc.constantFrom({ do: "push", length: 1_600 }, { do: "fail" }, { do: "clear" }) },
-  { weight: 3, arbitrary: fc.constantFrom({ do: "take" }, { do: "putBack" }) },
-  { weight: 2, arbitrary: fc.record({ do: fc.constant("inFlight"), bytes: fc.nat(4_000) }) },
-  { weight: 2, arbitrary: fc.constant({ do: "drained" }) },
+const push = fc.record({
+  do: fc.constant("push"),
+  length: fc.oneof(fc.nat(20), fc.nat(700)),
+  droppable: fc.boolean(),
+});
+const anySteps = swarm(
+  [
+    push,
+    push,
+    fc.constantFrom({ do: "push", length: 1_600 }, { do: "fail" }, { do: "clear" }),
+    fc.constantFrom({ do: "take" }, { do: "take" }, { do: "putBack" }),
+    fc.record({ do: fc.constant("inFlight"), bytes: fc.nat(4_000) }),
+    fc.constant({ do: "drained" }),
+  ],
+  80,
 );
 
 test("records leave an outbox once and in order, its limits hold, and waiting senders continue when there is room", async (t) => {
+  const situations = new Situations("full of bytes", "full of records", "put back", "a sender waits");
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 50 }), async (steps) => {
+    fc.asyncProperty(anySteps, async (steps) => {
       const outbox = new Outbox(outboxLimits(limits));
       const counters = new Counters();
       let queued = [];
@@ -46,10 +54,12 @@ test("records leave an outbox once and in order, its limits hold, and waiting se
       let [sent, inFlight, waiting, refused, oversized] = [0, 0, 0, 0, 0];
       for (const one of steps) {
         const { bytes, records } = outbox;
+        const waited = waiting;
         if (one.do === "push") {
           const message = `${sent++}`.padEnd(one.length, ".");
           const share = one.droppable ? 0.75 : 1;
           const hasRoom = bytes < 4_000 * share && records < 12 * share;
+          situations.reach(bytes < 4_000 * share ? "full of records" : "full of bytes", !hasRoom);
           const accepted = hasRoom && one.length < 1_500;
           t.is(outbox.push(channel(one.droppable), message, counters), accepted);
           if (accepted) queued.push(message);
@@ -71,6 +81,7 @@ test("records leave an outbox once and in order, its limits hold, and waiting se
           t.is(outbox.bytes, bytes - frameBytes(taken));
         } else if (one.do === "putBack") {
           if (taken === undefined) continue;
+          situations.reach("put back", queued.length > 0);
           outbox.putBack(taken);
           queued = [...textsIn(taken.bytes), ...queued];
           t.is(outbox.bytes, bytes + frameBytes(taken));
@@ -91,9 +102,12 @@ test("records leave an outbox once and in order, its limits hold, and waiting se
         t.is(outbox.records, queued.length);
         const hasRoom = outbox.bytes <= 2_000 && outbox.records <= 6;
         if (hasRoom) t.is(waiting, 0);
+        else t.is(waiting, waited + Number(one.do === "drained"), "no sender continues without room");
+        situations.reach("a sender waits", waiting > 0);
         t.deepEqual([counters.droppedOutboxFull, counters.droppedOversized], [refused, oversized]);
       }
     }),
     { numRuns: 50 },
   );
+  t.deepEqual(situations.missed, []);
 });

@@ -19,6 +19,7 @@ import "./memory.contract.cases.ts";
 import "./node-id.cases.ts";
 import "./once.cases.ts";
 import "./outbox.model.cases.ts";
+import "./patterns.model.cases.ts";
 import "./pipeline.cases.ts";
 import "./rpc.cases.ts";
 import "./service.cases.ts";

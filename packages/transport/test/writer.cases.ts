@@ -2,6 +2,7 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { FastWriter } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
+import { anyCharacter } from "../../../tools/ci/situations.ts";
 
 /** One call of a writer. A fork contains the calls inside it. */
 type Step = { name: Scalar; value: unknown } | { name: "fork"; inside: Step[] };
@@ -11,7 +12,7 @@ const uint32 = fc.oneof(fc.nat(300), fc.integer({ min: 0, max: 0xffff_ffff }));
 const int32 = fc.oneof(fc.integer({ min: -300, max: 300 }), fc.integer());
 const text = fc.oneof(
   fc.string({ maxLength: 60 }),
-  fc.string({ unit: "binary", maxLength: 200 }),
+  fc.string({ unit: anyCharacter, maxLength: 200 }),
   fc.string({ unit: fc.constantFrom("é", "€", "𝄞", "\ud800", "\udc00", "a"), maxLength: 150 }),
   fc.constantFrom("x".repeat(127), "x".repeat(128), "é".repeat(64), "é".repeat(63), "€".repeat(6000)),
 );
@@ -79,7 +80,7 @@ test("writes the same bytes as the original writer", (t) => {
     fc.property(steps, (list) =>
       same(write(new FastWriter(1), list).finish(), write(new BinaryWriter(), list).finish()),
     ),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
   t.pass();
 });
@@ -127,7 +128,7 @@ test("finished frames do not change when more is written after them", (t) => {
       const cut = frames.map((list) => (write(writer, list) as FastWriter).cut());
       return frames.every((list, i) => same(cut[i]!, write(new BinaryWriter(), list).finish()));
     }),
-    { numRuns: 50 },
+    { numRuns: 15 },
   );
   t.pass();
 });

@@ -18,18 +18,22 @@ function encode(flags: number, body: Uint8Array): Buffer {
 test("ZMTP frames are the same however the stream is split", (t) => {
   const frame = fc.tuple(fc.constantFrom(0, more, command), fc.constantFrom(0, 1, 255, 256, 700));
   fc.assert(
-    fc.property(fc.array(frame, { minLength: 1 }), fc.integer({ min: 1, max: 300 }), (shapes, step) => {
-      const sent = shapes.map(([flags, size], i) => [flags, Buffer.alloc(size, `frame ${i}`)] as const);
-      const stream = Buffer.concat(sent.map(([flags, body]) => encode(flags, body)));
-      const read: unknown[] = [];
-      const parser = new FrameParser({ frameBytesMax: 700, frame: (...one) => read.push(one) });
-      for (let at = 0; at < stream.length; at += step) {
-        const end = Math.min(at + step, stream.length);
-        parser.push(stream, at, end);
-        stream.fill(0xff, at, end);
-      }
-      t.deepEqual(read, sent);
-    }),
+    fc.property(
+      fc.array(frame, { minLength: 1, maxLength: 12 }),
+      fc.integer({ min: 1, max: 300 }),
+      (shapes, step) => {
+        const sent = shapes.map(([flags, size], i) => [flags, Buffer.alloc(size, `frame ${i}`)] as const);
+        const stream = Buffer.concat(sent.map(([flags, body]) => encode(flags, body)));
+        const read: unknown[] = [];
+        const parser = new FrameParser({ frameBytesMax: 700, frame: (...one) => read.push(one) });
+        for (let at = 0; at < stream.length; at += step) {
+          const end = Math.min(at + step, stream.length);
+          parser.push(stream, at, end);
+          stream.fill(0xff, at, end);
+        }
+        t.deepEqual(read, sent);
+      },
+    ),
     { numRuns: 30 },
   );
   const parser = new FrameParser({ frameBytesMax: 700, frame: () => t.fail() });

@@ -16,8 +16,8 @@ export class LocalCopyWriter {
   #writing = 0;
   #losses = 0;
   #hasGap = false;
-  /** Whether the whole document is being written. Updates made in the meantime are written after it. */
-  #isWritingAll = false;
+  /** How many writes of the whole document are in progress. Updates made in the meantime are written after them. */
+  #writingAll = 0;
   #isStopped = false;
   #isClosed = false;
   #retryMs = RETRY_MS;
@@ -40,7 +40,7 @@ export class LocalCopyWriter {
   add(update: Uint8Array): void {
     if (this.#isStopped) return;
     // An update after a gap cannot be read, so the whole document is written later.
-    if (this.#hasGap && !this.#isWritingAll) this.#retryLater();
+    if (this.#hasGap && this.#writingAll === 0) this.#retryLater();
     else this.#write(update, false);
   }
 
@@ -49,9 +49,12 @@ export class LocalCopyWriter {
     this.#hasGap = true;
     if (this.#isStopped) return;
     const whole = encodeAll(this.#content);
-    if (whole === undefined) this.#retryLater();
-    else {
-      this.#isWritingAll = true;
+    if (whole === undefined) {
+      // An earlier write of the whole document does not fill this gap.
+      this.#losses++;
+      this.#retryLater();
+    } else {
+      this.#writingAll++;
       this.#write(whole, true);
     }
     this.#changed();
@@ -85,7 +88,7 @@ export class LocalCopyWriter {
     this.#writing++;
     const finished = (isKept: boolean): void => {
       this.#writing--;
-      if (isWhole) this.#isWritingAll = false;
+      if (isWhole) this.#writingAll--;
       if (!isKept) {
         this.#losses++;
         this.#hasGap = true;

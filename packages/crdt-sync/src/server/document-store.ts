@@ -71,12 +71,13 @@ export class DocumentStore implements AsyncDisposable {
   }
 
   /** A damaged journal is refused with `JournalCorruptError`, unless the server has peers that can replace the lost changes. */
-  static async open(host: StoreHost, hasPeers = false): Promise<DocumentStore> {
+  static async open(host: StoreHost, hasPeers = false, segmentBytes?: number): Promise<DocumentStore> {
     const { disk, health } = host;
     const loss = await JournalLoss.open(disk, health);
     const unsaved = new Unsaved();
     const journal = await openHealingJournal(disk, {
       ...JOURNAL,
+      segmentBytes,
       replay(record, position) {
         const { name, update } = decodeRecord(record);
         unsaved.add(name, position, update);

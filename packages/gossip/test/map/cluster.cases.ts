@@ -1,8 +1,11 @@
+import assert from "node:assert/strict";
 import { hybridStamp } from "@coterie/clocks";
 import { seededRandom } from "@coterie/host";
 import test from "ava";
+import fc from "fast-check";
+import { origins, Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { Cores } from "../../simulation/cores.ts";
-import { compareEntries } from "../../src/core/map/entry.ts";
+import { compareEntries, compareTimes, entryBytes } from "../../src/core/map/entry.ts";
 import { MapCore } from "../../src/core/map/map-core.ts";
 
 const keys = Array.from({ length: 12 }, (_, i) => `k${i}`);
@@ -14,17 +17,27 @@ class Maps {
   loss = 0;
   cut = new Set();
   disks = new Map(ids.map((id) => [id, []]));
+  /** Each node's map as a listener knows it from the events. */
+  mirrors = new Map();
   #epochs = new Map();
 
-  constructor(seed, options = {}) {
+  constructor(seed, options = {}, { origin = 0, delayMs, skewMs = 0, sent } = {}) {
     this.options = options;
+    this.skewMs = skewMs;
     this.cores = new Cores({
       seed,
+      delayMs,
+      sent,
       loses: (from, to, random) => this.cut.has(from) || this.cut.has(to) || random.float() < this.loss,
       perform: (id, effect) => {
         if (effect.type === "persist") this.disks.get(id).push(...effect.records);
+        if (effect.type !== "changed") return;
+        const { key, deleted, value } = effect.entry;
+        if (deleted) assert.ok(this.mirrors.get(id).delete(key), "an event for a key that was not there");
+        else this.mirrors.get(id).set(key, value[0]);
       },
     });
+    this.cores.now = origin;
     for (const id of ids) this.start(id);
   }
 
@@ -32,14 +45,19 @@ class Maps {
     return this.cores.core(id);
   }
 
-  wall = () => startedAt + this.cores.now;
-
   /** Starts a node with the records on its disk, which may have been compacted. */
   start(id, isCompacted = false) {
     const epoch = (this.#epochs.get(id) ?? 0) + 1;
     this.#epochs.set(id, epoch);
     if (isCompacted) this.disks.set(id, [...this.core(id).replica.records(this.cores.now)]);
+    if (this.cores.isUp(id)) this.cores.stop(id);
     const found = this.disks.get(id);
+    const wall = () => Math.floor(startedAt + this.cores.now + ids.indexOf(id) * this.skewMs);
+    const stamps = found.flatMap(({ record: { $case, value } }) => {
+      if ($case === "forgotten") return [{ wallMs: value.horizonWallMs, logical: value.horizonLogical }];
+      return $case === "entry" ? [value.entry] : [];
+    });
+    const last = stamps.sort(compareTimes).at(-1) ?? { wallMs: 0, logical: 0 };
     this.cores.start(id, (now) => {
       const core = new MapCore(
         {
@@ -71,22 +89,23 @@ class Maps {
           ...this.options,
         },
         {
-          machine: { wall: this.wall },
-          last: hybridStamp(this.wall()),
+          machine: { wall },
+          last: hybridStamp(last.wallMs, last.logical),
           random: seededRandom(`${id} ${epoch}`),
           now,
         },
       );
-      for (const record of found) core.replica.restore(record, now, this.wall());
+      for (const record of found) core.replica.restore(record, now, wall());
+      this.mirrors.set(id, new Map([...core.replica.values()].map(({ key, value }) => [key, value[0]])));
       if (found.length === 0) core.begin();
       return core;
     });
   }
 
   /** Writes a value, or deletes the key if it is `null`. Returns the entry. */
-  write(id, key, value) {
+  write(id, key, value, length = 1) {
     const core = this.core(id);
-    core.write(key, value === null ? null : Uint8Array.of(value), this.cores.now);
+    core.write(key, value === null ? null : new Uint8Array(length).fill(value), this.cores.now);
     this.cores.touch(id);
     return core.replica.get(key);
   }
@@ -101,36 +120,137 @@ class Maps {
   }
 }
 
+const step = (name, fields) => fc.record({ name: fc.constant(name), id: fc.constantFrom(...ids), ...fields });
+const key = fc.constantFrom(...keys);
+const steps = swarm(
+  [
+    step("set", { key, length: fc.constantFrom(1, 1, 100, 400) }),
+    step("set", { key: fc.constantFrom("k0", "k1"), length: fc.constant(1) }),
+    step("delete", { key }),
+    step("miss", { key, ms: fc.nat(4_000) }),
+    step("run", { ms: fc.constantFrom(1, 10, 300, 1_200) }),
+    step("run", { ms: fc.nat(600) }),
+    step("cut"),
+    step("lose", { loss: fc.constantFrom(0, 0, 0.3, 1) }),
+    step("restart", { isCompacted: fc.boolean() }),
+  ],
+  50,
+);
+const lifetimes = fc.constantFrom(
+  ...["push-pull", "push", "pull"].map((mode) => ({ mode, certificateMs: 1e7, dormantMs: 1e7 })),
+  { mode: "push-pull", certificateMs: 400, dormantMs: 0 },
+  { mode: "push-pull", certificateMs: 400, dormantMs: 3_000 },
+  { mode: "push-pull", certificateMs: 1_000, dormantMs: 1_000 },
+);
+const limits = fc.record({
+  messageBytesMax: fc.constantFrom(100, 300, 10_000),
+  treeDepth: fc.constantFrom(1, 2),
+  dormantCopies: fc.constantFrom(0, 2, Number.POSITIVE_INFINITY),
+  entriesMax: fc.constantFrom(keys.length, 1_000),
+});
+const network = fc.record({
+  origin: origins,
+  delayMs: fc.constantFrom({ min: 0.2, mean: 0.3 }, { min: 1, mean: 12 }),
+  skewMs: fc.constantFrom(0, 700),
+});
+
 test("all nodes end with the latest write of each key, whatever was lost, restarted or deleted", (t) => {
-  for (let seed = 1; seed <= 3; seed++) {
-    const maps = new Maps(seed);
-    const random = seededRandom(seed);
-    const pick = (list) => list[random.between(0, list.length - 1)];
-    const latest = new Map();
-    for (let step = 0; step < 40; step++) {
-      const entry = maps.write(pick(ids), pick(keys), random.float() < 0.4 ? null : step);
-      const before = latest.get(entry.key);
-      if (before === undefined || compareEntries(entry, before) > 0) latest.set(entry.key, entry);
-      maps.loss = pick([0, 0, 0.3, 1]);
-      if (step % 8 === 0) {
-        const id = pick(ids);
-        maps.cores.stop(id);
-        maps.start(id, step % 16 === 0);
+  const counters = ["yielded_total", "woken_total", "refused_total", "forgotten_total"];
+  const situations = new Situations(...counters, "full", "one entry fills a message", "restored tombstones");
+  const describe = (replica) =>
+    [...replica.records(0)]
+      .map(({ record }) => JSON.stringify(record, (name, value) => (name === "ageMs" ? undefined : value)))
+      .sort();
+  const property = fc.property(
+    steps,
+    lifetimes,
+    limits,
+    network,
+    fc.nat(),
+    (plan, times, sizes, links, seed) => {
+      const sent = (_from, _to, { value }) => {
+        const entries = value.give ?? value.rumors ?? [];
+        const isLong = entries.reduce((sum, entry) => sum + entryBytes(entry), 0) > sizes.messageBytesMax;
+        situations.reach("one entry fills a message", isLong);
+        assert.ok(!isLong || entries.length === 1, "a message is too long");
+      };
+      const maps = new Maps(seed, { ...times, ...sizes, intervalMs: 200 }, { ...links, sent });
+      const writes = [];
+      let hasYielded = false;
+      const write = (id, key, value, length) => {
+        const before = maps.core(id).replica.get(key);
+        writes.push(maps.write(id, key, value, length));
+        assert.ok(before === undefined || compareEntries(writes.at(-1), before) > 0);
+      };
+      const check = () => {
+        for (const id of ids) {
+          const { replica } = maps.core(id);
+          const metrics = replica.metrics();
+          for (const name of counters) situations.reach(name, metrics[name] > 0);
+          situations.reach("full", replica.full);
+          hasYielded ||= metrics.yielded_total > 0;
+          assert.deepEqual(Object.fromEntries(maps.mirrors.get(id)), maps.shown(id));
+          assert.equal(replica.live, maps.mirrors.get(id).size);
+        }
+      };
+      const actions = {
+        set: ({ id, key, length }) => write(id, key, writes.length, length),
+        delete: ({ id, key }) => write(id, key, null),
+        run: ({ ms }) => maps.run(ms),
+        /** A node is away while another deletes one of its keys. */
+        miss({ id, key, ms }) {
+          write(id, key, writes.length, 1);
+          maps.run(60);
+          maps.cut.add(id);
+          write(id === "a" ? "b" : "a", key, null);
+          maps.run(Math.min(ms, times.certificateMs > 1e6 ? 100 : ms));
+          maps.cut.delete(id);
+        },
+        cut: ({ id }) => maps.cut.delete(id) || maps.cut.add(id),
+        lose: ({ loss }) => Object.assign(maps, { loss }),
+        restart({ id, isCompacted }) {
+          const { replica } = maps.core(id);
+          maps.start(id, isCompacted);
+          const restored = maps.core(id).replica;
+          assert.deepEqual(describe(restored), describe(replica));
+          assert.deepEqual([restored.stored, restored.tree.low(0)], [replica.stored, replica.tree.low(0)]);
+          situations.reach("restored tombstones", restored.metrics().dormant > 0);
+        },
+      };
+      for (const next of plan) {
+        actions[next.name](next);
+        check();
       }
-      maps.run(pick([0, 10, 300]));
-    }
-    maps.loss = 0;
-    maps.run(4_000);
-    const live = [...latest.values()].filter(({ deleted }) => !deleted);
-    const expected = Object.fromEntries(live.map(({ key, value }) => [key, value[0]]).sort());
-    for (const id of ids) t.deepEqual(maps.shown(id), expected, `seed ${seed}, ${id}`);
-    maps.run(60_000);
-    for (const id of ids) {
-      t.deepEqual(maps.shown(id), expected, `seed ${seed}, ${id}, after the tombstones are gone`);
-      const { certificates, dormant, rumors_hot } = maps.core(id).metrics();
-      t.deepEqual([certificates, dormant, rumors_hot], [0, 0, 0]);
-    }
-  }
+      maps.loss = 0;
+      maps.cut.clear();
+      const isSettled = () =>
+        ids.every((id) => {
+          const { certificates, dormant, rumors_hot } = maps.core(id).metrics();
+          const isEqual = maps.core(id).replica.tree.low(0) === maps.core("a").replica.tree.low(0);
+          return isEqual && rumors_hot === 0 && (times.certificateMs > 1e6 || certificates + dormant === 0);
+        });
+      for (let waited = 0; !isSettled(); waited++) {
+        assert.ok(waited < 60, "the nodes do not agree, or do not come to rest");
+        maps.run(500);
+      }
+      check();
+      writes.sort(compareEntries);
+      for (const id of ids)
+        for (const key of keys) {
+          const found = maps.core(id).replica.get(key);
+          const later = writes.filter((one) => one.key === key && (!found || compareEntries(one, found) > 0));
+          // A node that yields drops its old values, so only deletions are certain to win then.
+          if (found === undefined) assert.ok(hasYielded || later.at(-1)?.deleted !== false, `${key} is lost`);
+          else
+            assert.deepEqual(
+              later.filter(({ deleted }) => deleted || !hasYielded),
+              [],
+            );
+        }
+    },
+  );
+  fc.assert(property, { numRuns: 60 });
+  t.deepEqual(situations.missed, []);
 });
 
 test("deleted keys stay deleted when a node returns, however long it was away", (t) => {

@@ -133,7 +133,9 @@ test("each member receives an event once, over a network that loses and duplicat
     node.on("event", ({ from, name, payload }) => heard.push(`${w.ids[i]}<${from} ${name} ${payload}`));
   const events = 50;
   for (let i = 0; i < events; i++) {
-    w.on("n4", (node) => node.broadcast("deploy", Uint8Array.of(i)));
+    const payload = Buffer.of(i);
+    w.on("n4", (node) => node.broadcast("deploy", payload));
+    payload.fill(0);
     await w.runFor(20);
   }
   await w.runFor(10_000);

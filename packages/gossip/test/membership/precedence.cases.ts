@@ -40,13 +40,17 @@ test("merging is monotone: a record is never replaced by a lesser one", (t) => {
 
 test("the same records in any order and number merge to the same record", (t) => {
   fc.assert(
-    fc.property(fc.array(record, { minLength: 1 }), fc.infiniteStream(fc.nat()), (records, chance) => {
-      const shuffled = [...records, ...records]
-        .map((one) => [chance.next().value as number, one] as const)
-        .sort(([a], [b]) => a - b)
-        .map(([, one]) => one);
-      t.deepEqual(shuffled.reduce(mergeRecords), records.reduce(mergeRecords));
-    }),
+    fc.property(
+      fc.array(record, { minLength: 1, maxLength: 25 }),
+      fc.infiniteStream(fc.nat()),
+      (records, chance) => {
+        const shuffled = [...records, ...records]
+          .map((one) => [chance.next().value as number, one] as const)
+          .sort(([a], [b]) => a - b)
+          .map(([, one]) => one);
+        t.deepEqual(shuffled.reduce(mergeRecords), records.reduce(mergeRecords));
+      },
+    ),
   );
 });
 

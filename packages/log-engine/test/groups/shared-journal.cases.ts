@@ -1,7 +1,6 @@
 import type { Host } from "@coterie/host";
 import { type Journal, memoryDisk } from "@coterie/storage";
 import test from "ava";
-import fc from "fast-check";
 import * as errors from "../../src/errors.ts";
 import { SharedJournal } from "../../src/groups/shared-journal.ts";
 
@@ -220,86 +219,5 @@ test("a destroyed group stays deleted after a restart, and may be created again"
   t.deepEqual(
     (await room.openShare("a")).map(({ record }) => record),
     ["new"],
-  );
-});
-
-test("after any appends, trims, restarts and destructions each group has exactly the records that it needs", async (t) => {
-  const group = fc.constantFrom("a", "b", "c");
-  const step = fc.oneof(
-    {
-      weight: 10,
-      arbitrary: fc.record({
-        do: fc.constant("append" as const),
-        group,
-        count: fc.nat(3),
-        bytes: fc.nat(1_500),
-      }),
-    },
-    {
-      weight: 3,
-      arbitrary: fc.record({
-        do: fc.constant("trim" as const),
-        group,
-        share: fc.float({ min: 0, max: 1, noNaN: true }),
-      }),
-    },
-    { weight: 1, arbitrary: fc.record({ do: fc.constant("restart" as const) }) },
-    { weight: 1, arbitrary: fc.record({ do: fc.constant("reopen" as const), group }) },
-    { weight: 1, arbitrary: fc.record({ do: fc.constant("destroy" as const), group }) },
-  );
-  await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 40, maxLength: 150 }), async (steps) => {
-      const room = await Room.open();
-      const kept = new Map<string, { record: string; position: number }[]>();
-      let number = 0;
-      // The replay must end with the needed records. Older ones may come first, but none may be missing.
-      const opened = async (name: string): Promise<void> => {
-        const replayed = await room.openShare(name);
-        const needed = kept.get(name) ?? [];
-        const tail = replayed.slice(replayed.length - needed.length);
-        t.deepEqual(
-          tail.map(({ record }) => record),
-          needed.map(({ record }) => record),
-        );
-      };
-      for (const name of ["a", "b", "c"]) await opened(name);
-      for (const made of steps) {
-        if (made.do === "append") {
-          const records = Array.from({ length: made.count }, () => `${++number}`.padEnd(made.bytes, "."));
-          const position = await room.append(made.group, ...records);
-          if (records.length > 0 && records.join("").length < 2_000)
-            kept.set(made.group, [
-              ...(kept.get(made.group) ?? []),
-              ...records.map((record) => ({ record, position })),
-            ]);
-          else
-            await room
-              .share(made.group)
-              .trim(room.share(made.group).end)
-              .then(() => kept.set(made.group, []));
-        } else if (made.do === "trim") {
-          const needed = kept.get(made.group) ?? [];
-          const position = needed[Math.floor(made.share * needed.length)]?.position;
-          if (position === undefined) continue;
-          await room.share(made.group).trim(position);
-          kept.set(
-            made.group,
-            needed.filter((one) => one.position >= position),
-          );
-        } else if (made.do === "restart") {
-          await room.restart();
-          for (const name of ["a", "b", "c"]) await opened(name);
-        } else if (made.do === "reopen") {
-          await room.share(made.group)[Symbol.asyncDispose]();
-          await opened(made.group);
-        } else {
-          await room.share(made.group)[Symbol.asyncDispose]();
-          await room.journal.destroy(made.group);
-          kept.set(made.group, []);
-          t.deepEqual(await room.openShare(made.group), []);
-        }
-      }
-    }),
-    { numRuns: 20 },
   );
 });

@@ -103,8 +103,9 @@ test("calls wakes in the order of a sorted list", (t) => {
           );
           waiting = waiting.filter(({ at }) => at > clock.time);
         }
-        t.deepEqual(rung, expected);
+        t.is(rung.join(), expected.join());
       }
     }),
+    { numRuns: 40 },
   );
 });

@@ -2,7 +2,8 @@ import { seededRandom } from "@coterie/host";
 
 /** Participants without hosts. They exchange messages in virtual time, and crash when a test says so. */
 export class CoreNetwork {
-  now = 0;
+  /** Far from 0, so that a time that a core forgets to set is plainly wrong. */
+  now = 2 ** 32;
   /** Nodes that have the lock. */
   inside = new Set();
   /** All nodes that got the lock, in order. */

@@ -47,7 +47,7 @@ class Inode {
 
   /** The bytes that a power failure leaves. */
   survive(random: Chance): Uint8Array {
-    let bytes = this.durable;
+    let bytes = this.durable.slice();
     const all = random(4);
     for (const change of this.changes) {
       if (all === 0) continue;
@@ -65,10 +65,11 @@ class Inode {
   }
 }
 
+/** Changes `bytes` in place, unless their length changes. */
 function perform(bytes: Uint8Array, change: Pick<Change, "position" | "bytes">): Uint8Array {
   const written = change.bytes?.length ?? 0;
   const length = change.bytes ? Math.max(bytes.length, change.position + written) : change.position;
-  const result = length === bytes.length ? bytes.slice() : new Uint8Array(length);
+  const result = length === bytes.length ? bytes : new Uint8Array(length);
   if (length !== bytes.length) result.set(bytes.subarray(0, length));
   if (change.bytes) result.set(change.bytes, change.position);
   return result;
@@ -176,7 +177,9 @@ export class CrashDisk implements Disk {
 
   async list(folder: string): Promise<readonly string[]> {
     this.step(`list of ${folder}`);
-    const within = [...this.names.keys()].filter((path) => parentOf(path) === folder);
+    const within = [...this.names.keys(), ...this.#folders].filter(
+      (path) => path && parentOf(path) === folder,
+    );
     return within.map((path) => path.slice(folder === "" ? 0 : folder.length + 1)).sort();
   }
 

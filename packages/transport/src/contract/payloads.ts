@@ -57,13 +57,10 @@ export const payloadCases: Record<string, (network: NetworkUnderTest) => Promise
           lengths.map((length) => new Uint8Array(length).fill(round)),
         ),
       );
-      ok(
-        borrow.send(
-          "b",
-          lengths.map((length) => new Uint8Array(length).fill(7)),
-        ),
-      );
+      const lent = lengths.map((length) => Buffer.alloc(length, 7));
+      ok(borrow.send("b", lent));
       await until(network, () => borrowed > round && kept.length > round, "both arrive");
+      equal(lent.at(-1)!.length, lengths.at(-1), "the receiver has not released the sender's memory");
     }
     equal(borrowed, 8);
     for (const [round, message] of kept.entries())

@@ -49,7 +49,7 @@ export class MemoryLink {
       this.#counters.recordsSent += frame.records;
       this.#counters.bytesSent += frameBytes(frame);
       // The fields are copied, because the receiver may release their memory, as it does for fields received from a socket.
-      this.#peer.deliver({ ...frame, lent: frame.lent.map((part) => part.slice()) });
+      this.#peer.deliver({ ...frame, lent: frame.lent.map((part) => new Uint8Array(part)) });
     }
   }
 
