@@ -1,4 +1,4 @@
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import { values } from "@coterie/state-machine";
 import test from "ava";
@@ -9,80 +9,16 @@ import { errorCodeOf, ZooKeeperMachine } from "../src/core/machine.ts";
 import { checkPath } from "../src/core/paths.ts";
 import { writeSnapshot } from "../src/core/snapshot.ts";
 import { forgesReconfiguration } from "../src/core/writes.ts";
+import { writeStat } from "../src/core/znode.ts";
 import { frameOf } from "../src/jute/frames.ts";
 import { JuteReader } from "../src/jute/reader.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
 import { contents, machine, restored } from "./machines.ts";
 import { limitsOf, ZooKeeperModel } from "./model.ts";
-
-const creates = [op.create, op.create2, op.createContainer, op.createTtl];
-
-function recordOf({ type, path, data, version, acl, flag, ttl, operations }) {
-  const writer = new JuteWriter();
-  const writeAcl = () =>
-    writer.vector(acl, ({ perms, scheme, id }) => writer.int(perms).text(scheme).text(id));
-  if (type === op.multi) {
-    for (const one of operations) writer.int(one.type).bool(false).int(-1).raw(recordOf(one));
-    return writer.int(-1).bool(true).int(-1).finish();
-  }
-  writer.text(path);
-  if (creates.includes(type) || type === op.setData) writer.buffer(data === null ? null : Buffer.from(data));
-  if (creates.includes(type) || type === op.setAcl) writeAcl();
-  writer.int(creates.includes(type) ? flag : version);
-  if (type === op.createTtl) writer.long(ttl);
-  return writer.finish();
-}
-
-const long = (reader) => Number(reader.long());
-const readStat = (reader) => ({
-  czxid: long(reader),
-  mzxid: long(reader),
-  ctime: long(reader),
-  mtime: long(reader),
-  version: reader.int(),
-  cversion: reader.int(),
-  aversion: reader.int(),
-  owner: reader.long(),
-  dataLength: reader.int(),
-  numChildren: reader.int(),
-  pzxid: long(reader),
-});
-
-/** What a successful operation returns, as the model writes it. */
-function read(type, reader) {
-  const result = {};
-  if (creates.includes(type)) result.path = reader.text();
-  if ([op.create2, op.createContainer, op.createTtl, op.setData, op.setAcl].includes(type))
-    result.stat = readStat(reader);
-  return result;
-}
-
-/** As in ZooKeeper, the results in a transaction have other types than these operations. */
-const kinds = { [op.create2]: op.create, [op.createContainer]: op.create2, [op.createTtl]: op.create2 };
-
-function readMulti(operations, reader) {
-  const results = operations.map(({ type }) => {
-    const kind = reader.int();
-    const isFailed = kind === -1;
-    ok(isFailed || kind === (kinds[type] ?? type));
-    equal(reader.bool(), false);
-    const error = reader.int();
-    if (isFailed) return equal(reader.int(), error) ?? error;
-    return { path: undefined, stat: undefined, ...read(type === op.create2 ? op.create : type, reader) };
-  });
-  deepEqual([reader.int(), reader.bool(), reader.int()], [-1, true, -1]);
-  return { results };
-}
+import { read, readMulti, readStat, recordOf } from "./records.ts";
 
 /** Two members may share equal values between nodes differently, which their snapshots show. These snapshots share nothing. */
 class Machine extends ZooKeeperMachine {
-  time = 0;
-
-  apply(command, at) {
-    this.time = at.time;
-    return super.apply(command, at);
-  }
-
   snapshot() {
     const nodes = [...this.state.tree.nodes].map(([path, node]) => {
       const acl = node.acl.map(({ perms, scheme, id }) => ({ perms, scheme, id }));
@@ -103,7 +39,12 @@ const ann = { scheme: "digest", id: "ann:hash" };
 const everyone = { perms: 31, scheme: "world", id: "anyone" };
 const acls = [
   [{ perms: 31, ...ann }],
-  [{ ...everyone, perms: 1 }],
+  ...[1, 2, 4, 8, 16].map((missing) => [{ ...everyone, perms: 31 - missing }]),
+  [
+    { ...everyone, perms: 1 },
+    { perms: 30, ...ann },
+  ],
+  [],
   [{ perms: 31, scheme: "auth", id: "" }],
   [{ ...everyone, scheme: "unknown" }],
 ];
@@ -142,141 +83,184 @@ const settingQuotas = {
   ),
 };
 
-function drawWrite(random, model) {
-  const chance = (part) => random.float() < part;
-  const pick = (items) => items[random.between(0, items.length - 1)];
+function drawWrite(model, { pick, isLikely, between, oneOf, uses }) {
   const operation = () => {
-    const path = pick(chance(0.1) ? [...quotas, "/", "/zookeeper"] : [...paths, ...model.nodes.keys()]);
+    const path = pick(isLikely(0.1) ? [...quotas, "/", "/zookeeper"] : [...paths, ...model.nodes.keys()]);
     const node = model.nodes.get(path);
-    const type = pick([
-      ...creates,
-      op.create,
-      op.create,
-      op.delete,
-      op.delete,
-      op.setData,
-      op.setData,
-      op.setAcl,
-      op.check,
-    ]);
+    const type = oneOf({
+      create: [3, () => op.create],
+      create2: () => op.create2,
+      createContainer: () => op.createContainer,
+      createTtl: () => op.createTtl,
+      delete: [2, () => op.delete],
+      setData: [2, () => op.setData],
+      setAcl: () => op.setAcl,
+      check: () => op.check,
+    });
     const flags = { [op.createContainer]: [4], [op.createTtl]: [5, 6] };
+    const version = type === op.setAcl ? node?.aversion : node?.version;
     return {
       type,
       path,
       data: path.endsWith("limits")
-        ? `countHardLimit=${random.between(1, 5)},byteHardLimit=${random.between(0, 12)}`
-        : "x".repeat(random.between(0, 4)),
-      version: chance(0.7)
-        ? -1
-        : type === op.setAcl
-          ? (node?.aversion ?? 0)
-          : pick([node?.version ?? 0, 0, 1]),
-      acl: chance(0.8) ? [everyone] : pick(acls),
-      flag: chance(0.02) ? pick([-1, 9]) : pick(flags[type] ?? [0, 0, 0, 1, 2, 3]),
-      ttl: pick([0, 50, 500]),
+        ? `countHardLimit=${between(1, 5)},byteHardLimit=${between(0, 12)}`
+        : "x".repeat(between(0, 4)),
+      version: isLikely(0.7) ? -1 : pick([version ?? 0, version ?? 0, 0, 1]),
+      acl: uses("acls") && isLikely(0.25) ? pick(acls) : [everyone],
+      flag: isLikely(0.02) ? pick([-1, 9]) : pick(flags[type] ?? [0, 0, 0, 1, 2, 3]),
+      ttl: pick([0, 1, 50, 500, 2 ** 40 - 1, 2 ** 40]),
     };
   };
-  const multi = () => ({
-    type: op.multi,
-    operations: Array.from({ length: random.between(0, 3) }, operation),
-  });
-  const session = pick([...model.sessions.keys(), 1n]);
-  const operations = Array.from({ length: random.between(1, 2) }, chance(0.2) ? multi : operation);
+  const multi = () => ({ type: op.multi, operations: Array.from({ length: between(0, 4) }, operation) });
+  const session = pick([...model.sessions.keys(), ...(isLikely(0.05) ? [1n] : [])]) ?? 1n;
+  const operations = Array.from({ length: between(1, 2) }, isLikely(0.25) ? multi : operation);
   return {
     session,
-    connection: chance(0.95) ? (model.sessions.get(session)?.connection ?? "") : "other",
-    who: [client, ...(chance(0.3) ? [ann] : []), ...(chance(0.05) ? [{ scheme: "super", id: "" }] : [])],
-    hasQuotas: chance(0.7),
+    connection: isLikely(0.95) ? (model.sessions.get(session)?.connection ?? "") : "other",
+    who: [client, ...(isLikely(0.3) ? [ann] : []), ...(isLikely(0.05) ? [{ scheme: "super", id: "" }] : [])],
+    hasQuotas: isLikely(0.7),
     ...commandOf(operations),
   };
 }
 
+function drawCommand(model, at, run) {
+  const { pick, isLikely, between, oneOf, settings } = run;
+  if (model.zxid === 0) return connecting;
+  // Servers have their own clocks, which have nothing to do with log time.
+  const now = settings.wall + at.time + between(-20, 20);
+  if (model.zxid % 2 ** 32 === 1 && run.uses("quotas")) return { type: "write", ...settingQuotas, now };
+  const known = [...model.sessions];
+  const [session, { connection = "" } = {}] = pick([...known, [BigInt(at.index)]]);
+  const write = () => ({ ...drawWrite(model, run), now });
+  const connect = () => ({
+    type: "connect",
+    session,
+    password: Uint8Array.of(...(isLikely(0.9) ? [1, Number(session) % 256] : pick([[1], [1, 0], []]))),
+    timeoutMs: pick(settings.timeouts),
+    connection: isLikely(0.5) ? connection : `${at.index}`,
+    isNew: isLikely(0.9) === (connection === ""),
+  });
+  if (known.length === 0) return connect();
+  return oneOf({
+    connect,
+    write: [8, () => ({ type: "write", ...write() })],
+    writes: [3, () => ({ type: "writes", writings: Array.from({ length: between(1, 3) }, write) })],
+    close: [0.3, () => ({ type: "close", session })],
+    touch: () => ({ type: "touch", sessions: [...known.map(([id]) => id).filter(() => isLikely(0.7)), 0n] }),
+    sweep: () => (isLikely(0.8) ? { type: "sweep", now } : { type: "sweep" }),
+  });
+}
+
+const errors = [
+  ...["ok", "unimplemented", "badArguments", "noNode", "noAuth", "badVersion", "noChildrenForEphemerals"],
+  ...["nodeExists", "notEmpty", "invalidAcl", "quotaExceeded"],
+];
+
+function checkWrite(model, command, result, time, reach) {
+  const operations = command.operations.map(([, record]) => drawn.get(record));
+  const expected = model.write(command, operations, time);
+  equal(result.refused, expected.refused);
+  equal(result.replies.length, expected.replies?.length ?? 0);
+  if (result.refused) reach(`a write is refused: ${result.refused}`);
+  for (const [i, [error, zxid, record]] of result.replies.entries()) {
+    const { type, operations: inner } = operations[i];
+    const reader = new JuteReader(record);
+    const found = error !== code.ok ? {} : type === op.multi ? readMulti(inner, reader) : read(type, reader);
+    deepEqual(
+      { error, zxid, path: undefined, stat: undefined, ...found },
+      { path: undefined, stat: undefined, ...expected.replies[i] },
+    );
+    reach(errors.find((name) => code[name] === error));
+    reach("a transaction is rolled back", found.results?.[1] === code.ok);
+  }
+}
+
+/** Compares every node and session, and the indexes of the tree. */
+function checkState({ tree, sessions, zxid }, model) {
+  equal(zxid, model.zxid);
+  deepEqual([...sessions.all.keys()].sort(), [...model.sessions.keys()].sort());
+  equal(tree.nodes.size, model.nodes.size);
+  let bytes = 0;
+  for (const [path, { data, acl }] of model.nodes) {
+    const node = tree.get(path);
+    const stat = readStat(new JuteReader(writeStat(new JuteWriter(), node).finish()));
+    deepEqual([stat, `${Buffer.from(node.data)}`, node.acl], [model.statOf(path), data, acl], path);
+    bytes += path.length + data.length;
+  }
+  equal(tree.bytes, bytes);
+  for (const path of ["/a", "/a/b"]) {
+    const { count, bytes } = model.usageOf(path);
+    const usage = model.nodes.has(limitsOf(path)) ? `count=${count},bytes=${bytes}` : undefined;
+    equal(tree.quotas.dataOf(`/zookeeper/quota${path}/zookeeper_stats`)?.toString(), usage);
+  }
+}
+
 test("drawn requests get what ZooKeeper promises, also from restored servers", async (t) => {
   let model = new ZooKeeperModel();
-  const seen = new Set();
-  const checkWrite = (command, result, time) => {
-    const operations = command.operations.map(([, record]) => drawn.get(record));
-    const expected = model.write(command, operations, time);
-    equal(result.refused, expected.refused);
-    for (const [i, [error, zxid, record]] of result.replies.entries()) {
-      const { type, operations: inner } = operations[i];
-      const reader = new JuteReader(record);
-      const found =
-        error !== code.ok ? {} : type === op.multi ? readMulti(inner, reader) : read(type, reader);
-      deepEqual(
-        { error, zxid, path: undefined, stat: undefined, ...found },
-        { path: undefined, stat: undefined, ...expected.replies[i] },
-      );
-      seen.add(error);
-    }
-  };
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 3,
-      commands: 140,
-      create: (emit) =>
+      seeds: 20,
+      commands: 100,
+      settings: (random) => ({
+        hasTtls: random.float() < 0.8,
+        hasEpochs: random.float() < 0.5,
+        wall: 1_800_000_000_000,
+        timeouts: random.float() < 0.5 ? [200, 2_000, 10_000] : [200_000],
+      }),
+      situations: [
+        ...errors,
+        ...["a write is refused: session", "a write is refused: moved", "a transaction is rolled back"],
+        ...["a session is refused", "a session moves", "a session expires", "two sessions expire at once"],
+        ...["an ephemeral node ends", "a container is swept", "a node with a TTL is swept"],
+      ],
+      create: (emit, { settings }) =>
         new Machine(
           {
-            changed: (changes, zxid) => emit({ changes: changes.toSorted(byPath), zxid }),
+            changed: (changes) =>
+              emit(changes.map(({ type, path, acl }) => ({ type, path, acl })).sort(byPath)),
             sessionChanged: emit,
           },
-          true,
+          settings.hasTtls,
+          settings.hasEpochs,
         ),
-      model: () => {
-        model = new ZooKeeperModel();
+      model: ({ settings, reach }) => {
+        model = new ZooKeeperModel(settings.hasTtls, reach);
         return undefined;
       },
-      draw: (random, _, at) => {
-        if (at.index === 1) return connecting;
-        if (at.index === 2) return { type: "write", ...settingQuotas };
-        const pick = (items) => items[random.between(0, items.length - 1)];
-        const known = [...model.sessions];
-        const [session, { connection = "" } = {}] = pick([...known, [BigInt(at.index)]]);
-        const write = () => ({ ...drawWrite(random, model), now: at.time });
-        return pick([
-          () => ({
-            type: "connect",
-            session,
-            password: Uint8Array.of(1, random.float() < 0.9 ? Number(session) % 256 : 0),
-            timeoutMs: pick([200, 2_000, 10_000]),
-            connection: random.float() < 0.5 ? connection : `${at.index}`,
-            isNew: !connection || random.float() < 0.1,
-          }),
-          ...Array(8).fill(() => ({ type: "write", ...write() })),
-          ...Array(3).fill(() => ({
-            type: "writes",
-            writings: Array.from({ length: random.between(1, 3) }, write),
-          })),
-          () => ({ type: "close", session: random.float() < 0.3 ? session : 0n }),
-          () => ({ type: "touch", sessions: known.map(([id]) => id) }),
-          () => ({ type: "sweep" }),
-        ])();
-      },
-      inspect: (machine, command, result) => {
-        const { time } = machine;
+      draw: (_random, _machine, at, run) => drawCommand(model, at, run),
+      observe: ({ state: { tree } }) => [
+        tree.bytes,
+        [...tree.autoDeleted].sort(),
+        [...tree.ephemerals].map(([id, owned]) => `${id} ${[...owned].sort()}`).sort(),
+      ],
+      inspect: (machine, command, result, { settings, reach }, { at: { time, term }, emitted }) => {
+        if (settings.hasEpochs) model.zxid = Math.max(model.zxid, term * 2 ** 32);
         model.wait(time);
         if (command.type === "connect") {
           const { refused, zxid } = model.connect(command, time);
-          equal(result.refused, refused);
-          equal(result.replies[0]?.[1], zxid);
-        } else if (command.type === "write") checkWrite(command, result, time);
+          deepEqual([result.refused, result.replies[0]?.[1]], [refused, zxid]);
+          reach(refused ? "a session is refused" : "a session moves", !command.isNew);
+        } else if (command.type === "write") checkWrite(model, command, result, time, reach);
         else if (command.type === "writes")
-          for (const [i, one] of command.writings.entries()) checkWrite(one, result.results[i], time);
+          for (const [i, one] of command.writings.entries())
+            checkWrite(model, one, result.results[i], time, reach);
         else if (command.type === "close") model.close(command.session);
-        else if (command.type === "sweep") model.sweep(time);
+        else if (command.type === "sweep") model.sweep(time, command.now);
         else model.touch(command.sessions, time);
-        equal(machine.state.zxid, model.zxid);
-        const { nodes, quotas } = machine.state.tree;
-        deepEqual([...nodes.keys()].sort(), [...model.nodes.keys()].sort());
-        for (const path of ["/a", "/a/b"]) {
-          const { count, bytes } = model.usageOf(path);
-          const usage = model.nodes.has(limitsOf(path)) ? `count=${count},bytes=${bytes}` : undefined;
-          equal(quotas.dataOf(`/zookeeper/quota${path}/zookeeper_stats`)?.toString(), usage);
-        }
+        const shown = ({ type, path, acl }) =>
+          `${type} ${path} ${JSON.stringify(acl, ["perms", "scheme", "id"])}`;
+        deepEqual(
+          emitted.filter(Array.isArray).flat().map(shown).sort(),
+          model.changes.splice(0).map(shown).sort(),
+        );
+        deepEqual(
+          emitted.filter((one) => !Array.isArray(one)),
+          model.changedSessions.splice(0),
+        );
+        checkState(machine.state, model);
       },
     }),
   );
-  t.is(seen.size, 10, "success and every error");
 });
 
 const at = { index: 1, time: 0, term: 1 };

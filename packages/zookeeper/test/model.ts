@@ -1,5 +1,5 @@
 // What ZooKeeper promises its clients: a tree of nodes by path, and sessions.
-import { code, op } from "../src/core/codes.ts";
+import { code, event, op } from "../src/core/codes.ts";
 
 const everyone = { perms: 31, scheme: "world", id: "anyone" };
 const permission = { read: 1, write: 2, create: 4, delete: 8, admin: 16 };
@@ -24,7 +24,13 @@ export class ZooKeeperModel {
   sessions = new Map();
   nodes = new Map();
 
-  constructor() {
+  /** What watches may hear, and the sessions that have begun, moved or ended. */
+  changes = [];
+  changedSessions = [];
+  sweptAt = 0;
+
+  constructor(hasTtls = true, reach = () => {}) {
+    Object.assign(this, { hasTtls, reach });
     for (const path of permanent) this.add(path, { data: "", acl: [everyone] }, 0);
     // As in ZooKeeper, the children that every server has count less than nothing.
     this.nodes.get("/").deleted = -1;
@@ -39,6 +45,11 @@ export class ZooKeeperModel {
     this.nodes.set(path, { owner: 0n, ...settings, ...counters, ...times });
   }
 
+  changed(type, path) {
+    this.changes.push({ type, path, acl: this.node(path).acl });
+    if (type === event.created || type === event.deleted) this.changed(event.childrenChanged, parentOf(path));
+  }
+
   childrenOf(path) {
     return [...this.nodes.keys()].filter((other) => other !== "/" && parentOf(other) === path);
   }
@@ -51,11 +62,15 @@ export class ZooKeeperModel {
 
   /** Ends sessions that were silent for longer than their timeout. */
   wait(time) {
-    for (const [id, { seenAt, timeoutMs }] of this.sessions) if (time > seenAt + timeoutMs) this.close(id);
+    const over = [...this.sessions].filter(([, { seenAt, timeoutMs }]) => time > seenAt + timeoutMs);
+    for (const [id] of over) this.close(id);
+    this.reach("a session expires", over.length > 0);
+    this.reach("two sessions expire at once", over.length > 1);
   }
 
   touch(sessions, time) {
     for (const [id, session] of this.sessions) if (sessions.includes(id)) session.seenAt = time;
+    if (time - this.sweptAt >= 60_000) this.sweep(time);
   }
 
   connect({ session, password, timeoutMs, connection, isNew }, time) {
@@ -63,6 +78,7 @@ export class ZooKeeperModel {
     const mayConnect = isNew ? known === undefined : known !== undefined && known.password === `${password}`;
     if (!mayConnect) return { refused: "session" };
     this.sessions.set(session, { password: `${password}`, timeoutMs, connection, seenAt: time });
+    this.changedSessions.push(session);
     return { zxid: ++this.zxid };
   }
 
@@ -70,12 +86,17 @@ export class ZooKeeperModel {
   close(session) {
     if (!this.sessions.delete(session)) return;
     this.zxid++;
-    for (const [path, { owner }] of this.nodes) if (owner === session) this.remove(path);
+    this.changedSessions.push(session);
+    for (const [path, { owner }] of this.nodes) {
+      this.reach("an ephemeral node ends", owner === session);
+      if (owner === session) this.remove(path);
+    }
   }
 
   // --- Writes ---------------------------------------------------------------------------------------------------------
 
   remove(path) {
+    this.changed(event.deleted, path);
     this.nodes.delete(path);
     const parent = this.nodes.get(parentOf(path));
     parent.deleted++;
@@ -83,13 +104,15 @@ export class ZooKeeperModel {
   }
 
   /** Deletes containers that have lost their last child, and nodes without children that were not changed for their TTL. */
-  sweep(time) {
+  sweep(time, now = time) {
+    this.sweptAt = time;
     const inOrder = [...this.nodes].sort(
       ([a, one], [b, other]) => one.czxid - other.czxid || (a < b ? -1 : 1),
     );
     for (const [path, { lives, created, mtime }] of inOrder) {
-      const isOver = lives === "container" ? created > 0 : mtime + lives < time;
+      const isOver = lives === "container" ? created > 0 : mtime + lives < now;
       if (lives === undefined || !isOver || this.childrenOf(path).length > 0) continue;
+      this.reach(lives === "container" ? "a container is swept" : "a node with a TTL is swept");
       this.zxid++;
       this.remove(path);
     }
@@ -108,14 +131,24 @@ export class ZooKeeperModel {
     };
   }
 
+  /** Returns a function that undoes all later changes. */
+  savepoint() {
+    const nodes = new Map([...this.nodes].map(([path, node]) => [path, { ...node }]));
+    const { length } = this.changes;
+    return () => {
+      this.nodes = nodes;
+      this.changes.length = length;
+    };
+  }
+
   /** Changes everything or nothing. */
   attempt(act) {
-    const before = structuredClone(this.nodes);
+    const rollBack = this.savepoint();
     try {
       return { error: code.ok, ...act() };
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      this.nodes = before;
+      rollBack();
       return { error: error.number };
     }
   }
@@ -160,6 +193,7 @@ export class ZooKeeperModel {
       if (type === op.check) return {};
       if (hasQuotas) this.mustFit(path, 0, data.length - node.data.length);
       Object.assign(node, { data, version: node.version + 1, mzxid: this.zxid, mtime: now });
+      this.changed(event.dataChanged, path);
       return { stat: this.statOf(path) };
     }
     if (type === op.setAcl) {
@@ -174,7 +208,11 @@ export class ZooKeeperModel {
   }
 
   create({ type, path: asked, data, acl, flag, ttl }, { session, who, now, hasQuotas }) {
-    failIf((type === op.createTtl && ttl <= 0) || flag < 0 || flag > 6, code.badArguments);
+    failIf((flag === 5 || flag === 6) && !this.hasTtls, code.unimplemented);
+    failIf(
+      (type === op.createTtl && (ttl <= 0 || ttl >= 2 ** 40)) || flag < 0 || flag > 6,
+      code.badArguments,
+    );
     const lives = type === op.createTtl ? ttl : type === op.createContainer ? "container" : undefined;
     const allowed = this.aclOf(acl, who);
     const parent = this.node(parentOf(asked));
@@ -185,6 +223,7 @@ export class ZooKeeperModel {
     failIf(this.nodes.has(path), code.nodeExists);
     if (hasQuotas) this.mustFit(path, 1, data.length);
     this.add(path, { data, acl: allowed, owner: flag === 1 || flag === 3 ? session : 0n, lives }, now);
+    this.changed(event.created, path);
     parent.created++;
     parent.pzxid = this.zxid;
     return { path, stat: type === op.create ? undefined : this.statOf(path) };
@@ -213,12 +252,12 @@ export class ZooKeeperModel {
       code.unimplemented,
     );
     const results = [];
-    const before = structuredClone(this.nodes);
+    const rollBack = this.savepoint();
     for (const operation of operations) {
       const result = this.attempt(() => this.perform(operation, context));
       results.push(result);
       if (result.error === code.ok) continue;
-      this.nodes = before;
+      rollBack();
       return {
         results: operations.map((_, i) =>
           i < results.length - 1

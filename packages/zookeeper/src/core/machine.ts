@@ -15,6 +15,8 @@ export interface Listener {
   changed(changes: readonly Change[], zxid: number): void;
   /** The session has ended, or has moved to another connection. */
   sessionChanged(session: bigint): void;
+  /** A snapshot has replaced the state. The changes of the skipped entries are never reported. */
+  stateReplaced?(): void;
 }
 
 const emptyRecord = new Uint8Array(0);
@@ -184,6 +186,7 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
     this.state = await readSnapshot(chunks);
     for (const id of new Set([...before.all.keys(), ...this.state.sessions.all.keys()]))
       this.#listener.sessionChanged(id);
+    this.#listener.stateReplaced?.();
     this.onChange();
   }
 }

@@ -349,6 +349,12 @@ export class Server implements ZooKeeper, Listener {
     if (connection?.session === session) connection.close();
   }
 
+  /** Closes connections whose watches may have missed a change. A client that reconnects is told what it has missed. */
+  stateReplaced(): void {
+    const watching = new Set([...this.watches.all()].flatMap(([, watchers]) => [...watchers]));
+    for (const connection of this.connections) if (watching.has(connection)) connection.close();
+  }
+
   metrics(): Readonly<Record<string, number>> {
     const { tree } = this;
     return {
