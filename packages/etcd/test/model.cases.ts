@@ -1,112 +1,23 @@
-import { seededRandom } from "@coterie/host";
 import test from "ava";
+import { Situations } from "../../../tools/ci/situations.ts";
+import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { EtcdError } from "../src/errors.ts";
-import * as wire from "../src/gen/etcd.ts";
 import { Cluster } from "./cluster.ts";
 import { EtcdModel, expired, Refused } from "./model.ts";
-
-const bytes = (text) => Buffer.from(text, "latin1");
-const whole = (codec, part) => ({ ...codec.decode(new Uint8Array(0)), ...part });
-
-const relations = ["=", ">", "<", "!="];
-const targets = ["version", "createRevision", "modRevision", "value", "lease"];
-
-function compareOf({ key, end, target, relation, operand }) {
-  const value = target === "value" ? bytes(operand) : operand;
-  const about = { key: bytes(key), rangeEnd: bytes(end), targetUnion: { $case: target, value } };
-  return { ...about, result: relations.indexOf(relation), target: targets.indexOf(target) };
-}
-
-/** The wire format of a put, range or delete request. */
-function requestOf({ type, key, end = "", value = "", ...rest }) {
-  const keys = { key: bytes(key), rangeEnd: bytes(end) };
-  if (type === "range") return whole(wire.RangeRequest, { ...keys, ...rest });
-  if (type === "delete") return whole(wire.DeleteRangeRequest, { ...keys, ...rest });
-  return whole(wire.PutRequest, { key: keys.key, value: bytes(value), ...rest });
-}
-
-const cases = { range: "requestRange", put: "requestPut", delete: "requestDeleteRange" };
-const operationOf = (one) => ({ request: { $case: cases[one.type], value: requestOf(one) } });
-const txnOf = ({ compare, success, failure }) => ({
-  compare: compare.map(compareOf),
-  success: success.map(operationOf),
-  failure: failure.map(operationOf),
-});
-const permOf = ({ type, key, end }) => ({ permType: type, key: bytes(key), rangeEnd: bytes(end) });
-
-/** The path and the message of each call that the model knows. */
-const calls = {
-  put: (request) => ["KV/Put", requestOf(request)],
-  range: (request) => ["KV/Range", requestOf(request)],
-  delete: (request) => ["KV/DeleteRange", requestOf(request)],
-  txn: (request) => ["KV/Txn", txnOf(request)],
-  compact: (request) => ["KV/Compact", request],
-  grant: (request) => ["Lease/LeaseGrant", request],
-  revoke: (request) => ["Lease/LeaseRevoke", request],
-  keepAlive: (request) => ["Lease/LeaseKeepAlive", request],
-  timeToLive: (request) => ["Lease/LeaseTimeToLive", request],
-  leaseList: () => ["Lease/LeaseLeases", {}],
-  get: ({ name }) => ["Auth/UserGet", { name }],
-  getRole: ({ role }) => ["Auth/RoleGet", { name: role }],
-  names: (which) => [which === "users" ? "Auth/UserList" : "Auth/RoleList", {}],
-};
-const changes = {
-  enable: () => ["Auth/AuthEnable", {}],
-  disable: () => ["Auth/AuthDisable", {}],
-  add: ({ name }) => ["Auth/UserAdd", { name, options: { noPassword: true } }],
-  delete: ({ name }) => ["Auth/UserDelete", { name }],
-  grant: ({ name, role }) => ["Auth/UserGrantRole", { name, role }],
-  revoke: ({ name, role }) => ["Auth/UserRevokeRole", { name, role }],
-  addRole: ({ role }) => ["Auth/RoleAdd", { name: role }],
-  deleteRole: ({ role }) => ["Auth/RoleDelete", { name: role }],
-  grantPermission: ({ role, perm }) => ["Auth/RoleGrantPermission", { name: role, perm: permOf(perm) }],
-  revokePermission: ({ role, perm }) => [
-    "Auth/RoleRevokePermission",
-    { role, key: bytes(perm.key), rangeEnd: bytes(perm.end) },
-  ],
-};
-
-/** The model's ids of two leases whose real ids are the same when they are rounded to a number. */
-const wideIds = new Map([
-  [1_000_001, "9223372036854775806"],
-  [1_000_002, "9223372036854775807"],
-]);
-const modelIds = new Map([...wideIds].map(([id, text]) => [text, id]));
-const isLease = (name) => name === "ID" || name === "lease";
-
-/** A request with lease ids as on the wire. */
-function withWireIds(value, name) {
-  if (typeof value === "number") return isLease(name) ? (wideIds.get(value) ?? String(value)) : value;
-  if (Array.isArray(value)) return value.map((one) => withWireIds(one));
-  if (typeof value !== "object" || value instanceof Uint8Array) return value;
-  const entries = Object.entries(value).map(([field, inner]) => [
-    field,
-    withWireIds(inner, field === "value" ? value.$case : field),
-  ]);
-  return Object.fromEntries(entries);
-}
-
-/** A response as the model writes it. */
-function plain(value) {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString("latin1");
-  if (Array.isArray(value)) return value.map(plain);
-  if (typeof value !== "object" || value === null) return value;
-  if ("$case" in value) return plain(value.value);
-  if ("response" in value) return plain(value.response);
-  if ("permType" in value) return { type: value.permType, key: plain(value.key), end: plain(value.rangeEnd) };
-  const { header: _, ...fields } = value;
-  return Object.fromEntries(
-    Object.entries(fields).map(([name, field]) => [
-      name,
-      isLease(name) ? (modelIds.get(field) ?? Number(field)) : plain(field),
-    ]),
-  );
-}
+import {
+  calls,
+  changes,
+  operationOf,
+  plain,
+  relations,
+  targets,
+  txnOf,
+  wideIds,
+  withWireIds,
+} from "./requests.ts";
 
 /** Draws requests, most of which make sense in the model's state. */
-function drawing(random, model) {
-  const chance = (part) => random.float() < part;
-  const pick = (items) => items[random.between(0, items.length - 1)];
+function drawRequest({ pick, isLikely: chance, between, oneOf }, model) {
   const keys = () => {
     const key = pick(["a", "b", "c", "d"]);
     return { key, end: pick(["", "", "\0", ...["b", "c", "e"].filter((end) => end > key)]) };
@@ -128,62 +39,67 @@ function drawing(random, model) {
   const range = () => ({
     type: "range",
     ...keys(),
-    limit: random.between(0, 2),
+    limit: between(0, 2),
     revision: 0,
-    sortTarget: sometimes(random.between(1, 4)),
-    sortOrder: random.between(0, 2),
-    minModRevision: sometimes(random.between(1, model.revision)),
-    maxCreateRevision: sometimes(random.between(1, model.revision)),
+    sortTarget: sometimes(between(1, 4)),
+    sortOrder: between(0, 2),
+    minModRevision: sometimes(between(1, model.revision)),
+    maxModRevision: sometimes(between(1, model.revision)),
+    minCreateRevision: sometimes(between(1, model.revision)),
+    maxCreateRevision: sometimes(between(1, model.revision)),
     keysOnly: chance(0.1),
     countOnly: chance(0.1),
   });
   const remove = () => ({ type: "delete", ...keys(), prevKv: chance(0.5) });
   const operations = () =>
-    Array.from({ length: random.between(0, 3) }, () =>
-      pick([() => put(true), () => put(true), range, remove])(),
-    );
+    Array.from({ length: between(0, 3) }, () => pick([() => put(true), () => put(true), range, remove])());
   const compare = () => {
-    const target = pick(targets);
+    const [about, target] = [keys(), pick(targets)];
     const operand =
-      target === "value" ? pick(["", "x"]) : target === "lease" ? lease() : pick([0, 1, model.revision]);
-    return { ...keys(), target, relation: pick(relations), operand };
+      target === "value"
+        ? pick(["", "x"])
+        : target === "lease"
+          ? lease()
+          : pick([0, 1, 2, model.keys.get(about.key)?.[target] ?? model.revision]);
+    return { ...about, target, relation: pick(relations), operand };
   };
   const account = () => ({
     name: pick(["root", "ann", "bob"]),
     role: pick(["root", "one", "two"]),
-    perm: { type: random.between(0, 2), ...keys() },
+    perm: { type: between(0, 2), ...keys() },
   });
   const change = (names) => () => ({ call: "change", what: pick(names), request: account() });
-  return {
-    chance,
-    pick,
-    request: pick([
-      () => ({ call: "put", request: put(true) }),
-      () => ({ call: "put", request: put(true) }),
-      () => ({ call: "delete", request: remove() }),
-      () => ({
-        call: "range",
-        request: { ...range(), revision: chance(0.5) ? 0 : random.between(1, model.revision + 1) },
-      }),
+  const past = () => between(Math.max(1, model.compacted - 1), model.revision + 1);
+  return oneOf({
+    put: [3, () => ({ call: "put", request: put(true) })],
+    delete: () => ({ call: "delete", request: remove() }),
+    range: [2, () => ({ call: "range", request: { ...range(), revision: chance(0.5) ? 0 : past() } })],
+    txn: [
+      2,
       () => ({
         call: "txn",
-        request: { compare: chance(0.5) ? [] : [compare()], success: operations(), failure: operations() },
+        request: {
+          compare: Array.from({ length: between(0, 2) }, compare),
+          success: operations(),
+          failure: operations(),
+        },
       }),
-      () => ({
-        call: "compact",
-        request: { revision: random.between(Math.max(1, model.revision - 20), model.revision + 1) },
-      }),
-      () => ({ call: "grant", request: { ID: pick([0, 7, ...wideIds.keys()]), TTL: random.between(0, 60) } }),
-      () => ({ call: pick(["revoke", "keepAlive", "keepAlive"]), request: { ID: lease() } }),
-      () => ({ call: "timeToLive", request: { ID: lease(), keys: chance(0.7) } }),
-      () => ({ call: "leaseList" }),
-      () => ({ call: pick(["get", "getRole"]), request: account() }),
-      () => ({ call: "names", request: pick(["users", "roles"]) }),
-      change(["add", "addRole", "grant", "grantPermission", "grantPermission"]),
-      change(["delete", "deleteRole", "revoke", "revokePermission"]),
-      change(chance(0.9) ? ["enable"] : ["disable"]),
-    ])(),
-  };
+    ],
+    compact: () => ({ call: "compact", request: { revision: past() } }),
+    grant: () => ({
+      call: "grant",
+      request: { ID: pick([0, 7, ...wideIds.keys()]), TTL: pick([0, 2, 3, 5, 60]) },
+    }),
+    revoke: [0.4, () => ({ call: "revoke", request: { ID: lease() } })],
+    keepAlive: () => ({ call: "keepAlive", request: { ID: lease() } }),
+    timeToLive: () => ({ call: "timeToLive", request: { ID: lease(), keys: chance(0.7) } }),
+    leaseList: [0.5, () => ({ call: "leaseList" })],
+    get: () => ({ call: pick(["get", "getRole"]), request: account() }),
+    names: [0.5, () => ({ call: "names", request: pick(["users", "roles"]) })],
+    allow: [2, change(["add", "addRole", "grant", "grantPermission", "grantPermission"])],
+    forbid: change(["delete", "deleteRole", "revoke", "revokePermission"]),
+    switch: [0.5, change(chance(0.8) ? ["enable"] : ["disable"])],
+  });
 }
 
 /** root may do everything. ann may read a and b, and change a and d. */
@@ -213,29 +129,48 @@ async function outcomeOf(act) {
 
 const isSingle = (call) => ["put", "range", "delete"].includes(call);
 const tokenMs = 300_000;
+const refusals = [
+  ...["permission denied", "invalid auth token", "user name is empty", "invalid auth management"],
+  ...["user name not found", "role name not found", "user name already exists", "root user does not exist"],
+  ...[
+    "key not found",
+    "requested lease not found",
+    "lease already exists",
+    "duplicate key given in txn request",
+  ],
+  ...["has been compacted", "is a future revision"].map((text) => `mvcc: required revision ${text}`),
+];
 
 test("drawn requests to two servers get what etcd promises", async (t) => {
-  const seen = { done: 0, denied: 0, tokens: 0 };
-  for (let seed = 1; seed <= 6; seed++) {
-    const random = seededRandom(seed);
+  const situations = new Situations(
+    ...refusals,
+    "a valid token",
+    "a second page",
+    "a lease ends with two keys",
+    "a failed comparison",
+  );
+  await forEachSeed(30, async (draws) => {
+    const { pick, isLikely: chance } = draws;
     const cluster = new Cluster();
+    cluster.now = pick([0, 1e6, 5e9]);
     const servers = [await cluster.server("a"), await cluster.server("b")];
-    const model = new EtcdModel();
+    const model = Object.assign(new EtcdModel(), { time: cluster.now });
     /** Tokens with the time of their last use at each server. */
     let tokens = [];
-    const first = seed % 4 === 0 ? [] : withUsers;
-    for (let i = 0; i < 250; i++) {
-      const { chance, pick, request } = drawing(random, model);
-      const drawn = first[i] ?? request;
+    const first = chance(0.4) ? [] : withUsers;
+    for (let i = 0; i < 150; i++) {
+      const drawn = first[i] ?? drawRequest(draws, model);
       const { call, what, request: fields = {} } = drawn;
       if (chance(0.2)) {
-        const ms = pick([1, 1_000, 5_000, 5_000, 200_000]);
+        const ms = pick(draws.uses("long pauses") ? [1, 999, 1_000, 5_000, 150_000] : [1, 999, 1_000]);
+        const { size } = model.keys;
         cluster.now += ms;
         model.wait(ms);
+        situations.reach("a lease ends with two keys", model.keys.size < size - 1);
         await pick(servers).backend.api.propose({ type: "tick" });
       }
       const server = pick(servers);
-      const about = () => `seed ${seed}, request ${i}: ${JSON.stringify(drawn)}`;
+      const about = () => `seed ${draws.seed}, request ${i}: ${JSON.stringify(drawn)}`;
 
       let user = pick(
         call === "change" ? ["root", "root", "root", "ann"] : ["root", "ann", "ann", "bob", undefined],
@@ -254,7 +189,7 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
         const isExpired = model.isEnabled && (used.isRevoked || cluster.now - last > tokenMs);
         if (model.isEnabled && !isExpired) use = () => used.usedAt.set(server, cluster.now);
         [user, caller] = [isExpired ? expired : used.user, { token: used.token }];
-        seen.tokens++;
+        situations.reach("a valid token", model.isEnabled && !isExpired);
       }
 
       const [path, message] = (call === "change" ? changes[what] : calls[call])(fields);
@@ -265,8 +200,9 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
         if (call === "change") return model.change(user, what, fields);
         return isSingle(call) ? model.single(user, fields) : model[call](user, fields, response.ID);
       });
-      if (typeof response === "object") seen.done++;
-      if (response === "permission denied") seen.denied++;
+      if (refusals.includes(expected)) situations.reach(expected);
+      situations.reach("a second page", expected.more === true);
+      situations.reach("a failed comparison", expected.succeeded === false);
       t.deepEqual(response, expected, about());
       // Nothing looks at the token of an invalid request.
       if (typeof response === "object" || !response.startsWith("duplicate key")) use();
@@ -279,8 +215,8 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
       const { enabled, authRevision } = await server.call("Auth/AuthStatus", {}, {});
       t.deepEqual([enabled, authRevision], [model.isEnabled, model.authRevision], about());
     }
-  }
-  t.true(seen.done > 500 && seen.denied > 200 && seen.tokens > 80, JSON.stringify(seen));
+  });
+  t.deepEqual(situations.missed, []);
 });
 
 /** Two servers with authentication on. The second one has seen nothing since. */

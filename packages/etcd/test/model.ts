@@ -88,6 +88,8 @@ export class EtcdModel {
     const found = within(key, end).flatMap((place) => keys.get(place) ?? []);
     const {
       minModRevision = 0,
+      maxModRevision = 0,
+      minCreateRevision = 0,
       maxCreateRevision = 0,
       sortTarget = 0,
       sortOrder = 0,
@@ -96,7 +98,10 @@ export class EtcdModel {
     } = options;
     const kvs = found.filter(
       ({ modRevision, createRevision }) =>
-        modRevision >= minModRevision && (maxCreateRevision === 0 || createRevision <= maxCreateRevision),
+        modRevision >= minModRevision &&
+        modRevision <= (maxModRevision || modRevision) &&
+        createRevision >= minCreateRevision &&
+        createRevision <= (maxCreateRevision || createRevision),
     );
     const by = ["key", "version", "createRevision", "modRevision", "value"][sortTarget];
     kvs.sort((a, b) => (a[by] < b[by] ? -1 : a[by] > b[by] ? 1 : 0) * (sortOrder === 2 ? -1 : 1));

@@ -10,5 +10,6 @@ import "./maintenance.cases.ts";
 import "./members.cases.ts";
 import "./model.cases.ts";
 import "./stored.cases.ts";
+import "./watch-rules.cases.ts";
 import "./watches.cases.ts";
 import "./monitoring.cases.ts";
