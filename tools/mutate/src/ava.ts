@@ -61,7 +61,12 @@ function test(title: string, fn: Run | { readonly exec: Run }, ...args: unknown[
   });
 }
 
-const ignored = Object.assign(() => {}, { always: () => {}, skip: () => {} });
+const ignored: object = Object.assign(() => {}, {
+  always: () => {},
+  skip: () => {},
+  skipIf: () => ignored,
+  runIf: () => ignored,
+});
 const beforeTests = (hook: Run): void => {
   before.push(hook);
 };
@@ -74,6 +79,8 @@ export default Object.assign(test, {
   after: ignored,
   afterEach: ignored,
   skip: ignored,
+  skipIf: (isSkipped: boolean): object => (isSkipped ? ignored : test),
+  runIf: (isRun: boolean): object => (isRun ? test : ignored),
   todo: ignored,
   failing: ignored,
 });
