@@ -2,57 +2,23 @@
 // It lists the skipped tests, and ends with `N passed, N failed`.
 
 import { globSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
-import { stripVTControlCharacters } from "node:util";
 import { spawn } from "cross-spawn";
 import { endLeftovers, mark } from "./leftovers.ts";
 import { root } from "./source-files.ts";
+import { Tally } from "./tally.ts";
 
-// The cache of the tests (`ava.config.js`). The tools use it too, because most of them start once for each project.
+// The cache of the tests (`ava.config.js`). The tools use it too, because AVA starts once for each project.
 process.env.NODE_COMPILE_CACHE = join(root, "node_modules/.cache/compiled");
-
-let passed = 0;
-let failed = 0;
-/** The tests that cannot run on this machine, as `project: title`. It is a set, because a project may run twice. */
-const skipped = new Set<string>();
-/** Failures other than tests. They are counted apart, because a second run of the tests does not repeat them. */
-const failedSteps: string[] = [];
-
-/** The output of each project without its passed tests. It is repeated at the end if the project fails. */
-const output = new Map<string, string[]>();
-const linesMax = 200;
-
-/** The projects that failed according to nx. */
-const failing = new Set<string>();
-
-/** Reads a line of output. If it contains results of AVA, adds them to the totals. */
-function count(text: string): void {
-  const line = stripVTControlCharacters(text).trimEnd();
-  const task = /^- (\S+):(?:test|typecheck)$/.exec(line)?.[1];
-  if (task !== undefined) failing.add(task);
-  const project = /^(@coterie\/[\w-]+):/.exec(line)?.[1];
-  if (project !== undefined && !line.includes(" ✔ ")) {
-    const lines = output.get(project) ?? [];
-    output.set(project, lines);
-    lines.push(line);
-    if (lines.length > linesMax) lines.shift();
-  }
-  const skip = /^(.*?)\s*- \[skip\] (.*)$/.exec(line);
-  if (skip) skipped.add(`${skip[1]} ${skip[2]}`.trim());
-  const m =
-    /(?:^|\s)(\d+) (?:tests? (passed|failed|remained pending after a timeout)|(uncaught exception|unhandled rejection)s?)$/.exec(
-      line,
-    );
-  if (m?.[2] === "passed") passed += Number(m[1]);
-  else if (m) failed += Number(m[1]);
-}
 
 interface Place {
   readonly cwd?: string;
   /** Printed before each line, like the project's name in the output of nx. */
   readonly prefix?: string;
   readonly env?: NodeJS.ProcessEnv;
+  /** Gets each line. */
+  readonly tally?: Tally;
 }
 
 /** A run without output for this long is stuck. It must be longer than the time limit of a test (`ava.config.js`). */
@@ -61,7 +27,7 @@ const silenceMs = 6 * 60_000;
 function run(
   command: string,
   args: readonly string[],
-  { cwd, prefix = "", env }: Place = {},
+  { cwd, prefix = "", env, tally }: Place = {},
 ): Promise<number> {
   const child = spawn(command, args, {
     ...(cwd === undefined ? {} : { cwd }),
@@ -78,7 +44,7 @@ function run(
     silences = 0;
     silence.refresh();
     process.stdout.write(`${prefix}${line}\n`);
-    count(`${prefix}${line}`);
+    tally?.read(`${prefix}${line}`);
   };
   for (const input of [child.stdout!, child.stderr!]) createInterface({ input }).on("line", print);
   return new Promise((resolve) => {
@@ -94,9 +60,12 @@ function run(
   });
 }
 
+let passedSteps = 0;
+const failedSteps: string[] = [];
+
 /** Runs a check that has no test runner. It counts as one test. */
 async function step(command: string, args: readonly string[], place?: Place): Promise<void> {
-  if ((await run(command, args, place)) === 0) passed++;
+  if ((await run(command, args, place)) === 0) passedSteps++;
   else failedSteps.push([command, ...args.slice(0, 4)].join(" "));
 }
 
@@ -106,87 +75,133 @@ async function lint(): Promise<void> {
     await step("node", [`tools/ci/${check}.ts`]);
 }
 
-const args = process.argv.slice(2);
-const options = ["--outputStyle=stream", "--nxBail=false"];
-/** Runs a target without the targets that it depends on, because they have run before. */
-const only = (target: string): string[] => [
-  "run-many",
-  "-t",
-  target,
-  "--excludeTaskDependencies",
-  ...options,
-];
+/** These checks import the packages, so they need the generated code. */
+async function checkPackages(): Promise<void> {
+  for (const check of ["addons", "option-tables", "limits"])
+    await step("node", ["--conditions=@coterie/source", `tools/ci/${check}.ts`]);
+}
 
-/** The projects that run more than `tsc -b` and the bundler to build. */
-const assembled = ["coterie", "@coterie/zookeeper"];
+/** The folders of the projects that have a script. */
+const projectsWith = (script: string): string[] =>
+  globSync("{packages,apps,tools}/*/package.json")
+    .filter((file) => JSON.parse(readFileSync(file, "utf8")).scripts?.[script] !== undefined)
+    .map((file) => dirname(file).replaceAll("\\", "/"))
+    .sort();
+
+const options = ["--outputStyle=stream", "--nxBail=false"];
 
 /**
  * Compiles all projects and checks their types. One compiler for all of them takes less than half the time of one task for each,
  * because it starts once and reads shared declarations once.
  */
 async function build(): Promise<void> {
-  const projects = globSync("{packages,apps,tools}/*/package.json")
-    .filter((file) => JSON.parse(readFileSync(file, "utf8")).scripts?.typecheck !== undefined)
-    .map((file) => dirname(file));
   // More checkers would repeat each other's work, and the tests need the other cores. GOGC trades memory (1.4 GB) for
   // fewer garbage collections.
-  await step("tsc", ["-b", "--checkers", "1", "--builders", "2", ...projects], { env: { GOGC: "400" } });
+  await step("tsc", ["-b", "--checkers", "1", "--builders", "2", ...projectsWith("typecheck")], {
+    env: { GOGC: "400" },
+  });
   await step("node", ["tools/bundle/main.ts", "--all"]);
-  await step("nx", [...only("build"), `--projects=${assembled.join()}`]);
+  // These two projects run more than `tsc -b` and the bundler to build.
+  await step("node", ["bundle.ts"], placeOf("packages/zookeeper"));
+  await step("node", ["build.ts"], placeOf("packages/coterie"));
 }
 
+/** Runs a command as the project's script would, but saves the start of nx and pnpm. */
+const placeOf = (project: string): Place => ({
+  cwd: project,
+  prefix: `${project}: `,
+  env: { PATH: `${join(root, project, "node_modules/.bin")}${delimiter}${process.env.PATH}` },
+});
+
+/** The last result of each project. */
+const results = new Map<string, Tally>();
+const seconds = new Map<string, number>();
+
 /** Runs tests. If the run fails without a failed test, such as after a type error, that counts as one failed test. */
-async function tests(...parts: Parameters<typeof run>): Promise<boolean> {
-  const before = failed;
-  const isGreen = (await run(...parts)) === 0;
-  if (!isGreen && failed === before) failed++;
-  return isGreen;
+async function tests(name: string, command: string, args: readonly string[], place?: Place): Promise<void> {
+  const tally = new Tally();
+  const start = performance.now();
+  if ((await run(command, args, { ...place, tally })) !== 0) tally.failed ||= 1;
+  results.set(name, tally);
+  seconds.set(name, Math.round((performance.now() - start) / 1_000));
+}
+
+const testProject = (project: string): Promise<void> => tests(project, "ava", [], placeOf(project));
+
+/** These projects mostly wait for their processes, so they run beside everything else. */
+const [cluster, examples] = ["apps/cluster", "tools/doc-examples"];
+/** Long projects start first, so that short ones keep the cores busy at the end. Busy and waiting ones take turns. */
+const longest = [
+  "packages/crdt",
+  "packages/transport",
+  "packages/dht",
+  "packages/cluster",
+  "packages/raft",
+  "apps/notes",
+  "packages/objects",
+  "packages/commit",
+  "tools/typing",
+  "packages/broker",
+  "packages/store",
+  "packages/etcd",
+  "packages/crdt-sync",
+  "apps/examples",
+];
+
+/** Three projects at a time keep the cores busy while some tests wait for real timeouts. */
+async function testOthers(): Promise<void> {
+  const all = [...new Set([...longest, ...projectsWith("test")])];
+  const others = all.filter((project) => project !== cluster && project !== examples).values();
+  const lane = async (): Promise<void> => {
+    for (const project of others) await testProject(project);
+  };
+  await Promise.all([lane(), lane(), lane()]);
 }
 
 /**
  * Runs projects that failed in the parallel run again, one at a time: many tests start real processes, and fail on a busy
- * machine. Projects that pass only then are flaky, and are listed at the end.
+ * machine. Returns the first output of the projects that pass only then.
  */
-async function retry(): Promise<void> {
-  const projects = [...failing];
-  if (projects.length === 0) return;
-  const first = projects.map((project) => [project, output.get(project) ?? []] as const);
-  failing.clear();
-  output.clear();
-  failed = 0;
-  await tests("nx", [...only("test"), "--parallel=1", `--projects=${projects.join()}`]);
-  for (const [project, lines] of first)
-    if (!failing.has(project)) flaky.push(`${project} passed only when it ran alone:\n${lines.join("\n")}`);
+async function retry(): Promise<string[]> {
+  const flaky: string[] = [];
+  for (const [project, { failed, lines }] of [...results]) {
+    if (failed === 0) continue;
+    await testProject(project);
+    if (results.get(project)!.failed === 0)
+      flaky.push(`${project} passed only when it ran alone:\n${lines.join("\n")}`);
+  }
+  return flaky;
 }
-const flaky: string[] = [];
 
+const args = process.argv.slice(2);
 if (args.length > 0) {
   await lint();
-  await tests("nx", ["run-many", "-t", "typecheck", "test", ...options, ...args]);
+  await tests("nx", "nx", ["run-many", "-t", "typecheck", "test", ...options, ...args]);
+  await checkPackages();
 } else {
   await step("nx", ["run-many", "-t", "generate", ...options]);
-  await step("node", ["--conditions=@coterie/source", "tools/ci/compile-cache.ts"]);
-  // The cluster's tests mostly wait for their processes, so everything else runs at the same time.
-  const cluster = tests("ava", [], { cwd: "apps/cluster", prefix: "@coterie/demo: " });
+  const early = step("node", [
+    "--conditions=@coterie/source",
+    "--import=./tools/ci/resolve-sources.mjs",
+    "tools/ci/compile-cache.ts",
+  ]).then(() => testProject(cluster));
   await lint();
   await build();
-  // Three projects at a time keep the cores busy while some tests wait for real timeouts.
-  await tests("nx", [...only("test"), "--parallel=3", "--exclude=@coterie/demo"]);
-  if (!(await cluster)) failing.add("@coterie/demo");
-  await retry();
+  await Promise.all([early, testProject(examples).then(checkPackages), testOthers()]);
+  const slowest = [...seconds].sort(([, a], [, b]) => b - a).slice(0, 20);
+  console.log(`\nThe slowest projects: ${slowest.map(([project, s]) => `${project} ${s} s`).join(", ")}`);
+  for (const one of await retry()) console.log(`\n${one}`);
 }
-// These checks import the packages, so they run after the tests, which generate code.
-await step("node", ["--conditions=@coterie/source", "tools/ci/addons.ts"]);
-await step("node", ["--conditions=@coterie/source", "tools/ci/option-tables.ts"]);
-await step("node", ["--conditions=@coterie/source", "tools/ci/limits.ts"]);
-const isFailure = /✘|◌|(failed|exceptions?|rejections?)$|error TS|Error:|\bterminate called|Aborted/;
-if (failed > 0)
-  for (const [project, lines] of output)
-    if (lines.some((line) => isFailure.test(line))) console.log(`\n${project} failed:\n${lines.join("\n")}`);
-for (const one of flaky) console.log(`\n${one}`);
+
+let [passed, failed] = [passedSteps, failedSteps.length];
+for (const [project, tally] of results) {
+  passed += tally.passed;
+  failed += tally.failed;
+  if (tally.failed > 0) console.log(`\n${project} failed:\n${tally.lines.join("\n")}`);
+}
 for (const command of failedSteps) console.log(`\nFailed, see its output above: ${command}`);
-failed += failedSteps.length;
-console.log(`\n${skipped.size} skipped${skipped.size > 0 ? ":" : ""}`);
-for (const title of [...skipped].sort()) console.log(`  ${title}`);
+const skipped = [...results.values()].flatMap((tally) => tally.skipped).sort();
+console.log(`\n${skipped.length} skipped${skipped.length > 0 ? ":" : ""}`);
+for (const title of skipped) console.log(`  ${title}`);
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 && passed > 0 ? 0 : 1;

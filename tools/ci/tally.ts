@@ -1,0 +1,25 @@
+import { stripVTControlCharacters } from "node:util";
+
+const linesMax = 200;
+const total =
+  /(?:^|\s)(\d+) (?:tests? (passed|failed|remained pending after a timeout)|(?:uncaught exception|unhandled rejection)s?)$/;
+
+/** Counts the results in the output of AVA. */
+export class Tally {
+  passed = 0;
+  failed = 0;
+  /** The tests that cannot run on this machine, as `project: title`. */
+  readonly skipped: string[] = [];
+  /** The last lines without the passed tests. They are repeated at the end if a test has failed. */
+  readonly lines: string[] = [];
+
+  read(text: string): void {
+    const line = stripVTControlCharacters(text).trimEnd();
+    if (line.includes(" ✔ ")) return;
+    if (this.lines.push(line) > linesMax) this.lines.shift();
+    const skip = /^(\S*)\s+- \[skip\] (.*)$/.exec(line);
+    if (skip) return void this.skipped.push(`${skip[1]} ${skip[2]}`.trim());
+    const found = total.exec(line);
+    if (found) this[found[2] === "passed" ? "passed" : "failed"] += Number(found[1]);
+  }
+}
