@@ -7,6 +7,7 @@ import "./memberships.cases.ts";
 import "./model.cases.ts";
 import "./participants.contract.cases.ts";
 import "./reactions.cases.ts";
+import "./search.cases.ts";
 import "./secrets.cases.ts";
 import "./sqlite.cases.ts";
 import "./store.cases.ts";

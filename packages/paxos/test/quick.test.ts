@@ -2,8 +2,8 @@
 import "./core-contract.cases.ts";
 import "./elections.cases.ts";
 import "./log.cases.ts";
+import "./search.cases.ts";
 import "./synod-roles.cases.ts";
 import "./synod.cases.ts";
-import "./synod.model.cases.ts";
 import "./synod.schedules.cases.ts";
 import "./wire.cases.ts";

@@ -4,7 +4,7 @@ import { startOf } from "../../src/core/transaction-id.ts";
 import { newCore } from "./core.ts";
 
 /** What a node's log contains after a restart. */
-class Log {
+export class Log {
   commits = new Map();
   promises = new Map();
   heuristics = new Map();

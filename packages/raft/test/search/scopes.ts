@@ -1,0 +1,12 @@
+import { RaftCore } from "../../src/core/raft-core.ts";
+import { Message } from "../../src/gen/raft.ts";
+import { scopesOf } from "./member-scopes.ts";
+
+const scope = scopesOf({ createCore: (...parts) => new RaftCore(...parts), codec: Message });
+
+export const small = [
+  ...["two-candidates", "late-votes", "voter-crashes", "replication", "takeover", "stale-log", "stale-read"],
+  ...["figure-8", "member-change", "snapshot", "late-snapshot"],
+].map((name) => scope(name));
+
+export const large = [].map((name) => scope(name));
