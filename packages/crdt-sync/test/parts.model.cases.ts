@@ -262,7 +262,10 @@ test("each message arrives whole and once, and no update counts as stored before
     const [wire, timers, onTheWay] = [[], new Set(), new Map()];
     const socket = {
       bufferedBytes: 0,
-      send: (bytes) => wire.push(bytes) && (socket.bufferedBytes += bytes.length),
+      send(bytes) {
+        wire.push(bytes);
+        socket.bufferedBytes += bytes.length;
+      },
     };
     const outbox = new Outbox(socket, (_, run) => timers.add(run) && (() => timers.delete(run)));
     const unstored = new UnstoredUpdates();

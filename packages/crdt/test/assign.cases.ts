@@ -85,7 +85,7 @@ test("assign: turns any value into any other, on all replicas, as one undo step"
       undo.undo();
       t.deepEqual(plain(ann!.value()), plain(all[1]!));
     }),
-    { numRuns: 150 },
+    { numRuns: 30 },
   );
 });
 

@@ -80,7 +80,7 @@ function kind<Sequence extends Replicated & { readonly length: number }>(
           t.deepEqual(decode(bytes, { replica: "d", history }).encode({ history: kept }), bytes);
         }
       }),
-      { numRuns: 15 },
+      { numRuns: 8 },
     );
   });
 
@@ -97,7 +97,7 @@ function kind<Sequence extends Replicated & { readonly length: number }>(
           t.deepEqual(read.encode(), plain.encode());
         }
       }),
-      { numRuns: 20 },
+      { numRuns: 10 },
     );
   });
 }

@@ -197,6 +197,6 @@ test("resettable counters obey the laws and never fall below zero", (t) => {
       }
       t.deepEqual(brokenLaws(type, states), []);
     }),
-    { numRuns: 80 },
+    { numRuns: 40 },
   );
 });

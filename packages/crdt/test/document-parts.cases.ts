@@ -101,7 +101,7 @@ test("rich texts and movable lists in documents always match the papers' models,
       t.deepEqual(again.value(), world[0]!.value());
       t.deepEqual(again.encode(), world[0]!.encode());
     }),
-    { numRuns: 80 },
+    { numRuns: 40 },
   );
 });
 

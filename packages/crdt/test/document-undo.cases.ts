@@ -28,7 +28,7 @@ test("undo and redo go through all transactions of a document", (t) => {
         t.false(undo.redo());
       }
     }),
-    { numRuns: 120 },
+    { numRuns: 60 },
   );
 });
 

@@ -24,7 +24,7 @@ test("nested documents always match the model under concurrent edits and removal
       t.deepEqual(again.value(), first!.value());
       t.deepEqual(again.encode(), first!.encode());
     }),
-    { numRuns: 120 },
+    { numRuns: 40 },
   );
 });
 

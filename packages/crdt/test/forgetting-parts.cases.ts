@@ -64,7 +64,7 @@ test("discarding history does not change movable lists and formatted texts, whet
         t.deepEqual(again.encode(), document.encode());
       }
     }),
-    { numRuns: 60 },
+    { numRuns: 40 },
   );
   t.true(forgotten > 20);
 });

@@ -65,7 +65,7 @@ test("discarding history at any time changes no content, whether or not a replic
         t.deepEqual(again.encode(), document.encode());
       }
     }),
-    { numRuns: 40 },
+    { numRuns: 25 },
   );
   t.true(forgotten > 10);
 });

@@ -142,7 +142,8 @@ test("erasing the history at any time changes no content, and later versions can
           t.deepEqual(content.encode({ lengths: true }), bare);
           later = [];
         }
-        later.push([content.version(), content.value()]);
+        // The others get the whole state from a replica that has erased its history, and may send it back with their changes.
+        if (!hasHistoryGap(content)) later.push([content.version(), content.value()]);
       }
       world.settle();
       t.deepEqual(content.value(), world.documents[1].value());

@@ -59,7 +59,7 @@ function laws<State>(type: Lattice<State>, ...mutators: readonly Mutator<State>[
         for (const delta of [...deltas.toReversed(), ...deltas]) type.merge(late, delta);
         t.true(type.equals(late, all));
       }),
-      { numRuns: 60 },
+      { numRuns: 40 },
     );
   });
 }

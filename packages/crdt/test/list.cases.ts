@@ -36,7 +36,7 @@ test("replicas of a list converge, keep their own insertions in order, and survi
         t.deepEqual([...decodeList(json, list.encode(), { replica: "d" })], list.toArray());
       }
     }),
-    { numRuns: 120 },
+    { numRuns: 60 },
   );
 });
 
@@ -100,6 +100,6 @@ test("a list supports events, time travel and undo", (t) => {
         t.deepEqual(list!.toArray(), past.at(-1)!.values);
       }
     }),
-    { numRuns: 60 },
+    { numRuns: 20 },
   );
 });

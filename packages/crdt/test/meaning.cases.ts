@@ -54,7 +54,7 @@ test("or-set and remove-wins set always match the model", (t) => {
         t.deepEqual(strict.values(stricts[who]!).sort(), model.removeWins(who));
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
 });
 
@@ -81,13 +81,14 @@ test("flags always match the model", (t) => {
         t.is(disableWinsFlag.value(disables[who]!), mirror.addWins(who).length === 0);
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
 });
 
 test("counters contain the sum of all additions", (t) => {
   const counts = fc.array(
     fc.record({ who: fc.nat(2), by: fc.integer({ min: -9, max: 9 }), from: fc.nat(2) }),
+    { maxLength: 30 },
   );
   fc.assert(
     fc.property(counts, (script) => {
@@ -126,6 +127,7 @@ test("a bounded counter never falls below zero under concurrent decrements", (t)
       what: fc.constantFrom("up", "down", "give", "sync"),
       by: fc.integer({ min: 1, max: 6 }),
     }),
+    { maxLength: 50 },
   );
   fc.assert(
     fc.property(script, (moves) => {

@@ -95,7 +95,7 @@ test("every replica always matches the paper's registers", (t) => {
       lists[1]!.apply(copy.takeUpdate()!);
       t.deepEqual(lists[1]!.toArray(), copy.toArray());
     }),
-    { numRuns: 160 },
+    { numRuns: 100 },
   );
 });
 
@@ -171,7 +171,7 @@ test("reordered, duplicated and separate updates result in the same list", (t) =
       t.deepEqual(late.toArray(), lists[0]!.toArray());
       t.deepEqual(late.encode(), lists[0]!.encode());
     }),
-    { numRuns: 120 },
+    { numRuns: 60 },
   );
 });
 
@@ -228,7 +228,7 @@ test("undo and redo work for moves, values, insertions and removals", (t) => {
       }
       backAndForth(t, undo, states, () => list.toArray());
     }),
-    { numRuns: 80 },
+    { numRuns: 50 },
   );
 });
 

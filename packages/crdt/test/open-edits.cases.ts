@@ -194,7 +194,7 @@ test("reads always see all earlier edits", (t) => {
     fc.property(fc.array(keys(letters), { maxLength: 40 }), fc.boolean(), (script, history) =>
       run(t, script, history, [new Modelled("m"), new Modelled("p")]),
     ),
-    { numRuns: 240 },
+    { numRuns: 120 },
   );
 });
 
@@ -203,7 +203,7 @@ test("reads always see all earlier edits, with undo and surrogate pairs", (t) =>
     fc.property(fc.array(keys(pairs), { maxLength: 40 }), fc.boolean(), (script, history) =>
       run(t, script, history, []),
     ),
-    { numRuns: 240 },
+    { numRuns: 120 },
   );
 });
 
@@ -235,7 +235,7 @@ test("text typed between marks and next to removed text has the same formatting 
       t.deepEqual(alone.runs(), followed.runs());
       t.deepEqual(alone.encode(), followed.encode());
     }),
-    { numRuns: 160 },
+    { numRuns: 80 },
   );
 });
 

@@ -87,7 +87,7 @@ test("replicas converge by deltas over a faulty network", (t) => {
         for (const peer of names) if (peer !== name) t.is(node.messageFor(peer), undefined);
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
 });
 

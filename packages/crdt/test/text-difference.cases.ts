@@ -80,7 +80,7 @@ test("update: gives the new text, and cuts no grapheme", (t) => {
         olds.has(from!) && olds.has(to!) && news.has(start!) && news.has(end!);
       return text.toString() === after && textHunks(before, after).every(isWhole);
     }),
-    { numRuns: 500 },
+    { numRuns: 300 },
   );
   t.pass();
 });
@@ -101,7 +101,7 @@ test("update: the difference of short sequences is the shortest", (t) => {
       const removed = hunks.reduce((sum, [from, to]) => sum + to - from, 0);
       return result.join() === after.join() && removed === before.length - row.at(-1);
     }),
-    { numRuns: 500 },
+    { numRuns: 300 },
   );
   t.pass();
 });

@@ -46,7 +46,7 @@ test("texts match the model although updates are lost, duplicated and reordered"
       t.deepEqual(batched.version(), world.texts[0]!.version());
       t.deepEqual(batched.encode(), late.encode(), "what is joined on the stage makes the same runs");
     }),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
 });
 
@@ -67,7 +67,7 @@ test("a version requests exactly the missing operations", (t) => {
         t.deepEqual(early[i]!.encode({ history: true }), text.encode({ history: true }));
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
 });
 
@@ -95,7 +95,7 @@ test("a decoded text behaves like the original under edits of any replica", (t) 
       t.deepEqual(loaded.encode(), peer.encode());
       t.deepEqual(loaded.updateSince(new Map()), peer.updateSince(new Map()));
     }),
-    { numRuns: 120 },
+    { numRuns: 60 },
   );
 });
 

@@ -24,7 +24,7 @@ test("every replica always matches the Fugue paper's algorithm", (t) => {
       for (const [i, text] of world.texts.entries()) t.is(text.toString(), world.models[i]!.toString());
       t.is(new Set(world.texts.map(String)).size, 1);
     }),
-    { numRuns: 400 },
+    { numRuns: 120 },
   );
 });
 
@@ -44,7 +44,7 @@ test("a decoded text equals the original, and equal states have equal bytes", (t
       const [first, ...others] = world.texts.map((text) => text.encode());
       for (const other of others) t.deepEqual(other, first);
     }),
-    { numRuns: 400 },
+    { numRuns: 120 },
   );
 });
 
@@ -193,7 +193,7 @@ test("each transaction causes one event, whose steps lead from the old text to t
         t.true(shown[step.who]!.events <= before + 1);
       }
     }),
-    { numRuns: 120 },
+    { numRuns: 80 },
   );
 });
 

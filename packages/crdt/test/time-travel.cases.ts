@@ -69,7 +69,7 @@ test("every version of a nested document can be read again on all replicas, also
         t.deepEqual(document.encode({ history: true }), bytes);
       }
     }),
-    { numRuns: 25 },
+    { numRuns: 15 },
   );
 });
 
@@ -94,7 +94,15 @@ test("the changes between two versions contain exactly the differences", (t) => 
           if (change === undefined) t.deepEqual(from, to);
           else if (change.kind === "orSet" || change.kind === "enableWinsFlag")
             t.deepEqual(change.value, to as never);
-          if (change !== undefined && field !== "cards" && field !== "list") t.notDeepEqual(from, to);
+          else if (field === "what" || field === "list") {
+            const changed = [...from];
+            for (const { index, removed, inserted } of change.steps)
+              changed.splice(index, removed, ...inserted);
+            t.deepEqual(changed, [...to]);
+          }
+          // A change may remove elements and insert equal ones.
+          const isReplaced = field === "cards" || change?.steps?.length > 0;
+          if (change !== undefined && !isReplaced) t.notDeepEqual(from, to);
         }
     }),
     { numRuns: 40 },

@@ -1,4 +1,5 @@
 import fc from "fast-check";
+import { swarm } from "../../../../tools/ci/situations.ts";
 import { createDocument, type Document, schema } from "../../src/index.ts";
 import { ThingsModel } from "../models/things.ts";
 
@@ -42,21 +43,23 @@ export interface DocumentStep {
     | "sync";
 }
 
-export const documentSteps = (replicas: number, maxLength: number): fc.Arbitrary<DocumentStep[]> =>
-  fc.array(
-    fc.record({
-      who: fc.nat(replicas - 1),
-      from: fc.nat(replicas - 1),
-      key: fc.nat(1),
-      n: fc.nat(99),
-      what: fc.constantFrom(
-        ...(["insert", "insert", "erase", "push", "pop", "add", "untag", "enable", "disable"] as const),
-        ...(["write", "format", "wipe", "deal", "deal", "move", "replace", "discard"] as const),
-        ...(["create", "delete", "delete", "sync", "sync", "sync"] as const),
-      ),
-    }),
-    { maxLength },
-  );
+/** The steps that work on the same part. A case with few parts has more conflicts in each. */
+const themes: readonly DocumentStep["what"][][] = [
+  ["insert", "insert", "erase"],
+  ["push", "pop"],
+  ["add", "untag", "enable", "disable"],
+  ["write", "write", "format", "format", "wipe"],
+  ["deal", "deal", "move", "replace", "discard"],
+  ["create", "delete", "delete", "sync"],
+  ["sync"],
+];
+
+export function documentSteps(replicas: number, maxLength: number): fc.Arbitrary<DocumentStep[]> {
+  const who = fc.nat(replicas - 1);
+  const fields = { who, from: who, key: fc.nat(1), n: fc.nat(99) };
+  const kinds = themes.map((theme) => fc.record({ ...fields, what: fc.constantFrom(...theme) }));
+  return swarm(kinds, maxLength);
+}
 
 /** Documents, with a model of their expected content. */
 export class DocumentWorld {

@@ -1,4 +1,5 @@
 import fc from "fast-check";
+import { swarm } from "../../../../tools/ci/situations.ts";
 import { createText, type Text } from "../../src/index.ts";
 import { FugueModel, type FugueOperation } from "../models/fugue.ts";
 
@@ -7,38 +8,20 @@ export type Step =
   | { readonly do: "remove"; readonly who: number; readonly at: number; readonly count: number }
   | { readonly do: "sync"; readonly who: number; readonly from: number };
 
-export const steps = (replicas: number, maxLength: number): fc.Arbitrary<Step[]> =>
-  fc.array(
-    fc.oneof(
-      {
-        weight: 5,
-        arbitrary: fc.record({
-          do: fc.constant("insert" as const),
-          who: fc.nat(replicas - 1),
-          at: fc.nat(),
-          text: fc.string({ minLength: 1, maxLength: 4, unit: fc.constantFrom(..."abcdefgh") }),
-        }),
-      },
-      {
-        weight: 3,
-        arbitrary: fc.record({
-          do: fc.constant("remove" as const),
-          who: fc.nat(replicas - 1),
-          at: fc.nat(),
-          count: fc.integer({ min: 1, max: 5 }),
-        }),
-      },
-      {
-        weight: 3,
-        arbitrary: fc.record({
-          do: fc.constant("sync" as const),
-          who: fc.nat(replicas - 1),
-          from: fc.nat(replicas - 1),
-        }),
-      },
-    ),
-    { maxLength },
+export function steps(replicas: number, maxLength: number): fc.Arbitrary<Step[]> {
+  const who = fc.nat(replicas - 1);
+  const text = fc.string({ minLength: 1, maxLength: 4, unit: fc.constantFrom(..."abcdefgh") });
+  // Replicas that insert at the same place are the hard case.
+  const insert = (at: fc.Arbitrary<number>) =>
+    fc.record({ do: fc.constant("insert" as const), who, at, text });
+  const count = fc.integer({ min: 1, max: 5 });
+  const remove = fc.record({ do: fc.constant("remove" as const), who, at: fc.nat(), count });
+  const sync = fc.record({ do: fc.constant("sync" as const), who, from: who });
+  return swarm<Step>(
+    [insert(fc.nat()), insert(fc.nat(2)), fc.oneof(insert(fc.nat()), sync), remove, sync],
+    maxLength,
   );
+}
 
 /** The fast texts and the paper's model, with the same operations. */
 export class TextWorld {
