@@ -86,6 +86,8 @@ export class MemoryVersionStore implements VersionStore {
   }
 
   replace(version: KeyValue): void {
+    const before = this.#replaced.size > 0 && this.#newest.get(version.key);
+    if (before) this.#keepForSnapshots(before);
     this.#order.set(version.key, undefined);
     this.#deleted.delete(version.key);
     this.#newest.set(version.key, { ...version, previous: null });
@@ -138,8 +140,10 @@ export class MemoryVersionStore implements VersionStore {
   }
 
   snapshot(compacted: number): Omit<KeyspaceSnapshot, "compacted"> {
-    const isIn = ({ revision, version }: KeyValue): boolean => revision <= compacted && version > 0;
     const history = this.#history.slice(this.#forgotten);
+    // Keys from other shards keep their old revisions, but belong to the history.
+    const adopted = new Set(history.filter(({ isQuiet }) => isQuiet).flatMap(({ changes }) => changes));
+    const isIn = (one: Version): boolean => one.revision <= compacted && one.version > 0 && !adopted.has(one);
     // Versions that were replaced after `compacted`. Newer versions link to them only until the history is discarded.
     const changed: Version[] = [];
     for (const { changes } of history)
