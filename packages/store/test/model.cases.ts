@@ -1,136 +1,200 @@
+import { deepStrictEqual } from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";
 import { allKeys, keysWithPrefix, oneKey } from "../src/core/key-range.ts";
 import { plain, sizeOf } from "../src/core/keyspace.ts";
+import { leaseFields } from "../src/core/lease-id.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
-import { Shards, StoreModel } from "./model.ts";
+import { DiskMachine } from "../src/node/disk-machine.ts";
+import { Shards, StoreModel, situations } from "./model.ts";
 
 const keys = ["a", "a\xff", "ab", "b", "c", "\xff"];
 /** Where drawn ranges begin and end. */
 const bounds = ["", ...keys, ...keys.map((key) => `${key}\0`), "b\xff"].sort();
 
-const tools = (random) => {
-  const pick = (items) => items[random.between(0, items.length - 1)];
-  const isLikely = (probability) => random.float() < probability;
-  const several = (draw, min, max) => Array.from({ length: random.between(min, max) }, draw);
-  return { pick, isLikely, several };
-};
+const several = ({ between }, draw, min, max) => Array.from({ length: between(min, max) }, draw);
 
-function drawRange(random) {
-  const { pick } = tools(random);
-  const [from, to] = [pick(bounds), pick([...bounds, null])];
-  const ordered = to === null || from < to ? { from, to } : from > to ? { from: to, to: from } : oneKey(from);
-  return pick([
-    oneKey(pick(keys)),
-    oneKey(pick(keys)),
-    oneKey(pick(keys)),
-    keysWithPrefix("a"),
-    ordered,
-    allKeys,
-  ]);
+function drawLimits(random) {
+  const pick = (items) => items[random.between(0, items.length - 1)];
+  return {
+    ...stateLimits,
+    // A key takes 151 to 155 bytes.
+    bytesMax: pick([2, 3, 4, 9]) * 153,
+    changesMax: pick([2, 3, 20]),
+    leasesMax: random.between(2, 4),
+    history: { revisionsMax: pick([1, 4, 12, 99]), bytesMax: pick([700, 2_000, 1e6]) },
+    givenKeysMax: random.between(2, 5),
+    givenBytesMax: pick([306, 1e6, 1e6]),
+    rangesMax: pick([2, 9, 9]),
+  };
 }
 
-function drawTransaction(random, { state }, isNested = false) {
-  const { pick, isLikely, several } = tools(random);
-  const leases = [...state.leases].map(({ id }) => id);
-  const put = () => ({
-    type: "put",
-    key: pick(keys),
-    value: "x".repeat(random.between(0, 3)),
-    lease: isLikely(0.6) ? 0 : isLikely(0.95) ? (pick(leases) ?? 0) : 99,
-  });
-  const steps = () => {
-    const drawn = several(
-      () =>
-        pick([
-          put,
-          put,
-          put,
-          () => ({ type: "delete", keys: drawRange(random) }),
-          () => ({ type: "get", keys: drawRange(random), limit: random.between(1, 5) }),
-        ])(),
-      0,
-      4,
-    );
-    // The store refuses transactions that put a key twice.
-    return drawn.filter(
-      (one, i) => one.type !== "put" || drawn.findIndex(({ key }) => key === one.key) === i,
-    );
+function drawRange({ pick }) {
+  const [from, to] = [pick(bounds), pick([...bounds, null])];
+  const ordered = to === null || from < to ? { from, to } : from > to ? { from: to, to: from } : allKeys;
+  return pick([oneKey(pick(keys)), oneKey(pick(keys)), keysWithPrefix("a"), ordered, allKeys]);
+}
+
+/** The fields that name a lease, which usually exists. */
+const drawLease = ({ pick, isLikely }, { leases }) =>
+  leaseFields((isLikely(0.95) && pick([...leases])?.exactId) || 99);
+
+const drawPut = (run, state, key = run.pick(keys)) => ({
+  type: "put",
+  key,
+  value: run.pick(["", "x", "xx", "\xfe", "xxx"]),
+  ...(state.leases.size > 0 && run.isLikely(0.6) ? drawLease(run, state) : { lease: 0 }),
+});
+
+/** `kinds` are the types of operations. With `dated`, reads may have their own revision. */
+function drawTransaction(run, state, kinds, isNested = false) {
+  const { pick, isLikely, between } = run;
+  const revision = () => Math.max(1, between(state.keyspace.compacted - 1, state.revision + 1));
+  const get = () => ({ type: "get", keys: drawRange(run), limit: between(1, 5) });
+  const operations = {
+    put: () => drawPut(run, state),
+    delete: () => ({ type: "delete", keys: drawRange(run) }),
+    get,
+    dated: () => ({ ...get(), revision: revision() }),
   };
+  const steps = () =>
+    several(run, () => operations[pick(kinds)](), 0, 4)
+      // The store refuses transactions that put a key twice.
+      .filter((one, i, all) => one.type !== "put" || all.findIndex(({ key }) => key === one.key) === i);
+  const { lease: operand, ...exact } = isLikely(0.3) ? { lease: 0 } : drawLease(run, state);
   const condition = () => ({
-    keys: drawRange(random),
+    keys: drawRange(run),
     ...pick([
       { target: "value", operand: pick(["", "x", "xx"]) },
-      { target: pick(["version", "lease"]), operand: random.between(0, 3) },
-      {
-        target: pick(["created", "revision"]),
-        operand: pick([0, state.revision, random.between(0, state.revision)]),
-      },
+      { target: "version", operand: between(0, 3) },
+      { target: "lease", operand, ...exact },
+      { target: pick(["created", "revision"]), operand: pick([0, state.revision, revision()]) },
     ]),
     relation: pick(["=", "!=", "<", ">"]),
   });
-  const transaction = { if: several(condition, 0, 1), do: steps(), else: steps() };
+  const transaction = { if: several(run, condition, 0, pick([0, 1, 2])), do: steps(), else: steps() };
   if (isNested || isLikely(0.8)) return transaction;
-  return { ...transaction, else: [{ type: "nested", ...drawTransaction(random, { state }, true) }] };
+  const nested = { type: "nested", ...drawTransaction(run, state, kinds, true) };
+  return { ...transaction, [pick(["do", "else"])]: [nested] };
 }
 
-function drawLease(random, { state }, index) {
-  const { pick, isLikely } = tools(random);
-  const lease = isLikely(0.9) ? (pick([...state.leases])?.id ?? 1) : random.between(1, index);
-  return pick([
-    { type: "grant", ttlMs: random.between(50, 1_000) },
-    // Clients of etcd may choose any number.
-    { type: "grant", ttlMs: random.between(50, 1_000), lease: isLikely(0.9) ? pick([index, -index]) : lease },
-    { type: "renew", lease },
-    { type: isLikely(0.7) ? "renew" : "revoke", lease },
-  ]);
+const writes = ["put", "put", "put", "put", "delete", "get"];
+const only = (step) => ({ if: [], do: [step], else: [] });
+
+/** Checks the store in memory, and repeats some of the sequences on disk. */
+async function checkStore(t, shards, seeds, draw) {
+  const sequences = [];
+  const compare = (model, store, run) =>
+    model.compare(store, {
+      range: () => drawRange(run),
+      transaction: () =>
+        run.isLikely(0.6)
+          ? only({ type: "get", keys: shards ? oneKey(run.pick(keys)) : allKeys, limit: 9 })
+          : drawTransaction(run, store.machines[0].state, ["get"]),
+    });
+  await checkStateMachine({
+    seeds,
+    commands: 70,
+    // Short times, so that commands arrive just before and just when leases end.
+    pauseMsMax: 3,
+    situations: situations[shards ? "sharded" : "plain"],
+    settings: drawLimits,
+    create: (_emit, { settings }) => Object.assign(new Shards(settings, shards), { sent: [] }),
+    model(run) {
+      sequences.unshift({ run, model: new StoreModel(run, bounds, shards), steps: [] });
+      return sequences[0].model;
+    },
+    draw: (_random, store, at, run) => draw(store, at, run),
+    isRefused: (result) => result.refused !== undefined,
+    inspect(store, command, _result, run, { at }) {
+      const [{ model, steps }] = sequences;
+      steps.push([command, at]);
+      deepStrictEqual(
+        store.machines[0].versionOf(command.command),
+        model.version,
+        "the version of the command",
+      );
+      compare(model, store, run);
+    },
+  });
+  const folder = await mkdtemp(join(tmpdir(), "store-model-"));
+  t.teardown(() => rm(folder, { recursive: true, force: true }));
+  for (const [i, { run, steps }] of sequences.slice(0, shards ? 3 : 8).entries()) {
+    const [model, store] = [new StoreModel(run, bounds, shards), new Shards(run.settings, shards)];
+    const open = async (shard) => {
+      store.machines[shard] = new DiskMachine(join(folder, `${i}-${shard}`), run.settings, shard);
+      await store.machines[shard].open();
+    };
+    for (const shard of store.machines.keys()) await open(shard);
+    for (const [command, at] of steps) {
+      deepStrictEqual(store.apply(command, at), model.apply(command, at), "the result on disk");
+      const shard = command.shard ?? 0;
+      const machine = store.machines[shard];
+      const next = run.between(1, 40);
+      if (next <= 12) machine.store(new Map());
+      if (next === 1) await machine.close().then(() => open(shard));
+      if (next === 2) await machine.restore([...machine.snapshot()], new Map());
+      if (next <= 2) model.shards[shard].written = store.machines[shard].state.written;
+      compare(model, store, run);
+    }
+    for (const machine of store.machines) await machine.close();
+  }
 }
 
-test("drawn commands: the store returns what was written, at every revision, and watches miss nothing", async (t) => {
-  const limits = {
-    ...stateLimits,
-    bytesMax: 800,
-    changesMax: 6,
-    leasesMax: 4,
-    history: { revisionsMax: 20, bytesMax: 4_000 },
-  };
-  await t.notThrowsAsync(
-    checkStateMachine({
-      create: () => Object.assign(new Shards(limits), { model: new StoreModel(limits, bounds) }),
-      isRefused: (result) => result.refused !== undefined,
-      seeds: 5,
-      commands: 150,
-      inspect: (store, command, result) => store.model.follow(store, command, result),
-      draw(random, { machines: [machine] }, { index }) {
-        const { pick, isLikely } = tools(random);
-        const { revision, kept } = machine.state;
-        const transaction = () => ({ type: "transaction", ...drawTransaction(random, machine) });
-        const command = pick([
-          ...Array(6).fill(transaction),
-          () => drawLease(random, machine, index),
-          () => drawLease(random, machine, index),
-          () =>
-            pick([
-              {
-                type: "compact",
-                revision: isLikely(0.1) ? revision + 50 : random.between(Math.max(0, revision - 8), revision),
-              },
-              { type: "keep", kept: "x".repeat(random.between(0, 3)) },
-              { type: "tick" },
-            ]),
-        ])();
-        return {
-          shard: 0,
-          command: isLikely(0.1) ? { ...command, guard: random.between(0, kept.changes) } : command,
-        };
-      },
-    }),
-  );
+const drawCompaction = ({ between }, { keyspace }) => ({
+  type: "compact",
+  revision: Math.max(0, between(keyspace.compacted - 1, keyspace.revision + 1)),
 });
 
+test("drawn commands: the store returns what was written, at every revision, and watches miss nothing", (t) =>
+  t.notThrowsAsync(
+    checkStore(t, undefined, 50, ({ machines: [{ state }] }, { index }, run) => {
+      const { pick, isLikely, between, oneOf, uses } = run;
+      const isVersion2 = uses("version 2") && isLikely(0.3);
+      const imported = (key) => {
+        const { type: _, ...put } = drawPut(run, state, key);
+        const revision = Math.max(1, state.revision + between(-3, 2));
+        return { ...put, created: between(1, revision), revision, version: between(1, 3) };
+      };
+      // Clients of etcd may choose any id. The last two differ only beyond the precision of a number.
+      const chosen = () => leaseFields(pick([index + 1, index + 2, -index, 7, 2n ** 60n, 2n ** 60n + 1n]));
+      const command = oneOf({
+        put: [4, () => ({ type: "transaction", ...only(drawPut(run, state)) })],
+        transaction: [
+          6,
+          () => ({
+            type: "transaction",
+            ...drawTransaction(run, state, isVersion2 ? [...writes, "dated"] : writes),
+          }),
+        ],
+        grant: [2, () => ({ type: "grant", ttlMs: between(1, 30) })],
+        "chosen grant": () => ({ type: "grant", ttlMs: between(1, 30), ...chosen() }),
+        renew: () => ({ type: "renew", ...drawLease(run, state) }),
+        revoke: [0.5, () => ({ type: "revoke", ...drawLease(run, state) })],
+        compact: () => drawCompaction(run, state),
+        keep: [0.5, () => ({ type: "keep", kept: `${index}\xff` })],
+        tick: [0.5, () => ({ type: "tick" })],
+        limit: [0.3, () => ({ type: "limit", bytesMax: between(1, 5) * 153 })],
+        load: [
+          0.7,
+          () => ({
+            type: "load",
+            revision: Math.max(1, state.revision + between(-3, 3)),
+            entries: keys.filter(() => isLikely(0.25)).map(imported),
+          }),
+        ],
+      });
+      const guard = isLikely(0.1) && { guard: between(0, state.kept.changes) };
+      return { shard: 0, command: { ...command, ...guard, ...(isVersion2 && { version: 2 }) } };
+    }),
+  ));
+
 /** The next command of a migration, or an earlier one again. */
-function drawStep(random, machines, from) {
+function drawStep({ isLikely, between }, machines, from) {
   const { migration, keyspace } = machines[from].state;
   const { keys, to, until, pieceBytes } = migration;
   const pieces = [];
@@ -151,81 +215,68 @@ function drawStep(random, machines, from) {
   const [, lastUntil, lastKey] = machines[to].state.received.get(from) ?? [];
   const next = lastUntil === until ? pieces.findIndex((one) => one.keys.from > lastKey) : 0;
   const last = next < 0 ? pieces.length : next;
-  const at = random.float() < 0.8 ? last : random.between(0, last);
+  const at = isLikely(0.8) ? last : between(0, last);
   return at < pieces.length
     ? { shard: to, command: pieces[at] }
     : { shard: from, command: { type: "forget", until } };
 }
 
-test("drawn commands: keys migrate between shards, and none is lost or has two owners", async (t) => {
-  const limits = { ...stateLimits, givenKeysMax: 4 };
-  let sent = [];
-  await t.notThrowsAsync(
-    checkStateMachine({
-      create: () => Object.assign(new Shards(limits, 3), { model: new StoreModel(limits, bounds, 3) }),
-      isRefused: (result) => result.refused !== undefined,
-      seeds: 5,
-      commands: 150,
-      inspect: (store, command, result) => store.model.follow(store, command, result),
-      draw(random, { machines }, { index }) {
-        const { pick, isLikely } = tools(random);
-        if (index === 1) sent = [];
-        const shard = random.between(0, 2);
-        const machine = machines[shard];
-        const migrating = [0, 1, 2].filter((one) => machines[one].state.migration);
-        if (migrating.length > 0 && isLikely(0.3)) {
-          const step = drawStep(random, machines, pick(migrating));
-          sent.push(step);
-          return step;
-        }
-        // Messages may arrive late.
-        if (sent.length > 0 && isLikely(0.05)) return pick(sent);
-        const owned = pick(machine.state.owned.now);
-        if (owned && isLikely(0.15)) {
-          const inside = [...bounds, null].filter((one) =>
-            one === null ? owned.to === null : one >= owned.from && (owned.to === null || one <= owned.to),
-          );
-          const [a, b] = [pick(inside), pick(inside)];
-          const [from, to] = a === null || (b !== null && b < a) ? [b, a] : [a, b];
-          if (from !== null && from !== to)
-            return {
-              shard,
-              command: {
-                type: "give",
-                keys: { from, to },
-                to: random.between(0, 2),
-                pieceBytes: pick([330, 700]),
-              },
-            };
-        }
-        if (isLikely(0.15)) {
-          const command = drawLease(random, machine, index);
-          return { command: command.type === "grant" ? { ...command, lease: index } : command };
-        }
-        if (isLikely(0.05))
-          return {
-            shard,
-            command: { type: "advance", revision: machine.state.revision + random.between(0, 200) },
-          };
-        const key = pick(keys);
-        const owner = [0, 1, 2].find((one) => machines[one].state.owned.find(key)) ?? shard;
-        const lease = isLikely(0.5) ? 0 : (pick([...machine.state.leases])?.id ?? 0);
-        return pick([
-          { shard, command: { type: "transaction", ...drawTransaction(random, machine) } },
-          ...Array(3).fill({
-            shard: owner,
-            command: {
-              type: "transaction",
-              if: [],
-              do: [{ type: "put", key, value: `${index}`, lease }],
-              else: [],
-            },
-          }),
+test("drawn commands: keys migrate between shards, and none is lost or has two owners", (t) =>
+  t.notThrowsAsync(
+    checkStore(t, 3, 35, ({ machines, sent }, { index }, run) => {
+      const { pick, isLikely, between, oneOf } = run;
+      const key = pick(keys);
+      const owner = machines.findIndex(({ state }) => state.owned.find(key));
+      const shard = owner >= 0 && isLikely(0.9) ? owner : between(0, 2);
+      const { state } = machines[shard];
+      const migrating = [0, 1, 2].filter((one) => machines[one].state.migration);
+      if (migrating.length > 0 && isLikely(0.35)) {
+        sent.push(drawStep(run, machines, pick(migrating)));
+        return sent.at(-1);
+      }
+      const give = () => {
+        const owned = state.owned.find(key) ?? allKeys;
+        const from = pick(bounds.filter((one) => one >= owned.from && one <= key));
+        const to = pick([
+          ...bounds.filter((one) => one > key && (owned.to === null || one < owned.to)),
+          owned.to,
         ]);
-      },
+        return {
+          shard,
+          command: {
+            type: "give",
+            keys: { from, to },
+            to: between(0, 2),
+            pieceBytes: pick([153, 200, 330, 700]),
+          },
+        };
+      };
+      if (isLikely(0.1)) return give();
+      const later = () => state.revision + between(0, 200);
+      const after = isLikely(0.2) && { after: later() };
+      return oneOf({
+        put: [
+          6,
+          () => ({ shard, command: { type: "transaction", ...only(drawPut(run, state, key)), ...after } }),
+        ],
+        delete: () => ({
+          shard,
+          command: { type: "transaction", ...only({ type: "delete", keys: oneKey(key) }) },
+        }),
+        transaction: [
+          2,
+          () => ({ shard, command: { type: "transaction", ...drawTransaction(run, state, writes) } }),
+        ],
+        give,
+        // Messages may arrive late.
+        late: () => pick(sent),
+        advance: [0.5, () => ({ shard, command: { type: "advance", revision: later() } })],
+        compact: [0.5, () => ({ shard, command: drawCompaction(run, state) })],
+        grant: [2, () => ({ command: { type: "grant", ttlMs: between(1, 30), lease: index } })],
+        lease: () => ({ command: { type: pick(["renew", "revoke"]), ...drawLease(run, state) } }),
+      });
     }),
-  );
-});
+  ));
 
 test("hundreds of keys and leases leave nothing behind", (t) => {
   const machine = new Machine({ ...stateLimits, history: { revisionsMax: 10, bytesMax: 1e6 } });

@@ -44,7 +44,8 @@ export function everythingOf({ keyspace }: State) {
     changed: (keyspace.changesAfter(revision - 1)?.changes ?? []).map(({ key, version, previous }) => [
       key,
       version,
-      previous?.revision,
+      // Watches report a deletion as no previous entry, and snapshots leave out compacted deletions.
+      previous?.version ? previous.revision : undefined,
     ]),
   }));
 }
