@@ -3,219 +3,60 @@ import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
 import { NamedQueue } from "../src/node/named-queue.ts";
-import { QueuesModel } from "./model.ts";
+import { drawCommand, drawSettings } from "./draws.ts";
+import { QueuesModel, situations } from "./model.ts";
 import { Scene } from "./scene.ts";
 
-/** Lowers the limits during a test, so that drawn commands reach them. */
+const usualLimits = { ...limits };
+const restoreLimits = (t) => t.teardown(() => Object.assign(limits, usualLimits));
+
 function lowerLimits(t) {
-  const before = { ...limits };
-  Object.assign(limits, {
-    bytesMax: 24 * limits.messageBytes,
-    queuesMax: 4,
-    sessionsMax: 4,
-    consumersMax: 3,
-    originsMax: 2,
-    reasonLengthMax: 5,
-    stepMax: 6,
-  });
-  t.teardown(() => Object.assign(limits, before));
+  restoreLimits(t);
+  Object.assign(limits, { stepMax: 6 });
 }
 
-const defaults = {
-  attemptsMax: 3,
-  backoffMs: 50,
-  backoffMsMax: 150,
-  holdMsMax: Number.POSITIVE_INFINITY,
-  ttlMs: Number.POSITIVE_INFINITY,
-  bytesMax: 10 * limits.messageBytes,
-  deadLetters: "dead",
-  rememberMs: 1e9,
-};
-
-const names = ["q", "q", "q", "r", "r", "r", "s", "dead", "far@berlin"];
-
-/** With `isNew`, also draws commands of version 3. */
-function drawCommand(random, machine, { index, time }, isNew) {
-  const pick = (items) => items[random.between(0, items.length - 1)];
-  const isLikely = (probability) => random.float() < probability;
-  const { state } = machine;
-  // The model does not know which deliveries of a command come before its effect: those when leases and timers end.
-  if (state.nextDue <= time) return { type: "tick" };
-  const queue = pick(names);
-  const session = isLikely(0.95) ? (pick([...state.sessions.keys()]) ?? 1) : random.between(1, index);
-  const put = () => ({
-    body: new Uint8Array(random.between(0, 3)).fill(index),
-    ...(isLikely(0.4) && { key: pick(["k", "l"]) }),
-    ...(isLikely(0.3) && { priority: random.between(0, 2) }),
-    ...(isLikely(0.2) && { delayMs: random.between(0, 200) }),
-    ...(isLikely(0.2) && { ttlMs: random.between(1, 400) }),
-    ...(isLikely(0.2) && { id: `${random.between(1, 20)}` }),
-    ...(isNew && isLikely(0.5) && { isAside: true }),
-  });
-  const several = (draw, max) => Array.from({ length: random.between(1, max) }, draw);
-  const held = [...state.messages.values()].filter((message) => message.session !== 0);
-  const holder = isLikely(0.95) ? (pick(held)?.session ?? session) : session;
-  const ending = () => {
-    const { id, attempt } = pick(held.filter((one) => one.session === holder || isLikely(0.05))) ?? {
-      id: 1,
-      attempt: 1,
-    };
-    return {
-      id,
-      attempt: isLikely(0.95) ? attempt : attempt - 1,
-      ...(isNew && isLikely(0.5) && { result: Uint8Array.of(id % 100) }),
-      how: pick(["acknowledged", "acknowledged", "refused", "released"]),
-      ...(isLikely(0.3) && {
-        retryAfterMs: pick([null, 0, 80, Number.POSITIVE_INFINITY]),
-        reason: pick(["no", "not now"]),
+test.serial(
+  "drawn commands: messages are delivered once at a time, in order, and none is lost",
+  async (t) => {
+    restoreLimits(t);
+    await t.notThrowsAsync(
+      checkStateMachine({
+        seeds: 100,
+        commands: 80,
+        // Short times, so that commands arrive just before and just when leases and timers end.
+        pauseMsMax: 3,
+        idleMsMax: 300,
+        situations,
+        settings(random) {
+          const settings = drawSettings(random);
+          Object.assign(limits, settings.limits);
+          return settings;
+        },
+        create: (emit, run) =>
+          Object.assign(new Machine(), {
+            model: new QueuesModel(run),
+            onDelivered: ({ id, session, consumer, attempt }) =>
+              emit({ delivered: { id, session, consumer, attempt } }),
+            onOverdue: ({ id, attempt }) => emit({ overdue: { id, attempt } }),
+            onDied: ({ id }, reason) => emit({ died: { id, reason } }),
+          }),
+        draw: (_random, { state }, at, run) => drawCommand(state, at, run),
+        // If timers are left, a repeated command would end them.
+        isRefused: (result, { state }) => result.refused !== undefined && state.due === undefined,
+        inspect: (machine, command, result, _run, step) =>
+          machine.model.follow(machine, command, result, step),
+        observe: (machine) => [
+          machine.state.nextDue,
+          [...machine.state.timed()],
+          machine.query({ type: "list-queues", after: "", search: "", limit: 9 }),
+          machine
+            .query({ type: "queues" })
+            .map((queue) => machine.query({ type: "list-messages", queue, limit: 99 })),
+        ],
       }),
-    };
-  };
-  const own = {
-    ...defaults,
-    ...(queue === "dead" && { deadLetters: null }),
-    ...(queue.includes("@") && { forwards: `paris ${queue}` }),
-  };
-  const openQueue = () => ({
-    type: "open-queue",
-    queue,
-    settings: {
-      ...(isLikely(0.3) && { attemptsMax: random.between(1, 3) }),
-      ...(isLikely(0.2) && { holdMsMax: 300 }),
-      ...(isLikely(0.2) && { ttlMs: 600 }),
-      ...(isLikely(0.2) && { bytesMax: random.between(2, 12) * limits.messageBytes }),
-      ...(isLikely(0.3) && queue !== "dead" && { deadLetters: pick(["dead", "far@berlin", null]) }),
-      ...(isLikely(0.5) && { subjects: several(() => pick(["a.*", "a.#", "#.b", "a.b"]), 3) }),
-      ...(isNew && isLikely(0.3) && { concurrencyMax: pick([1, 2, Number.POSITIVE_INFINITY]) }),
-      ...(isNew && isLikely(0.3) && { rateMax: pick([1, 3, Number.POSITIVE_INFINITY]), rateWindowMs: 200 }),
-      ...(isNew && isLikely(0.4) && { ageingMs: pick([20, 100, Number.POSITIVE_INFINITY]) }),
-    },
-    ...(isNew && { version: 3 }),
-    defaults: own,
-  });
-  const settle = () => ({
-    type: "settle",
-    session: holder,
-    endings: several(ending, 4),
-    ...(isNew && { tellsLate: true }),
-  });
-  const renew = () => ({ type: "renew", session });
-  const consume = () => ({
-    type: "consume",
-    session,
-    consumer: isLikely(0.9) ? index : (pick([...(state.sessions.get(session)?.consumers.keys() ?? [])]) ?? 1),
-    queue,
-    ...pick([
-      { prefetch: 1, wants: 1 },
-      { prefetch: random.between(1, 4), wants: Number.POSITIVE_INFINITY },
-    ]),
-    mayWait: isLikely(0.8),
-  });
-  const puts = () => ({
-    type: "put",
-    queue,
-    messages: several(put, 3),
-    at: 1_000 + time,
-    ...(isNew && isLikely(0.7) && { version: 3 }),
-  });
-  const flow = () =>
-    several(put, 4).map(({ id, ...message }, i) => ({
-      ...message,
-      queue: pick([...state.queues.keys(), queue]),
-      ...(i > 0 ? { parent: random.between(0, i - 1) } : id && { id }),
-    }));
-  const addition = () => {
-    const some = () => pick([...state.messages.values()]) ?? { id: 1, queue, availableAt: 1 };
-    const shortened = ({ id, availableAt }) => [id, isLikely(0.9) ? availableAt || 1 : 1, pick([0, 30, 900])];
-    const { id, queue: own } = some();
-    const drawn = pick([
-      { type: "put-flows", flows: several(flow, 2), at: 1_000 + time },
-      { type: "put-flows", flows: [flow()], at: 1_000 + time },
-      { type: "set-aside", queue: own, id, delayMs: pick([0, 70, 300]), at: 1_000 + time },
-      { type: "shorten-delays", delays: several(some, 4).map(shortened) },
-    ]);
-    return { ...drawn, version: 3 };
-  };
-  const operation = () => {
-    const own = [...state.messages.values()].filter((one) => one.queue === queue || isLikely(0.1));
-    const ids = several(() => pick(own)?.id ?? 1, 3);
-    const drawn = pick([
-      { type: "pause", isPaused: isLikely(0.4) },
-      { type: "pause", isPaused: false },
-      { type: "delete-messages", ids },
-      { type: "move-messages", ids, to: pick(names) },
-      { type: "reschedule", ids, delayMs: pick([0, 0, 70, 300]) },
-    ]);
-    return { ...drawn, queue, version: 2 };
-  };
-  const openSession = () => ({
-    type: "open",
-    client: pick(["x", "y", "z"]),
-    epoch: random.between(1, 4),
-    leaseMs: pick([300, 1_000, 5_000]),
-  });
-  if (!state.queues.has(queue) && isLikely(0.8)) return openQueue();
-  if (state.sessions.size < 2 && isLikely(0.5)) return openSession();
-  const first = random.between(0, 20);
-  const consumers = [...(state.sessions.get(session)?.consumers.keys() ?? [])];
-  const rare = [
-    openQueue,
-    openSession,
-    () => ({ type: "publish", message: { ...put(), subject: pick(["a.b", "a.c", "a", "a.x.b"]) } }),
-    () => ({ type: "purge", queue, version: 1 }),
-    () => ({ type: "remove-queue", queue }),
-    () => ({ type: "move", queue, to: pick(names), version: 1 }),
-    () => ({ type: "close", session }),
-    () => ({ type: "cancel", session, consumer: pick(consumers) ?? 1 }),
-    () => ({
-      type: "receive",
-      queue,
-      defaults: own,
-      origin: pick(["rome", "rome", "oslo", "bonn"]),
-      messages: several(put, 3).map(({ id: _, ...message }, i) => ({
-        number: first + i,
-        put: message,
-        hops: pick([0, 0, 15]),
-        ...(isLikely(0.3) && { death: { queue: "far", reason: "no", attempts: 2 } }),
-      })),
-    }),
-    () => {
-      const [outgoing] = state.outgoing;
-      if (outgoing === undefined) return { type: "tick" };
-      return { type: "forwarded", queue: outgoing.name, upTo: random.between(0, state.lastId) };
-    },
-  ];
-  const usual = [puts, puts, settle, settle, settle, consume, consume, renew, operation];
-  if (isNew) usual.push(addition, addition);
-  return pick(isLikely(0.25) ? rare : usual)();
-}
-
-for (const version of [2, 3])
-  test.serial(
-    `drawn commands up to version ${version}: messages are delivered once at a time, in order, and none is lost`,
-    async (t) => {
-      lowerLimits(t);
-      await t.notThrowsAsync(
-        checkStateMachine({
-          create(emit) {
-            const machine = new Machine();
-            const deliveries = [];
-            machine.onDelivered = ({ id, session, consumer, attempt }) => {
-              deliveries.push({ id, session, consumer, attempt });
-              emit(deliveries.at(-1));
-            };
-            return Object.assign(machine, { deliveries, model: new QueuesModel() });
-          },
-          isRefused: (result) => result.refused !== undefined,
-          inspect: (machine, command, result) =>
-            machine.model.follow(machine, machine.deliveries.splice(0), command, result),
-          draw: (random, machine, at) => drawCommand(random, machine, at, version === 3),
-          pauseMsMax: 40,
-          seeds: version === 3 ? 5 : 3,
-        }),
-      );
-    },
-  );
+    );
+  },
+);
 
 test.serial("a session that was to try the suspects of a queue continues when that queue is removed", (t) => {
   const scene = new Scene();

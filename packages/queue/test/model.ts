@@ -1,5 +1,6 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { limits } from "../src/core/limits.ts";
+import { isSameFlow } from "../src/core/shapes.ts";
 
 const { POSITIVE_INFINITY: never } = Number;
 
@@ -15,6 +16,46 @@ function matches([first, ...rest], words) {
     return matches(rest, words) || (words.length > 0 && matches([first, ...rest], words.slice(1)));
   return words.length > 0 && (first === "*" || first === words[0]) && matches(rest, words.slice(1));
 }
+
+export const situations = [
+  ...["queue", "group", "queues", "sessions", "consumers", "origins"].map((what) => `full: ${what}`),
+  ...["session", "in-use", "no-queue", "elsewhere"],
+  "a lease ends in this millisecond",
+  "a timer ends in this millisecond",
+  "more timers end than one command handles",
+  "a command arrives while a timer ends",
+  "a held message is overdue",
+  "a message expires",
+  "a process is lost with one message",
+  "a process is lost with several messages",
+  "a restarted process ends its earlier session",
+  "a suspect is delivered",
+  "a session must finish its messages before it tries a suspect",
+  "the back-off doubles",
+  "the back-off reaches its limit",
+  "a dead letter creates its queue",
+  "a message dies without a queue for dead letters",
+  "a message waits for its key",
+  "the rate holds back a message",
+  "the concurrency holds back a message",
+  "an old message overtakes a higher priority",
+  "an id is remembered after its message has left",
+  "an id is known only because its message is still there",
+  "an id is forgotten",
+  "too many ids",
+  "a flow is repeated",
+  "a parent is delivered",
+  "a child fails",
+  "the outcomes are too large",
+  "an acknowledgement is late",
+  "forwarded messages arrive twice",
+  "forwarded messages fit only in part",
+  "a message goes in a circle",
+  "a message is published to two queues",
+  "a second page of messages",
+  "a page is full of bytes",
+  "a second page of queues",
+];
 
 /**
  * What users are promised of queues, in maps and lists. It does not predict which consumer gets which message, but checks each delivery,
@@ -33,12 +74,35 @@ export class QueuesModel {
   /** Children that have ended during the current command, each with its parent and its outcome. */
   ended = [];
 
+  /** Deliveries that were lost with their session. */
+  lost = 0;
+  isUpgraded = false;
+
+  constructor(run) {
+    this.run = run;
+    this.reach = run.reach;
+  }
+
   /** Applies a command after the state machine has, and compares them. */
-  follow(machine, deliveries, command, result) {
-    const { time } = machine.state;
-    this.time = time;
-    for (const session of [...this.sessions.values()])
+  follow(machine, command, result, { at: { time, index }, emitted }) {
+    Object.assign(this, { time, index, wall: command.at ?? 0, events: { overdue: [], died: [] } });
+    const [deliveries, overdue, died] = ["delivered", "overdue", "died"].map((kind) =>
+      emitted.flatMap((event) => event[kind] ?? []),
+    );
+    // A suspect may be delivered to a session that ends later in the same command.
+    this.deliverUpTo = (id) => {
+      const early = deliveries.splice(0, deliveries.findLastIndex(({ session }) => session === id) + 1);
+      for (const delivery of early) this.deliver(delivery, machine);
+    };
+    this.isUpgraded ||= command.version >= 3;
+    deepStrictEqual(machine.versionOf(command), command.version ?? 0, "the version of the command");
+    // Only in these commands do all deliveries come after all other changes.
+    this.isCalm = ["consume", "put"].includes(command.type) && this.nextDue() > time;
+    for (const session of [...this.sessions.values()]) {
+      this.reach("a lease ends in this millisecond", session.expiresAt === time);
       if (session.expiresAt <= time) this.closeSession(session, true);
+    }
+    this.reach("a command arrives while a timer ends", command.type !== "tick" && this.nextDue() <= time);
     this.endTimers();
     const expected = this[command.type](command, machine, result);
     this.tellParents();
@@ -53,7 +117,65 @@ export class QueuesModel {
       if (!mayWait) this.sessions.get(session).consumers.delete(consumer);
     }
     deepStrictEqual(result, expected, "the result");
+    deepStrictEqual({ overdue, died }, this.events, "the events");
+    if (result.refused) this.reach(result.what ? `full: ${result.what}` : result.refused);
+    this.compareSessions(machine, deliveries);
     this.compare(machine, command);
+  }
+
+  nextDue() {
+    const leases = [...this.sessions.values()].map(({ expiresAt }) => expiresAt);
+    return Math.min(...leases, ...[...this.messages.values()].map((message) => this.dueAt(message)));
+  }
+
+  /** The fields of a message that is due after this delay. */
+  after(delayMs) {
+    const isDelayed = delayMs > 0;
+    return {
+      availableAt: isDelayed ? this.time + delayMs : 0,
+      dueWall: isDelayed && this.wall > 0 ? this.wall + delayMs : 0,
+    };
+  }
+
+  // Ids of puts
+
+  /** The number of the message that was put with this id. */
+  numberOf(queue, id) {
+    if (id === undefined) return undefined;
+    const { ids, generation } = this.queues.get(queue);
+    const present = this.in(queue).find(({ putId }) => putId === id);
+    const remembered = ids.get(id)?.generation >= generation.number - 1 ? ids.get(id).number : undefined;
+    this.reach("an id is known only because its message is still there", !!present && !remembered);
+    this.reach(
+      "an id is remembered after its message has left",
+      !!remembered && !this.messages.has(remembered),
+    );
+    if (ids.has(id) && !present && !remembered) {
+      this.reach("an id is forgotten");
+      const { putAt } = ids.get(id);
+      const { rememberMs } = this.queues.get(queue).settings;
+      ok(this.time - putAt >= rememberMs || generation.crowdedAt >= putAt, `${id} was forgotten too early`);
+    }
+    return present?.id ?? remembered;
+  }
+
+  /** A queue keeps two generations of ids. */
+  ageIds(queue, isPut) {
+    const { ids, generation, settings } = this.queues.get(queue);
+    const size = [...ids.values()].filter((one) => one.generation === generation.number).length;
+    const ageMs = this.time - generation.since;
+    const isCrowded = isPut && size >= limits.idsMax / 2;
+    this.reach("too many ids", isCrowded);
+    if (isCrowded) generation.crowdedAt = this.time;
+    const isOutdated = size > 0 && ageMs >= 2 * settings.rememberMs;
+    if (!isOutdated && !isCrowded && !(isPut && ageMs >= settings.rememberMs)) return;
+    generation.number += isOutdated ? 2 : 1;
+    generation.since = this.time;
+  }
+
+  "forget-ids"() {
+    for (const queue of this.queues.keys()) this.ageIds(queue, false);
+    return { values: [] };
   }
 
   // Messages
@@ -97,15 +219,16 @@ export class QueuesModel {
     const { ageingMs = never } = this.queues.get(message.queue).settings;
     if (this.isOutgoing(message.queue)) {
       this.end(message, false, "", "moved to another cluster");
-      Object.assign(message, { isAside: false, left: 0, outcomes: [] });
-    }
+      Object.assign(message, { isAside: false, left: 0, outcomes: [], putId: "" });
+    } else message.hops = 0;
     message.isAside &&= message.availableAt > 0 || message.left > 0;
     message.agesFrom = ageingMs < never ? Math.max(this.time, message.availableAt) : 0;
     this.nextTurn(message.queue, message.key);
   }
 
-  end(message, isDone, result, reason) {
-    if (message.parent) this.ended.push([message.parent, { id: message.id, isDone, result, reason }]);
+  end(message, isDone, result, reason, error) {
+    const outcome = { id: message.id, isDone, result, reason, ...(error && { error }) };
+    if (message.parent) this.ended.push([message.parent, outcome]);
     message.parent = 0;
   }
 
@@ -113,7 +236,16 @@ export class QueuesModel {
     for (const [id, ended] of Map.groupBy(this.ended.splice(0), ([parent]) => parent)) {
       const parent = this.messages.get(id);
       if (parent === undefined) continue;
-      const outcomes = [...parent.outcomes, ...ended.map(([, outcome]) => outcome)];
+      // A parent that has left for another cluster has lost its children.
+      if (parent.left === 0) continue;
+      const outcomes = [...parent.outcomes];
+      for (const [, outcome] of ended) {
+        const isTooLarge = sizeOf([...outcomes, outcome]) > limits.outcomesBytesMax && sizeOf([outcome]) > 50;
+        const reason = "the outcomes of the children are too large";
+        outcomes.push(isTooLarge ? { ...outcome, result: "", reason } : outcome);
+        this.reach("the outcomes are too large", isTooLarge);
+        this.reach("a child fails", !outcome.isDone);
+      }
       this.change(parent, { left: parent.left - ended.length, outcomes });
     }
   }
@@ -154,10 +286,14 @@ export class QueuesModel {
   }
 
   add(queue, { body, priority = 0, key = "", delayMs = 0, ttlMs, id, subject = "" }, more = {}) {
-    const { ids, totals, settings } = this.queues.get(queue);
-    if (id !== undefined && ids.has(id)) return ids.get(id);
+    const { ids, generation, totals, settings } = this.queues.get(queue);
+    const known = this.numberOf(queue, id);
+    if (known !== undefined) return known;
     const number = ++this.lastId;
-    if (id !== undefined) ids.set(id, number);
+    if (id !== undefined) {
+      this.ageIds(queue, true);
+      ids.set(id, { number, generation: generation.number, putAt: this.time, flow: more.flow });
+    }
     totals.put++;
     const message = {
       id: number,
@@ -167,15 +303,18 @@ export class QueuesModel {
       key,
       subject,
       expiresAt: this.time + (ttlMs ?? settings.ttlMs),
-      availableAt: delayMs > 0 ? this.time + delayMs : 0,
+      ...this.after(delayMs),
       attempt: 0,
       failures: 0,
       isSuspect: false,
       holder: undefined,
       death: null,
       hops: 0,
-      putAt: 0,
+      putAt: this.wall,
+      putId: "",
       reason: "",
+      error: "",
+      lost: 0,
       isAside: false,
       parent: 0,
       left: 0,
@@ -206,17 +345,24 @@ export class QueuesModel {
       holder: undefined,
       expiresAt: never,
       reason: "",
+      error: "",
+      lost: 0,
+      putId: "",
+      dueWall: 0,
     });
     message.availableAt = wasOutgoing ? availableAt : 0;
     this.nextTurn(from, message.key);
     this.place(message);
   }
 
-  die(message, reason) {
+  die(message, reason, error = "") {
     const { totals, settings } = this.queues.get(message.queue);
     const { deadLetters } = settings;
     totals.died++;
-    this.end(message, false, "", reason.slice(0, limits.reasonLengthMax));
+    this.end(message, false, "", reason.slice(0, limits.reasonLengthMax), error);
+    this.events.died.push({ id: message.id, reason: reason.slice(0, limits.reasonLengthMax) });
+    this.reach("a message dies without a queue for dead letters", deadLetters === null);
+    this.reach("a dead letter creates its queue", deadLetters !== null && !this.queues.has(deadLetters));
     if (deadLetters === null) return this.remove(message);
     // Dead letters are kept until a consumer has processed them.
     const kept = { attemptsMax: never, ttlMs: never, holdMsMax: never, deadLetters: null };
@@ -232,17 +378,20 @@ export class QueuesModel {
       this.openQueue(deadLetters, { ...inherited, ...kept, forwards: undefined, subjects: [] });
     const death = { queue: message.queue, reason: reason.slice(0, limits.reasonLengthMax) };
     this.moveTo(message, deadLetters, { ...death, attempts: message.attempt });
+    message.error = error;
   }
 
-  fail(message, reason, retryAfterMs) {
+  fail(message, reason, retryAfterMs, error = "") {
     const { totals, settings } = this.queues.get(message.queue);
     totals.refused++;
     message.failures++;
     const delayMs =
       retryAfterMs ?? Math.min(settings.backoffMs * 2 ** (message.failures - 1), settings.backoffMsMax);
-    if (message.failures >= settings.attemptsMax || delayMs === never) return this.die(message, reason);
-    const availableAt = delayMs > 0 ? this.time + delayMs : 0;
-    Object.assign(message, { holder: undefined, isSuspect: false, availableAt });
+    if (message.failures >= settings.attemptsMax || delayMs === never)
+      return this.die(message, reason, error);
+    if (message.failures > 1 && typeof retryAfterMs !== "number")
+      this.reach(delayMs < settings.backoffMsMax ? "the back-off doubles" : "the back-off reaches its limit");
+    Object.assign(message, { holder: undefined, isSuspect: false, error, ...this.after(delayMs) });
     message.reason = reason.slice(0, limits.reasonLengthMax);
   }
 
@@ -258,12 +407,16 @@ export class QueuesModel {
         .filter((message) => this.dueAt(message) <= this.time)
         .sort((a, b) => this.dueAt(a) - this.dueAt(b) || a.id - b.id);
       if (first === undefined) return;
+      this.reach("a timer ends in this millisecond", this.dueAt(first) === this.time);
       if (first.holder) {
+        this.reach("a held message is overdue");
+        this.events.overdue.push({ id: first.id, attempt: first.attempt });
         this.letGo(first);
         this.fail(first, "held for too long");
       } else if (first.expiresAt <= this.time) this.expire(first);
-      else this.change(first, { availableAt: 0 });
+      else this.change(first, this.after(0));
     }
+    this.reach("more timers end than one command handles", this.nextDue() <= this.time);
   }
 
   /** An expired message may be left for the next command, but is not delivered. */
@@ -279,6 +432,7 @@ export class QueuesModel {
 
   expire(message) {
     this.queues.get(message.queue).totals.expired++;
+    this.reach("a message expires");
     this.remove(message, "expired");
   }
 
@@ -308,6 +462,11 @@ export class QueuesModel {
     const message = this.messages.get(id);
     ok(message && this.isReady(message), `${id} was delivered, but does not wait`);
     const { queue, isSuspect } = message;
+    ok(message.expiresAt > this.time, `${id} was delivered although it has expired`);
+    this.reach("a suspect is delivered", isSuspect);
+    this.reach("a parent is delivered", message.outcomes.length > 0);
+    if (isSuspect && this.isCalm)
+      deepStrictEqual(id, this.waiting(queue)[0].id, "another suspect comes first");
     ok(!this.queues.get(queue).isPaused, `${id} was delivered although its queue is paused`);
     ok(this.opensAt(queue) <= this.time, `${id} was delivered beyond the limits of its queue`);
     const consumer = this.takers(queue).find((one) => one.session === session && one.number === number);
@@ -318,6 +477,10 @@ export class QueuesModel {
       deepStrictEqual(held, [], "a suspect was delivered to a session that holds other messages");
     else {
       deepStrictEqual(id, this.next(queue).id, "another message comes first");
+      this.reach(
+        "an old message overtakes a higher priority",
+        message.priority < this.waiting(queue).find((one) => !one.isSuspect).priority,
+      );
       const [next] = this.takers(queue).filter((one) => !this.isReserved(one.session, machine));
       ok(
         !next || next.turn >= consumer.turn,
@@ -365,6 +528,7 @@ export class QueuesModel {
       settings,
       totals,
       ids: new Map(),
+      generation: { number: 0, since: 0, crowdedAt: -1 },
       turns: new Map(),
       deliveredAt: [],
       isPaused: false,
@@ -411,8 +575,8 @@ export class QueuesModel {
     let sum = [...this.queues.keys()].reduce((bytes, queue) => bytes + this.bytes(queue), 0);
     let isAnyNew = false;
     for (const queue of queues) {
-      const { ids, settings } = this.queues.get(queue);
-      const added = messages.filter((put) => !ids.has(put.id) && (put.queue ?? queue) === queue);
+      const { settings } = this.queues.get(queue);
+      const added = messages.filter((put) => (put.queue ?? queue) === queue && !this.numberOf(queue, put.id));
       const bytes = added.reduce((all, { body }) => all + body.length + limits.messageBytes, 0);
       if (bytes > 0 && this.bytes(queue) + bytes > settings.bytesMax)
         return { refused: "full", what: "queue", limit: settings.bytesMax, queue };
@@ -424,34 +588,39 @@ export class QueuesModel {
       : undefined;
   }
 
-  put({ queue, messages, at = 0, version }) {
+  /** Only commands of version 3 tie the id to the message, and set messages aside. */
+  addPut(queue, put, version) {
+    return this.add(queue, put, version === 3 ? { putId: put.id ?? "", isAside: put.isAside === true } : {});
+  }
+
+  put({ queue, messages, version }) {
     if (!this.queues.has(queue)) return { refused: "no-queue", queue };
     return (
       this.fullness([queue], messages) ?? {
-        values: messages.map((put) =>
-          this.add(queue, put, { putAt: at, isAside: version === 3 && put.isAside === true }),
-        ),
+        values: messages.map((put) => this.addPut(queue, put, version)),
       }
     );
   }
 
-  "put-flows"({ flows, at }) {
+  "put-flows"({ flows }) {
     for (const flow of flows)
       for (const { queue } of flow) {
         if (!this.queues.has(queue)) return { refused: "no-queue", queue };
         if (flow.length > 1 && this.isOutgoing(queue)) return { refused: "elsewhere", queue };
       }
-    const known = ([{ queue, id }]) => this.queues.get(queue).ids.get(id);
+    const known = ([{ queue, id }]) => this.numberOf(queue, id);
     const queues = new Set(flows.flat().map(({ queue }) => queue));
     const add = (flow) => {
       const first = known(flow);
+      this.reach("a flow is repeated", first !== undefined && flow.length > 1);
       if (first !== undefined) return flow.map((_, i) => first + i);
       const root = this.lastId + 1;
       return flow.map((put, i) => {
         const left = flow.filter(({ parent }) => parent === i).length;
         const parent = put.parent === undefined ? 0 : root + put.parent;
         return this.add(put.queue, put, {
-          putAt: at,
+          putId: put.id ?? "",
+          flow,
           left,
           parent,
           isAside: left > 0 || put.isAside === true,
@@ -488,14 +657,19 @@ export class QueuesModel {
     return { values: [] };
   }
 
-  publish({ message }) {
+  publish({ message, version }) {
     const words = message.subject.split(".");
     const queues = [...this.queues.keys()]
       .filter((name) =>
         this.queues.get(name).settings.subjects?.some((one) => matches(one.split("."), words)),
       )
       .sort();
-    return this.fullness(queues, [message]) ?? { values: queues.map((queue) => this.add(queue, message)) };
+    this.reach("a message is published to two queues", queues.length > 1);
+    return (
+      this.fullness(queues, [message]) ?? {
+        values: queues.map((queue) => this.addPut(queue, message, version)),
+      }
+    );
   }
 
   purge({ queue }) {
@@ -512,38 +686,55 @@ export class QueuesModel {
     return { values: [messages.length] };
   }
 
-  open({ client, epoch, leaseMs }, machine) {
+  open({ client, epoch, leaseMs, supports }) {
     for (const session of [...this.sessions.values()])
-      if (session.client === client && session.epoch < epoch) this.closeSession(session, true);
+      if (session.client === client && session.epoch < epoch) {
+        this.reach("a restarted process ends its earlier session");
+        this.closeSession(session, true);
+      }
     if (this.sessions.size >= limits.sessionsMax)
       return { refused: "full", what: "sessions", limit: limits.sessionsMax };
-    // The log gives each command another index.
-    const id = [...machine.state.sessions.keys()].at(-1);
-    ok(!this.sessions.has(id), "two sessions have the same number");
+    const id = this.index;
     const expiresAt = this.time + leaseMs + 1;
-    this.sessions.set(id, { id, client, epoch, leaseMs, expiresAt, consumers: new Map() });
+    this.sessions.set(id, {
+      id,
+      client,
+      epoch,
+      leaseMs,
+      expiresAt,
+      supports,
+      judges: null,
+      consumers: new Map(),
+    });
     return { values: [id] };
   }
 
   /** If a process was lost with a single message, this counts as a failure of the message. Otherwise any may be the cause. */
   closeSession(session, isLost) {
+    this.deliverUpTo(session.id);
     const held = this.heldBy(session.id);
     this.sessions.delete(session.id);
     for (const message of held) {
       Object.assign(message, { holder: undefined, availableAt: 0 });
       if (!isLost) continue;
       message.isSuspect = true;
-      if (held.length === 1) message.reason = "whoever had it was lost";
-      if (held.length === 1) message.failures++;
+      this.lost++;
+      this.reach(`a process is lost with ${held.length === 1 ? "one message" : "several messages"}`);
+      if (held.length === 1) {
+        Object.assign(message, { reason: "whoever had it was lost", error: "" });
+        message.failures++;
+        message.lost++;
+      }
       if (message.failures >= this.queues.get(message.queue).settings.attemptsMax)
         this.die(message, "whoever had it was lost");
     }
   }
 
-  renew({ session: id }, machine, { values }) {
+  renew({ session: id, supports }, machine, { values }) {
     const session = this.sessions.get(id);
     if (session === undefined) return { refused: "session" };
     session.expiresAt = this.time + session.leaseMs + 1;
+    session.supports = supports ?? session.supports;
     const [turn] = values;
     ok(turn >= this.turn && turn <= machine.state.turn, "the number of the latest delivery");
     return { values };
@@ -579,14 +770,14 @@ export class QueuesModel {
   settle({ session, endings, tellsLate }) {
     if (!this.sessions.has(session)) return { refused: "session" };
     const late = [];
-    for (const [i, { id, attempt, how, retryAfterMs, reason, result = [] }] of endings.entries()) {
+    for (const [i, { id, attempt, how, retryAfterMs, reason, error, result = [] }] of endings.entries()) {
       const message = this.messages.get(id);
       if (message?.holder?.session !== session || message.attempt !== attempt) {
         if (tellsLate && message && how === "acknowledged") late.push(i);
         continue;
       }
       this.letGo(message);
-      if (how === "refused") this.fail(message, reason ?? "refused", retryAfterMs);
+      if (how === "refused") this.fail(message, reason ?? "refused", retryAfterMs, error);
       else if (how === "released") Object.assign(message, { holder: undefined, availableAt: 0 });
       else {
         this.queues.get(message.queue).totals.acknowledged++;
@@ -594,6 +785,7 @@ export class QueuesModel {
         this.remove(message);
       }
     }
+    this.reach("an acknowledgement is late", late.length > 0);
     return { values: late };
   }
 
@@ -607,10 +799,15 @@ export class QueuesModel {
     }
     let upTo = this.received.get(origin) ?? 0;
     for (const { number, put, hops, death = null } of messages) {
+      this.reach("forwarded messages arrive twice", number <= upTo);
       if (number <= upTo) continue;
-      if (this.fullness([queue], [put])) break;
+      if (this.fullness([queue], [put])) {
+        this.reach("forwarded messages fit only in part", upTo > (this.received.get(origin) ?? 0));
+        break;
+      }
       const more = this.isOutgoing(queue) ? { hops: hops + 1, death } : { death };
       const message = this.messages.get(this.add(queue, put, more));
+      this.reach("a message goes in a circle", message.hops >= hopsMax);
       if (message.hops >= hopsMax)
         this.die(message, `${message.hops} clusters have passed it on: their ways go in a circle`);
       upTo = number;
@@ -659,9 +856,7 @@ export class QueuesModel {
   reschedule({ queue, ids, delayMs }) {
     if (!this.queues.has(queue)) return { refused: "no-queue", queue };
     if (this.isOutgoing(queue)) return { refused: "elsewhere", queue };
-    return this.each(queue, ids, (message) =>
-      this.change(message, { availableAt: delayMs && this.time + delayMs }),
-    );
+    return this.each(queue, ids, (message) => this.change(message, this.after(delayMs)));
   }
 
   tick() {
@@ -670,26 +865,120 @@ export class QueuesModel {
 
   // Comparison
 
-  /** Reads a queue's messages in pages of three. */
+  /** Reads a queue's messages with a drawn filter, page by page. */
   compareLists(machine, queue) {
-    const list = (wanted, after) => {
-      const { messages, next } = machine.query({ type: "list-messages", queue, wanted, after, limit: 3 });
-      return [...messages.map(({ message }) => message), ...(next ? list(wanted, next) : [])];
-    };
-    const about = (all) => all.map(({ id, failures, putAt, reason }) => [id, failures, putAt, reason].join());
+    const { pick, between, isLikely } = this.run;
+    const wanted = isLikely(0.3)
+      ? undefined
+      : ["held", "ready", "delayed", "blocked"].filter(() => isLikely(0.7));
+    const [key, limit] = [pick([undefined, undefined, undefined, "k", ""]), between(1, 4)];
     const all = this.in(queue).sort((a, b) => a.id - b.id);
-    const left = this.waiting(queue);
-    const delayed = left.filter((one) => this.isDelayed(one) && !this.isBehind(one) && one.left === 0);
-    deepStrictEqual(about(list()), about(all), `all messages of ${queue}`);
-    deepStrictEqual(about(list(["ready", "delayed", "blocked"])), about(left), `waiting in ${queue}`);
-    deepStrictEqual(about(list(["delayed"])), about(delayed), `delayed in ${queue}`);
-    deepStrictEqual(about(list(["held"])).sort(), about(all.filter(({ holder }) => holder)).sort(), "held");
-    const { counts, oldestPutAt } = machine.query({ type: "describe", queue });
+    const held = all.filter(({ holder }) => holder).sort((a, b) => b.priority - a.priority);
+    const inOrder = wanted
+      ? [...held, ...this.waiting(queue)].filter((one) => wanted.includes(this.stateOf(one)))
+      : all;
+    const left = inOrder.filter((one) => key === undefined || one.key === key);
+    let after = null;
+    do {
+      const expected = [];
+      const bytes = () => expected.reduce((sum, { body }) => sum + body.length, 0);
+      while (left.length > 0 && expected.length < limit && bytes() < limits.pageBytes)
+        expected.push(left.shift());
+      const query = { type: "list-messages", queue, wanted, key, after: after ?? undefined, limit };
+      const { messages, next } = machine.query(query);
+      deepStrictEqual(
+        [messages.map(({ message }) => message.id), next !== undefined],
+        [expected.map(({ id }) => id), left.length > 0],
+        `a page of ${queue}`,
+      );
+      this.reach("a second page of messages", after !== null);
+      this.reach("a page is full of bytes", left.length > 0 && expected.length < limit);
+      after = next;
+    } while (after);
+    deepStrictEqual(machine.state.queues.get(queue).numbers.size, all.length, `the index of ${queue}`);
+  }
+
+  stateOf(message) {
+    if (message.holder) return "held";
+    if (message.left > 0 || this.isBehind(message)) return "blocked";
+    return this.isDelayed(message) ? "delayed" : "ready";
+  }
+
+  compareMessage(machine, own) {
+    const { id, queue, attempt, death, holder, failures, putAt, reason, error, lost, outcomes } = own;
     deepStrictEqual(
-      [counts.delayed, counts.isPaused, oldestPutAt, machine.state.queues.get(queue).numbers.size],
-      [delayed.length, this.queues.get(queue).isPaused, all[0]?.putAt ?? 0, all.length],
-      `the description of ${queue}`,
+      machine.query({ type: "find", id }),
+      { queue, isHeld: !!holder, attempt, death },
+      `message ${id}`,
     );
+    const { message, heldBy } = machine.query({ type: "inspect", id });
+    const { priority, key, availableAt, hops } = own;
+    const expected = {
+      ...{ failures, putAt, reason, error, lost },
+      expiresAt: own.expiresAt < never ? own.expiresAt : 0,
+      onward: this.isOutgoing(queue) ? { priority, key, availableAt, hops } : null,
+      ...(this.isDelayed(own) && { availableAt, dueWall: own.dueWall }),
+    };
+    deepStrictEqual(
+      [
+        Object.fromEntries(Object.keys(expected).map((name) => [name, message[name]])),
+        heldBy,
+        message.children?.outcomes ?? [],
+      ],
+      [expected, this.sessions.get(holder?.session)?.client, outcomes],
+      `message ${id}`,
+    );
+    this.reach("a message waits for its key", this.isBehind(own));
+  }
+
+  /** A caller that repeats a flow learns whether the remembered id belongs to a flow with the same shape. */
+  compareFlow(machine, queue) {
+    const [id, { number, flow } = {}] = this.run.pick([...this.queues.get(queue).ids]) ?? [];
+    if (!flow || this.numberOf(queue, id) !== number) return;
+    ok(isSameFlow(machine.state, flow, number), `the flow ${id} is not recognized`);
+    ok(
+      !isSameFlow(machine.state, [...flow, { queue, parent: 0 }], number),
+      `a longer flow is taken for ${id}`,
+    );
+  }
+
+  /** The model does not predict which session tries suspects, but checks that the session has a reason to. */
+  compareSessions(machine, deliveries) {
+    deepStrictEqual(new Set(machine.state.sessions.keys()), new Set(this.sessions.keys()), "the sessions");
+    for (const [id, session] of this.sessions) {
+      const { judges, supports, expiresAt } = machine.state.sessions.get(id);
+      deepStrictEqual([supports, expiresAt], [session.supports, session.expiresAt], `session ${id}`);
+      const held = this.heldBy(id);
+      ok(judges === null || held.length > 0, `${id} gets no messages, although it holds none`);
+      if (this.isCalm && judges !== null && session.judges === null && !held[0].isSuspect) {
+        this.reach("a session must finish its messages before it tries a suspect");
+        ok(
+          this.in(judges).some(({ isSuspect }) => isSuspect),
+          `${id} waits for a suspect that does not exist`,
+        );
+        const idle = this.takers(judges).filter((one) => this.heldBy(one.session).length === 0);
+        if (deliveries.length === 0) deepStrictEqual(idle, [], "an idle session could try the suspect");
+      }
+      session.judges = judges;
+    }
+  }
+
+  compareQueues(machine, descriptions) {
+    const { pick, between } = this.run;
+    const [after, search, limit] = [pick(["", "", "dead", "g"]), pick(["", "", "r", "a"]), between(1, 3)];
+    const all = descriptions
+      .filter(({ name }) => name > after && name.includes(search))
+      .sort((a, b) => compare(a.name, b.name));
+    const expected = {
+      queues: all.slice(0, limit),
+      next: all.length > limit ? all[limit - 1].name : undefined,
+    };
+    deepStrictEqual(
+      machine.query({ type: "list-queues", after, search, limit }),
+      expected,
+      "the list of queues",
+    );
+    this.reach("a second page of queues", after !== "" && expected.next !== undefined);
   }
 
   compare(machine, command) {
@@ -700,7 +989,9 @@ export class QueuesModel {
       names.filter((name) => this.isOutgoing(name)),
       "the queues of other clusters",
     );
-    for (const [name, { totals, settings }] of this.queues) {
+    const descriptions = [];
+    const wakes = [this.nextDue(), machine.state.nextExpiry];
+    for (const [name, { totals, settings, isPaused }] of this.queues) {
       const left = this.waiting(name);
       const ready = left.filter((message) => this.isReady(message));
       const counts = {
@@ -711,44 +1002,52 @@ export class QueuesModel {
         bytes: this.bytes(name),
         ...totals,
       };
-      const found = machine.query({ type: "queue", queue: name });
-      deepStrictEqual(found.counts, counts, `the counts of ${name}`);
-      if (name === command.queue) deepStrictEqual(found.settings, settings, `the settings of ${name}`);
+      deepStrictEqual(
+        machine.query({ type: "queue", queue: name }),
+        { counts, settings },
+        `the queue ${name}`,
+      );
+      const delayed = left.filter((one) => this.stateOf(one) === "delayed").length;
+      const oldestPutAt = this.in(name).sort((a, b) => a.id - b.id)[0]?.putAt ?? 0;
+      descriptions.push({ name, settings, counts: { ...counts, delayed, isPaused }, oldestPutAt });
+      const limit = this.run.pick([1, 3, 1_000]);
       const peeked = left.map(({ id, body, priority, key, subject, attempt, death }) => {
         const own = this.isOutgoing(name) ? { priority: 0, key: "" } : { priority, key };
         return { id, body, ...own, subject, attempt, death };
       });
       deepStrictEqual(
-        machine.query({ type: "peek", queue: name, limit: 1_000 }),
-        peeked,
+        machine.query({ type: "peek", queue: name, limit }),
+        peeked.slice(0, limit),
         `what waits in ${name}`,
       );
       const takers = this.takers(name).filter(({ session }) => !this.isReserved(session, machine));
-      if (name === command.queue || name === command.to) this.compareLists(machine, name);
+      if (name === command.queue || name === command.to) {
+        deepStrictEqual(machine.query({ type: "describe", queue: name }), descriptions.at(-1), name);
+        this.compareLists(machine, name);
+        this.compareFlow(machine, name);
+      }
       if (takers.length === 0 || this.queues.get(name).isPaused) continue;
+      const isTried = [...this.sessions.values()].some(({ judges }) => judges === name);
       if (this.opensAt(name) > this.time) {
-        const isWanted = ready.some(({ isSuspect }) => !isSuspect);
-        ok(!isWanted || machine.state.nextDue <= this.opensAt(name), `${name} would continue too late`);
+        if (ready.length === 0) continue;
+        this.reach(`the ${this.opensAt(name) < never ? "rate" : "concurrency"} holds back a message`);
+        if (ready.some(({ isSuspect }) => !isSuspect) || !isTried) wakes.push(this.opensAt(name));
         continue;
       }
       ok(!ready.some(({ isSuspect }) => !isSuspect), `a consumer waits, and so does a message in ${name}`);
-      const isTried = [...machine.state.sessions.values()].some(({ judges }) => judges === name);
       ok(isTried || ready.length === 0, `no session tries the suspects in ${name}`);
     }
-    for (const message of this.messages.values()) {
-      const { children } = machine.state.messages.get(message.id);
-      deepStrictEqual(children?.outcomes ?? [], message.outcomes, `the outcomes in ${message.id}`);
-      if (!message.holder) continue;
-      const { queue, attempt, death, id } = message;
-      deepStrictEqual(
-        machine.query({ type: "find", id }),
-        { queue, isHeld: true, attempt, death },
-        `message ${id}`,
-      );
-    }
-    deepStrictEqual(new Set(machine.state.sessions.keys()), new Set(this.sessions.keys()), "the sessions");
-    const due = [...this.messages.values()].map((message) => this.dueAt(message));
-    const leases = [...this.sessions.values()].map(({ expiresAt }) => expiresAt);
-    ok(machine.state.nextDue <= Math.min(...due, ...leases), "the group would wake up too late");
+    this.compareQueues(machine, descriptions);
+    for (const message of this.messages.values()) this.compareMessage(machine, message);
+    const { nextDue, nextExpiry, lost, isUpgraded } = machine.state;
+    ok(
+      nextExpiry > this.time &&
+        nextExpiry <= Math.min(...[...this.sessions.values()].map((one) => one.expiresAt)),
+    );
+    deepStrictEqual(nextDue, Math.min(...wakes), "when the group wakes up");
+    deepStrictEqual([lost, isUpgraded], [this.lost, this.isUpgraded], "the lost deliveries, and the version");
+    const bytes = names.reduce((sum, name) => sum + this.bytes(name), 0);
+    const sizes = [this.lastId, this.turn, bytes, this.messages.size, this.sessions.size];
+    deepStrictEqual(machine.digest(), sizes.join(), "the digest");
   }
 }
