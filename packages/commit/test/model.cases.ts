@@ -1,10 +1,10 @@
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { checkStateMachine, createTestLog } from "@coterie/log-engine/testing";
 import test from "ava";
 import { participantContract } from "../src/contract.ts";
 import { decisionMachine } from "../src/core/replicated/decision-machine.ts";
 import { ReplicatedDecisions } from "../src/core/replicated/replicated-decisions.ts";
-import { transactionId } from "../src/core/transaction-id.ts";
+import { startOf, transactionId } from "../src/core/transaction-id.ts";
 import { openReplicatedKeyValues } from "../src/index.ts";
 import { keyValuesMachine } from "../src/participants/replicated/key-values-machine.ts";
 import { diskHost } from "./support/disk-host.ts";
@@ -32,6 +32,7 @@ class Store {
       return true;
     }
     this.prepared.delete(id);
+    this.ended = found;
     if (op === "commit")
       for (const [key, text] of found?.writes ?? [])
         if (text === undefined) this.data.delete(key);
@@ -44,28 +45,53 @@ test("a transaction prepares only if what it has read is current and no other tr
   let model = new Store();
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 8,
-      commands: 100,
+      seeds: 30,
+      commands: 40,
+      situations: [
+        "two transactions read a key, and one ends",
+        "a transaction reads and writes a key",
+        "a write is refused because of a reader",
+        "a read is outdated",
+        "a key is deleted",
+      ],
       create: () => keyValuesMachine().fresh(),
       model: () => (model = new Store()),
       isRefused: (result) => !result,
-      draw: (random, _, { index }) => {
-        const chance = (part) => random.float() < part;
-        const pick = (items) => items[random.between(0, items.length - 1)];
+      settings: (random) => ({ reads: random.between(1, 6) / 10, writes: random.between(1, 4) / 10 }),
+      draw: (random, _, { index }, { isLikely: chance, pick, settings }) => {
         const known = [...model.prepared.keys()];
         const id = known.length === 0 || chance(0.1) ? idOf(random.between(1, index)) : pick(known);
-        if (chance(0.5)) return { op: pick(["commit", "commit", "abort"]), id };
+        if (chance(known.length / 4 + 0.05)) return { op: pick(["commit", "commit", "abort"]), id };
         const versionOf = (key) =>
           chance(0.9) ? (model.data.get(key)?.version ?? 0) : random.between(0, index);
         return {
           op: "prepare",
           id: chance(0.1) ? id : idOf(index),
-          reads: keys.filter(() => chance(0.4)).map((key) => [key, versionOf(key)]),
-          writes: keys.filter(() => chance(0.3)).map((key) => [key, chance(0.2) ? undefined : `${index}`]),
+          reads: keys.filter(() => chance(settings.reads)).map((key) => [key, versionOf(key)]),
+          writes: keys
+            .filter(() => chance(settings.writes))
+            .map((key) => [key, chance(0.2) ? undefined : `${index}`]),
           participants: [{ node: "b", name: `${index}` }],
         };
       },
-      inspect: (machine) => {
+      inspect: (machine, { op, reads = [], writes = [] }, result, { reach }) => {
+        const isWritten = (key) => writes.some(([name]) => name === key);
+        reach(
+          "two transactions read a key, and one ends",
+          op !== "prepare" && result && model.ended.reads.some(([key]) => model.isReading(key)),
+        );
+        reach("a transaction reads and writes a key", result && reads.some(([key]) => isWritten(key)));
+        reach(
+          "a write is refused because of a reader",
+          !result && writes.some(([key]) => model.isReading(key) && !model.isWriting(key)),
+        );
+        reach(
+          "a read is outdated",
+          !result && reads.some((read) => !model.isCurrent(read) && !model.isWriting(read[0])),
+        );
+        reach("a key is deleted", op === "commit" && result && model.ended.writes.some(([, text]) => !text));
+        const both = keys.map((key, i) => [key, (model.data.get(key)?.version ?? 0) + (i === 1 ? 1 : 0)]);
+        equal(machine.query({ op: "check", reads: both }), false, "one of several reads is outdated");
         for (const key of keys) {
           const { text, version } = model.data.get(key) ?? { text: undefined, version: 0 };
           deepEqual(machine.query({ op: "get", key }), { text, version, changing: model.isWriting(key) });
@@ -85,35 +111,71 @@ test("a transaction prepares only if what it has read is current and no other tr
   );
 });
 
+/** Remembers every decision, and which of them must still take room. */
+class Decisions {
+  decided = new Map();
+  open = new Set();
+  aborts = [];
+  horizon = 0;
+
+  constructor(run) {
+    this.run = run;
+  }
+
+  apply({ transaction, commit, ended }) {
+    const { reach, settings } = this.run;
+    for (const id of ended) this.open.delete(id);
+    const [known, isLate] = [this.decided.get(transaction), startOf(transaction) <= this.horizon];
+    reach("a late commit is refused", known === undefined && isLate && commit);
+    reach("an old commit is repeated after its end", known === true && isLate && !this.open.has(transaction));
+    reach("a discarded abort is asked again", known === false && isLate && commit);
+    if (known !== undefined) return known;
+    this.decided.set(transaction, commit && !isLate);
+    if (isLate) return false;
+    if (commit) this.open.add(transaction);
+    else this.aborts.push(startOf(transaction));
+    if (this.aborts.length > settings.abortsMax) {
+      this.horizon = this.aborts.sort((a, b) => a - b)[this.aborts.length >> 1];
+      this.aborts = this.aborts.filter((start) => start > this.horizon);
+    }
+    return commit;
+  }
+}
+
 test("the first decision about a transaction holds, and only unfinished commits take room", async (t) => {
-  const abortsMax = 8;
-  let [decided, open, asked] = [new Map(), new Set(), 0];
+  let model = null;
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 8,
-      commands: 100,
-      create: () => decisionMachine(abortsMax).fresh(),
+      seeds: 25,
+      commands: 40,
+      situations: [
+        "a late commit is refused",
+        "an old commit is repeated after its end",
+        "a discarded abort is asked again",
+      ],
+      settings: (random) => ({ abortsMax: random.between(1, 8) }),
+      create: (_, { settings }) => decisionMachine(settings.abortsMax).fresh(),
       // Each request can be repeated.
       isRefused: () => true,
-      model: () => {
-        [decided, open, asked] = [new Map(), new Set(), 0];
-        return { apply: ({ transaction, commit }) => decided.get(transaction) ?? commit };
+      model: (run) => (model = new Decisions(run)),
+      draw: (_random, _machine, _at, { isLikely, between, pick }) => {
+        // Requests arrive out of order, and two transactions may start in the same millisecond.
+        const startedAt = 990 + model.decided.size + between(-8, 8);
+        const drawn = transactionId({
+          node: "a",
+          log: "log.replicas",
+          startedAt,
+          serial: model.decided.size,
+        });
+        const transaction = (isLikely(0.4) && pick([...model.decided.keys()])) || drawn;
+        return {
+          transaction,
+          commit: isLikely(0.6),
+          ended: [...model.decided.keys(), idOf(999)].filter(() => isLikely(0.1)),
+        };
       },
-      draw: (random) => {
-        const isNew = asked === 0 || random.float() < 0.6;
-        const ended = [...open].filter(() => random.float() < 0.1);
-        if (random.float() < 0.1) ended.push(idOf(random.between(1, 1_000)));
-        const transaction = idOf(isNew ? ++asked : random.between(1, asked));
-        return { transaction, commit: random.float() < 0.6, ended };
-      },
-      inspect: (machine, { transaction, ended }, result) => {
-        if (!decided.has(transaction) && result) open.add(transaction);
-        decided.set(transaction, result);
-        for (const id of ended) open.delete(id);
-        const { commits, aborts } = machine.query(null);
-        equal(commits, open.size);
-        ok(aborts <= abortsMax);
-      },
+      inspect: (machine) =>
+        deepEqual(machine.query(null), { commits: model.open.size, aborts: model.aborts.length }),
     }),
   );
 });

@@ -1,10 +1,11 @@
+import { deepStrictEqual } from "node:assert/strict";
 import test from "ava";
 import fc from "fast-check";
+import { Situations } from "../../../tools/ci/situations.ts";
 import {
   type AppliedPosition,
   encodeCommand,
   json,
-  type LoggedCommand,
   type OnDiskStateMachine,
   RecordFormatError,
   Replica,
@@ -84,7 +85,6 @@ class StoredSum implements OnDiskStateMachine<number, number, null, number> {
 }
 
 const nothing = (): Stored => ({ total: 0, records: new Map(), changed: 0 });
-const options = { sessionTimeoutMs: 50, sessionsMax: 3, answersMax: 2 };
 
 const stateOf = async (replica: Replica<number, number, null, number>): Promise<string> => {
   const chunks: Uint8Array[] = [];
@@ -98,59 +98,156 @@ async function* through(replica: Replica<number, number, null, number>): AsyncIt
 
 const at = (index: number): AppliedPosition => ({ index, term: 1, time: index * 10 });
 
-/** Commands of few sessions, so that they expire, are pushed out, and answer from memory. */
-const logged: fc.Arbitrary<LoggedCommand> = fc.oneof(
-  { weight: 2, arbitrary: fc.constant({ kind: "open" as const }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant("close" as const), session: fc.nat(12) }) },
-  { weight: 1, arbitrary: fc.nat(9).map((n) => ({ kind: "plain" as const, command: codec.encode(n) })) },
-  {
-    weight: 8,
-    arbitrary: fc.record({
-      kind: fc.constant("once" as const),
-      session: fc.integer({ min: 1, max: 12 }),
-      sequence: fc.integer({ min: 1, max: 6 }),
-      answered: fc.nat(3),
-      command: fc.nat(9).map((n) => codec.encode(n)),
-    }),
-  },
-);
+/** What clients are promised of sessions. */
+class SessionsModel {
+  total = 0;
+  /** The session that was idle longest comes first. */
+  sessions = [];
 
-/** After an entry: nothing, what is applied is stored, the process dies, or another member takes over by a snapshot. */
-const then = fc.constantFrom("go on", "go on", "store", "store", "die", "move");
+  constructor(limits, situations) {
+    Object.assign(this, limits, { reach: (name, isReached) => situations.reach(name, isReached) });
+  }
 
-test("after a crash at any point, state, sessions and position are those of the last store", async (t) => {
+  add(command) {
+    this.total += codec.decode(command);
+    return this.total;
+  }
+
+  apply({ kind, session: id, sequence, answered, command }, { index, time }) {
+    if (kind === "plain") return { type: "result", result: this.add(command) };
+    if (kind === "close") {
+      this.sessions = this.sessions.filter((one) => one.id !== id);
+      return { type: "closed" };
+    }
+    const idleMs = time - this.sessions.find((one) => one.id === id)?.usedAt;
+    this.reach("a session is used in its last millisecond", idleMs === this.sessionTimeoutMs);
+    this.reach("a session has just expired", idleMs === this.sessionTimeoutMs + 1);
+    this.sessions = this.sessions.filter(({ usedAt }) => time - usedAt <= this.sessionTimeoutMs);
+    if (kind === "open") {
+      this.reach("a session is pushed out", this.sessions.length === this.sessionsMax);
+      this.sessions = [...this.sessions, { id: index, usedAt: time, forgotten: 0, answers: [] }].slice(
+        -this.sessionsMax,
+      );
+      return { type: "session", session: index };
+    }
+    const session = this.sessions.find((one) => one.id === id);
+    if (session === undefined) return { type: "refused", error: "SessionExpiredError" };
+    this.sessions = [
+      ...this.sessions.filter((one) => one !== session),
+      Object.assign(session, { usedAt: time }),
+    ];
+    const { answers } = session;
+    const known = answers.find((one) => one.sequence === sequence);
+    this.reach("a command is repeated", known !== undefined);
+    if (known) return { type: "result", result: known.result };
+    this.reach("an answer is forgotten", sequence <= session.forgotten);
+    if (sequence <= session.forgotten) return { type: "refused", error: "AnswerForgottenError" };
+    this.reach("commands arrive out of order", sequence < answers.at(-1)?.sequence);
+    answers.push({ sequence, result: this.add(command) });
+    session.forgotten = Math.max(session.forgotten, answered);
+    this.reach(
+      "too many answers",
+      answers.length > this.answersMax && answers[0].sequence > session.forgotten,
+    );
+    while (answers.length > this.answersMax || answers[0]?.sequence <= session.forgotten)
+      session.forgotten = Math.max(session.forgotten, answers.shift().sequence);
+    return { type: "result", result: this.total };
+  }
+}
+
+const drawnStep = fc.record({
+  kind: fc.constantFrom("open", "open", "close", "plain", ...Array(10).fill("once")),
+  /** Counts back from the latest session. */
+  back: fc.nat(3),
+  /** The sequence number, and the client's acknowledgement, relative to the highest number so far. */
+  ahead: fc.integer({ min: -2, max: 2 }),
+  unanswered: fc.integer({ min: 1, max: 9 }),
+  passedMs: fc.nat(3),
+  /** After an entry: nothing, what is applied is stored, the process dies, or another member takes over by a snapshot. */
+  next: fc.constantFrom("go on", "go on", "go on", "store", "store", "die", "move"),
+});
+
+const drawnLimits = fc.record({
+  sessionTimeoutMs: fc.constantFrom(5, 15, 1e6),
+  sessionsMax: fc.integer({ min: 1, max: 4 }),
+  answersMax: fc.integer({ min: 1, max: 4 }),
+});
+
+test("each command of a session is applied once, and after a crash everything is as at the last store", async (t) => {
+  const situations = new Situations(
+    ...["a session is used in its last millisecond", "a session has just expired", "a session is pushed out"],
+    ...[
+      "a command is repeated",
+      "an answer is forgotten",
+      "commands arrive out of order",
+      "too many answers",
+    ],
+    "a snapshot replaces changes that were not stored",
+  );
+  const steps = fc.array(drawnStep, { minLength: 1, maxLength: 60 });
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(logged, then), { minLength: 1, maxLength: 40 }), async (steps) => {
-      let stored = nothing();
-      let replica = new Replica(new StoredSum(stored), options);
-      t.is(await replica.open(), null);
-      const log: Uint8Array[] = [];
-      for (const [command, next] of steps) {
-        log.push(encodeCommand(command));
-        replica.apply(log.at(-1)!, at(log.length));
-        if (next === "store") await replica.store(at(log.length));
+    fc.asyncProperty(steps, drawnLimits, fc.constantFrom(0, 2 ** 33), async (steps, limits, start) => {
+      const model = new SessionsModel(limits, situations);
+      const twin = new Replica(new Sum(), limits);
+      const member = async (stored = nothing()) => {
+        const replica = new Replica(new StoredSum(stored), limits);
+        return { stored, replica, position: await replica.open() };
+      };
+      let [current, former] = [await member(), await member()];
+      t.is(current.position, null);
+      const [log, opened] = [[], []];
+      let position = { index: start, term: 7, time: start };
+      for (const { kind, back, ahead, unanswered, passedMs, next } of steps) {
+        position = { ...position, index: position.index + 1, time: position.time + passedMs };
+        if (kind === "open") opened.unshift({ session: position.index, highest: 0 });
+        const client = opened[back] ?? opened[0] ?? { session: start + 99, highest: 0 };
+        const sequence = Math.max(1, client.highest + ahead);
+        if (kind === "once") client.highest = Math.max(client.highest, sequence);
+        const answered = Math.max(0, sequence - unanswered);
+        const command = {
+          kind,
+          session: client.session,
+          sequence,
+          answered,
+          command: codec.encode(log.length + 1),
+        };
+        log.push([encodeCommand(command), position]);
+        const expected = model.apply(command, position);
+        for (const replica of [current.replica, twin]) {
+          const { error, ...outcome } = replica.apply(...log.at(-1));
+          deepStrictEqual({ ...outcome, ...(error && { error: error.name }) }, expected);
+          deepStrictEqual([replica.query(null), replica.sessions], [model.total, model.sessions.length]);
+        }
+        if (next === "store") await current.replica.store(position);
         if (next === "move") {
-          stored = nothing();
-          const other = new Replica(new StoredSum(stored), options);
-          await other.restore(through(replica), at(log.length));
-          replica = other;
+          situations.reach(
+            "a snapshot replaces changes that were not stored",
+            former.replica.query(null) !== former.stored.total,
+          );
+          await former.replica.restore(through(current.replica), position);
+          [current, former] = [former, current];
         }
         if (next !== "die") continue;
-        replica = new Replica(new StoredSum(stored), options);
-        const { index } = (await replica.open()) ?? at(0);
+        current = await member(current.stored);
         // The log hands out again what was not stored.
-        for (let i = index + 1; i <= log.length; i++) replica.apply(log[i - 1]!, at(i));
+        for (const entry of log)
+          if (entry[1].index > (current.position?.index ?? 0)) current.replica.apply(...entry);
       }
-      const twin = new Replica(new Sum(), options);
-      log.forEach((entry, i) => void twin.apply(entry, at(i + 1)));
-      t.is(await stateOf(replica), await stateOf(twin));
-      await replica.store(at(log.length));
-      const reopened = new Replica(new StoredSum(stored), options);
-      t.deepEqual(await reopened.open(), at(log.length));
-      t.is(await stateOf(reopened), await stateOf(twin));
+      t.is(await stateOf(current.replica), await stateOf(twin));
+      await current.replica.store(position);
+      const reopened = await member(current.stored);
+      t.deepEqual(reopened.position, position);
+      t.is(await stateOf(reopened.replica), await stateOf(twin));
+      const answers = model.sessions.flatMap((session) => session.answers);
+      t.is(
+        current.stored.records.size,
+        1 + model.sessions.length + answers.length,
+        "no record is left behind",
+      );
     }),
-    { numRuns: 300 },
+    { numRuns: 200 },
   );
+  t.deepEqual(situations.missed, []);
 });
 
 test("only changes are stored, however many sessions there are", async (t) => {

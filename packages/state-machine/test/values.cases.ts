@@ -26,6 +26,9 @@ const { value: anything } = fc.letrec((tie) => ({
     fc.maxSafeInteger(),
     fc.bigInt(),
     fc.string({ unit: "binary" }),
+    // Lengths from 128 on take two bytes.
+    fc.integer({ min: 0, max: 300 }).map((length) => "x".repeat(length)),
+    fc.integer({ min: 0, max: 150 }).map((length) => "é".repeat(length)),
     fc.date({ noInvalidDate: false }),
     fc.uint8Array(),
     fc.uint8Array().map((bytes) => Buffer.from(bytes)),
