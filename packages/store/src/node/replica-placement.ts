@@ -81,8 +81,9 @@ export class ReplicaPlacement {
 
   /** A removed member learns of its removal with the next command. The tick ensures that there is a next command. */
   async #notify(replica: ShardReplica, log: Changeable): Promise<void> {
-    const { membersIndex } = log.status();
-    if (this.#notified.get(replica) === membersIndex) return;
+    const { membersIndex, voters } = log.status();
+    // A leader that has removed itself knows that, and would get no result.
+    if (this.#notified.get(replica) === membersIndex || !voters.includes(this.#host.id)) return;
     await replica.propose({ type: "tick" });
     this.#notified.set(replica, membersIndex);
   }

@@ -9,7 +9,7 @@ import type { History, ShardSummary } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
 import { Group, type GroupParts } from "./group.ts";
 import { openLinks, RemoteShard, type Service, serveRemoteShards } from "./remote-shard.ts";
-import { type Changeable, hasLeft, nextToLeave, votersOf } from "./voters.ts";
+import { type Changeable, hasLeft, nextToLeave, settledAt, votersOf } from "./voters.ts";
 
 export interface ShardReplicaParts {
   readonly host: Host;
@@ -170,9 +170,17 @@ export class ShardReplica implements AsyncDisposable {
     return this.#localGroup?.state;
   }
 
-  /** The state of the local replica, even if requests already go to remote members. */
+  /** The state of the local replica, even if requests already go to remote members, until its removal is committed. */
   get held(): State | undefined {
-    return this.#isMember ? this.#local!.state : undefined;
+    return this.#isMember || this.#mayBeNeeded ? this.#local!.state : undefined;
+  }
+
+  /** The other members may need the vote of a removed member until the change is committed. */
+  get #mayBeNeeded(): boolean {
+    const { log } = this;
+    return (
+      log !== undefined && settledAt(log) === null && !log.status().learners.includes(this.#parts.host.id)
+    );
   }
 
   /** The local replica, even if this node is not a voter yet. */
