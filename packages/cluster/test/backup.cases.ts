@@ -112,22 +112,6 @@ test("a restore is refused next to a running cluster that did not begin from a b
   );
 });
 
-test("a restore that a crash interrupts is repeated, and never serves a part", async (t) => {
-  const old = await began("crash");
-  await old.ask("a", (cluster) => cluster.queues());
-  const restore = source(await old.ask("a", take));
-  const nodes = new Nodes("crash", ["a"]);
-  nodes.world.crashAt("a", "raft:after-snapshot-commit");
-  await nodes.start("a", { founders: ["a"], restore });
-  await nodes.world.runFor(1_000);
-  await nodes.start("a", { founders: ["a"] });
-  await nodes.world.runFor(1_000);
-  t.regex(nodes.world.failures[0].error.message, /was interrupted/);
-  await nodes.start("a", { founders: ["a"], restore });
-  await nodes.up("a");
-  t.is(await nodes.ask("a", greeting), "hello");
-});
-
 test("a backup with a changed, missing or added byte is refused", async (t) => {
   const parts = async function* (size) {
     yield { document: "d", chunks: [new Uint8Array(0), new Uint8Array(size).fill(7)] };

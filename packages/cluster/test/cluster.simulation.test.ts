@@ -11,6 +11,7 @@ import "./in-memory.cases.ts";
 import "./newer-data.cases.ts";
 import "./next-change.cases.ts";
 import "./operations.cases.ts";
+import "./operations-with-faults.cases.ts";
 import "./readiness.cases.ts";
 import "./restore-everywhere.cases.ts";
 

@@ -3,4 +3,5 @@ import "./colocation.simulation.cases.ts";
 import "./endings.simulation.cases.ts";
 import "./groups.simulation.cases.ts";
 import "./growth.simulation.cases.ts";
+import "./operations.simulation.cases.ts";
 import "./store.simulation.cases.ts";
