@@ -43,7 +43,7 @@ const shared = ({ cards }: { cards: object }): unknown =>
 function bring(from: Newer | Older, to: Newer | Older): void {
   for (let asked = 0; asked < 2; asked++) {
     const version = decodeDocumentVersion(encodeDocumentVersion(to.version()));
-    const update = from.updateSince(version);
+    const update = Buffer.from(from.updateSince(version));
     const { held } = to.apply(update);
     // The caller may reuse its buffer.
     update.fill(0);

@@ -319,9 +319,9 @@ test("a kept delta does not change when its creator modifies the original", (t) 
 
 // Callers may reuse a buffer immediately after passing it, as sockets do.
 
-/** Calls `take` with the bytes inside a larger shared buffer, then overwrites the buffer. */
+/** Calls `take` with the bytes inside a larger Buffer, whose `slice` is no copy, then overwrites the Buffer. */
 function lend<Result>(bytes: Uint8Array, take: (lent: Uint8Array) => Result): Result {
-  const buffer = new Uint8Array(bytes.length + 64).fill(0x55);
+  const buffer = Buffer.alloc(bytes.length + 64, 0x55);
   buffer.set(bytes, 32);
   const result = take(buffer.subarray(32, 32 + bytes.length));
   buffer.fill(0xff);

@@ -143,6 +143,12 @@ test("each call ends in time with its own answer, and a method that is served on
       [],
     );
     assert.deepEqual([nodes.s.metrics().serving, clock.waiting], [0, 0]);
+    // The ids of a new process count from 1 again.
+    await network.calm();
+    actions.restart({ who: "a" });
+    actions.call({ who: "a", method: "once", style: "now", fails: false });
+    await network.calm();
+    assert.equal(calls.at(-1).outcome, "answered");
   });
   await fc.assert(property, { numRuns: 100 });
   t.deepEqual(situations.missed, []);
@@ -161,20 +167,24 @@ test("a reader gets each byte once and in order, at any pace, and a stream leave
   const fetch = step("fetch", { who, offset: fc.constantFrom(0, 0, 333, 700) });
   const read = step("read", { which, pieces: small(6) });
   const rare = step("stop", { which, aborts: fc.boolean() });
-  const steps = swarm([fetch, read, read, flow, step("calm"), time, fault, rare], 50);
+  const steps = swarm([fetch, read, read, flow, step("rest"), time, fault, rare], 50);
   const limits = fc.record({
     windowBytes: fc.constantFrom(100, 130, 400),
     chunkBytes: fc.constantFrom(50, 20),
     silenceMs: fc.constant(100),
-    resumesMax: fc.constantFrom(1, 5),
+    resumesMax: fc.constantFrom(1, 2, 5),
     outgoingMax: fc.constantFrom(2, 64, 64),
   });
   const property = fc.asyncProperty(
     steps,
     limits,
     origins,
-    small(200),
-    async (plan, options, origin, pieceBytes) => {
+    fc.constantFrom(7, 21, 33, 39, 40, 44, 50, 200),
+    async (drawn, options, origin, pieceBytes) => {
+      // A third of the networks have no faults at all.
+      const plan = drawn.filter(
+        ({ name }) => pieceBytes % 3 > 0 || !["lose", "delay", "clog", "pass"].includes(name),
+      );
       const network = new HandNetwork(origin);
       const nodes = Object.fromEntries(
         ["a", "b", "s"].map((id) => [id, createStreams(network.host(id), options)]),
@@ -203,7 +213,12 @@ test("a reader gets each byte once and in order, at any pace, and a stream leave
             else reader.at += value.length;
           }
         } catch (error) {
-          if (error.code === "ERR_STREAM_INTERRUPTED" && network.hadFault && error.offset === reader.at)
+          // A stream is interrupted only after all its attempts at one offset have failed.
+          const attempts = network.sent.filter(
+            ({ message }) => message.name === "x" && message.offset === reader.at,
+          );
+          const isGivenUp = network.hadFault && attempts.length >= options.resumesMax;
+          if (error.code === "ERR_STREAM_INTERRUPTED" && isGivenUp && error.offset === reader.at)
             reader.outcome = "interrupted";
           else
             reader.outcome =
@@ -230,13 +245,13 @@ test("a reader gets each byte once and in order, at any pace, and a stream leave
           reader.outcome = "stopped halfway";
           await reader.stream.return();
         },
-        calm: () => network.calm(),
-        // Half of the networks deliver everything before time passes, so that only the readers are slow.
-        async pass({ ms }) {
-          for (let left = ms; left > 0; left -= 50) {
-            if (pieceBytes % 2 === 0 && !network.isClogged) await network.calm();
-            network.pass({ ms: Math.min(left, 50) });
+        /** Time passes while the network works, so that only the readers are slow. */
+        async rest() {
+          for (let round = 0; round < 7; round++) {
+            await network.calm();
+            network.clock.pass(50);
           }
+          await network.calm();
         },
       };
       const check = () => {
@@ -244,6 +259,13 @@ test("a reader gets each byte once and in order, at any pace, and a stream leave
         assert.ok(sources <= options.outgoingMax);
       };
       await play(network, plan, actions, check);
+      // Some networks go on to lose a message now and then.
+      for (let count = 1; count <= 60 && pieceBytes % 2 === 0; count++) {
+        for (const reader of readers) void readOn(reader, Infinity);
+        if (count % 6 === 0) network.lose({ which: 0 });
+        network.deliver({ count: 1 });
+        await settled();
+      }
       for (let round = 0; round < 12; round++) {
         for (const reader of readers) void readOn(reader, Infinity);
         await network.calm();

@@ -193,3 +193,24 @@ test("streams above outgoingMax are refused", async (t) => {
   t.like(await t.throwsAsync(reader.fetch("b", "endless").next()), { remoteCode: "ERR_OVERLOADED" });
   await first.return();
 });
+
+test("a reader may hold a piece for long, although the writer has a little credit left", async (t) => {
+  const { clock, reader, writer } = pair(t, { ...small, windowBytes: 200 });
+  writer.offer("x", function* (offset) {
+    for (let at = offset; at < 400; at += 80) yield content.subarray(at, at + 80);
+  });
+  let bytes = 0;
+  const read = async () => {
+    for await (const piece of reader.fetch("b", "x")) {
+      bytes += piece.length;
+      await new Promise<void>((resolve) => clock.wake(clock.now() + 5_000, resolve));
+    }
+  };
+  const reading = t.notThrowsAsync(read());
+  for (let second = 0; second < 40; second++) {
+    for (let i = 0; i < 4; i++) await turn();
+    clock.pass(1_000);
+  }
+  await reading;
+  t.is(bytes, 400);
+});

@@ -13,7 +13,7 @@ export class TextStream {
     if (this.#decoder) return decode(this.#decoder, piece);
     const bytes = this.#first.length > 0 ? Uint8Array.of(...this.#first, ...piece.subarray(0, 2)) : piece;
     if (bytes.length < 2) {
-      this.#first = bytes.slice();
+      this.#first = new Uint8Array(bytes);
       return "";
     }
     this.#decoder = new TextDecoder(encodingOf(bytes), { fatal: true });

@@ -137,7 +137,7 @@ export class Peers {
     const [kind, name] = [reader.byte(), reader.text()];
     const synced = this.#documents.get(name);
     // If the document is not open here, the other server's next announcement will open it.
-    if (kind === EXCHANGE) synced?.receive(from, reader.raw(reader.left).slice());
+    if (kind === EXCHANGE) synced?.receive(from, new Uint8Array(reader.raw(reader.left)));
     else if (kind === PRESENT) {
       const [replica, state, user] = [reader.text(), reader.text(), reader.text()];
       const update = (): void => this.#receivePresence(from, name, replica, { state, user });

@@ -88,7 +88,7 @@ export class RawDocument implements RawData {
   }
 
   #add(update: Uint8Array): void {
-    this.updates.push(update.slice());
+    this.updates.push(new Uint8Array(update));
     this.#bytes += update.length;
   }
 
@@ -133,10 +133,10 @@ export function readRaw(
   const flags = reader.byte();
   if (flags > COMPRESSED) throw new CorruptBytesError("they have unknown flags");
   const body = flags === COMPRESSED ? inflate(reader, compression) : reader;
-  const document = body.block().slice();
+  const document = new Uint8Array(body.block());
   if (document[1] === RAW_FORMAT) throw new CorruptBytesError("a raw document contains another directly");
   const updates: Uint8Array[] = [];
-  for (let left = body.count(1); left > 0; left--) updates.push(body.block().slice());
+  for (let left = body.count(1); left > 0; left--) updates.push(new Uint8Array(body.block()));
   body.finish();
   return { document, updates };
 }

@@ -72,7 +72,7 @@ export function readStored(bytes: Uint8Array, compression: Compression | undefin
 
 function readBase(body: Reader): Base {
   const seen = readVersion(body);
-  const lattices = body.block().slice();
+  const lattices = new Uint8Array(body.block());
   return { seen, lattices: lattices.length > 0 ? lattices : undefined };
 }
 
@@ -87,7 +87,7 @@ export function inflated(bytes: Uint8Array, compression: Compression | undefined
     return whole.sealed();
   }
   const [kind, format, flags] = [reader.byte(), reader.byte(), reader.byte()];
-  if ((flags & COMPRESSED) === 0) return bytes.slice();
+  if ((flags & COMPRESSED) === 0) return new Uint8Array(bytes);
   const writer = new Writer();
   for (const byte of [kind, format, flags - COMPRESSED]) writer.byte(byte);
   const body = inflate(reader, compression);

@@ -151,7 +151,7 @@ function readRun(
     throw new InvalidUpdateError("a run has an invalid size");
   if (number === 0) {
     const block = deltas === "none" ? nothing : reader.block();
-    const delta = block.length > 0 ? Change.from(block.slice()) : undefined;
+    const delta = block.length > 0 ? Change.from(new Uint8Array(block)) : undefined;
     if (delta === undefined && deltas === "all")
       throw new InvalidUpdateError("a change of lattices is empty");
     if (delta !== undefined && size !== 1)

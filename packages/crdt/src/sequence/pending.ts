@@ -35,7 +35,7 @@ export class Pending {
 
   hold(bytes: Uint8Array, missing: MissingCause): void {
     if (this.holds(bytes)) return;
-    this.#held.push({ bytes: bytes.slice(), missing });
+    this.#held.push({ bytes: new Uint8Array(bytes), missing });
     this.#bytes += bytes.length;
   }
 

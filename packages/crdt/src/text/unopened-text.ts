@@ -99,7 +99,7 @@ export function loadUnopened(bytes: Uint8Array, options: EngineOptions): LoadedT
   if (hasPairs(text)) return undefined;
   if (text.length !== known.length)
     throw new CorruptBytesError("the text's length does not match its operations");
-  return { text, version: known.version, bytes: bytes.slice() };
+  return { text, version: known.version, bytes: new Uint8Array(bytes) };
 }
 
 /** Whether a text has surrogate pairs, which could be split by an index or an operation. */

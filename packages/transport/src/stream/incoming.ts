@@ -130,13 +130,13 @@ export class IncomingStream {
     this.#id = this.#parts.open(this.#received, this.#credit);
   }
 
-  /** Resumes the stream if the writer is silent, unless the writer is waiting for more credit. */
+  /** Resumes the stream if the writer is silent, unless the reader is behind: the writer may then be waiting for credit. */
   #watch(): void {
     const { silenceMs } = this.#parts;
     this.#cancelWake = this.#parts.clock.wake(this.#heardAt + silenceMs, () => {
       if (this.#done) return;
       const now = this.#parts.clock.now();
-      const readerIsSlow = this.#received >= this.#credit || this.#waiting.length > 0;
+      const readerIsSlow = this.#read < this.#received;
       if (readerIsSlow) this.#heardAt = now;
       else if (now >= this.#heardAt + silenceMs) this.#resume();
       if (!this.#done) this.#watch();

@@ -16,6 +16,8 @@ export async function settled(): Promise<void> {
 export class HandNetwork {
   readonly clock = new ManualClock();
   flying = [];
+  /** Every message that a node has tried to send. */
+  readonly sent = [];
   /** Whether `send` refuses messages, as it does when an outbox is full. */
   isClogged = false;
   hadFault = false;
@@ -28,9 +30,11 @@ export class HandNetwork {
 
   host(id: string) {
     const open = (_name, codec) => ({
-      send: (to, message) =>
-        !this.isClogged &&
-        this.flying.push({ from: id, to, codec, bytes: codec.encode(message).finish() }) > 0,
+      send: (to, message) => {
+        this.sent.push({ from: id, message });
+        if (!this.isClogged) this.flying.push({ from: id, to, codec, bytes: codec.encode(message).finish() });
+        return !this.isClogged;
+      },
       receive: (receiver) => this.#receivers.set(id, receiver),
       drained: async () => this.isClogged && this.#drained.promise,
       [Symbol.dispose]: () => this.#receivers.delete(id),
