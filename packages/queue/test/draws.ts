@@ -1,10 +1,11 @@
 // The settings and commands that the model test draws.
 const never = Number.POSITIVE_INFINITY;
-const messageBytes = 300;
 
 export function drawSettings(random) {
   const between = (min, max) => random.between(min, max);
   const pick = (items) => items[between(0, items.length - 1)];
+  // With a large overhead, few messages fill a record of a snapshot.
+  const messageBytes = pick([300, 100_000]);
   return {
     /** Without it, only commands that releases with version 2 know. */
     isNew: random.float() < 0.8,
@@ -12,10 +13,12 @@ export function drawSettings(random) {
       ["q"],
       ["q", "q", "q", "dead"],
       ["q", "q", "r", "r", "dead", "far@berlin"],
-      ["q", "far@berlin"],
+      ["q", "far@berlin", "far@oslo"],
     ]),
+    rateWindowMs: pick([7, 40]),
     leaseMs: pick([12, 30, 200]),
     limits: {
+      messageBytes,
       bytesMax: between(6, 20) * messageBytes + between(0, 20),
       queuesMax: between(2, 5),
       sessionsMax: between(2, 4),
@@ -67,7 +70,7 @@ export function drawCommand(state, { index, time }, run) {
   const own = {
     ...defaults,
     ...(queue === "dead" && { deadLetters: null }),
-    ...(queue.includes("@") && { forwards: `paris ${queue}` }),
+    ...(queue.includes("@") && isLikely(0.85) && { forwards: `paris ${queue}` }),
   };
   const openQueue = () => ({
     type: "open-queue",
@@ -75,12 +78,13 @@ export function drawCommand(state, { index, time }, run) {
     settings: {
       ...sometimes("attemptsMax", 0.3, () => between(1, 4)),
       ...sometimes("holdMsMax", 0.2, () => between(3, 15)),
-      ...sometimes("bytesMax", 0.2, () => between(2, 12) * messageBytes),
+      ...sometimes("bytesMax", 0.2, () => between(2, 12) * run.settings.limits.messageBytes),
       ...(queue !== "dead" && sometimes("deadLetters", 0.3, () => pick(["dead", "far@berlin", null]))),
       ...sometimes("subjects", 0.7, () => several(() => pick(["a.*", "a.#", "#.b", "a.b"]), 3)),
       ...(isNew && {
         ...sometimes("concurrencyMax", 0.3, () => pick([1, 2, never])),
-        ...(uses("rate") && isLikely(0.4) && { rateMax: pick([1, 2, 3, never]), rateWindowMs: 7 }),
+        ...(uses("rate") &&
+          isLikely(0.6) && { rateMax: pick([1, 2, 4, never]), rateWindowMs: run.settings.rateWindowMs }),
         ...sometimes("ageingMs", 0.5, () => pick([1, 4, never])),
       }),
     },
@@ -169,7 +173,7 @@ export function drawCommand(state, { index, time }, run) {
     settle: [16, settle],
     consume: [2, consume],
     renew: [3, () => ({ type: "renew", session, ...supports() })],
-    "open-queue": openQueue,
+    "open-queue": [2, openQueue],
     open,
     tick: () => ({ type: "tick" }),
     close: [0.5, () => ({ type: "close", session })],

@@ -1038,6 +1038,8 @@ export class QueuesModel {
       ok(isTried || ready.length === 0, `no session tries the suspects in ${name}`);
     }
     this.compareQueues(machine, descriptions);
+    for (const type of ["queue", "peek", "describe", "list-messages", "find", "inspect"])
+      deepStrictEqual(machine.query({ type, queue: "missing", id: this.lastId + 1, limit: 1 }), null, type);
     for (const message of this.messages.values()) this.compareMessage(machine, message);
     const { nextDue, nextExpiry, lost, isUpgraded } = machine.state;
     ok(

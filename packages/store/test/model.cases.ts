@@ -20,10 +20,12 @@ const several = ({ between }, draw, min, max) => Array.from({ length: between(mi
 
 function drawLimits(random) {
   const pick = (items) => items[random.between(0, items.length - 1)];
+  const hasLargeValues = random.float() < 0.1;
   return {
     ...stateLimits,
-    // A key takes 151 to 155 bytes.
-    bytesMax: pick([2, 3, 4, 9]) * 153,
+    hasLargeValues,
+    // Most keys take 151 to 155 bytes.
+    bytesMax: hasLargeValues ? 100_000 : pick([2, 3, 4, 9]) * 153,
     changesMax: pick([2, 3, 20]),
     leasesMax: random.between(2, 4),
     history: { revisionsMax: pick([1, 4, 12, 99]), bytesMax: pick([700, 2_000, 1e6]) },
@@ -36,7 +38,13 @@ function drawLimits(random) {
 function drawRange({ pick }) {
   const [from, to] = [pick(bounds), pick([...bounds, null])];
   const ordered = to === null || from < to ? { from, to } : from > to ? { from: to, to: from } : allKeys;
-  return pick([oneKey(pick(keys)), oneKey(pick(keys)), keysWithPrefix("a"), ordered, allKeys]);
+  return pick([
+    oneKey(pick(keys)),
+    oneKey(pick(keys)),
+    keysWithPrefix(pick(["a", "a", "a\xff", "\xff"])),
+    ordered,
+    allKeys,
+  ]);
 }
 
 /** The fields that name a lease, which usually exists. */
@@ -46,7 +54,11 @@ const drawLease = ({ pick, isLikely }, { leases }) =>
 const drawPut = (run, state, key = run.pick(keys)) => ({
   type: "put",
   key,
-  value: run.pick(["", "x", "xx", "\xfe", "xxx"]),
+  // A large value fills a chunk of a snapshot.
+  value:
+    run.settings.hasLargeValues && run.isLikely(0.05)
+      ? "y".repeat(66_000)
+      : run.pick(["", "x", "xx", "\xfe", "xxx"]),
   ...(state.leases.size > 0 && run.isLikely(0.6) ? drawLease(run, state) : { lease: 0 }),
 });
 
@@ -79,7 +91,7 @@ function drawTransaction(run, state, kinds, isNested = false) {
   const transaction = { if: several(run, condition, 0, pick([0, 1, 2])), do: steps(), else: steps() };
   if (isNested || isLikely(0.8)) return transaction;
   const nested = { type: "nested", ...drawTransaction(run, state, kinds, true) };
-  return { ...transaction, [pick(["do", "else"])]: [nested] };
+  return { ...transaction, [pick(["do", "else"])]: isLikely(0.5) ? [nested] : [get(), nested, get()] };
 }
 
 const writes = ["put", "put", "put", "put", "delete", "get"];
@@ -295,6 +307,20 @@ test("hundreds of keys and leases leave nothing behind", (t) => {
   for (let i = 0; i < 300; i++) cycle();
   t.true(size() < before + 200, "only numbers have grown");
   t.is(machine.state.keyspace.bytes, 0);
+});
+
+test("a history that has discarded thousands of revisions still has the latest ones", (t) => {
+  const machine = new Machine({ ...stateLimits, history: { revisionsMax: 5, bytesMax: 1e6 } });
+  for (let revision = 2; revision < 2_200; revision++) {
+    machine.apply(putAll([`${revision}`]), { index: revision, time: 0 });
+    const { keyspace } = machine.state;
+    const oldest = Math.max(2, revision - 4);
+    deepStrictEqual(
+      [keyspace.compacted, keyspace.changesAfter(oldest - 1).revision, keyspace.lastChanged(9).length],
+      [oldest - 1, oldest, revision - oldest + 1],
+    );
+  }
+  t.is(machine.state.keyspace.size, 2_198);
 });
 
 const putAll = (names, lease = 0) => ({

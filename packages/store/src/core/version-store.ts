@@ -110,6 +110,8 @@ export class MemoryVersionStore implements VersionStore {
     for (const version of done.changes) {
       version.previous = null;
       if (version.version > 0 || this.#newest.get(version.key) !== version) continue;
+      // The key may return from another shard with an old revision, which a snapshot must not take for the earlier state.
+      if (this.#replaced.size > 0) this.#keepForSnapshots(version);
       this.#newest.delete(version.key);
       this.#order.delete(version.key);
       this.#deleted.delete(version.key);
