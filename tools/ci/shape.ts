@@ -13,10 +13,10 @@ import { root } from "./source-files.ts";
 const needed = ["core", "node", "options.ts", "errors.ts", "index.ts"];
 const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+node\/)/;
 
-function isProtocol(folder: string): boolean {
-  const { nx } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-  return nx?.tags?.includes("layer:protocol") === true;
-}
+const manifestOf = (folder: string) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+
+const isProtocol = (folder: string): boolean =>
+  manifestOf(folder).nx?.tags?.includes("layer:protocol") === true;
 
 /** The source files, without generated ones. */
 function sourcesOf(folder: string): string[] {
@@ -54,6 +54,8 @@ function testFaultsOf(folder: string): string[] {
     // ava runs such a file only if another test file imports it.
     const hasCases = file.endsWith(".cases.ts") || (isOfTypes && texts[i]!.includes('from "ava"'));
     if (hasCases && !all.includes(`/${basename(file)}"`)) return [`no test file imports ${file}`];
+    if (file.endsWith(".trial.ts") && !manifestOf(folder).scripts.trials?.includes(basename(file)))
+      return [`the script "trials" does not run ${file}`];
     if (isOfTypes && !configs.some((config) => config.includes("test/**/*.types.ts")))
       return [`no tsconfig file includes ${file}: add "test/**/*.types.ts" to one`];
     if (!isOfTypes && /^\s*\/\/ @ts-/m.test(texts[i]!))

@@ -137,7 +137,6 @@ const longest = [
   "packages/dht",
   "packages/cluster",
   "packages/raft",
-  "apps/notes",
   "packages/objects",
   "packages/commit",
   "tools/typing",

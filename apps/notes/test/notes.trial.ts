@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { chromium, chromiumFlags } from "@coterie/browser";
 import test from "ava";
 import { type Browser, type BrowserContext, chromium as browser, type Page } from "playwright-core";
-import "./api.cases.ts";
 import { connection, server } from "./server.ts";
 
 const inBrowser = chromium === undefined ? test.skip : test;
