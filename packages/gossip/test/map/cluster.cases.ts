@@ -121,7 +121,8 @@ class Maps {
 }
 
 const step = (name, fields) => fc.record({ name: fc.constant(name), id: fc.constantFrom(...ids), ...fields });
-const key = fc.constantFrom(...keys);
+const fewKeys = keys.slice(0, 7);
+const key = fc.constantFrom(...fewKeys);
 const steps = swarm(
   [
     step("set", { key, length: fc.constantFrom(1, 1, 100, 400) }),
@@ -146,7 +147,7 @@ const limits = fc.record({
   messageBytesMax: fc.constantFrom(100, 300, 10_000),
   treeDepth: fc.constantFrom(1, 2),
   dormantCopies: fc.constantFrom(0, 2, Number.POSITIVE_INFINITY),
-  entriesMax: fc.constantFrom(keys.length, 1_000),
+  entriesMax: fc.constantFrom(fewKeys.length, 1_000),
 });
 const network = fc.record({
   origin: origins,
@@ -249,7 +250,7 @@ test("all nodes end with the latest write of each key, whatever was lost, restar
         }
     },
   );
-  fc.assert(property, { numRuns: 60 });
+  fc.assert(property, { numRuns: 80 });
   t.deepEqual(situations.missed, []);
 });
 
