@@ -240,8 +240,9 @@ class Advance {
     const reason = new WorkflowCancelledError(cancellation?.reason ?? hasEndedText);
     let mustWait = false;
     for (const step of open.filter((step) => !isWait(step))) {
-      const isKept = mustFinish(execution.open.get(step.number)!, execution);
-      if (!isKept) this.#steps.askToStop(step, reason);
+      const command = execution.open.get(step.number)!;
+      const isKept = mustFinish(command, execution);
+      if (!isKept) this.#steps.askToStop(step, command, reason);
       mustWait ||= isKept || this.#steps.isRunning(step);
     }
     if (mustWait || !this.#isCancelling) return undefined;

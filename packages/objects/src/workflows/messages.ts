@@ -39,6 +39,7 @@ export class Messages {
   start(step: OpenStep, command: Command & { kind: "child" | "task" }): void {
     this.noteSent(step);
     if (step.isSent) return;
+    step.mayBeSent = true;
     const address = addressOf(this.#object, step.number);
     const { objects } = this.#object;
     const child = keyOf(address.runKey, address.step);
@@ -54,8 +55,19 @@ export class Messages {
     const job = step.isSent ? undefined : this.#jobs.get(jobKeyOf(this.#run, step));
     if (job?.ending === undefined) return job?.hasStarted === true;
     if ("thrown" in job.ending) noteError(this.#run, step, job.ending.thrown);
-    else Object.assign(step, { isSent: true, error: undefined, taskId: job.ending.value ?? undefined });
+    else {
+      const taskId = job.ending.value ?? undefined;
+      Object.assign(step, { isSent: true, mayBeSent: undefined, error: undefined, taskId });
+    }
     return false;
+  }
+
+  /** Whether the child or task may exist, although its start is not confirmed. The node that sent the start may have failed. */
+  isInDoubt(step: OpenStep): boolean {
+    if (step.isSent || !step.mayBeSent || step.report !== undefined) return false;
+    const ending = this.#jobs.get(jobKeyOf(this.#run, step))?.ending;
+    if (ending === undefined) return true;
+    return "thrown" in ending && (ending.thrown as { mayCommit?: boolean } | undefined)?.mayCommit === true;
   }
 
   /** Cancels the child or task of a step, unless it has ended. */

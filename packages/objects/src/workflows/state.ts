@@ -45,6 +45,8 @@ export interface OpenStep {
   isBackingOff?: boolean | undefined;
   /** The child has started, or the task is stored. */
   isSent?: boolean;
+  /** The start of the child or task has begun, and is not confirmed. Earlier releases do not store this. */
+  mayBeSent?: boolean | undefined;
   taskId?: number | undefined;
   /** The outbox has had the cancellation of the child or task. */
   isCancelled?: boolean;

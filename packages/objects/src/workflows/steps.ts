@@ -133,19 +133,23 @@ export class Steps {
   }
 
   /** Aborts the step's signal, or cancels its child or task. The step stays open, but its outcome no longer counts. */
-  askToStop(step: OpenStep, reason: Error): void {
+  askToStop(step: OpenStep, command: Command, reason: Error): void {
     if (!step.isStopping) step.until = Math.min(step.until ?? Number.POSITIVE_INFINITY, this.now + stopMs);
     step.isStopping = true;
     const job = step.kind === "step" ? this.attempts.jobOf(step) : undefined;
     if (job) runtimeOf(this.#object).afterCommit(() => job.abort(reason));
-    // A cancellation that overtakes the start would get no answer.
-    if (step.kind !== "step" && !this.messages.noteSent(step) && step.isSent) this.messages.cancel(step);
+    if (command.kind !== "child" && command.kind !== "task") return;
+    // A cancellation that overtakes the start would get no answer, so the start must be confirmed first.
+    this.messages.noteSent(step);
+    if (step.isSent) this.messages.cancel(step);
+    else if (this.messages.isInDoubt(step)) this.messages.start(step, command);
   }
 
   /** Whether the work of a step that was asked to stop has not ended yet, and is still waited for. */
   isRunning(step: OpenStep): boolean {
     if (step.until! <= this.now || step.report !== undefined) return false;
-    if (step.kind !== "step") return this.messages.noteSent(step) || step.isSent === true;
+    if (step.kind !== "step")
+      return this.messages.noteSent(step) || step.isSent === true || this.messages.isInDoubt(step);
     const job = this.attempts.jobOf(step);
     return job?.hasStarted === true && job.ending === undefined && !step.isQueued;
   }
