@@ -165,9 +165,14 @@ async function restoreVersion(call: Call): Promise<Uint8Array> {
   const { shared, recorder, user } = call;
   const reference = referenceIn(call.body);
   const earlier = momentOf(shared.content, reference, await bytesFor(call, reference));
-  if (shared.isClosed) throw new RequestError("unavailable", "The document was closed. Try again.");
+  demandOpen(shared);
   catchUpWith(earlier, shared);
+  // The current state must be on disk as a version before it is replaced, because the process may end between the two writes.
   recorder.saveNow();
+  await call.keeper.settled(shared.name);
+  demandOpen(shared);
+  // Pages may have changed the document in the meantime.
+  if (recorder.changedMs !== undefined) recorder.saveNow();
   // The restore has its own replica id, so that it is credited to its user like an update of a page.
   const replica = `${shared.content.replica}.${recorder.restores++}`;
   const copy = decodeLike(shared.content, shared.content.encode(), { replica });
@@ -177,6 +182,10 @@ async function restoreVersion(call: Call): Promise<Uint8Array> {
   // Waits for the version with the state before.
   await call.keeper.settled(shared.name);
   return NOTHING;
+}
+
+function demandOpen({ isClosed }: SharedDocument): void {
+  if (isClosed) throw new RequestError("unavailable", "The document was closed. Try again.");
 }
 
 /** A version of another server may have changes that have not arrived here. Restoring it would write them a second time. */
