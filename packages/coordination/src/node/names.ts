@@ -1,8 +1,9 @@
-import { type NodeId, TimeoutError, type Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import type { Content } from "../core/state.ts";
+import { EphemeralError } from "../errors.ts";
 import type { Files } from "../files.ts";
-import { removeLater } from "./remove-later.ts";
+import { isWorthRepeating, removeLater } from "./remove-later.ts";
 
 /** Service discovery: nodes are found while they are running. */
 export interface Names {
@@ -35,7 +36,7 @@ export class ServiceNames implements Names {
     const before = this.#registered.get(path);
     this.#registered.set(path, address);
     try {
-      await this.#files.write(path, address, { ...wait, ephemeral: true });
+      await this.#write(path, address, wait);
     } catch (error) {
       // The file may still be written after an abort or a timeout, but the caller cannot dispose of this registration.
       if (before === undefined) {
@@ -49,9 +50,28 @@ export class ServiceNames implements Names {
     }
     return {
       [Symbol.asyncDispose]: async () => {
-        if (this.#registered.delete(path)) await this.#files.remove(path);
+        if (!this.#registered.delete(path)) return;
+        await this.#files.remove(path).catch((error: unknown) => {
+          // Otherwise the node would be found for as long as its session lasts.
+          void removeLater(this.#files, path, () => this.#registered.has(path));
+          throw error;
+        });
       },
     };
+  }
+
+  async #write(path: string, content: Content, wait: Wait = {}): Promise<void> {
+    try {
+      await this.#files.write(path, content, { ...wait, ephemeral: true });
+    } catch (error) {
+      if (!(error instanceof EphemeralError)) throw error;
+      // An earlier session of this node has the file until its lease expires, and would then take the file with it.
+      const replacement = [
+        { path, content: null },
+        { path, content, ephemeral: true },
+      ];
+      await this.#files.transaction(replacement, wait);
+    }
   }
 
   /** Registers all addresses again in the next session. */
@@ -62,11 +82,10 @@ export class ServiceNames implements Names {
   async #registerAgain(path: string, address: Content): Promise<void> {
     while (this.#registered.get(path) === address)
       try {
-        await this.#files.write(path, address, { ephemeral: true });
+        await this.#write(path, address);
         return;
       } catch (error) {
-        // After a timeout, tries again, because there may be no majority now. Other errors are final.
-        if (!(error instanceof TimeoutError)) return;
+        if (!isWorthRepeating(error)) return;
       }
   }
 

@@ -14,6 +14,11 @@ export async function removeLater(files: Files, path: string, isNeeded: () => bo
       await files.remove(path, { timeoutMs });
       return;
     } catch (error) {
-      if (!(error instanceof TimeoutError)) return;
+      if (!isWorthRepeating(error)) return;
     }
+}
+
+/** Whether a change has timed out, or its outcome is unknown. There may be no majority now, or this node has fallen behind. */
+export function isWorthRepeating(error: unknown): boolean {
+  return error instanceof TimeoutError || (error as Error).name === "OutcomeUnknownError";
 }
