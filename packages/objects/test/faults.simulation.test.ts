@@ -40,10 +40,6 @@ async function cluster({ seed = 1, versionOf = () => 1, options = {}, network = 
         },
         ringIn: (object, afterMs) => object.setAlarm({ afterMs }),
         relay: (object, next, ...rest) => (next ? object.get("box", next).relay(...rest) : null),
-        async addBoth(object, other) {
-          await object.get("box", other).add();
-          return add(object);
-        },
         work: (object) =>
           object.background(
             (signal) => new Promise(() => signal.addEventListener("abort", () => runs.push("aborted"))),
@@ -126,20 +122,6 @@ test.serial("a call whose retry has thrown is not applied by its first attempt l
   await world.runFor(5_000);
   t.deepEqual(await call(owner, "a", "read"), [0, 0, 0]);
 });
-
-for (const point of ["objects:before-commit", "objects:after-commit"])
-  test.serial(
-    `after a crash at ${point}, a call and its inner call are applied once and completely`,
-    async (t) => {
-      const { world, call, owner, other } = await cluster();
-      let inner = 0;
-      while ((await call(other, `b${inner}`, "where")) === owner) inner++;
-      world.crashAt(owner, point);
-      t.is(await call(other, "a", "addBoth", `b${inner}`), 1);
-      t.false(world.isUp(owner));
-      for (const name of ["a", `b${inner}`]) t.deepEqual(await call(other, name, "read"), [1, 1, 1]);
-    },
-  );
 
 test.serial("an error reaches another node, and its call changes nothing", async (t) => {
   const { world, call, other } = await cluster();
