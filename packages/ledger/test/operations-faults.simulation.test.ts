@@ -88,8 +88,15 @@ for (const sync of [true, false])
 test.serial("personal data is durable once it is added, and is in no file once it is erased", async (t) => {
   // The file's name is random, so all runs start from one disk.
   const first = await open(true);
-  const hash = await first.call("n1", ({ ledger }) => ledger.personal.add("secret"));
+  const add = (data) => first.call("n1", ({ ledger }) => ledger.personal.add(data));
+  const hash = await add("secret");
+  // A power failure keeps some of the names that were not synced.
+  const others = [];
+  for (let i = 0; i < 20; i++) others.push(await add("other"));
   first.crash("n1");
+  first.start("n1");
+  for (const other of others)
+    t.true((await first.call("n1", ({ ledger }) => ledger.personal.read(other))) !== undefined);
   const disk = first.backUp("n1");
   const counts = await faultAtEveryStep({
     ...usual,

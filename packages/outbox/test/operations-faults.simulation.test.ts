@@ -81,6 +81,7 @@ async function call({ host }, scene) {
 }
 
 async function check(_, { world, rows, errors }) {
+  ok(world.now < 6_000, "the rows have waited much longer than a lease and a slow step");
   const isDelivered = async ({ queues }) => {
     const [mail, resize] = ["mail", "resize"].map((name) => queues.existing(name));
     const listed = async (queue) =>
