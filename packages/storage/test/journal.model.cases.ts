@@ -204,6 +204,17 @@ class World {
     this.begin(trimmed, () => situations.reach("a failed trim"));
   }
 
+  /** Trims beyond the end, while a reader and a check are at the beginning. */
+  async trimAll() {
+    await this.settle();
+    this.read({ place: 0, bytesMax: 1 });
+    this.verify({ stepsMax: 0 });
+    this.keptFrom = this.next;
+    const { journal } = this;
+    this.begin(journal.trim(2 ** 52).then(() => assert.equal(journal.metrics().segments, 1)));
+    await this.settle();
+  }
+
   roll() {
     const { end } = this.journal;
     this.begin(this.journal.roll().then((position) => assert.ok(position >= end - 4_096)));
@@ -298,7 +309,7 @@ const steps = swarm(
     ...[append, append, append, wait, wait],
     step("read", { place: fc.nat(), bytesMax: fc.constantFrom(1, 5_000, 1e6) }),
     step("trim", { place: fc.nat() }),
-    fc.oneof(step("roll"), step("peek"), step("verify", { stepsMax: fc.nat(2) })),
+    fc.oneof(step("roll"), step("peek"), step("trimAll"), step("verify", { stepsMax: fc.nat(2) })),
     step("tick"),
     step("fill", { isFull: fc.boolean() }),
     fc.oneof(
@@ -311,16 +322,21 @@ const steps = swarm(
   ],
   80,
 );
-const settings = fc.record({
-  segmentBytes: fc.constantFrom(8_192, 12_288),
-  recordBytesMax: fc.constantFrom(1_500, 8_192 - 4_144),
-  pendingBytesMax: fc.constantFrom(5_000, 2 ** 26),
-  writesMax: fc.integer({ min: 1, max: 4 }),
-  extent: fc.constantFrom(undefined, "check"),
-  replayReuses: fc.boolean(),
-  hasClock: fc.boolean(),
-  origin: origins,
-});
+const settings = fc
+  .record({
+    segmentBytes: fc.constantFrom(8_192, 12_288),
+    hasLongRecords: fc.boolean(),
+    pendingBytesMax: fc.constantFrom(5_000, 2 ** 26),
+    writesMax: fc.integer({ min: 1, max: 4 }),
+    extent: fc.constantFrom(undefined, "check"),
+    replayReuses: fc.boolean(),
+    hasClock: fc.boolean(),
+    origin: origins,
+  })
+  .map(({ hasLongRecords, ...rest }) => ({
+    ...rest,
+    recordBytesMax: hasLongRecords ? rest.segmentBytes - 4_144 : 1_500,
+  }));
 
 test("a journal keeps its promises under any mix of calls, faults and restarts", async (t) => {
   await fc.assert(

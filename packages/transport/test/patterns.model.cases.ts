@@ -27,6 +27,7 @@ test("each call ends in time with its own answer, and a method that is served on
   const situations = new Situations(
     ...["answered", "ERR_CALL_TIMEOUT", "ERR_UNREACHABLE", "ERR_TOO_MANY_CALLS", "ERR_TRANSPORT_CLOSED"],
     ...["ERR_OVERLOADED", "ERR_MINE", "aborted", "executed twice", "a stored answer", "a handler is aborted"],
+    "a request of an earlier process",
   );
   const call = step("call", {
     who,
@@ -36,7 +37,7 @@ test("each call ends in time with its own answer, and a method that is served on
     timeoutMs: fc.constantFrom(undefined, 100, 130),
     retryMs: fc.constantFrom(undefined, 30),
   });
-  const rare = fc.oneof(step("abort", { which }), step("restart", { who }));
+  const rare = fc.oneof(step("abort", { which }), step("restart", { who }), step("overtake", { who }));
   const steps = swarm([call, call, flow, flow, time, fault, step("finish", { which }), rare], 60);
   const limits = fc.record({ callsMax: small(6), servingMax: small(6), timeoutMs: fc.constant(700) });
   const property = fc.asyncProperty(steps, limits, origins, async (plan, options, origin) => {
@@ -66,6 +67,7 @@ test("each call ends in time with its own answer, and a method that is served on
         const waitMs = timeoutMs ?? options.timeoutMs;
         const made = {
           ...how,
+          retryMs,
           request,
           isTooMany,
           waitMs,
@@ -90,6 +92,28 @@ test("each call ends in time with its own answer, and a method that is served on
         clock.pass(1);
         nodes[id] = createRpc(network.host(id), options);
       },
+    };
+    /** A new process calls, and then the last request of the process before it arrives. */
+    actions.overtake = async ({ who: id }) => {
+      const how = { who: id, method: "often", style: "later", fails: false };
+      const runningCall = async () => {
+        await network.calm();
+        return running.find(({ made, signal }) => made === calls.at(-1) && !signal.aborted);
+      };
+      await network.calm();
+      actions.call(how);
+      const first = await runningCall();
+      actions.call(how);
+      actions.restart({ who: id });
+      await settled();
+      actions.call(how);
+      network.hadFault = true;
+      network.flying.reverse();
+      await network.calm();
+      const latest = running.find(({ made }) => made === calls.at(-1));
+      if (first === undefined || latest === undefined) return;
+      situations.reach("a request of an earlier process");
+      assert.ok(!latest.signal.aborted, "a late request has ended the calls of the new process");
     };
     const check = () => {
       for (const { outcome, result, request, at, waitMs, endedAt, ranAt, ...made } of calls) {
@@ -119,11 +143,10 @@ test("each call ends in time with its own answer, and a method that is served on
     };
     await play(network, plan, actions, check);
     // A call that is repeated gets an answer once the network works.
-    const repeated = plan.filter(({ name }) => name === "call").map(({ retryMs }) => retryMs !== undefined);
     const due = calls.filter(
-      (made, i) =>
+      (made) =>
         !made.outcome &&
-        (repeated[i] || !network.hadFault) &&
+        (made.retryMs || !network.hadFault) &&
         !restarted.has(made.who) &&
         made.at + made.waitMs > clock.now() + 40,
     );
@@ -149,6 +172,10 @@ test("each call ends in time with its own answer, and a method that is served on
     actions.call({ who: "a", method: "once", style: "now", fails: false });
     await network.calm();
     assert.equal(calls.at(-1).outcome, "answered");
+    actions.call({ who: "a", method: "often", style: "later" });
+    await network.calm();
+    nodes.s[Symbol.dispose]();
+    assert.ok(running.at(-1).signal.aborted, "a handler outlives its server");
   });
   await fc.assert(property, { numRuns: 100 });
   t.deepEqual(situations.missed, []);
