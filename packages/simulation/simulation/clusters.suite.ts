@@ -4,6 +4,7 @@
 // end all nodes of one cluster must hear each other.
 import type { Host, NodeId } from "@coterie/host";
 import { Belonging, type Claim, claim } from "@coterie/host/clusters";
+import type { Channel } from "@coterie/transport";
 import { type Invariant, jsonCodec, type Suite } from "../src/index.ts";
 import { NamedLinks } from "./named-links.ts";
 
@@ -42,7 +43,7 @@ async function startNode(host: Host, story: Story): Promise<Runner> {
   folder.serve(() => node.isSettled, moves ? () => node.leave() : undefined);
   const base = isFirst || story === "moved" ? 0 : 3;
   for (const [i, peer] of names.entries()) if (peer !== name) node.links.connect(peer, machines[base + i]!);
-  if (story !== "moved") node.strayTo(machines.slice(3 - base, 6 - base));
+  if (story !== "moved") node.strayTo(machines.slice(3 - base, 6 - base), story === "copied");
   node.speak();
   return node;
 }
@@ -112,19 +113,26 @@ class ClusterNode implements Runner {
   readonly #belonging: Belonging;
   readonly #heard = new Map<NodeId, number>();
   #astray: readonly NodeId[] = [];
+  /** The machines whose nodes have a cluster. A node with a new folder rightly joins the first cluster that it meets. */
+  readonly #decided = new Set<NodeId>();
+  readonly #news: Channel<null>;
+  #isSettledOnDisk: boolean;
   #hasLeft = false;
 
   constructor(host: Host, name: NodeId, own: Claim, cluster: string) {
     this.#host = host;
     this.#name = name;
     this.#cluster = cluster;
+    this.#isSettledOnDisk = own.lineage.settled;
+    this.#news = host.transport.open("settled", jsonCodec<null>());
+    this.#news.receive((from) => this.#decided.add(from));
     this.#belonging = new Belonging({
       id: name,
       cluster: "shop",
       epoch: own.epoch,
       lineage: own.lineage,
       met: () => {},
-      learned: (lineage) => void own.learn(lineage),
+      learned: (lineage) => void own.learn(lineage).then(() => (this.#isSettledOnDisk = lineage.settled)),
       announce: () => {},
     });
     this.links = new NamedLinks(host, name, this.#belonging, (from, text) => {
@@ -147,8 +155,9 @@ class ClusterNode implements Runner {
   }
 
   /** Machines that the node sometimes confuses with those of its peers. */
-  strayTo(others: readonly NodeId[]): void {
+  strayTo(others: readonly NodeId[], areDecided: boolean): void {
     this.#astray = others;
+    if (areDecided) for (const machine of others) this.#decided.add(machine);
   }
 
   /** The node continues on another machine. */
@@ -165,6 +174,7 @@ class ClusterNode implements Runner {
       this.links.send(peer, this.#cluster);
       this.#goAstray(peer, i);
     }
+    if (this.#isSettledOnDisk) for (const machine of this.#astray) this.#news.send(machine, null);
     this.#host.clock.wake(this.#host.clock.now() + sayEveryMs, () => this.speak());
   }
 
@@ -172,7 +182,8 @@ class ClusterNode implements Runner {
     const { settled, copied } = this.#belonging.lineage;
     if (this.#astray.length === 0 || !settled || copied) return;
     const draw = this.#host.random.float();
-    if (draw < 0.1) this.links.connect(peer, this.#astray[place]!);
+    const other = this.#astray[place]!;
+    if (draw < 0.1 && this.#decided.has(other)) this.links.connect(peer, other);
     else if (draw < 0.5) this.links.connect(peer, machines[this.#cluster === "first" ? place : place + 3]!);
   }
 }
