@@ -15,12 +15,19 @@ const validators = ["a", "b", "c"].map((id) => ({ id, publicKey: keyOf(id), powe
 const balances = { [keyOf("rich")]: 1_000, [keyOf("poor")]: 10 };
 const options = { chain, validators, balances, unbondingMs: 500, punishment: 0.1, validatorsMax: 3 };
 const total = 1_310;
+const drawOptions = (random) => ({
+  ...options,
+  unbondingMs: [1, 2, 5, 5_000][random.between(0, 3)],
+  punishment: [0, 0.125, 0.5, 1][random.between(0, 3)],
+  validatorsMax: random.between(1, 4),
+});
 
 /** Accounts with what they can spend, have staked, and have withdrawn from a stake. */
 class Model {
   accounts = new Map();
 
-  constructor() {
+  constructor(settings, reach) {
+    Object.assign(this, { settings, reach });
     for (const { id, power } of validators) this.account(id).staked = power;
     for (const { id } of validators) this.account(id).node = id;
     this.account("rich").free = 1_000;
@@ -38,9 +45,13 @@ class Model {
 
   /** Amounts are free after the unbonding period, from the account's next order on. */
   release(account, now) {
+    for (const { at } of account.withdrawn) {
+      this.reach("an amount is free at its first moment", at + this.settings.unbondingMs === now);
+      this.reach("an amount is not free yet", at + this.settings.unbondingMs > now);
+    }
     for (const { amount, at } of account.withdrawn)
-      if (at + options.unbondingMs <= now) account.free += amount;
-    account.withdrawn = account.withdrawn.filter(({ at }) => at + options.unbondingMs > now);
+      if (at + this.settings.unbondingMs <= now) account.free += amount;
+    account.withdrawn = account.withdrawn.filter(({ at }) => at + this.settings.unbondingMs > now);
   }
 
   order({ who, signer, number, wish }, now) {
@@ -48,7 +59,7 @@ class Model {
     if (account === undefined) return "the account has nothing";
     if (number !== account.orders + 1) return `the account's next order has number ${account.orders + 1}`;
     if (signer !== who) return "the signature is not the owner's";
-    if (wish.amount <= 0) return "the amount is not a positive whole number";
+    if (wish.amount <= 0 || wish.amount % 1 !== 0) return "the amount is not a positive whole number";
     this.release(account, now);
     const has = wish.do === "unbond" ? account.staked : account.free;
     if (wish.amount > has) return `the account has ${has}`;
@@ -59,6 +70,7 @@ class Model {
       account.staked -= wish.amount;
       account.withdrawn.push({ amount: wish.amount, at: now });
     } else if (wish.do === "bond") {
+      if (wish.id === "") return "the node id is invalid";
       if (account.node !== wish.id && this.atStake(account) > 0)
         return `the account has staked on ${account.node}`;
       if (others.some((other) => other.node === wish.id && this.atStake(other) > 0))
@@ -69,6 +81,7 @@ class Model {
         free: account.free - wish.amount,
       });
     } else {
+      if (wish.to === "") return "the recipient is not a valid public key";
       account.free -= wish.amount;
       this.account(wish.to).free += wish.amount;
     }
@@ -76,7 +89,7 @@ class Model {
     return "done";
   }
 
-  /** A tenth of everything at stake is lost, rounded up, and the rest is withdrawn. */
+  /** A part of everything at stake is lost, rounded up, and the rest is withdrawn. */
   evidence({ node, signer, height }, now) {
     const [name, account] =
       [...this.accounts].find(([, one]) => one.node === node && this.atStake(one) > 0) ?? [];
@@ -85,7 +98,8 @@ class Model {
     if (signer !== name) return "the evidence is not valid";
     this.release(account, now);
     account.punished.add(height);
-    const left = (amount) => Math.floor(amount * 0.9);
+    const left = (amount) => Math.floor(amount * (1 - this.settings.punishment));
+    this.reach("a withdrawn amount is slashed", account.withdrawn.length > 0);
     for (const one of account.withdrawn) one.amount = left(one.amount);
     if (left(account.staked) > 0) account.withdrawn.push({ amount: left(account.staked), at: now });
     account.staked = 0;
@@ -95,8 +109,9 @@ class Model {
   get elected() {
     const all = [...this.accounts].filter(([, { staked }]) => staked > 0);
     all.sort(([a, one], [b, other]) => other.staked - one.staked || (keyOf(a) < keyOf(b) ? -1 : 1));
+    this.reach("more stakes than validators", all.length > this.settings.validatorsMax);
     return all
-      .slice(0, 3)
+      .slice(0, this.settings.validatorsMax)
       .map(([name, { node, staked }]) => ({ id: node, publicKey: keyOf(name), power: staked }));
   }
 }
@@ -110,52 +125,81 @@ function evidenceOf({ node, signer, height }) {
 }
 
 function orderOf({ who, signer, number, wish }) {
-  const sent = wish.do === "pay" ? { ...wish, to: keyOf(wish.to) } : wish;
+  const sent = wish.do === "pay" ? { ...wish, to: wish.to && keyOf(wish.to) } : wish;
   return { ...signOrder(chain, people[signer].privateKey, number, sent), from: keyOf(who) };
 }
 
+const outcomes = [
+  "done",
+  "the account has nothing",
+  "the account's next order has number",
+  "the signature is not the owner's",
+  "the amount is not a positive whole number",
+  "the account has",
+  "there must be at least one validator",
+  "the node id is invalid",
+  "the account has staked",
+  "another account has staked on this node",
+  "the recipient is not a valid public key",
+  "nothing of this validator is at stake",
+  "the validator was already punished for this height",
+  "the evidence is not valid",
+];
+
 test("accounts and validators have what drawn orders leave them, and nothing is created", async (t) => {
-  let model = new Model();
+  let model = new Model(options);
   /** The drawn request of each command. */
   const requests = new Map();
-  const outcomes = new Set();
   let burned = 0;
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 3,
-      commands: 90,
-      create: () => stake(options).fresh(),
+      seeds: 24,
+      commands: 50,
+      pauseMsMax: 2,
+      situations: [
+        ...outcomes,
+        "an amount is free at its first moment",
+        "an amount is not free yet",
+        "a withdrawn amount is slashed",
+        "more stakes than validators",
+      ],
+      settings: drawOptions,
+      create: (_, { settings }) => stake(settings).fresh(),
       isRefused: ({ done }) => !done,
-      model: () => {
-        model = new Model();
+      model: ({ settings, reach }) => {
+        model = new Model(settings, reach);
         burned = 0;
         return {
           apply(command, { time }) {
             const request = requests.get(command);
             const outcome = request.node ? model.evidence(request, time) : model.order(request, time);
-            outcomes.add(outcome.replace(/\d+|on \w+$/, ""));
+            reach(outcome.replace(/ \d+$|(?<=staked) on \w$/, ""));
             return outcome === "done" ? { done: true } : { done: false, refused: outcome };
           },
         };
       },
-      draw: (random) => {
-        const chance = (part) => random.float() < part;
-        const pick = (items) => items[random.between(0, items.length - 1)];
-        const who = pick(Object.keys(people));
-        const signer = chance(0.95) ? who : "poor";
+      draw: (random, _machine, _at, { pick, isLikely: chance, oneOf }) => {
+        const stakers = [...model.accounts].filter(([, one]) => model.atStake(one) > 0).map(([name]) => name);
+        const who = (chance(0.5) && pick(stakers)) || pick(Object.keys(people));
+        const signer = chance(0.9) ? who : "poor";
         const { orders = 0, free = 0, staked = 0, node } = model.accounts.get(who) ?? {};
-        const isEvidence = chance(0.15);
-        const action = pick(["pay", "bond", "unbond"]);
+        const action = oneOf({
+          pay: () => "pay",
+          bond: () => "bond",
+          unbond: () => "unbond",
+          evidence: [0.6, () => "evidence"],
+        });
+        const isEvidence = action === "evidence";
         const most = action === "unbond" ? staked : free;
-        const amount = chance(0.3) ? most : random.between(0, most + (chance(0.1) ? 1 : 0));
-        const id = chance(0.7) && node ? node : pick(["a", "b", "c", "d", "e"]);
+        const amount = chance(0.15) ? pick([0, 0.5, most + 1]) : pick([most, random.between(0, most), 1]);
+        const id = chance(0.7) && node ? node : pick(["a", "b", "c", "d", "e", ""]);
         const wish = {
-          pay: { do: "pay", to: pick(Object.keys(people)), amount },
+          pay: { do: "pay", to: pick([...Object.keys(people), ""]), amount },
           bond: { do: "bond", id, amount },
           unbond: { do: "unbond", amount },
         };
         const request = isEvidence
-          ? { node: node || "e", signer, height: random.between(1, 5) }
+          ? { node: node || "e", signer, height: random.between(1, 3) }
           : { who, signer, number: orders + (chance(0.95) ? 1 : pick([0, 2])), wish: wish[action] };
         const command = isEvidence ? evidenceOf(request) : orderOf(request);
         requests.set(command, request);
@@ -180,7 +224,6 @@ test("accounts and validators have what drawn orders leave them, and nothing is 
       },
     }),
   );
-  t.is(outcomes.size, 12, "every outcome");
 });
 
 test("a signature covers the recipient, the node and the amount, and evidence needs that of both votes", (t) => {

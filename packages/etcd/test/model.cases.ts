@@ -17,7 +17,7 @@ import {
 } from "./requests.ts";
 
 /** Draws requests, most of which make sense in the model's state. */
-function drawRequest({ pick, isLikely: chance, between, oneOf }, model) {
+function drawRequest({ pick, isLikely: chance, between, oneOf, uses }, model) {
   const keys = () => {
     const key = pick(["a", "b", "c", "d"]);
     return { key, end: pick(["", "", "\0", ...["b", "c", "e"].filter((end) => end > key)]) };
@@ -30,7 +30,7 @@ function drawRequest({ pick, isLikely: chance, between, oneOf }, model) {
     return {
       type: "put",
       key: keys().key,
-      lease: ignoreLease || chance(0.6) ? 0 : lease(),
+      lease: ignoreLease || chance(uses("keys without leases") ? 0.5 : 0.1) ? 0 : lease(),
       prevKv: chance(0.4),
       ...about,
     };
@@ -146,7 +146,7 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
     ...refusals,
     "a valid token",
     "a second page",
-    "a lease ends with two keys",
+    "a lease has two keys",
     "a failed comparison",
   );
   await forEachSeed(30, async (draws) => {
@@ -163,10 +163,8 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
       const { call, what, request: fields = {} } = drawn;
       if (chance(0.2)) {
         const ms = pick(draws.uses("long pauses") ? [1, 999, 1_000, 5_000, 150_000] : [1, 999, 1_000]);
-        const { size } = model.keys;
         cluster.now += ms;
         model.wait(ms);
-        situations.reach("a lease ends with two keys", model.keys.size < size - 1);
         await pick(servers).backend.api.propose({ type: "tick" });
       }
       const server = pick(servers);
@@ -201,6 +199,10 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
         return isSingle(call) ? model.single(user, fields) : model[call](user, fields, response.ID);
       });
       if (refusals.includes(expected)) situations.reach(expected);
+      situations.reach(
+        "a lease has two keys",
+        [...model.leases.keys()].some((id) => model.keysOf(id).length > 1),
+      );
       situations.reach("a second page", expected.more === true);
       situations.reach("a failed comparison", expected.succeeded === false);
       t.deepEqual(response, expected, about());

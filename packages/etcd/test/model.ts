@@ -77,10 +77,9 @@ export class EtcdModel {
   commit(act) {
     const before = this.keys;
     this.keys = new Map(before);
+    this.hasPut = false;
     const result = act(this.revision + 1);
-    const isSame =
-      before.size === this.keys.size && [...before].every(([key, kv]) => this.keys.get(key) === kv);
-    if (!isSame) this.history[++this.revision] = this.keys;
+    if (this.hasPut || this.keys.size < before.size) this.history[++this.revision] = this.keys;
     return result;
   }
 
@@ -134,6 +133,7 @@ export class EtcdModel {
       ...this.completed(operation),
     };
     this.keys.set(key, kv);
+    this.hasPut = true;
     return { prevKv: prevKv ? before : undefined };
   }
 

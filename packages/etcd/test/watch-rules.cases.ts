@@ -169,7 +169,7 @@ async function play(draws) {
   const history = Object.assign(new History(), { time: cluster.now });
   const watchers = [0, 0, 1].map((i) => new Watcher(history, servers[i]));
   let lastId = 0;
-  let largeLeft = isLikely(0.2) ? 1 : 0;
+  let largeLeft = isLikely(0.1) ? 1 : 0;
 
   const send = (call, request) => {
     const [path, message] = calls[call](request);
@@ -271,6 +271,16 @@ async function play(draws) {
     await settle();
   }
   if (draws.isFirst) {
+    const watcher = new Watcher(history, servers[0]);
+    watchers.push(watcher);
+    await watcher.create(++lastId, {
+      key: "a",
+      end: "\0",
+      startRevision: history.revision + 1,
+      filters: [],
+      fragment: true,
+    });
+    await write(put("a", large), put("b", large), put("c"));
     for (let i = 0; i < 1_010; i++) await write(put(i % 500 === 9 ? "a" : "b"));
     await watchers[0].create(++lastId, {
       key: "a",

@@ -1,7 +1,9 @@
 import { seededRandom } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";
-import { readBundle, writeBundle } from "../src/core/bundle.ts";
+import { Situations } from "../../../tools/ci/situations.ts";
+import { forEachSeed } from "../../log-engine/test/draws.ts";
+import { writeBundle } from "../src/core/bundle.ts";
 import { readSigner } from "../src/core/keys.ts";
 import { MerkleTree } from "../src/core/merkle-tree.ts";
 import { createKey } from "../src/index.ts";
@@ -38,56 +40,111 @@ async function* split(random, bytes) {
 }
 
 test("members have the same entries, whenever they restart or receive a snapshot", async (t) => {
-  for (let seed = 1; seed <= 3; seed++) {
-    const random = seededRandom(seed);
+  const situations = new Situations(
+    "commands are applied again after a restart",
+    "unpublished entries are lost in a restart",
+    "a snapshot for a member that applies commands again",
+    "a snapshot from a member that applies commands again",
+    "a restart right after a snapshot",
+    "a snapshot of full tiles only",
+    "a snapshot of several tiles",
+    "the largest entry",
+  );
+  await forEachSeed(20, async ({ seed, pick, between, isLikely, oneOf, uses }) => {
     const commands = [];
     const entries = [];
     const tree = new MerkleTree();
     const members = [await start(memoryDisk()), await start(memoryDisk())];
+    const sizeAt = (applied) => commands[applied]?.first ?? entries.length;
+    const isReplaying = ({ machine, applied }) => sizeAt(applied) < machine.merkleLog.size;
     /** Applies the log's commands, also those that were applied before a restart. */
-    const catchUp = (member) => {
-      for (; member.applied < commands.length; member.applied++) {
+    const catchUp = (member, end = commands.length) => {
+      for (; member.applied < end; member.applied++) {
         const { command, first } = commands[member.applied];
-        t.is(
-          member.machine.apply(member.machine.commands.decode(command)),
-          first,
-          "the index of its first entry",
-        );
+        situations.reach("commands are applied again after a restart", isReplaying(member));
+        t.is(member.machine.apply(member.machine.commands.decode(command)), first);
       }
     };
-    for (let i = 0; i < 60; i++) {
-      const added = Array.from({ length: random.between(0, 40) }, () =>
-        Buffer.alloc(random.between(0, 50), `${i}`),
+    const check = (member) => {
+      const size = sizeAt(member.applied);
+      t.is(member.machine.query(), size);
+      t.is(
+        member.machine.digest(),
+        isReplaying(member) ? undefined : Buffer.from(tree.root(size)).toString("base64"),
       );
+    };
+    const append = async (member) => {
+      const count = pick([0, 1, between(2, 30), entries.length < 512 ? 256 - (entries.length % 256) : 1]);
+      const added = Array.from({ length: count }, (_, i) =>
+        Buffer.alloc(between(0, 20), `${commands.length}.${i}`),
+      );
+      if (count === 1 && uses("large") && isLikely(0.3))
+        added[0] = Buffer.alloc(65_535, `${commands.length}`);
+      situations.reach("the largest entry", added[0]?.length === 65_535);
       commands.push({ command: writeBundle(added), first: entries.length });
       entries.push(...added);
       for (const entry of added) tree.append(entry);
-      const at = random.between(0, 1);
-      const member = members[at];
       catchUp(member);
-      const kind = random.float();
-      if (kind < 0.3) await member.machine.store(positionOf(member.applied));
-      if (kind < 0.2) await member.machine.sync();
-      if (kind > 0.8) members[at] = await start(member.disk);
-      else if (kind > 0.7) {
-        const other = members[1 - at];
-        const snapshot = Buffer.concat(await partsOf(member.machine));
-        await other.machine.restore(split(random, snapshot), positionOf(member.applied));
-        other.applied = member.applied;
-      }
+    };
+    const restart = async (at) => {
+      const { disk, machine, synced = 0, isRestored } = members[at];
+      members[at] = { ...(await start(disk)), synced, stored: synced };
+      t.is(members[at].applied, synced, "a member starts where it has synced");
+      situations.reach("a restart right after a snapshot", isRestored === true);
+      situations.reach(
+        "unpublished entries are lost in a restart",
+        members[at].machine.merkleLog.size < machine.merkleLog.size,
+      );
+    };
+    const restore = async (to, from) => {
+      const size = sizeAt(from.applied);
+      situations.reach("a snapshot for a member that applies commands again", isReplaying(to));
+      situations.reach("a snapshot from a member that applies commands again", isReplaying(from));
+      situations.reach("a snapshot of full tiles only", size > 0 && size % 256 === 0);
+      situations.reach("a snapshot of several tiles", size > 256);
+      const snapshot = Buffer.concat(await partsOf(from.machine));
+      await to.machine.restore(split(seededRandom(seed), snapshot), positionOf(from.applied));
+      Object.assign(to, {
+        applied: from.applied,
+        stored: from.applied,
+        synced: from.applied,
+        isRestored: true,
+      });
+    };
+    for (let step = 0; step < 35; step++) {
+      const at = between(0, 1);
+      const [member, other] = [members[at], members[1 - at]];
+      await oneOf({
+        append: [3, () => append(member)],
+        apply: async () => catchUp(member, between(member.applied, commands.length)),
+        store() {
+          member.stored = member.applied;
+          return member.machine.store(positionOf(member.applied));
+        },
+        sync() {
+          Object.assign(member, { synced: member.stored, isRestored: false });
+          return member.machine.sync();
+        },
+        restart: [1.5, () => restart(at)],
+        async replay() {
+          await member.machine.publisher.publish();
+          await restart(at);
+          catchUp(members[at], member.applied - 1);
+          if (other.applied < members[at].applied) await restore(other, members[at]);
+        },
+        snapshot: [2, () => (member.applied < other.applied ? restore(member, other) : undefined)],
+      });
+      members.forEach(check);
     }
     for (const member of members) {
       catchUp(member);
+      check(member);
       const [header, ...bundles] = await partsOf(member.machine);
-      t.deepEqual(
-        bundles.flatMap((bundle) => readBundle(bundle).entries.map((entry) => Buffer.from(entry))),
-        entries,
-      );
+      t.true(Buffer.concat(bundles).equals(writeBundle(entries)));
       t.deepEqual(Buffer.from(header.subarray(8)), Buffer.from(tree.root()));
-      t.is(member.machine.digest(), Buffer.from(tree.root()).toString("base64"));
-      t.is(member.machine.query(), entries.length);
     }
-  }
+  });
+  t.deepEqual(situations.missed, []);
 });
 
 test("a member refuses a snapshot that is incomplete, or has other entries than its own", async (t) => {

@@ -1,5 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import test from "ava";
+import { Situations } from "../../../tools/ci/situations.ts";
+import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { Processes } from "./processes.ts";
 
 const long = "x".repeat(101);
@@ -45,8 +47,16 @@ function expected({ sends, receives }) {
 }
 
 for (const [name, networkOf] of Object.entries(networks))
-  test(`over ${name}, each receive gets the first matching message, complete and once`, (t) => {
-    for (let seed = 1; seed <= 6; seed++) {
+  test(`over ${name}, each receive gets the first matching message, complete and once`, async (t) => {
+    const situations = new Situations(
+      "a long message",
+      "an empty message",
+      "a message to the sender",
+      "a message that waits",
+      "a receive that waits",
+      "a synchronous message that is never received",
+    );
+    await forEachSeed(25, ({ seed }) => {
       const random = seededRandom(seed);
       const program = draw(random);
       const { isReliable, route } = networkOf(random);
@@ -86,12 +96,17 @@ for (const [name, networkOf] of Object.entries(networks))
           length: message.text.length,
         };
         t.like(received, about);
+        situations.reach("a long message", message.text.length > 100);
+        situations.reach("an empty message", message.text === "");
+        situations.reach("a message to the sender", message.from === at);
+        situations.reach(next ? "a message that waits" : "a receive that waits");
         if (next) t.deepEqual(next, about, "`look` shows the message that the receive then gets");
       }
       for (const [{ from, to, text, about }, number] of sent) {
         const isReceived = messages.some(
           (message) => message && sent.get(message) === number && message.from === from,
         );
+        situations.reach("a synchronous message that is never received", about.synchronous && !isReceived);
         const isAtOnce = !about.synchronous && (text.length <= 100 || from === to);
         t.is(
           processes.members[from].sent.has(number),
@@ -104,7 +119,8 @@ for (const [name, networkOf] of Object.entries(networks))
         t.is(core.deadline, Number.POSITIVE_INFINITY, "no timer is left");
       }
       t.is(processes.frames.length, 0);
-    }
+    });
+    t.deepEqual(situations.missed, []);
   });
 
 test("short messages complete at once while the receiver's buffer has room, and again once they are received", (t) => {

@@ -1,5 +1,7 @@
 import { StoppedError, seededRandom, TimeoutError } from "@coterie/host";
 import test from "ava";
+import { Situations } from "../../../tools/ci/situations.ts";
+import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { SessionKeeper } from "../src/index.ts";
 import { TestClock } from "./clock.ts";
 
@@ -56,9 +58,17 @@ class Group {
 }
 
 test("whatever is lost or late, a holder never relies on a lease that has ended, and recovers", async (t) => {
-  for (let seed = 1; seed <= 15; seed++) {
+  const situations = new Situations(
+    "a lease lapses",
+    "a lapsed lease is extended",
+    "a session ends",
+    "a second session",
+  );
+  await forEachSeed(40, async ({ seed, pick }) => {
     const group = new Group(seed);
     const { clock, random, sessions } = group;
+    await clock.pass(pick([0, 1e6, 5e9]));
+    let lapsed = 0;
     /** The session in which this node holds locks. */
     let held: number | undefined;
     const keeper = new SessionKeeper({
@@ -74,9 +84,19 @@ test("whatever is lost or late, a holder never relies on a lease that has ended,
         close: (session) => ["close", session],
       },
       events: {
-        extended: () => (held = keeper.session),
-        lapsed: () => (held = undefined),
-        ended: (session) => t.not(held, session, "`lapsed` comes first"),
+        extended() {
+          held = keeper.session;
+          situations.reach("a lapsed lease is extended", held === lapsed);
+          situations.reach("a second session", held > 1);
+        },
+        lapsed() {
+          [lapsed, held] = [held, undefined];
+          situations.reach("a lease lapses");
+        },
+        ended(session) {
+          t.not(held, session, "`lapsed` comes first");
+          situations.reach("a session ends");
+        },
         failed: (error) => t.fail(String(error)),
       },
       isFinal: (error) => error instanceof StoppedError,
@@ -111,7 +131,8 @@ test("whatever is lost or late, a holder never relies on a lease that has ended,
     await closed;
     t.false(sessions.has(held));
     t.is(clock.alarms, 0, `seed ${seed}: a timer is left`);
-  }
+  });
+  t.deepEqual(situations.missed, []);
 });
 
 test("a session that is opened while the keeper closes is closed too", async (t) => {

@@ -145,6 +145,19 @@ function drawCommand(model, at, run) {
     connect,
     write: [8, () => ({ type: "write", ...write() })],
     writes: [3, () => ({ type: "writes", writings: Array.from({ length: between(1, 3) }, write) })],
+    emptyContainer: [
+      0.5,
+      () => {
+        const path = pick(paths.filter((one) => !model.nodes.has(one))) ?? "/c";
+        const child = `${path}/child`;
+        const operations = [
+          creating(path, op.createContainer),
+          creating(child),
+          { type: op.delete, path: child, version: -1 },
+        ];
+        return { type: "write", ...write(), ...commandOf(operations) };
+      },
+    ],
     close: [0.3, () => ({ type: "close", session })],
     touch: () => ({ type: "touch", sessions: [...known.map(([id]) => id).filter(() => isLikely(0.7)), 0n] }),
     sweep: () => (isLikely(0.8) ? { type: "sweep", now } : { type: "sweep" }),

@@ -1,14 +1,14 @@
-import { seededRandom } from "@coterie/node-kit";
 import test from "ava";
+import { Situations } from "../../../../tools/ci/situations.ts";
+import { forEachSeed } from "../../../log-engine/test/draws.ts";
 import { draftPayment } from "../../src/core/ledger/draft-payment.ts";
-import { idOf } from "../../src/core/ledger/transaction.ts";
+import { idOf, serializeTransaction } from "../../src/core/ledger/transaction.ts";
 import { attempt } from "../../src/errors.ts";
 import { mine } from "../support/chains.ts";
-import { emptyChain, faultsOf, owners, sign, transactionsOf } from "../support/miners.ts";
+import { coinsOf, emptyChain, faultsOf, owners, sign, transactionsOf } from "../support/miners.ts";
 
 const start = Date.UTC(2024, 0);
 const now = Date.UTC(2025, 0);
-const poolBytesMax = 2_000;
 
 /** Mines a block with the pending payments, and adds it. */
 function extend(chain, owner) {
@@ -34,53 +34,97 @@ function fetch(chain, other) {
   return { undone: [], done: [] };
 }
 
-test("miners with competing branches always have the coins of their best branch, and payments that can be mined", (t) => {
-  const reached = { undone: 0, refused: 0, displaced: 0 };
-  for (let seed = 1; seed <= 4; seed++) {
-    const random = seededRandom(seed);
-    const pick = (items) => items[random.between(0, items.length - 1)];
+test("miners with competing branches always have the coins of their best branch, and payments that can be mined", async (t) => {
+  const situations = new Situations(
+    "two blocks are undone",
+    "an undone payment is pending again",
+    "a block conflicts with a pending payment",
+    "a payment depends on a pending one",
+    "a payment is refused: spent",
+    "a payment is refused: full",
+    "a payment displaces others",
+    "a block has no room for all payments",
+  );
+  await forEachSeed(16, ({ seed, pick, between, isLikely, oneOf }) => {
+    const poolBytesMax = pick([700, 2_000, 2_000]);
+    const bytesOf = ({ pool }) => [...pool].reduce((sum, { bytes }) => sum + bytes.length, 0);
+    const isFull = (chain, payment) => bytesOf(chain) + serializeTransaction(payment).length > poolBytesMax;
+    const isSpendable = ({ pool }, { inputs }) => inputs.every(pool.find);
     const chains = owners.map(() => emptyChain(poolBytesMax));
     const branches = chains.map((chain) => [chain.best]);
-    const follow = (i, { undone, done }) => {
-      const branch = branches[i];
+    /** Adds a block. A payment leaves the mempool only if it is confirmed, or if its coins are spent. */
+    const follow = (i, add) => {
+      const [chain, branch] = [chains[i], branches[i]];
+      const pending = Array.from(chain.pool, ({ transaction }) => transaction);
+      const { undone, done } = add();
       for (const entry of undone) t.is(branch.pop(), entry);
       branch.push(...done);
-      t.is(branch.at(-1), chains[i].best);
-      reached.undone += undone.length;
-    };
-    for (let step = 0; step < 120; step++) {
-      const i = random.between(0, chains.length - 1);
-      const chain = chains[i];
-      const kind = random.float();
-      if (kind < 0.25) follow(i, extend(chain, owners[i]));
-      else if (kind < 0.35) {
-        const other = pick(chains);
-        while (!chain.has(other.best.hash)) follow(i, fetch(chain, other));
-      } else {
-        const from = pick(owners);
-        const amount = random.between(1, 20);
-        const fee = pick([0, 0, 1, 3]);
-        const payment = draft(chain, { from, to: [{ owner: pick(owners), amount }], fee });
-        if (payment === undefined) continue;
-        const signed = { ...payment, signatures: payment.inputs.map(() => sign(from)) };
-        for (const other of chains) {
-          if (other !== chain && random.float() < 0.3) continue;
-          const before = Array.from(other.pool, ({ id }) => id);
-          try {
-            const pending = other.pay(signed);
-            t.is(other.pool.get(idOf(signed)), pending);
-            if (other.pool.size <= before.length) reached.displaced++;
-          } catch (error) {
-            t.is(error.code, "BLOCKCHAIN_REFUSED");
-            t.deepEqual(
-              Array.from(other.pool, ({ id }) => id),
-              before,
-              "a rejected payment changes nothing",
-            );
-            reached.refused++;
-          }
-        }
+      t.is(branch.at(-1), chain.best);
+      const isKept = (payment) => chain.pool.get(idOf(payment)) ?? chain.blockOf(idOf(payment));
+      for (const payment of pending.filter((one) => !isKept(one))) {
+        t.false(isSpendable(chain, payment), "a valid payment is lost");
+        situations.reach("a block conflicts with a pending payment");
       }
+      for (const payment of undone.flatMap(({ hash }) => transactionsOf(chain, hash).slice(1))) {
+        if (!isKept(payment) && poolBytesMax > 1_000)
+          t.true(!isSpendable(chain, payment) || isFull(chain, payment));
+        situations.reach("an undone payment is pending again", chain.pool.get(idOf(payment)) !== undefined);
+      }
+      situations.reach("two blocks are undone", undone.length > 1);
+      const supply = [...coinsOf(chain).values()].reduce((sum, { amount }) => sum + amount, 0);
+      t.is(supply, 50 * chain.best.height, "miners get the rewards and all fees");
+    };
+    const pay = (chain, payment) => {
+      const before = [...chain.pool];
+      const [wasFull, wasSpendable] = [isFull(chain, payment), isSpendable(chain, payment)];
+      if (chain.pool.get(idOf(payment)) || chain.blockOf(idOf(payment))) return;
+      const pending = attempt(() => chain.pay(payment)) && chain.pool.get(idOf(payment));
+      if (!pending) {
+        t.deepEqual(
+          Array.from(chain.pool, ({ id }) => id),
+          before.map(({ id }) => id),
+          "a rejected payment changes nothing",
+        );
+        t.true(wasFull || !wasSpendable, "a valid payment is refused");
+        return situations.reach(`a payment is refused: ${wasSpendable ? "full" : "spent"}`);
+      }
+      t.true(wasSpendable && bytesOf(chain) <= poolBytesMax);
+      situations.reach(
+        "a payment depends on a pending one",
+        payment.inputs.some(({ transaction }) => chain.pool.get(transaction)),
+      );
+      for (const { fee, bytes } of before.filter(({ id }) => !chain.pool.get(id))) {
+        t.true(wasFull && fee / bytes.length < pending.fee / pending.bytes.length);
+        situations.reach("a payment displaces others");
+      }
+    };
+    // Competing branches can hold the same payment only if they share its coins.
+    for (const owner of [...owners, ...owners]) follow(0, () => extend(chains[0], owner));
+    for (const [i, chain] of chains.entries())
+      while (!chain.has(chains[0].best.hash)) follow(i, () => fetch(chain, chains[0]));
+    for (let step = 0; step < 80; step++) {
+      const i = between(0, chains.length - 1);
+      const chain = chains[i];
+      const mining = () => {
+        follow(i, () => extend(chain, owners[i]));
+        situations.reach("a block has no room for all payments", chain.pool.size > 0);
+      };
+      const fetching = () => {
+        const other = pick(chains);
+        while (!chain.has(other.best.hash)) follow(i, () => fetch(chain, other));
+      };
+      const paying = (from, payment) => () => {
+        const signed = { ...payment, signatures: payment.inputs.map(() => sign(from)) };
+        for (const other of chains) if (other === chain || isLikely(0.7)) pay(other, signed);
+      };
+      const from = pick(owners.filter((owner) => !chain.pool.spendable(owner).next().done)) ?? owners[0];
+      const to = [{ owner: pick(owners), amount: between(1, 20) }];
+      const payment = draft(chain, { from, to, fee: pick([0, 0, 1, 3]) });
+      oneOf({
+        mine: () => mining,
+        fetch: [0.7, () => fetching],
+        pay: [4, () => payment && paying(from, payment)],
+      })();
       t.deepEqual(faultsOf(chain, poolBytesMax + 1_200), [], `seed ${seed}, step ${step}`);
     }
     // All payments of the best branch, and no others, are confirmed.
@@ -104,8 +148,8 @@ test("miners with competing branches always have the coins of their best branch,
       t.is(chain.best.hash, longest.best.hash);
       t.deepEqual(faultsOf(chain, poolBytesMax + 1_200), []);
     }
-  }
-  t.true(reached.undone > 10 && reached.refused > 20 && reached.displaced > 0, JSON.stringify(reached));
+  });
+  t.deepEqual(situations.missed, []);
 });
 
 test("after each block, a full mempool again accepts payments with any fee above the lowest one", (t) => {
