@@ -2,12 +2,15 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import { values } from "@coterie/state-machine";
 import test from "ava";
+import { readProperties } from "../src/amqp/properties.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
 import { packMessages } from "../src/core/message.ts";
 import { latestRules } from "../src/core/rules.ts";
 import { timedRecords } from "../src/core/snapshot.ts";
 import { metadataRecords } from "../src/core/snapshot-metadata.ts";
-import { declare, Harness, operation, RecordedOutput, subscribe } from "./harness.ts";
+import { declare, Harness, operation, subscribe } from "./harness.ts";
+import { BrokerModel, vhostNames } from "./model/broker.ts";
+import { drawEntry, drawSettings } from "./model/draw.ts";
 
 /** Packs a few messages into a segment, so that queues have several. */
 const overflow = {
@@ -21,10 +24,36 @@ const records = values();
 
 class Machine extends MemoryMachine {
   constructor(emit) {
-    const output = new RecordedOutput();
-    output.lines.push = (line) => emit(line);
-    super(overflow, output);
+    const send = ({ node, number }, channel, name, { text: _, ...args }, content) => {
+      const message = content && {
+        body: `${Buffer.from(content.body)}`,
+        properties: readProperties(content.properties),
+      };
+      emit({ to: `${node.id}${number}.${channel}`, name, args, ...message });
+    };
+    super(overflow, {
+      send,
+      confirm: ({ connection, number }, published, isAccepted) =>
+        send(connection, number, isAccepted ? "ack" : "nack", { published }),
+      nodeEnded: ({ id }) => emit({ to: id, name: "over" }),
+      stateReplaced() {},
+    });
     this.state.rules = latestRules;
+    this.#orderVhosts();
+  }
+
+  async restore(chunks) {
+    await super.restore(chunks);
+    this.#orderVhosts();
+  }
+
+  /** Members may list their vhosts in different orders, which no client can notice. */
+  #orderVhosts() {
+    for (const name of vhostNames) {
+      const vhost = this.state.vhost(name);
+      this.state.vhosts.delete(name);
+      this.state.vhosts.set(name, vhost);
+    }
   }
 
   /** Members may divide the same messages into different segments. These snapshots have one record for each lane. */
@@ -97,10 +126,10 @@ function checkState({ state }) {
           ok(returns > 0 || expiresAt > state.time, "no expired message waits behind another");
       const { lengthMax, bytesMax, overflow } = queue.settings;
       ok(
-        overflow !== "drop-head" || (queue.size <= lengthMax && queue.bytes <= bytesMax),
+        overflow !== "drop-head" || queue.isStream || (queue.size <= lengthMax && queue.bytes <= bytesMax),
         "no more than fit",
       );
-      if (queue.size > 0)
+      if (queue.size > 0 && !queue.isStream)
         for (const consumer of queue.consumers) ok(!mayReceive(consumer), "no consumer waits for a message");
     }
     for (const { bindings } of exchanges.values())
@@ -119,219 +148,79 @@ function mayReceive(consumer) {
   );
 }
 
-const queueArguments = {
-  limited: [
-    ["x-queue-type", "quorum"],
-    ["x-delivery-limit", 1],
-    ["x-dead-letter-exchange", ""],
-    ["x-dead-letter-routing-key", "plain"],
-  ],
-  urgent: [
-    ["x-dead-letter-exchange", "x"],
-    ["x-message-ttl", 300],
-    ["x-max-priority", 2],
-  ],
-  single: [
-    ["x-single-active-consumer", true],
-    ["x-max-length", 4],
-  ],
-  full: [
-    ["x-max-length-bytes", 12],
-    ["x-overflow", "reject-publish-dlx"],
-    ["x-dead-letter-exchange", "amq.fanout"],
-  ],
-  brief: [["x-expires", 500]],
-  plain: [],
-  own: [],
-  temporary: [],
-};
-const queues = Object.keys(queueArguments);
-const exchanges = { x: "topic", y: "headers", z: "direct", later: "x-delayed-message" };
-
-const noMethod = { classId: 0, methodId: 0 };
-
-function drawOperation(random, machine, node, at) {
-  const chance = (part) => random.float() < part;
-  const pick = (items) => items[random.between(0, items.length - 1)];
-  const connection = machine.state.nodes.get(node)?.connections.get(at[0]);
-  if (connection === undefined) {
-    const about = { vhost: "/", user: "guest", name: "", hearsCancel: chance(0.5), salt: `${node}${at[0]}` };
-    return operation([at[0], 0], "client.enter", about);
+/** Compares the queues, exchanges and bindings with the model. */
+function compareState({ state }, model) {
+  for (const [name, { queues, exchanges, bindings }] of model.vhosts) {
+    const vhost = state.vhosts.get(name);
+    const bodies = (messages) => messages.map(({ body }) => `${Buffer.from(body)}`);
+    deepEqual(
+      new Map([...vhost.queues].map(([name, queue]) => [name, bodies(queue.peek(Number.POSITIVE_INFINITY))])),
+      new Map([...queues].map(([name, { messages }]) => [name, bodies(messages)])),
+    );
+    const own = (names) => [...names].filter((name) => !name.startsWith("amq.")).sort();
+    deepEqual(own(vhost.exchanges.keys()), own(exchanges.keys()));
+    equal(
+      [...vhost.exchanges.values()].flatMap((exchange) => [...exchange.bindings]).length,
+      bindings.length,
+    );
   }
-  const channel = connection.channels.get(at[1]);
-  if (channel === undefined) return operation(at, "channel.open", {});
-  const { vhost } = connection;
-  const queue = chance(0.01) ? "" : pick(queues);
-  const exchange = pick(Object.keys(exchanges));
-  const nowait = chance(0.1);
-  const held = [...channel.unacked.keys()];
-  const tag = held.length === 0 || chance(0.02) ? 0 : pick(held);
-  const multiple = chance(0.2) || tag === 0;
-  const binding = {
-    key: pick(["a.*", "#", "a", "plain"]),
-    nowait,
-    arguments: new Map([
-      ["x-match", "any"],
-      ["a", 1],
-    ]),
-  };
-  const declaring = () => {
-    const flags = {
-      exclusive: queue === "own",
-      autoDelete: queue === "temporary",
-      durable: queue !== "temporary",
-    };
-    return operation(at, "queue.declare", {
-      ...declare,
-      queue,
-      ...flags,
-      nowait,
-      arguments: new Map(queueArguments[queue]),
-    });
-  };
-  const publishing = () => {
-    const replyTo = [...channel.consumers.values()].some((one) => one.queue === undefined)
-      ? "amq.rabbitmq.reply-to"
-      : undefined;
-    const replies = [...machine.state.replyConsumers.keys()];
-    const key = replies.length > 0 && chance(0.3) ? pick(replies) : pick([...queues, "a.b", "a"]);
-    const properties = {
-      priority: random.between(0, 3),
-      headers: new Map(
-        chance(0.2)
-          ? [
-              ["CC", ["plain"]],
-              ["BCC", ["urgent"]],
-            ]
-          : [
-              ["a", random.between(1, 2)],
-              ["x-delay", random.between(-100, 2_000)],
-            ],
-      ),
-      ...(chance(0.2) && { expiration: `${random.between(0, 200)}` }),
-      ...(replyTo && chance(0.5) && { replyTo }),
-    };
-    const about = {
-      exchange: chance(0.6) ? "" : pick([exchange, "amq.fanout"]),
-      key,
-      mandatory: chance(0.3),
-      immediate: false,
-    };
-    return operation(at, "basic.publish", about, { body: "x".repeat(random.between(0, 9)), properties });
-  };
-  const declaringExchange = () => {
-    const settings = { type: exchanges[exchange], autoDelete: exchange === "z", internal: false };
-    return operation(at, "exchange.declare", {
-      ...declare,
-      exchange,
-      ...settings,
-      arguments: new Map([["x-delayed-type", "fanout"]]),
-    });
-  };
-  const usual = [
-    publishing,
-    publishing,
-    publishing,
-    () => operation(at, "basic.ack", { tag, multiple }),
-    () => operation(at, "basic.ack", { tag, multiple }),
-    () => operation(at, "basic.nack", { tag, multiple, requeue: chance(0.6) }),
-    () => operation(at, "basic.get", { queue, noAck: chance(0.2) }),
-  ];
-  const others = [
-    declaring,
-    declaringExchange,
-    () => operation(at, "queue.bind", { ...binding, queue, exchange: pick([exchange, "amq.fanout"]) }),
-    () => operation(at, "queue.unbind", { ...binding, queue, exchange }),
-    () =>
-      operation(at, "exchange.bind", {
-        ...binding,
-        source: exchange,
-        destination: pick(Object.keys(exchanges)),
-      }),
-    () =>
-      operation(at, "exchange.unbind", {
-        ...binding,
-        source: exchange,
-        destination: pick(Object.keys(exchanges)),
-      }),
-    () => operation(at, "basic.qos", { size: 0, count: random.between(0, 3), global: chance(0.3) }),
-    ...Array(3).fill(() => {
-      const priority = new Map(chance(0.3) ? [["x-priority", random.between(-1, 2)]] : []);
-      return operation(at, "basic.consume", {
-        ...subscribe,
-        queue,
-        tag: "",
-        noAck: chance(0.1),
-        nowait,
-        arguments: priority,
-      });
-    }),
-    () =>
-      operation(at, "basic.consume", { ...subscribe, queue: "amq.rabbitmq.reply-to", tag: "", noAck: true }),
-    () => operation(at, "basic.cancel", { tag: pick([...channel.consumers.keys(), "none"]), nowait }),
-    () => operation(at, "basic.recover", { requeue: true }),
-    () => operation(at, "confirm.select", { nowait }),
-    () => operation([at[0], 0], "client.drain", { bytes: connection.unsent }),
-  ];
-  const rare = [
-    () => operation([at[0], 0], "client.leave", {}),
-    () => operation(at, "channel.close", { code: 200, text: "", classId: 0, methodId: 0 }),
-    () => operation(at, "queue.delete", { queue, ifUnused: chance(0.3), ifEmpty: chance(0.3), nowait }),
-    () => operation(at, "queue.purge", { queue, nowait }),
-    () => operation(at, "queue.move", { queue, target: pick(queues) }),
-    () => operation(at, "exchange.delete", { exchange, ifUnused: chance(0.5), nowait }),
-    () => operation(at, "tx.select", {}),
-    () => operation(at, "client.refuse", { code: 406, text: "PRECONDITION_FAILED - no", ...noMethod }),
-  ];
-  const isMissing = chance(0.95) && !(vhost.queues.has(queue) && vhost.exchanges.has(exchange));
-  if (isMissing) return vhost.queues.has(queue) ? declaringExchange() : declaring();
-  const kind = random.float();
-  return pick(kind < 0.6 ? usual : kind < 0.96 ? others : rare)();
+  const delays = model.delayed.map(({ at }) => at - model.wallOffset);
+  equal(
+    state.nextDue,
+    Math.min(...model.queues.map((queue) => model.dueAt(queue)), ...delays),
+    "the next timer",
+  );
 }
 
-test("whatever clients do, queues count their messages, and restored members send the same", async (t) => {
-  let delivered = 0;
-  const most = { delayed: 0, early: 0 };
+const situations = [
+  ...[403, 404, 405, 406, 504, 530, 540].map((code) => `refused with ${code}`),
+  ...["classic", "quorum", "stream"].map((type) => `a delivery from a ${type} queue`),
+  ...["drop-head", "reject-publish", "reject-publish-dlx"].map((overflow) => `a full queue: ${overflow}`),
+  ...["rejected", "expired", "maxlen", "delivery_limit"].map((reason) => `a dead letter: ${reason}`),
+  "a cycle of dead letters",
+  "a message dies twice for the same reason",
+  "a message expires behind the head",
+  "a message is delivered again",
+  "a message is returned",
+  "a message passes two exchanges",
+  "a delayed message arrives",
+  "a direct reply",
+  "a stream removes a message",
+  "consumers take turns",
+  "the next single consumer becomes active",
+  "several messages are settled at once",
+  "an unused queue expires",
+  "a queue is deleted with its last consumer",
+  "a queue with consumers is deleted",
+  "an exchange is deleted with its last binding",
+  "a node with clients restarts",
+  "a node with clients is lost",
+  "an entry is repeated or out of order",
+];
+
+test("clients receive exactly what the model promises, also from restored members", async (t) => {
+  let model = new BrokerModel();
   await t.notThrowsAsync(
     checkStateMachine({
-      seeds: 3,
-      commands: 100,
-      create: (emit) =>
-        new Machine((line) => {
-          if (line.includes("basic.deliver")) delivered++;
-          emit(line);
-        }),
-      draw: (random, machine, { time }) => {
-        const node = random.float() < 0.6 ? "a" : "b";
-        const known = machine.state.nodes.get(node) ?? { life: 1, number: 0 };
-        const isNew = known.isOver || random.float() < 0.01;
-        const about = {
-          node,
-          life: known.life + (isNew ? 1 : 0),
-          number: isNew ? 1 : known.number + 1,
-          wall: time,
-        };
-        const channels = [1, 2, 3].flatMap((connection) => [1, 2].map((channel) => [connection, channel]));
-        const busy = isNew ? [] : channels.filter(() => random.float() < 0.5);
-        // A client sends its next request when it knows the result of the last one.
-        const isKnown = ([connection]) => known.connections?.has(connection);
-        const asking = busy.filter((at, i) => isKnown(at) || busy[i - 1]?.[0] !== at[0]);
-        // Clients do not wait for responses, so the second request may follow one that closes the channel.
-        const operations = asking.flatMap((at) =>
-          Array.from({ length: random.float() < 0.2 ? 2 : 1 }, () =>
-            drawOperation(random, machine, node, at),
-          ),
-        );
-        return { ...about, operations };
+      seeds: 25,
+      commands: 120,
+      idleMsMax: 40_000,
+      situations,
+      settings: drawSettings,
+      create: (emit) => new Machine(emit),
+      model: ({ reach }) => {
+        model = new BrokerModel(reach);
+        return undefined;
       },
-      inspect: (machine) => {
+      draw: (_random, _machine, at, run) => drawEntry(model, at, run),
+      observe: ({ state }) => [state.nextDue, [...state.replyConsumers.keys()].sort()],
+      inspect: (machine, entry, _result, _run, { at, emitted }) => {
+        deepEqual(emitted, model.apply(entry, at.time));
+        compareState(machine, model);
         checkState(machine);
-        for (const record of timedRecords(machine.state)) most["early" in record ? "early" : "delayed"]++;
       },
     }),
   );
-  t.true(delivered > 200);
-  t.true(most.delayed > 0 && most.early > 0, JSON.stringify(most));
 });
 
 const at = [1, 1];
