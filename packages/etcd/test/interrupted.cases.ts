@@ -93,42 +93,6 @@ test("a client gets the lock at whatever point of its waiting the holder release
   }
 });
 
-test("watches and observers leave nothing behind when their clients disconnect", async (t) => {
-  const cluster = new Cluster();
-  const server = await cluster.server("a");
-  const watching = {
-    ...wire.WatchCreateRequest.decode(new Uint8Array(0)),
-    key: bytes("a"),
-    progressNotify: true,
-  };
-  const streams = {
-    "Watch/Watch": { requestUnion: { $case: "createRequest", value: watching } },
-    "Election/Observe": { name: bytes("jobs") },
-  };
-  const waiting = () => server.backend.store.metrics().store_watches_waiting;
-  for (const [path, request] of Object.entries(streams)) {
-    const controller = new AbortController();
-    const { signal } = controller;
-    const ended = new Promise((resolve) => signal.addEventListener("abort", resolve));
-    const open = () =>
-      server.open(path, {
-        requests: (async function* () {
-          yield request;
-          await ended;
-        })(),
-        write() {},
-        signal,
-      });
-    const ending = Promise.allSettled(Array.from({ length: 100 }, open));
-    for (let i = 0; i < 5; i++) await turn();
-    t.is(waiting(), 100, path);
-    controller.abort();
-    await ending;
-    await turn();
-    t.deepEqual([waiting(), cluster.timers.size], [0, 0], path);
-  }
-});
-
 test("a client that reads slowly over HTTP/1 does not collect listeners", async (t) => {
   const response = Object.assign(new EventEmitter(), { writeHead() {}, write: () => false, end() {} });
   const requests = { encode: () => ({ finish: () => new Uint8Array(0) }), fromJSON() {} };

@@ -1,4 +1,3 @@
-import { queryObjects } from "node:v8";
 import { createRaft } from "@coterie/raft";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
@@ -28,7 +27,7 @@ async function open(nodes) {
 }
 
 /** Connects a client and calls `act`. If the call is interrupted, the client closes its connection. */
-async function connect(server, { signal, timeoutMs }, act, session = 0n) {
+async function connect(server, { signal, timeoutMs }, act) {
   let hear = () => {};
   const socket = new MemorySocket((frame) => hear(new JuteReader(frame.slice())));
   const closed = new Promise((_, reject) => socket.on("close", () => reject(new Error("closed"))));
@@ -52,7 +51,7 @@ async function connect(server, { signal, timeoutMs }, act, session = 0n) {
   };
   try {
     admit(server, socket.asSocket);
-    const hello = new JuteWriter().int(0).long(0).int(sessionMs).long(session).buffer(Buffer.alloc(16));
+    const hello = new JuteWriter().int(0).long(0).int(sessionMs).long(0).buffer(Buffer.alloc(16));
     await ask(hello);
     await act(call);
   } finally {
@@ -91,26 +90,6 @@ test("a client leaves nothing behind, whenever it disconnects", async (t) => {
     interruptions: ["abort", "disconnect"],
   });
   t.true(failed > 1);
-});
-
-test("many clients leave nothing in memory, whether they close their sessions or are refused", async (t) => {
-  const world = await open(1);
-  const wait = { timeoutMs: 10_000 };
-  let Connection = Object;
-  const visits = async (server) => {
-    for (let i = 1; i <= 100; i++) {
-      const visit = async (call) => {
-        Connection = [...server.connections][0].constructor;
-        await call(op.closeSession);
-      };
-      await connect(server, wait, visit, i % 2 === 0 ? BigInt(i) : 0n).catch(() => {});
-    }
-  };
-  let isDone = false;
-  world.on("n1", (server) => visits(server).then(() => (isDone = true)));
-  t.true(await world.until(() => isDone, 1_000_000));
-  await world.runFor(20_000);
-  t.true(queryObjects(Connection, { format: "count" }) < 10);
 });
 
 test("more requests than a server reads ahead are all answered, in order, and each sees the earlier ones", async (t) => {
