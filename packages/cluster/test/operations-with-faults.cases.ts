@@ -1,5 +1,5 @@
 // The operator's operations, with a fault at each step. Each test acts on a success at once, and then reads all services.
-import { deepEqual, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { buffer } from "node:stream/consumers";
 import { createMembership } from "@coterie/gossip";
 import { faultAtEveryStep, World } from "@coterie/simulation";
@@ -166,7 +166,12 @@ test.serial(
           match(JSON.stringify(await copy.ask("a", itemsOf)), /^\[(\[\],?){4}\]$|^\[(\["old"\],?){4}\]$/);
         else match(copy.world.failures[0].error.message, /restore .* was interrupted/, String(++refused));
       },
-      check: (_, scene) => demandItems(scene, "a", ["old"], numbers),
+      async check(_, scene) {
+        // Before any call could begin a service anew.
+        await scene.ask("a", (cluster) => cluster.ready(wait));
+        equal(await scene.ask("a", (cluster) => cluster.status().services.length), 4);
+        await demandItems(scene, "a", ["old"], numbers);
+      },
       ...sampled(/^sync .*(origin.draft|snapshot.draft|\.journal)/, ["power"]),
     });
     t.true(refused > 0 && refused < counts.trials);
@@ -255,8 +260,11 @@ for (const [what, happen] of Object.entries(mishaps))
         await world.runFor(300);
         world.crash("a");
         happen(world, copy);
-        world.start("a");
         mend();
+        // Two leaders give the votes back at different times.
+        if (what === "an empty disk")
+          await scene.ask("b", (cluster) => cluster.transferLeadership({ group: "queues", to: "c" }));
+        world.start("a");
         return { ...scene, at: "a", numbers };
       },
       call: async ({ opening }) => (await opening).ready(wait),
@@ -267,7 +275,7 @@ for (const [what, happen] of Object.entries(mishaps))
       check: (_, scene) => demandItems(scene, "a", ["old", "new"], scene.numbers),
       ...(what === "no journal"
         ? sampled(/^sync .*origin.draft/, ["power"])
-        : sampled(/^sync raft.*\.journal/, ["blackout"], 1)),
+        : sampled(/^sync raft.*\.journal/, ["blackout", "slow"], 2)),
     });
     t.true(counts.unknown > 0);
   });

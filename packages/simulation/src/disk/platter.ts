@@ -191,6 +191,12 @@ export class Platter {
     if (fails) throw new DiskError(`sync of ${path} failed: i/o error of the simulated disk`);
   }
 
+  /** Makes the next power failure lose all changes that are unsynced now. */
+  doomUnsynced(): void {
+    this.#nameChanges = [];
+    for (const inode of this.#durableNames.values()) inode.changes = [];
+  }
+
   /** Simulates a power failure, which loses some of the unsynced changes. */
   powerFailure(): void {
     const folders = new Set(this.#nameChanges.map(({ folder }) => folder));

@@ -31,7 +31,7 @@ export interface Trial<Value> {
   readonly fault: StepFault | undefined;
   /** The outcomes of the calls so far, in the order in which they ended. */
   readonly outcomes: readonly CallOutcome<Value>[];
-  /** Cuts the power of these nodes, or of all. Those that were running start again after `downMs`. */
+  /** Cuts the power of these running nodes, or of all. They lose all unsynced writes, and start again after `downMs`. */
   cutPower(ids?: readonly NodeId[]): void;
 }
 
@@ -106,7 +106,10 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
   }
 
   cutPower(ids: readonly NodeId[] = this.#world.ids): void {
-    for (const id of ids) this.#crash(id, "power");
+    for (const id of ids.filter((one) => this.#world.isUp(one))) {
+      this.#world.platter(id).doomUnsynced();
+      this.#crash(id, "power");
+    }
   }
 
   /** Calls until the operation succeeds, and checks it. */
@@ -205,7 +208,7 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
         this.cutPower([step.node]);
         break;
       case "blackout":
-        this.cutPower();
+        for (const id of world.ids) this.#crash(id, "power");
         break;
       case "cut": {
         const others = world.ids.filter((id) => id !== step.node);
