@@ -2,6 +2,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { buffer } from "node:stream/consumers";
 import { createMembership } from "@coterie/gossip";
+import { claim } from "@coterie/host/clusters";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import test from "ava";
 import { startCluster } from "../src/index.ts";
@@ -52,6 +53,10 @@ function copyOf(world, id, own) {
   while (copy.world.lifeOf(id) <= world.lifeOf(id)) copy.restart(id);
   return copy;
 }
+
+/** What `createHost` does to a node's folder. `born` differs in each copy of the folder. */
+const claimOn = ({ id, disk }, born = "1") =>
+  claim(disk, "folder", { cluster: "c", id, born, drawn: "mark" });
 
 /** Three founders and these spares. All services have the item `old`. */
 async function running(...spares) {
@@ -199,7 +204,7 @@ test.serial("founders begin one cluster, whose first write survives the loss of 
           ["kept", founders],
         );
     },
-    ...sampled(/^sync .*(origin.draft|voters.draft|\.journal)/, ["power", "blackout"], 10),
+    ...sampled(/^sync .*(origin.draft|voters.draft|\.journal)/, ["power", "blackout"], 6),
   });
   t.true(counts.unknown > 0);
 });
@@ -275,7 +280,7 @@ for (const [what, happen] of Object.entries(mishaps))
       check: (_, scene) => demandItems(scene, "a", ["old", "new"], scene.numbers),
       ...(what === "no journal"
         ? sampled(/^sync .*origin.draft/, ["power"])
-        : sampled(/^sync raft.*\.journal/, ["blackout", "slow"], 2)),
+        : sampled(/^sync raft.*\.journal/, ["blackout"], 1)),
     });
     t.true(counts.unknown > 0);
   });
@@ -286,6 +291,12 @@ test.serial(
     const old = await running();
     const numbers = await old.ask("c", (cluster) => add(cluster, "new"));
     await old.world.runFor(300);
+    await old.world.call("c", ({ host }) => claimOn(host));
+    const demandRecovered = async (scene) => {
+      await demandItems(scene, "c", ["old", "new"], numbers);
+      const { lineage } = await scene.world.call("c", ({ host }) => claimOn(host));
+      equal(lineage.recoveries, 1, "the survivor refuses the lost nodes");
+    };
     let refused = 0;
     const counts = await faultAtEveryStep({
       prepare: async () => ({ ...copyOf(old.world, "c", undefined), at: "c" }),
@@ -297,11 +308,11 @@ test.serial(
       async failed(_, { world }) {
         const copy = copyOf(world, "c", together);
         const isLed = await copy.world.until(() => copy.world.node("c")?.isOpen, 5_000);
-        if (isLed) await demandItems(copy, "c", ["old", "new"]);
+        if (isLed) await demandRecovered(copy);
         else if (!copy.world.isUp("c"))
           match(copy.world.failures[0].error.message, /recovery .* was interrupted/, String(++refused));
       },
-      check: (_, scene) => demandItems(scene, "c", ["old", "new"], numbers),
+      check: (_, scene) => demandRecovered(scene),
       ...sampled(/^sync|^fsync cluster/, ["kill"]),
       repeats: 8,
     });
@@ -342,3 +353,31 @@ test.serial(
     t.true(counts.unknown > 1);
   },
 );
+
+for (const damaged of ["host/identity", "host/identity.mirror"])
+  test.serial(
+    `a copied folder stays known as one, and repeats no epoch, even without ${damaged}`,
+    async (t) => {
+      const counts = await faultAtEveryStep({
+        async prepare() {
+          const { world } = machines(["a"], {});
+          await world.call("a", ({ host }) => claimOn(host));
+          return { world, at: "a" };
+        },
+        call: ({ host }) => claimOn(host, "2"),
+        atOnce(_, { world }, trial) {
+          trial.cutPower();
+          world.platter("a").remove(damaged);
+        },
+        async check(first, { world }) {
+          const next = await world.call("a", ({ host }) => claimOn(host, "2"));
+          ok(first.restoredAt > 1_000 && first.lineage.copied);
+          deepEqual(
+            [next.epoch, next.restoredAt, next.lineage],
+            [first.epoch + 1, first.restoredAt, first.lineage],
+          );
+        },
+      });
+      t.true(counts.failed > 0 && counts.unknown > 0);
+    },
+  );

@@ -253,13 +253,14 @@ for (const [what, layout] of Object.entries(layouts)) {
       prepare: () => new Group(layout, ["n1"]).begin(25),
       call: async ({ opening }) => (await opening).destroy(),
       atOnce: cutPower,
-      async failed(_, scene) {
+      async failed(_, scene, trial) {
+        const read = () => scene.ask("n1", (member) => Promise.all(scene.keys.map((key) => member.read(key))));
         scene.world.crash("n1", "process");
         scene.world.start("n1");
-        const values = await scene.ask("n1", (member) =>
-          Promise.all(scene.keys.map((key) => member.read(key))),
-        );
+        const values = await read();
         equal(new Set(values).size, 1);
+        trial.cutPower();
+        deepEqual(await read(), values, "deleted files have come back");
       },
       async check(_, scene) {
         for (const key of scene.keys.splice(0))

@@ -12,7 +12,12 @@ const isInterrupted = async (disk: Disk): Promise<boolean> => (await disk.list(f
 /** Recovers all groups of a stopped node, or only reports what that would do. Throws the errors of `recoverGroups`. */
 export async function recoverOn(disk: Disk, id: NodeId, acceptLoss: boolean): Promise<GroupsRecoveryReport> {
   const plan = await recoverGroups(disk, { id });
-  if (!acceptLoss || (plan.lost.size === 0 && !(await isInterrupted(disk)))) return plan;
+  if (!acceptLoss) return plan;
+  if (plan.lost.size === 0 && !(await isInterrupted(disk))) {
+    // An earlier call may have been killed before its removal of the file was durable.
+    if ((await disk.list(folder)).length > 0) await disk.syncFolder(folder);
+    return plan;
+  }
   await (await disk.open(`${folder}/${name}`, { create: true }))[Symbol.asyncDispose]();
   await disk.syncFolder(folder);
   await noteRecovery(disk);

@@ -1,4 +1,5 @@
 import type { Disk, DiskFile } from "@coterie/storage";
+import { emptyFolder } from "../journal/empty-folder.ts";
 import type { Protocol } from "../protocol.ts";
 
 /** The folder with all data that a host has for a protocol's groups. */
@@ -13,12 +14,8 @@ export function groupsFolder({ name }: Pick<Protocol, "name">): string {
 export async function discardGroups(disk: Disk, protocol: Pick<Protocol, "name">): Promise<void> {
   const root = groupsFolder(protocol);
   const groups = await disk.list(`${root}/${protocol.name}`);
-  const snapshots = groups.map((group) => `${root}/${protocol.name}/${group}/snapshots`);
-  for (const folder of [...snapshots, `${root}/journal`]) {
-    const names = await disk.list(folder);
-    for (const name of names) await disk.remove(`${folder}/${name}`);
-    if (names.length > 0) await disk.syncFolder(folder);
-  }
+  for (const group of groups) await emptyFolder(disk, `${root}/${protocol.name}/${group}`, "snapshots");
+  await emptyFolder(disk, root, "journal");
 }
 
 /**

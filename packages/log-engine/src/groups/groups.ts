@@ -4,6 +4,7 @@ import type { Codec } from "@coterie/transport";
 import { bootstrap } from "../core/bootstrap.ts";
 import { StateMachineError } from "../errors.ts";
 import { SnapshotMessage } from "../gen/log.ts";
+import { emptyFolder } from "../journal/empty-folder.ts";
 import { segmentBytesFor } from "../journal/group-journal.ts";
 import { removeRequiredVersion } from "../journal/required-version.ts";
 import type { Pause, StateCopy } from "../node/apply-pause.ts";
@@ -306,11 +307,9 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
 
   /** Deletes the snapshots of a destroyed group. If the deletion is interrupted, the next start deletes the rest. */
   async removeSnapshots(group: string): Promise<void> {
-    const snapshots = `${this.#parts.protocol.name}/${group}/snapshots`;
-    const names = await this.#disk.list(snapshots);
-    for (const name of names) await this.#disk.remove(`${snapshots}/${name}`);
-    if (names.length > 0) await this.#disk.syncFolder(snapshots);
-    await removeRequiredVersion(this.#disk, `${this.#parts.protocol.name}/${group}`);
+    const folder = `${this.#parts.protocol.name}/${group}`;
+    await emptyFolder(this.#disk, folder, "snapshots");
+    await removeRequiredVersion(this.#disk, folder);
     this.#journal.forget(group);
   }
 

@@ -1,4 +1,5 @@
 import { type Disk, openAtomicFile } from "@coterie/storage";
+import { emptyFolder } from "./empty-folder.ts";
 import { removeRequiredVersion } from "./required-version.ts";
 
 // A destroyed log leaves one small file with the number of times it was opened here. If the log is created again, the count
@@ -18,11 +19,7 @@ export async function destroyLog(disk: Disk, folder: string, epoch: number): Pro
 }
 
 async function removeParts(disk: Disk, folder: string): Promise<void> {
-  for (const part of parts) {
-    const names = await disk.list(`${folder}/${part}`);
-    for (const name of names) await disk.remove(`${folder}/${part}/${name}`);
-    if (names.length > 0) await disk.syncFolder(`${folder}/${part}`);
-  }
+  for (const part of parts) await emptyFolder(disk, folder, part);
   await removeRequiredVersion(disk, folder);
 }
 
