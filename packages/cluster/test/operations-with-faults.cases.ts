@@ -172,7 +172,7 @@ test.serial(
         else match(copy.world.failures[0].error.message, /restore .* was interrupted/, String(++refused));
       },
       async check(_, scene) {
-        // Before any call could begin a service anew.
+        // Before any call could begin a service again.
         await scene.ask("a", (cluster) => cluster.ready(wait));
         equal(await scene.ask("a", (cluster) => cluster.status().services.length), 4);
         await demandItems(scene, "a", ["old"], numbers);

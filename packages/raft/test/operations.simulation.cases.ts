@@ -254,7 +254,8 @@ for (const [what, layout] of Object.entries(layouts)) {
       call: async ({ opening }) => (await opening).destroy(),
       atOnce: cutPower,
       async failed(_, scene, trial) {
-        const read = () => scene.ask("n1", (member) => Promise.all(scene.keys.map((key) => member.read(key))));
+        const read = () =>
+          scene.ask("n1", (member) => Promise.all(scene.keys.map((key) => member.read(key))));
         scene.world.crash("n1", "process");
         scene.world.start("n1");
         const values = await read();

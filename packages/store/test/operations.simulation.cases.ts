@@ -163,7 +163,7 @@ test.serial("the end of a lease deletes its keys in all shards", async (t) => {
       }
       return { ...scene, lease };
     },
-    // After a crash, nobody has the lease any more, and it runs out.
+    // After a crash, no process renews the lease, and it runs out.
     call: ({ host }, { lease }, { outcomes }) =>
       outcomes.length === 0 ? lease[Symbol.asyncDispose]() : sleep(host, 6_000),
     check: (_, scene) => demandValues(scene),

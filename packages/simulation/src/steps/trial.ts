@@ -175,7 +175,7 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
       } catch (error) {
         outcome = { is: "error", error };
       }
-      // The code of a crashed process runs on until it waits for its host. Nobody sees its results.
+      // The code of a crashed process runs on until it waits for its host. No caller sees its results.
       if (this.#lives(at, call.life) && this.#calls.delete(call)) this.#ended(outcome);
     });
   }
