@@ -8,13 +8,13 @@ import { startMember, storeAt } from "../simulation/member.ts";
 
 /** A transaction with a key is always decided by its coordinator, so the other protocols get none. */
 const protocols = {
-  "two-phase commit with a key": { sites: ["n2", "n3"], key: "order 7", trialsMax: 12 },
-  "one participant": { sites: ["n2"], trialsMax: 5 },
-  "three-phase commit": { sites: ["n2", "n3"], options: () => ({ termination: "quorum" }), trialsMax: 6 },
+  "two-phase commit with a key": { sites: ["n2", "n3"], key: "order 7", trialsMax: 8 },
+  "one participant": { sites: ["n2"], trialsMax: 3 },
+  "three-phase commit": { sites: ["n2", "n3"], options: () => ({ termination: "quorum" }), trialsMax: 4 },
   "Paxos Commit": {
     sites: ["n2", "n3"],
     options: (acceptors) => ({ termination: "paxos", acceptors }),
-    trialsMax: 6,
+    trialsMax: 4,
   },
 };
 

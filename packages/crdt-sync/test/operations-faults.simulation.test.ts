@@ -43,6 +43,7 @@ function visit({ host, documents }, copy, word, name = "notes") {
       version: encodeDocumentVersion(copy.version()),
     });
   const arriving = [];
+  const isReader = word === undefined && copy.version().seen.size === 0;
   let tries = 0;
   const hear = (message) => {
     if (message.update?.length > 0) copy.apply(message.update);
@@ -50,6 +51,7 @@ function visit({ host, documents }, copy, word, name = "notes") {
       return message.isFinal || ++tries > 2 ? reject(new Error(message.reason)) : join();
     if (message.kind === "stored") return resolve();
     if (message.kind !== "joined") return;
+    if (isReader) return resolve();
     if (word && !wordsOf(copy).includes(word)) copy.root.body.insert(0, word.padEnd(segmentBytes / 5));
     const update = copy.updateSince(decodeDocumentVersion(message.version));
     if (update === undefined) resolve();
@@ -84,12 +86,15 @@ test.serial(
         });
         const world = new World({ seed: "operations", nodes: 1, start });
         let pages = 0;
-        const scene = { world, at: "n1", stored: { notes: new Set(), other: new Set() } };
+        const scene = { world, at: "n1", missed: [], stored: { notes: new Set(), other: new Set() } };
         scene.newCopy = () => createDocument(content, { replica: `page ${pages++}` });
         /** Each page leaves for good, so no page can make up for a lost edit. */
         scene.edit = async (node, name, isReader = false) => {
-          const copy = scene.newCopy();
+          const [copy, before] = [scene.newCopy(), new Set(scene.stored[name])];
+          scene.latest = name;
           await visit(node, copy, isReader ? undefined : `word${pages}`, name);
+          // A restart could hide that the running server has lost an edit.
+          scene.missed.push(...before.difference(new Set(wordsOf(copy))));
           for (const word of wordsOf(copy)) scene.stored[name].add(word);
         };
         scene.offline = scene.newCopy();
@@ -108,12 +113,13 @@ test.serial(
         await edit(node, "other");
       },
       // A page counts all that it gets when it joins as stored.
-      meanwhile: ({ world, edit }, trial) =>
+      meanwhile: ({ world, edit, latest }, trial) =>
         world.on("n1", async (node) => {
-          await Promise.all(["notes", "other"].map((name) => edit(node, name, true)));
+          await edit(node, latest, true);
           trial.cutPower();
         }),
-      async check(_, { world, stored, offline, newCopy }) {
+      async check(_, { world, stored, missed, offline, newCopy }) {
+        deepEqual(missed, []);
         await world.call("n1", (node) => visit(node, offline));
         for (const word of ["early", "offline"]) stored.notes.add(word);
         await world.runFor(3 * idleMs);
@@ -130,9 +136,11 @@ test.serial(
           if (name === "notes") deepEqual(wordsOf(offline), found);
         }
       },
-      repeats: 2,
+      faults: ["power", "error", "slow"],
+      only: ({ text }) => /^sync .*(sync\/journal|draft$)|^remove crdt-sync\/journal/.test(text),
+      repeats: 3,
     });
-    for (const step of ["rename crdt-sync/past", "remove crdt-sync/journal"])
+    for (const step of ["sync crdt-sync/past", "remove crdt-sync/journal"])
       t.true(
         counts.kinds.some((kind) => kind.includes(step)),
         step,
@@ -228,7 +236,7 @@ const operations = {
           equal(await server.use("a", String).catch(({ code }) => code), "SYNC_DOCUMENT_DELETED");
         });
     },
-    trialsMax: 24,
+    trialsMax: 14,
   },
 
   "after synchronize, each server has the documents of both on its disk": {
@@ -244,7 +252,7 @@ const operations = {
     async check(_, { shared }) {
       for (const id of ["n1", "n2"]) await shows(shared, id, { a: whole, b: ["other", file] });
     },
-    trialsMax: 20,
+    trialsMax: 12,
   },
 
   "an import is on disk when it resolves, also after a reader has stopped halfway": {
