@@ -11,7 +11,12 @@ import { Server } from "../src/node/server.ts";
 import { settingsOf } from "../src/options.ts";
 
 async function start(host, voters) {
-  const small = { snapshotEntries: 3, trailingEntries: 1, segmentBytes: 65_536, commandBytesMax: 16_384 };
+  const small = {
+    snapshotEntries: 3,
+    trailingEntries: 1,
+    journalSegmentBytes: 65_536,
+    commandBytesMax: 16_384,
+  };
   const log = (on, options) => createRaft(on, { ...options, ...small });
   // Each message behind the first one goes to the disk.
   const server = new Server(host, settingsOf({ log, voters }), await DiskOverflow.open(host.disk, 1));

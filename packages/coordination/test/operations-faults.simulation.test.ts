@@ -13,7 +13,12 @@ async function open({ nodes = 3, isRaft = false, program = () => {} } = {}) {
     nodes,
     async start(host, voters) {
       const raft = (on, options) =>
-        createRaft(on, { ...options, electionTimeoutMs: 300, segmentBytes: 65_536, commandBytesMax: 8_192 });
+        createRaft(on, {
+          ...options,
+          electionTimeoutMs: 300,
+          journalSegmentBytes: 65_536,
+          commandBytesMax: 8_192,
+        });
       const log = isRaft ? raft : outside.on(host);
       const coordination = await createCoordination(host, { log, voters, leaseMs: 1_500, timeoutMs: 1_000 });
       const node = { host, coordination };
