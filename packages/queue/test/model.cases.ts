@@ -41,8 +41,9 @@ test.serial(
             onDied: ({ id }, reason) => emit({ died: { id, reason } }),
           }),
         draw: (_random, { state }, at, run) => drawCommand(state, at, run),
-        // If timers are left, a repeated command would end them.
-        isRefused: (result, { state }) => result.refused !== undefined && state.due === undefined,
+        // Timers and deliveries in the same command may remove the reason for a refusal.
+        isRefused: (result, { state, model }) =>
+          result.refused !== undefined && model.nextDue() > state.time && state.delivered.length === 0,
         inspect: (machine, command, result, _run, step) =>
           machine.model.follow(machine, command, result, step),
         observe: (machine) => [

@@ -262,7 +262,7 @@ test("drawn steps: once messages arrive again, the controller gives as many turn
     });
     for (let i = 0; i < 80; i++) step();
 
-    // No message is lost from here on. The workers finish their tasks, and use up their turns.
+    // No report is lost from here on. The workers finish their tasks, and use up their turns.
     const exchange = () => {
       for (const worker of workers) report(worker);
       for (const one of reports.splice(0)) deliverReport(one);
@@ -283,7 +283,9 @@ test("drawn steps: once messages arrive again, the controller gives as many turn
     ready = random.between(1, 9);
     for (let round = 0; round < 3; round++) {
       controller.update(ready);
-      for (const one of turns.splice(0)) deliverTurns(one);
+      // The answers to the next reports repeat lost turns.
+      if (random.float() < 0.5) turns.length = 0;
+      exchange();
       const [busy, places] = ["busy", "concurrency"].map((field) =>
         workers.reduce((sum, one) => sum + one[field], 0),
       );
