@@ -10,8 +10,8 @@ export const bytesCodec: Codec<Uint8Array> = {
     let bytes = new Uint8Array(0);
     while (reader.pos < end) {
       const tag = reader.uint32();
-      // A copy, because the transport reuses the buffer that the message was read from.
-      if (tag === 10) bytes = new Uint8Array(reader.bytes());
+      // A copy, because the transport reuses its buffer. The `slice` of a Buffer would not copy.
+      if (tag === 10) bytes = Uint8Array.prototype.slice.call(reader.bytes());
       else reader.skip(tag & 7);
     }
     return bytes;

@@ -4,6 +4,7 @@ import { createQueues } from "@coterie/queue";
 import { createTasks } from "@coterie/tasks";
 import test, { type ExecutionContext } from "ava";
 import fc from "fast-check";
+import { anyCharacter } from "../../../tools/ci/situations.ts";
 import { decode, encode } from "../src/core/json.ts";
 import { defineObject } from "../src/index.ts";
 import { testObjects } from "../src/testing.ts";
@@ -129,7 +130,7 @@ test("the deepest value that a step may return also fits into its history", asyn
 });
 
 const tagLike = fc.constantFrom("~", "~Date", "~ref", "~object", "~hole", "__proto__", "a", "1");
-const key = fc.oneof(tagLike, fc.string({ unit: "binary" }));
+const key = fc.oneof(tagLike, fc.string({ unit: anyCharacter }));
 
 test("JSON keeps its text, also if it looks like a tag", (t) => {
   const isSame = (text: string): boolean => encode(decode(text), "It") === text;
@@ -143,7 +144,7 @@ test("JSON keeps its text, also if it looks like a tag", (t) => {
 test("other values have one line of text that is no JSON, and that reading does not change", (t) => {
   const values = [
     fc.double(),
-    fc.string({ unit: "binary" }),
+    fc.string({ unit: anyCharacter }),
     fc.uint8Array(),
     fc.date({ noInvalidDate: true }),
   ];

@@ -169,7 +169,7 @@ export class Replica<Command, Result, Query, Answer> {
       const answer = this.#sessions.once(session, sequence, answered, at, () => {
         try {
           // Copy the bytes, because they may belong to the state machine.
-          return encodeResult(results, this.#run(command, at)).slice();
+          return new Uint8Array(encodeResult(results, this.#run(command, at)));
         } catch (error) {
           failure = { error };
           throw error;

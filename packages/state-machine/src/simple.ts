@@ -103,7 +103,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const pieces: Uint8Array[] = [];
-    for await (const chunk of chunks) pieces.push(chunk.slice());
+    for await (const chunk of chunks) pieces.push(new Uint8Array(chunk));
     this.#state = values<State>().decode(joined(pieces));
     this.#applied = Number.POSITIVE_INFINITY;
   }

@@ -89,4 +89,7 @@ export function json<Value>(): ByteCodec<Value> {
 }
 
 /** Does not change the bytes. `decode` returns a copy, because its input belongs to the log. */
-export const bytes: ByteCodec<Uint8Array> = { encode: (value) => value, decode: (value) => value.slice() };
+export const bytes: ByteCodec<Uint8Array> = {
+  encode: (value) => value,
+  decode: (value) => Uint8Array.prototype.slice.call(value),
+};

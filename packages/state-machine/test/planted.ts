@@ -44,7 +44,7 @@ export const planted = [
     name: "answer-belongs-to-the-machine",
     what: "keeps an answer in a buffer that the state machine reuses",
     file: "src/replica.ts",
-    find: "return encodeResult(results, this.#run(command, at)).slice();",
+    find: "return new Uint8Array(encodeResult(results, this.#run(command, at)));",
     replace: "return encodeResult(results, this.#run(command, at));",
     test: "test/quick.test.ts",
   },

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { runInNewContext } from "node:vm";
 import test from "ava";
 import fc from "fast-check";
+import { anyCharacter } from "../../../tools/ci/situations.ts";
 import { json, NotKeptError, ValueFormatError, values } from "../src/index.ts";
 
 const codec = values<unknown>();
@@ -25,7 +26,7 @@ const { value: anything } = fc.letrec((tie) => ({
     fc.integer(),
     fc.maxSafeInteger(),
     fc.bigInt(),
-    fc.string({ unit: "binary" }),
+    fc.string({ unit: anyCharacter }),
     // Lengths from 128 on take two bytes.
     fc.integer({ min: 0, max: 300 }).map((length) => "x".repeat(length)),
     fc.integer({ min: 0, max: 150 }).map((length) => "é".repeat(length)),

@@ -193,7 +193,7 @@ async function* read(chunks: AsyncIterable<Uint8Array>): AsyncIterable<StoredRec
   let parts: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of chunks) {
-    parts.push(chunk.slice());
+    parts.push(new Uint8Array(chunk));
     length += chunk.length;
     // Joins the chunks of a long record only once, when all of them have arrived.
     if (parts[0]!.length >= 4 && length < 4 + Buffer.from(parts[0]!).readUInt32BE(0)) continue;

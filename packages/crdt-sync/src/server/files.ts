@@ -3,7 +3,7 @@ import type { Snapshot, SnapshotStore } from "@coterie/storage";
 
 export async function readWhole(snapshots: SnapshotStore, snapshot: Snapshot): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
-  for await (const piece of snapshots.read(snapshot)) pieces.push(piece.slice());
+  for await (const piece of snapshots.read(snapshot)) pieces.push(new Uint8Array(piece));
   return Buffer.concat(pieces);
 }
 

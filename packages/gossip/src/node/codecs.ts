@@ -33,7 +33,7 @@ function readItem<Message>(item: WireItem, codec: Codec<Message>, bytesMax: numb
   if (item.payload.length > bytesMax)
     throw new MalformedMessageError(`a payload has at most ${bytesMax} bytes, not ${item.payload.length}`);
   // Copied, because a view would keep the whole received frame in memory.
-  const payload = new Uint8Array(item.payload);
+  const payload = Uint8Array.prototype.slice.call(item.payload);
   return { id, payload, message: codec.decode(payload) };
 }
 
@@ -137,7 +137,7 @@ function checkAll(entries: Entry[], { keyLengthMax, valueBytesMax }: EntryLimits
     if (entry.value.length > valueBytesMax || (entry.deleted && entry.value.length > 0))
       throw new MalformedMessageError(`a value of ${entry.value.length} bytes is too long`);
     // Copied, because a view would keep the whole received frame in memory.
-    entry.value = new Uint8Array(entry.value);
+    entry.value = Uint8Array.prototype.slice.call(entry.value);
   }
 }
 

@@ -217,7 +217,7 @@ class MembershipNode implements Membership {
     const bytes = Buffer.byteLength(name) + payload.length;
     if (name === "" || bytes > eventBytesMax)
       throw new OptionError(`name and payload must have 1 to ${eventBytesMax} bytes together, not ${bytes}`);
-    const event = this.#core.publish(name, new Uint8Array(payload), queryTimeoutMs);
+    const event = this.#core.publish(name, Uint8Array.prototype.slice.call(payload), queryTimeoutMs);
     this.#driver.touch();
     return event;
   }

@@ -29,7 +29,7 @@ const bundles: ByteCodec<Uint8Array> = {
   decode(command) {
     if (readBundle(command).rest > 0)
       throw new NoteFormatError("Invalid command: a shared ledger accepts only bundles of entries.");
-    return command.slice();
+    return new Uint8Array(command);
   },
 };
 

@@ -106,7 +106,7 @@ export class SharedJournal implements AsyncDisposable {
       extent: journalExtent(host),
       replay: (bytes, position) => {
         held += bytes.length;
-        const record = SharedRecord.decode(bytes.slice());
+        const record = SharedRecord.decode(new Uint8Array(bytes));
         partOf(parts, record.group).found(record, position, held <= foundBytesMax);
       },
     });

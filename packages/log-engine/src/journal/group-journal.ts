@@ -105,7 +105,7 @@ export class GroupJournal {
           places.note(header.index, header.index, position);
           return recovery.command(header, header.bytes);
         }
-        const record = JournalRecord.decode(bytes.slice());
+        const record = JournalRecord.decode(new Uint8Array(bytes));
         if (record.record?.$case === "bootstrap") found.bootstrap = record.record.value;
         else if (record.record?.$case === "state") found.state = record;
         else if (record.record?.$case === "mark") found.mark = record;

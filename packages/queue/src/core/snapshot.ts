@@ -218,7 +218,7 @@ function takeSession(state: State, stored: StoredSession): void {
 async function* read(chunks: AsyncIterable<Uint8Array>): AsyncIterable<StoredRecord> {
   let rest: Uint8Array = new Uint8Array();
   for await (const chunk of chunks) {
-    rest = rest.length === 0 ? chunk.slice() : Buffer.concat([rest, chunk]);
+    rest = rest.length === 0 ? new Uint8Array(chunk) : Buffer.concat([rest, chunk]);
     let at = 0;
     while (rest.length - at >= 4) {
       const length = new DataView(rest.buffer, rest.byteOffset + at).getUint32(0, true);

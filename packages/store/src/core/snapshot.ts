@@ -221,7 +221,7 @@ async function* read(chunks: AsyncIterable<Uint8Array>): AsyncIterable<StoredRec
   let length = 0;
   let wanted = 4;
   for await (const chunk of chunks) {
-    rest.push(chunk.slice());
+    rest.push(new Uint8Array(chunk));
     length += chunk.length;
     if (length < wanted) continue;
     const bytes = Buffer.concat(rest);

@@ -116,7 +116,7 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const all: Uint8Array[] = [];
-    for await (const chunk of chunks) all.push(chunk.slice());
+    for await (const chunk of chunks) all.push(new Uint8Array(chunk));
     if (all.length > 0) this.apply(this.commands.decode(Buffer.concat(all)));
   }
 }
