@@ -79,6 +79,15 @@ test("a new disk does not count just because its greetings are lost, or the vote
   t.deepEqual(cores.run(1_000).get("c").is.strangerTo, ["a", "b"]);
 });
 
+test("a late message from a lost disk does not make the new disk count", (t) => {
+  const cores = group().put("a", "1");
+  const late = cores.sent.findLast(({ from }) => from === "c");
+  cores.replaceDisk("c");
+  cores.run(300).down.add("b");
+  cores.put("a", "2").receive(late);
+  t.deepEqual(commands(cores.run(200).get("a")), ["1"]);
+});
+
 test("a leader of an earlier version that never answers greetings accepts a new disk", (t) => {
   const cores = group();
   cores.filter = (envelope) => {

@@ -182,7 +182,10 @@ export function noteWhetherItCounts(
   if (progress === undefined || progress.isUnconfirmed === newborn) return;
   if (newborn) resetProgress(s, from);
   else {
-    progress.isUnconfirmed = false;
+    // The message may be a late one from the member's earlier disk, so the responses of the unconfirmed disk must not count.
+    if (progress.isUnconfirmed) progress.round = 0;
+    if (progress.isUnconfirmed && progress.match > s.commit) resetProgress(s, from);
+    s.progress.get(from)!.isUnconfirmed = false;
     s.proposals.followerIsConfirmed(from);
   }
   advanceCommit(s);
