@@ -29,7 +29,7 @@ export const restoredFolder: readonly PlantedBug[] = [
     "commits-what-it-held",
     "commits up to the leader's commit index although the restored log lacks entries",
     "core/replication.ts",
-    { find: "if (!isUnconfirmed(s)) s.commitTo(", replace: "s.commitTo(" },
+    { find: "if (!isUnconfirmed(s)) s.commitTo(", replace: "if (true) s.commitTo(" },
     300,
     suite,
   ),
