@@ -16,14 +16,14 @@ interface Bug {
   readonly withinSeeds: number;
 }
 
-export interface Specification {
+export interface Specification<Planted extends Bug = Bug> {
   /** The path of the Promela file. */
   readonly file: string;
   /** The path of the program that calls `main`. */
   readonly program: string;
   readonly searches: readonly Search[];
   /** Bugs that the replay must reject. */
-  readonly bugs: readonly Bug[];
+  readonly bugs: readonly Planted[];
 }
 
 /** Runs of the real code. */

@@ -77,7 +77,7 @@ const bugs: readonly PlantedBug[] = [
   ),
 ];
 
-export const specification: Specification & { readonly bugs: readonly PlantedBug[] } = {
+export const specification: Specification<PlantedBug> = {
   file: join(import.meta.dirname, "founding.pml"),
   program: join(import.meta.dirname, "main.ts"),
   searches,

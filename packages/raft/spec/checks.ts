@@ -162,7 +162,7 @@ const bugs: readonly PlantedBug[] = [
   ),
 ].map((one) => ({ ...one, withinSeeds: 60 }));
 
-export const specification: Specification & { readonly bugs: readonly PlantedBug[] } = {
+export const specification: Specification<PlantedBug> = {
   file: join(import.meta.dirname, "group.pml"),
   program: join(import.meta.dirname, "main.ts"),
   searches,
