@@ -1,5 +1,6 @@
 import test from "ava";
 import { search } from "../../../tools/ci/search/search.ts";
+import { commitScope } from "./search/commit-scope.ts";
 import { small } from "./search/scopes.ts";
 
 for (const scope of small)
@@ -8,3 +9,9 @@ for (const scope of small)
     t.is(violation, undefined);
     t.deepEqual(missed, []);
   });
+
+test("the search finds that textbook three-phase commit decides both ways when messages are late", (t) => {
+  const budgets = { "suspect b": 3 };
+  const scope = commitScope({ termination: "skeen-synchronous", budgets, situations: [] });
+  t.regex(search(scope).violation, /^Error: AC1/);
+});

@@ -18,6 +18,7 @@ export function commitScope({ termination, sites = "bc", prepare, ...scope }) {
     },
     check(views, state) {
       checkDecisions(views, sites);
+      if (termination === "quorum" || termination === "paxos") checkDisks(views);
       noteSituations(views, state.reach);
       checkTermination(state, setup);
     },
@@ -27,15 +28,22 @@ export function commitScope({ termination, sites = "bc", prepare, ...scope }) {
 
 const decisionsOf = (views) => views.flatMap(({ state, outcomes }) => [state, ...outcomes]);
 
-function checkDecisions(views, sites) {
+function checkDecisions(views, sites, when = "") {
   const [commits, aborts] = ["committed", "aborted"].map((one) => decisionsOf(views).includes(one));
-  demand(!(commits && aborts), "AC1: one node commits and another aborts");
+  demand(!(commits && aborts), `AC1: one node commits and another aborts${when}`);
   const agrees = ({ id, votes }) => !sites.includes(id) || (votes.length === 1 && votes[0] !== "no");
-  demand(!commits || views.every(agrees), "AC3: the transaction commits without all votes");
+  demand(!commits || views.every(agrees), `AC3: the transaction commits without all votes${when}`);
   demand(
     !aborts || views.some(({ hasFailed }) => hasFailed),
-    "AC4: the transaction aborts without a failure",
+    `AC4: the transaction aborts without a failure${when}`,
   );
+}
+
+/** Shows a missing write at once, and not only after a crash and another election. */
+function checkDisks(views) {
+  const stored = views.filter(({ disk }) => disk.membership?.standing.commit).length;
+  const commits = views.some(({ state }) => state === "committed");
+  demand(!commits || stored >= 2, "a participant commits before a majority has stored the attempt");
 }
 
 /** AC5: the nodes decide once they can reach each other. If a majority decides, any two nodes are enough. */
@@ -53,12 +61,10 @@ function checkTermination({ scene: copy, reach }, { termination, sites }) {
         scene.settle(ids);
       }
     const isBlocked = [...ids].some(isWaiting);
-    demand(mayBlock || !isBlocked, `AC5: the nodes ${ids} do not finish the transaction after this`);
+    demand(mayBlock || !isBlocked, `AC5: the nodes ${ids} do not finish the transaction from here`);
     reach("participants block without the coordinator", isBlocked);
-    checkDecisions(
-      [..."abc"].map((id) => scene.view(id)),
-      sites,
-    );
+    const views = [..."abc"].map((id) => scene.view(id));
+    checkDecisions(views, sites, ` when the nodes ${ids} continue from here`);
   }
 }
 

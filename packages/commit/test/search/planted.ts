@@ -3,7 +3,16 @@ import { planted as inWorlds } from "../../simulation/planted.ts";
 import { planted as inTests } from "../planted.ts";
 
 /** Bugs from the package's tables, each with a scope that reveals it. */
-export const bugs = {};
+export const bugs = {
+  "tells-before-durable": "2pc-crashes",
+  "hears-before-it-has-recovered": "2pc-crashes",
+  "commits-a-part": "2pc-crashes",
+  "uncertain-says-abort": "2pc-timeouts",
+  "presumes-commit": "2pc-timeouts",
+  "no-majority": "3pc-new-leader",
+  "ignores-earlier-attempts": "3pc-new-leader",
+  "accepts-some-votes": "paxos-commit",
+};
 
 const all = [
   ...inWorlds,

@@ -38,4 +38,49 @@ export const small = [
   },
 ].map(commitScope);
 
-export const large = [].map(commitScope);
+export const large = [
+  {
+    name: "2pc-all-faults",
+    termination: "coordinator",
+    budgets: { crash: 2, stall: 1, suspect: 1, giveUp: 1, refuse: 1, readOnly: 1 },
+    situations: [
+      "abort after all votes",
+      "commit with a reader",
+      "commit after a crash",
+      "crash loses a write",
+    ],
+  },
+  {
+    name: "2pc-three-participants",
+    termination: "coordinator",
+    sites: "abc",
+    budgets: { crash: 1, stall: 1, suspect: 1, refuse: 1 },
+    situations: ["abort after all votes", "coordinator recovers its decision", "participant refuses"],
+  },
+  {
+    name: "3pc-leader-and-crash",
+    termination: "quorum",
+    budgets: { "suspect b": 1, crash: 1, giveUp: 1 },
+    situations: ["new leader attempts to commit", "attempt to commit loses", "commit after a crash"],
+  },
+  {
+    name: "3pc-two-leaders",
+    termination: "quorum",
+    budgets: { "suspect b": 1, "suspect c": 1 },
+    lost: /ask|wait|outcome|decision|done/,
+    situations: ["new leader attempts to commit", "attempt to commit loses"],
+  },
+  {
+    name: "3pc-three-participants",
+    termination: "quorum",
+    sites: "abc",
+    budgets: { "suspect b": 1, refuse: 1, readOnly: 1 },
+    situations: ["new leader attempts to commit", "commit with a reader", "participant refuses"],
+  },
+  {
+    name: "paxos-commit",
+    termination: "paxos",
+    budgets: { "suspect b": 1 },
+    situations: ["new leader attempts to commit", "attempt to commit loses", "caller sees the commit"],
+  },
+].map(commitScope);

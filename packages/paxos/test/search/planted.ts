@@ -3,7 +3,16 @@ import { planted as inWorlds } from "../../simulation/planted.ts";
 import { planted as inTests } from "../planted.ts";
 
 /** Bugs from the package's tables, each with a scope that reveals it. */
-export const bugs = {};
+export const bugs = {
+  "accepted-forgotten": "synod-crashes",
+  "promise-forgotten": "synod-crashes",
+  "answered-before-sync": "synod-crashes",
+  "earliest-value-proposed": "synod-three-ballots",
+  "late-promises-count": "synod-three-ballots",
+  "ballots-added-up": "synod-two-proposers",
+  "leads-with-its-own-log": "stale-log",
+  "longest-log-counts": "stale-log",
+};
 
 const all = [
   ...inWorlds,

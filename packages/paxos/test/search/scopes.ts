@@ -37,7 +37,36 @@ const smallSynods = [
   },
 ].map(synodScope);
 
-const largeSynods = [].map(synodScope);
+const largeSynods = [
+  {
+    name: "synod-all-messages",
+    budgets: { "propose a": 1, "propose b": 1 },
+    situations: ["all nodes learn", "accepted value loses", "value is chosen in two ballots"],
+  },
+  {
+    name: "synod-retry",
+    budgets: { "propose a": 1, "propose b": 1, "timeout a": 1 },
+    lost: new RegExp(`${results}|refused`),
+    situations: [
+      "ballot adopts another node's value",
+      "accepted value loses",
+      "value is chosen in two ballots",
+    ],
+  },
+  {
+    name: "synod-proposer-crashes",
+    budgets: { "propose a": 2, "crash a": 1, "stall a": 1 },
+    lost: new RegExp(`${results}|>b.*accepted {`),
+    situations: ["crash loses a write", "restart after accepting", "accepted value loses"],
+  },
+  {
+    name: "synod-flexible-quorums",
+    options: { quorums: { prepare: 1, accept: 3 } },
+    budgets: { "propose a": 1, "propose b": 1 },
+    lost: new RegExp(`${results}|refused`),
+    situations: ["ballot adopts another node's value", "value is chosen in two ballots"],
+  },
+].map(synodScope);
 
 const scope = scopesOf({ createCore: (...parts) => new PaxosCore(...parts), codec: Message });
 
@@ -57,4 +86,16 @@ export const small = [
   }),
 ];
 
-export const large = [...largeSynods];
+export const large = [
+  ...largeSynods,
+  ...[
+    "two-candidates",
+    "replication",
+    "stale-read",
+    "figure-8",
+    "member-change",
+    "late-snapshot",
+    "hand-over",
+    "takeover",
+  ].map((name) => scope(name)),
+];

@@ -44,12 +44,6 @@ export function staleLog(scene) {
   scene.loseMessages();
 }
 
-/** `b` has just been elected by `c`, and its first entry is in flight. `a` still leads the term before. */
-export function twoLeaders(scene) {
-  lead(scene, "abc");
-  elect(scene, "bc");
-}
-
 /**
  * Figure 8 of the Raft paper, before step (c). Only `a` holds its command from the first term. Only `b` holds another entry at
  * that index, from the second term. `a` has just been elected again.

@@ -234,13 +234,12 @@ export class MemberNode extends SearchedNode {
     const { role, term, commitIndex, members } = this.core.inspection;
     const word = HardState.decode(this.hardState?.record.value ?? new Uint8Array());
     const disk = { term: word.term, vote: word.vote, log: this.stored() };
-    const { isJoint, index: membersIndex } = members;
+    const membersIndex = members.index;
     return {
       id,
       role,
       term,
       commitIndex,
-      isJoint,
       membersIndex,
       log: this.log(),
       disk,

@@ -63,6 +63,13 @@ const scopes = {
       "leader is elected in a joint configuration",
     ],
   },
+  "member-restarts": {
+    setup: { changes: ["b"] },
+    prepare: first.stableLeader,
+    budgets: { "change a": 1, crash: 1 },
+    lost: /heartbeat|greeting|timeoutNow/,
+    situations: ["joint configuration is left", "leader crashes"],
+  },
   snapshot: {
     prepare: first.snapshotInFlight,
     budgets: { "propose a": 1, endTransfer: 1, "crash c": 1, "stall c": 1 },
@@ -74,6 +81,54 @@ const scopes = {
     budgets: { "crash c": 1 },
     lost: /a>|>a/,
     situations: ["snapshot replaces a log", "entry is committed"],
+  },
+  "any-candidates": {
+    budgets: { campaign: 2, crash: 1 },
+    lost: /heartbeat|append/,
+    situations: ["two candidates at once", "two leaders at once", "leader crashes"],
+  },
+  "takeover-and-crash": {
+    prepare: first.uncommittedEntry,
+    budgets: { "campaign bc": 1, crash: 1 },
+    lost: /heartbeatResponse/,
+    situations: [
+      "leader changes",
+      "leader crashes",
+      "later leader commits an entry",
+      "stored entry is replaced",
+    ],
+  },
+  "hand-over": {
+    prepare: first.stableLeader,
+    budgets: { "propose a": 1, "handOver a": 1 },
+    lost: /heartbeatResponse/,
+    situations: ["leader changes", "command is committed"],
+  },
+  "member-change-and-crash": {
+    setup: { changes: ["a", "b", "ab", "bc"] },
+    prepare: first.stableLeader,
+    budgets: { "change a": 1, campaign: 1, crash: 1 },
+    lost: /heartbeat|greeting/,
+    situations: [
+      "joint configuration is left",
+      "leader is elected in a joint configuration",
+      "leader crashes",
+    ],
+  },
+  "new-member": {
+    nodes: "abcd",
+    setup: { changes: ["abd"] },
+    prepare: first.stableLeader,
+    budgets: { "change a": 1, "campaign b": 1 },
+    lost: /heartbeat|>c|c>/,
+    situations: ["member change is committed", "joint configuration is left"],
+  },
+  "commit-quorum": {
+    setup: { commitQuorum: 1, changes: ["ab"] },
+    prepare: first.stableLeader,
+    budgets: { "change a": 1, "campaign b": 1 },
+    lost: /heartbeat|greeting/,
+    situations: ["member change is committed", "joint configuration is left"],
   },
 };
 

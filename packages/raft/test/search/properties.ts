@@ -12,6 +12,8 @@ export function checkMembers(views, { first, reach }) {
   demand(new Set(led.map(({ term }) => term)).size === led.length, "election safety: a term has two leaders");
   for (const view of views) {
     for (const other of views) if (other.id < view.id) checkLogMatching(view.log, other.log);
+    const latestChange = view.log.findLastIndex((name) => name.includes("members")) + 1;
+    demand(view.membersIndex === latestChange, "a member does not use the latest configuration in its log");
     for (const { term, log, quorums } of view.led) {
       const isVote = (disk) => disk.term > term || (disk.term === term && disk.vote === view.id);
       for (const { ids, size } of quorums)

@@ -6,7 +6,14 @@ const scope = scopesOf({ createCore: (...parts) => new RaftCore(...parts), codec
 
 export const small = [
   ...["two-candidates", "late-votes", "voter-crashes", "replication", "takeover", "stale-log", "stale-read"],
-  ...["figure-8", "member-change", "snapshot", "late-snapshot"],
+  ...["figure-8", "member-change", "member-restarts", "snapshot", "late-snapshot"],
 ].map((name) => scope(name));
 
-export const large = [].map((name) => scope(name));
+export const large = [
+  "any-candidates",
+  "takeover-and-crash",
+  "hand-over",
+  "member-change-and-crash",
+  "new-member",
+  "commit-quorum",
+].map((name) => scope(name));
