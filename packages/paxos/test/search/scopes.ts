@@ -25,7 +25,7 @@ const smallSynods = [
   },
   {
     name: "synod-three-ballots",
-    budgets: { "propose a": 1, "propose b": 1, "timeout a": 1 },
+    budgets: { "propose a": 1, "propose b": 1, "timeout a": 1, "stall a": 1 },
     lost: new RegExp(`${results}|a>b|b>a`),
     situations: ["ballot adopts another node's value", "accepted value loses"],
   },
