@@ -178,6 +178,7 @@ const situations = [
   ...["drop-head", "reject-publish", "reject-publish-dlx"].map((overflow) => `a full queue: ${overflow}`),
   ...["rejected", "expired", "maxlen", "delivery_limit"].map((reason) => `a dead letter: ${reason}`),
   "a cycle of dead letters",
+  "a dead letter follows a blind copy",
   "a message dies twice for the same reason",
   "a message expires behind the head",
   "a message is delivered again",

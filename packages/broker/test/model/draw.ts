@@ -50,8 +50,8 @@ export function drawSettings(random) {
     { "x-queue-type": "quorum", "x-delivery-limit": pick(0, 1) },
     { "x-message-ttl": 600 },
   );
-  const toOther = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "p" };
-  const limited = sometimes(0.5, { q: { arguments: table({ ...limit, ...toOther }) } });
+  const toOther = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": sometimes(0.6, "p") };
+  const limited = sometimes(0.7, { q: { arguments: table({ ...limit, ...toOther }) } });
   // A rejected message returns to this queue.
   const retries = sometimes(0.3, { p: { arguments: table({ "x-dead-letter-exchange": "" }) } });
   return {
@@ -73,8 +73,8 @@ function drawMessage(model, channel, { pick, isLikely, between, uses, settings }
   const key = (isLikely(0.2) && pick(replies)) || pick([...queues, ...queues, "p.b"]);
   const headers = table({
     a: pick([1, 2, undefined]),
-    CC: option("CC", 0.15, [pick(queues)]),
-    BCC: option("BCC", 0.15, [pick(queues)]),
+    CC: option("CC", 0.3, [pick(queues)]),
+    BCC: option("BCC", 0.4, [pick(queues)]),
     "x-delay": option("x-delay", 0.6, pick([-1, 0, 1, 300, 2_000])),
     "x-stream-filter-value": pick(["red", "blue", undefined]),
   });

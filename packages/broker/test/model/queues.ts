@@ -130,6 +130,10 @@ export class Queues {
       const since = deaths.slice(0, deaths.findIndex((one) => one.get("queue") === target.name) + 1);
       const isCycle = since.length > 0 && since.every((one) => one.get("reason") !== "rejected");
       this.reach(isCycle ? "a cycle of dead letters" : `a dead letter: ${reason}`);
+      this.reach(
+        "a dead letter follows a blind copy",
+        !isCycle && target.name !== key && blindKeys.includes(target.name),
+      );
       this.reach("a message dies twice for the same reason", same !== undefined);
       if (!isCycle) this.enqueue(target, letter);
     }
