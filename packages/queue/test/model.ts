@@ -97,7 +97,8 @@ export class QueuesModel {
     this.isUpgraded ||= command.version >= 3;
     deepStrictEqual(machine.versionOf(command), command.version ?? 0, "the version of the command");
     // Only in these commands do all deliveries come after all other changes.
-    this.isCalm = ["consume", "put"].includes(command.type) && this.nextDue() > time;
+    this.isCalm =
+      ["consume", "put", "pause", "tick", "renew"].includes(command.type) && this.nextDue() > time;
     for (const session of [...this.sessions.values()]) {
       this.reach("a lease ends in this millisecond", session.expiresAt === time);
       if (session.expiresAt <= time) this.closeSession(session, true);
@@ -950,8 +951,9 @@ export class QueuesModel {
       deepStrictEqual([supports, expiresAt], [session.supports, session.expiresAt], `session ${id}`);
       const held = this.heldBy(id);
       ok(judges === null || held.length > 0, `${id} gets no messages, although it holds none`);
-      if (this.isCalm && judges !== null && session.judges === null && !held[0].isSuspect) {
-        this.reach("a session must finish its messages before it tries a suspect");
+      const isReserved = judges !== null && session.judges === null && !held[0].isSuspect;
+      this.reach("a session must finish its messages before it tries a suspect", isReserved);
+      if (this.isCalm && isReserved) {
         ok(
           this.in(judges).some(({ isSuspect }) => isSuspect),
           `${id} waits for a suspect that does not exist`,
