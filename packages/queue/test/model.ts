@@ -729,6 +729,12 @@ export class QueuesModel {
       if (message.failures >= this.queues.get(message.queue).settings.attemptsMax)
         this.die(message, "whoever had it was lost");
     }
+    // The search for the next suspect drops expired suspects, before the timers of this command end.
+    if (this.queues.get(session.judges)?.isPaused !== false) return;
+    for (const message of this.waiting(session.judges)) {
+      if (!message.isSuspect || !this.isReady(message) || message.expiresAt > this.time) return;
+      this.expire(message);
+    }
   }
 
   renew({ session: id, supports }, machine, { values }) {
