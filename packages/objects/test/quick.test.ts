@@ -8,3 +8,4 @@ import "./workflows.simulation.cases.ts";
 import "./endings.cases.ts";
 import "./deployments.simulation.cases.ts";
 import "./mistakes.simulation.cases.ts";
+import "./model.cases.ts";
