@@ -13,6 +13,7 @@ import "./next-change.cases.ts";
 import "./operations.cases.ts";
 import "./operations-with-faults.cases.ts";
 import "./readiness.cases.ts";
+import "./record.cases.ts";
 import "./restore-everywhere.cases.ts";
 
 test("one process with data becomes three, and then any of them may fail", async (t) => {
@@ -98,4 +99,3 @@ for (const seed of [515, 1274, 1604])
     t.is(violation, undefined, story.join("\n"));
     t.true(counts["answered calls"] > 0);
   });
-import "./record.cases.ts";

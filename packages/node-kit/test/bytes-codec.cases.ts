@@ -22,6 +22,6 @@ test("decoded bytes are a copy, and fields that are not known are skipped", (t) 
   // The `slice` of a Buffer is no copy.
   const decoded = bytesCodec.decode(Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length));
   encoded.fill(9);
-  t.deepEqual(decoded, Uint8Array.from([1, 2]));
+  t.deepEqual([...decoded], [1, 2]);
   t.throws(() => bytesCodec.decode(Uint8Array.from([10, 200])));
 });

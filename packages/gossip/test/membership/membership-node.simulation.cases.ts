@@ -130,12 +130,14 @@ test("each member receives an event once, over a network that loses and duplicat
   t.true(await w.until(complete(w), 20_000));
   const heard: string[] = [];
   for (const [i, node] of allNodes(w).entries())
-    node.on("event", ({ from, name, payload }) => heard.push(`${w.ids[i]}<${from} ${name} ${payload}`));
+    node.on("event", ({ from, name, payload }) => heard.push(`${w.ids[i]}<${from} ${name} ${payload[0]}`));
   const events = 50;
   for (let i = 0; i < events; i++) {
     const payload = Buffer.of(i);
-    w.on("n4", (node) => node.broadcast("deploy", payload));
-    payload.fill(0);
+    w.on("n4", (node) => {
+      node.broadcast("deploy", payload);
+      payload.fill(0);
+    });
     await w.runFor(20);
   }
   await w.runFor(10_000);
