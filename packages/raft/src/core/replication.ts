@@ -233,9 +233,13 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   appendMissing(s, entries);
   // Only the log up to the end of this request is known to agree with the leader's. Later entries may differ.
   const verified = prevLogIndex + entries.length;
+  if (isUnconfirmed(s)) s.verified = { term: s.term, index: Math.max(verified, verifiedIndex(s)) };
   s.commitTo(Math.min(leaderCommit, verified));
   accept(verified);
 }
+
+const verifiedIndex = ({ verified, term }: ReplicationState): number =>
+  verified.term === term ? verified.index : 0;
 
 /** Truncates the log at the first conflicting entry, if there is one, and appends the missing entries. */
 export function appendMissing(s: ReplicationState, entries: readonly Entry[]): void {
@@ -289,7 +293,7 @@ export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartb
       $case: "appendResponse",
       value: { rejected: true, index: leaderCommit, hintIndex, hintTerm, round },
     });
-  }
+  } else s.commitTo(Math.min(leaderCommit, verifiedIndex(s)));
   s.freshness.returned(heartbeat);
   // A heartbeat that only delivers a new commit index repeats its round, and needs no response.
   if (round <= s.answered.round && s.answered.term === s.term && rest !== true) return;
