@@ -4,7 +4,7 @@
  * Fault model. A message on a link (one direction between two machines)
  *  - takes a random time, multiplied by the largest factor of the link's disturbances;
  *  - waits in an outbox first if the bandwidth is limited. Each lane of a link has its own bandwidth and outbox. `send` fails if
- *    the outbox would exceed `linkBytesMax`;
+ *    the outbox would exceed `linkBytesMax`. As in the real transport, an empty outbox has room for any message;
  *  - arrives in the order of its lane, except messages that are chosen to arrive late (`reorder`), and those that are still on a
  *    slow link when it becomes faster;
  *  - may be lost, and may arrive twice, the second time late;
@@ -187,7 +187,8 @@ export class Network {
       return true;
     }
     const link = this.#between(from, to);
-    if (this.waitingBytes(from, to, lane) + bytes.length > link.model.linkBytesMax) {
+    const waiting = this.waitingBytes(from, to, lane);
+    if (waiting > 0 && waiting + bytes.length > link.model.linkBytesMax) {
       this.counts.refused++;
       this.#trace?.lost(id, from.id, to.id, "refused");
       return false;
