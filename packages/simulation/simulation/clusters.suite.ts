@@ -40,7 +40,9 @@ async function startNode(host: Host, story: Story): Promise<Runner> {
   const drawn = host.random.fork("mark").uint32().toString(36);
   const own = await claim(host.disk, "", { cluster: "shop", id: name, born: host.id, drawn });
   const node = new ClusterNode(host, name, own, isFirst || story === "moved" ? "first" : "second");
-  folder.serve(() => node.isSettled, moves ? () => node.leave() : undefined);
+  // A moved node that first meets a node with a new folder takes itself for a new cluster, so it waits for the others.
+  const isReady = (): boolean => node.isSettled && (!moves || node.areDecided(machines.slice(1, 3)));
+  folder.serve(isReady, moves ? () => node.leave() : undefined);
   const base = isFirst || story === "moved" ? 0 : 3;
   for (const [i, peer] of names.entries()) if (peer !== name) node.links.connect(peer, machines[base + i]!);
   if (story !== "moved") node.strayTo(machines.slice(3 - base, 6 - base), story === "copied");
@@ -145,6 +147,10 @@ class ClusterNode implements Runner {
     return this.#belonging.lineage.settled;
   }
 
+  areDecided(others: readonly NodeId[]): boolean {
+    return others.every((machine) => this.#decided.has(machine));
+  }
+
   isHappy(): boolean {
     return this.#hasLeft || this.#recent === names.length - 1;
   }
@@ -174,7 +180,7 @@ class ClusterNode implements Runner {
       this.links.send(peer, this.#cluster);
       this.#goAstray(peer, i);
     }
-    if (this.#isSettledOnDisk) for (const machine of this.#astray) this.#news.send(machine, null);
+    if (this.#isSettledOnDisk) for (const machine of machines) this.#news.send(machine, null);
     this.#host.clock.wake(this.#host.clock.now() + sayEveryMs, () => this.speak());
   }
 
