@@ -81,15 +81,18 @@ export class EntryStore {
   }
 
   *in({ from, to }: Span): Generator<StoredEntry> {
-    for (let slot = slotOf(from); slot <= slotOf(to - 1); slot++)
-      for (const kept of this.#slots[slot] ?? []) if (kept.id >= from && kept.id < to) yield kept;
+    for (let slot = slotOf(from), last = slotOf(to - 1); slot <= last; slot++) {
+      const entries = this.#slots[slot];
+      if (entries === undefined) continue;
+      for (const kept of entries) if (kept.id >= from && kept.id < to) yield kept;
+    }
   }
 
   /** The number of entries in (after, upTo], and the checksum of their versions. */
   sum(after: Identifier, upTo: Identifier): { readonly count: number; readonly sum: number } {
     let [count, sum] = [0, 0];
     for (const { from, to } of straight(after, upTo))
-      for (let slot = slotOf(from); slot <= slotOf(to - 1); slot++) {
+      for (let slot = slotOf(from), last = slotOf(to - 1); slot <= last; slot++) {
         const entries = this.#slots[slot];
         if (entries === undefined) continue;
         if (from <= slot * slotWidth && to >= (slot + 1) * slotWidth) {
