@@ -130,16 +130,15 @@ const testProject = (project: string): Promise<void> => tests(project, "ava", []
 
 /** These projects mostly wait for their processes, so they run beside everything else. */
 const [cluster, examples] = ["apps/cluster", "tools/doc-examples"];
+/** These projects need no build, so they run beside the linter and the compiler. */
+const unbuilt = ["packages/crdt", "packages/dht", "packages/hashing"];
 /** Long projects start first, so that short ones keep the cores busy at the end. Busy and waiting ones take turns. */
 const longest = [
-  "packages/crdt",
   "packages/transport",
-  "packages/dht",
   "packages/cluster",
   "packages/raft",
   "packages/objects",
   "packages/commit",
-  "tools/typing",
   "packages/broker",
   "packages/store",
   "packages/etcd",
@@ -148,13 +147,13 @@ const longest = [
 ];
 
 /** Three projects at a time keep the cores busy while some tests wait for real timeouts. */
-async function testOthers(): Promise<void> {
+async function testOthers(busyLane: Promise<void>): Promise<void> {
   const all = [...new Set([...longest, ...projectsWith("test")])];
-  const others = all.filter((project) => project !== cluster && project !== examples).values();
+  const others = all.filter((project) => ![cluster, examples, ...unbuilt].includes(project)).values();
   const lane = async (): Promise<void> => {
     for (const project of others) await testProject(project);
   };
-  await Promise.all([lane(), lane(), lane()]);
+  await Promise.all([lane(), lane(), busyLane.then(lane)]);
 }
 
 /**
@@ -179,14 +178,18 @@ if (args.length > 0) {
   await checkPackages();
 } else {
   await step("nx", ["run-many", "-t", "generate", ...options]);
-  const early = step("node", [
+  const cached = step("node", [
     "--conditions=@coterie/source",
     "--import=./tools/ci/resolve-sources.mjs",
     "tools/ci/compile-cache.ts",
-  ]).then(() => testProject(cluster));
+  ]);
+  const early = cached.then(() => testProject(cluster));
+  const firstLane = cached.then(async () => {
+    for (const project of unbuilt) await testProject(project);
+  });
   await lint();
   await build();
-  await Promise.all([early, testProject(examples).then(checkPackages), testOthers()]);
+  await Promise.all([early, testProject(examples).then(checkPackages), testOthers(firstLane)]);
   const slowest = [...seconds].sort(([, a], [, b]) => b - a).slice(0, 20);
   console.log(`\nThe slowest projects: ${slowest.map(([project, s]) => `${project} ${s} s`).join(", ")}`);
   for (const one of await retry()) console.log(`\n${one}`);

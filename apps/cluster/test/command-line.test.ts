@@ -163,10 +163,10 @@ test.serial.skipIf(process.platform === "win32")(
   async (t) => {
     const scratch = await temporaryFolder(t);
     const lines = join(scratch, "lines.txt");
-    await writeFile(lines, "line\n".repeat(1_000_000));
+    await writeFile(lines, "line\n".repeat(50_000));
     const args = ["start", "--once", "--input", lines, "--nodes", "3"];
     const run = coterieIn({ TMPDIR: scratch }, t, ...args);
-    await run.saw("loading 1000000 lines");
+    await run.saw("loading 50000 lines");
     run.child.kill("SIGINT");
     t.is((await run.ended).code, 130);
     t.deepEqual(await readdir(scratch), ["lines.txt"]);

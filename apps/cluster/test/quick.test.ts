@@ -10,6 +10,7 @@ import "./lab/lab.cases.ts";
 import "./lab/page-server.cases.ts";
 import "./lab/teller.cases.ts";
 import "./lab/trace.cases.ts";
+import "./lab/transfers.cases.ts";
 import "./launch.cases.ts";
 import "./lines.cases.ts";
 import "./many-keys.cases.ts";

@@ -1,26 +1,12 @@
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
-import { createServer } from "node:net";
-import { tmpdir } from "node:os";
+import { execFile } from "node:child_process";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { auditLedger } from "@coterie/ledger";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
+import { programOf, source } from "./programs.ts";
 
-const source = join(import.meta.dirname, "../src");
 const linesMax = 30;
-
-/** The arguments and the working directory of an example, where it keeps its data. */
-async function programOf(t: ExecutionContext, name: string) {
-  const cwd = await mkdtemp(join(tmpdir(), "coterie-example-"));
-  t.teardown(() => rm(cwd, { recursive: true, force: true }));
-  // A slow disk is no failure of the example.
-  const options = ["--conditions=@coterie/source", "--disable-warning=CoterieSlowDiskWarning"];
-  return { cwd, args: [...options, join(source, `${name}.ts`)] };
-}
 
 const printed: Readonly<Record<string, string>> = {
   lock: "bought, 0 left\nsold out\ntoo late: StaleTokenError\n",
@@ -41,127 +27,6 @@ test(`the examples print the expected output: ${Object.keys(printed).join(", ")}
   t.deepEqual(stdout.split("--\n"), [...Object.values(printed), ""]);
   // One invoice fails on purpose.
   t.regex(stderr, /^.*Message 2 of invoices has failed permanently.*\n\(Use .*\n$/);
-});
-
-let nextPort = 12_000 + (process.pid % 15_000);
-
-/** The first of several consecutive free ports, below the ephemeral ones. Each test gets different ports. */
-async function freePort(count = 3): Promise<number> {
-  for (;;) {
-    const port = nextPort;
-    nextPort += count;
-    const servers = Array.from({ length: count }, (_, i) => createServer().listen(port + i, "127.0.0.1"));
-    const free = await Promise.all(servers.map((server) => once(server, "listening"))).catch(() => undefined);
-    await Promise.all(servers.map((server) => server.listening && promisify(server.close.bind(server))()));
-    if (free) return port;
-  }
-}
-
-test("cron.ts: one process runs the job, and another one takes over when it is killed", async (t) => {
-  const { cwd, args } = await programOf(t, "cron");
-  const env = { ...process.env, PORT: String(await freePort()) };
-  const lines: string[] = [];
-  const children = new Map(
-    ["a", "b", "c"].map((id) => {
-      const child = spawn(process.execPath, [...args, id], {
-        cwd,
-        env,
-        stdio: ["ignore", "pipe", "inherit"],
-      });
-      createInterface(child.stdout).on("line", (line) => lines.push(line));
-      return [id, child];
-    }),
-  );
-  t.teardown(async () => {
-    for (const child of children.values()) if (child.kill("SIGKILL")) await once(child, "exit");
-  });
-  const worker = async (other?: string): Promise<string> => {
-    for (;;) {
-      const id = lines.at(-1)?.[0];
-      if (id !== undefined && id !== other) return id;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  };
-  const first = await worker();
-  children.get(first)!.kill("SIGKILL");
-  const second = await worker(first);
-  t.is(lines.at(-1), `${second} makes the report`);
-});
-
-test("folder.ts: no file is lost when all processes are replaced one by one", async (t) => {
-  const { cwd, args } = await programOf(t, "folder");
-  const port = await freePort(20);
-  const env = { ...process.env, PORT: String(port) };
-  const children = new Map<number, ReturnType<typeof spawn>>();
-  const stop = async (number: number): Promise<void> => {
-    const child = children.get(number)!;
-    children.delete(number);
-    if (child.kill("SIGKILL")) await once(child, "exit");
-  };
-  t.teardown(() => Promise.all([...children.keys()].map(stop)));
-  const ask = (number: number, name: number, init?: RequestInit) =>
-    fetch(`http://127.0.0.1:${port + 10 + number}/${name}`, init);
-  const start = async (number: number): Promise<void> => {
-    const child = spawn(process.execPath, [...args, String(number)], { cwd, env, stdio: "ignore" });
-    children.set(number, child);
-    while (!(await ask(number, 0).catch(() => undefined))) {
-      if (child.exitCode !== null) throw new Error(`process ${number} exited with ${child.exitCode}`);
-      await new Promise((r) => setTimeout(r, 100));
-    }
-  };
-  await Promise.all([0, 1, 2].map(start));
-  const names = Array.from({ length: 10 }, (_, i) => i);
-  for (const name of names) t.true((await ask(0, name, { method: "PUT", body: `file ${name}` })).ok);
-  for (const number of [3, 4, 5]) {
-    await start(number);
-    await stop(number - 3);
-    // Reading all files makes sure that they are replicated again before the next process stops.
-    for (const name of names) t.is(await (await ask(number, name)).text(), `file ${name}`);
-  }
-});
-
-test("audit.ts: every request is in the log, and has a valid receipt", async (t) => {
-  const { cwd, args } = await programOf(t, "audit");
-  const port = await freePort(1);
-  const child = spawn(process.execPath, args, {
-    cwd,
-    env: { ...process.env, PORT: String(port) },
-    stdio: "inherit",
-  });
-  t.teardown(async () => {
-    if (child.kill("SIGKILL")) await once(child, "exit");
-  });
-  const ask = (path: string) => fetch(`http://127.0.0.1:${port}${path}`, { headers: { "x-user": "ann" } });
-  while (!(await ask("/").catch(() => undefined))) {
-    if (child.exitCode !== null) throw new Error(`the service exited with ${child.exitCode}`);
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-  const response = await ask("/invoices/17");
-  t.is(await response.text(), "GET /invoices/17 is number 1\n");
-  const receipt = Buffer.from(response.headers.get("x-receipt")!, "base64").toString();
-  const { size, findings } = await auditLedger(join(cwd, "data/audit"), { receipts: [receipt] });
-  t.deepEqual([size, findings], [2, []]);
-});
-
-test("supply-chain.ts: four companies sign the same ledger", async (t) => {
-  const { cwd, args } = await programOf(t, "supply-chain");
-  const env = { ...process.env, PORT: String(await freePort(4)) };
-  const child = spawn(process.execPath, args, { cwd, env, stdio: ["ignore", "pipe", "inherit"] });
-  // The companies' processes stop after their parent, and close the pipe.
-  t.teardown(async () => {
-    child.kill("SIGKILL");
-    if (!child.stdout.closed) await once(child.stdout.resume(), "close");
-  });
-  let printed = "";
-  const signed = (): RegExpMatchArray[] => [
-    ...printed.matchAll(/^(\w+) signs:\n\1.example\/wheat\n4\n(.+)\n/gm),
-  ];
-  for await (const text of child.stdout.setEncoding("utf8").iterator({ destroyOnReturn: false })) {
-    printed += text;
-    if (signed().length === 4) break;
-  }
-  t.is(new Set(signed().map(([, company]) => company)).size, 4);
-  t.is(new Set(signed().map(([, , root]) => root)).size, 1);
 });
 
 test(`each example has at most ${linesMax} lines`, async (t) => {

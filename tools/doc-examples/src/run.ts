@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -29,16 +30,24 @@ export interface RunOptions {
 
 const comparable = (text: string): string => text.replaceAll(/[\s"'`]/g, "");
 
+/** Strips the main file's types as Node would. Otherwise each process would load the type stripper for this one file. */
+function stripped({ main, files }: Program): Pick<Program, "main" | "files"> {
+  if (!main.endsWith(".ts")) return { main, files };
+  const name = `${main}.js`;
+  return { main: name, files: new Map(files).set(name, stripTypeScriptTypes(files.get(main)!)) };
+}
+
 /** Runs a program in an empty folder. Rejects if it fails, does not end, or does not print what its comments say. */
 export async function runProgram(
   program: Program,
   { source = false, timeoutMs = 120_000 }: RunOptions = {},
 ): Promise<void> {
-  await using project = await createProject(program.files);
+  const { main, files } = stripped(program);
+  await using project = await createProject(files);
   const args = [
     ...(source ? ["--conditions=@coterie/source"] : []),
     join(import.meta.dirname, "child.ts"),
-    join(project.folder, program.main),
+    join(project.folder, main),
     ...(program.fixture === undefined ? [] : [program.fixture]),
   ];
   const { stdout } = await promisify(execFile)(process.execPath, args, {

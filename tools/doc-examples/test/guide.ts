@@ -102,9 +102,7 @@ export async function openGuide(
         ...process.env,
         ...Object.fromEntries(words.slice(0, at).map((word) => word.split("="))),
       };
-      return watch(
-        spawn(process.execPath, ["--conditions=@coterie/source", ...words.slice(at + 1)], { cwd, env }),
-      );
+      return watch(spawn(process.execPath, words.slice(at + 1), { cwd, env }));
     },
   };
 }

@@ -10,7 +10,6 @@ import { blocksOf } from "../src/blocks.ts";
 import { createProject } from "../src/run.ts";
 
 const codeOf = (page) => blocksOf(`docs/operations/${page}`).find((block) => block.test).code;
-const source = "--conditions=@coterie/source";
 
 async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
@@ -44,7 +43,7 @@ test.skipIf(process.platform === "win32")(
     const get = (path) => fetch(`http://127.0.0.1:${port}${path}`).catch(() => undefined);
     async function serve(path, inspect) {
       const env = { ...process.env, HOST: "127.0.0.1", PORT: String(port) };
-      const child = spawn(process.execPath, [source, "server.js"], { cwd, env, stdio: "ignore" });
+      const child = spawn(process.execPath, ["server.js"], { cwd, env, stdio: "ignore" });
       const exit = once(child, "exit");
       t.teardown(() => child.kill("SIGKILL"));
       while (child.exitCode === null && !(await get(path))?.ok) await setTimeout(100);
@@ -54,7 +53,7 @@ test.skipIf(process.platform === "win32")(
       t.is((await exit)[0], process.platform === "win32" ? null : 0);
     }
     const recover = async (...args) =>
-      (await promisify(execFile)(process.execPath, [source, "recover.js", ...args], { cwd })).stdout;
+      (await promisify(execFile)(process.execPath, ["recover.js", ...args], { cwd })).stdout;
 
     t.regex(await recover(), /^queues .*index.*term.* unchanged$/m);
     await serve("/livez", async () => t.is((await get("/readyz")).status, 503));

@@ -1,7 +1,6 @@
 import { chromium } from "@coterie/browser";
 import test from "ava";
 import { runSession } from "../src/session.ts";
-import "./check.cases.ts";
 
 const inBrowser = chromium === undefined ? test.skip : test;
 
