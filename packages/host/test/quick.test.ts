@@ -4,5 +4,6 @@ import "./cluster-guard.cases.ts";
 import "./cluster-identity.cases.ts";
 import "./clusters.cases.ts";
 import "./create-host.cases.ts";
+import "./folder.model.cases.ts";
 import "./remembered-addresses.cases.ts";
 import "./reserve.cases.ts";

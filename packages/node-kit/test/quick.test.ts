@@ -1,7 +1,9 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./bytes-codec.cases.ts";
+import "./descriptions.cases.ts";
 import "./driver.cases.ts";
 import "./events.cases.ts";
+import "./health.cases.ts";
 import "./metrics.cases.ts";
 import "./random.cases.ts";
 import "./system-clock.cases.ts";

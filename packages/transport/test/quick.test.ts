@@ -21,6 +21,7 @@ import "./once.cases.ts";
 import "./outbox.model.cases.ts";
 import "./patterns.model.cases.ts";
 import "./pipeline.cases.ts";
+import "./refused-peers.cases.ts";
 import "./rpc.cases.ts";
 import "./service.cases.ts";
 import "./stream.cases.ts";
