@@ -123,3 +123,31 @@ test("healing: a compacting journal is replaced by its state, also before the fi
   }
   t.deepEqual((await reopen()).found, ["new"]);
 });
+
+test("healing: a replacement of several batches has each record once, and positions go on after two replacements", async (t) => {
+  const [disk, { said, health, scrub }] = [memoryDisk(), watcher()];
+  const state = Array.from({ length: 9 }, (_, i) => Buffer.alloc(2 ** 18, i));
+  const found: number[] = [];
+  const reopen = () =>
+    openHealingJournal(disk, {
+      ...{ folder: "j", segmentBytes: 2 ** 20, recordBytesMax: 2 ** 18, extent: "check" },
+      replay: (record) => void found.push(record[0]!),
+      onFailure: (error) => t.fail(error.message),
+      healing: { health, atOpen: "refuse", records: () => state },
+    });
+  const journal = await reopen();
+  const positions = [await journal.append(state)];
+  for (let i = 0; i < 2; i++) {
+    const { end } = journal;
+    await disk.remove(first);
+    await Promise.all([scrub(), scrub()]);
+    t.true(journal.start >= end);
+    positions.push(await journal.append([Buffer.of(100 + i)]));
+    t.true(positions.at(-1)! > journal.start + 9 * 2 ** 18 && positions.at(-1)! < journal.end);
+  }
+  await journal.trim(journal.start + 1);
+  await journal[Symbol.asyncDispose]();
+  await (await reopen())[Symbol.asyncDispose]();
+  t.deepEqual(found, [0, 1, 2, 3, 4, 5, 6, 7, 8, 101]);
+  t.deepEqual(said, ["damaged", "repaired", "damaged", "repaired"]);
+});

@@ -3,6 +3,7 @@ import "./atomic-file.cases.ts";
 import "./broken-disks.cases.ts";
 import "./checksum.cases.ts";
 import "./compacting-journal.cases.ts";
+import "./compacting-journal.model.cases.ts";
 import "./concurrent-writes.cases.ts";
 import "./disk.contract.cases.ts";
 import "./files.model.cases.ts";

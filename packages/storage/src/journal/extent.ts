@@ -89,13 +89,15 @@ export class ExtentFile {
     const stored = this.#storing.then(async () => {
       this.#start = start ?? this.#start;
       const former = this.#file;
+      this.#file = undefined;
+      // Only the writes of one open file keep their order. A late write of the former one would bring back the old start.
+      await former?.close();
       try {
         this.#file = await this.#disk.open(this.#path, { create: true });
         await Promise.all([this.#file.write(0, [this.#encode()]), this.#file.sync()]);
       } catch {
         await this.#disk.remove(this.#path);
       }
-      if (former !== this.#file) await former?.close();
     });
     this.#storing = stored.catch(() => {});
     return stored;
