@@ -17,6 +17,7 @@ import "./membership/cluster.model.cases.ts";
 import "./membership/hostile.cases.ts";
 import "./membership/mass-join.cases.ts";
 import "./membership/member-list.cases.ts";
+import "./membership/node-parts.cases.ts";
 import "./membership/one-member.cases.ts";
 import "./membership/pieces.cases.ts";
 import "./membership/precedence.cases.ts";

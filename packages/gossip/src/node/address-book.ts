@@ -91,6 +91,8 @@ export class AddressBook {
       this.#file = undefined;
     }
     this.#due = false;
+    // The members may have changed during the write.
+    if (this.#choose().join() !== text) this.changed();
   }
 
   /** Prefers the members that have been known longest, so that newcomers do not change the list. */
