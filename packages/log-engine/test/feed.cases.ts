@@ -88,3 +88,24 @@ test("a follower that lacks several pages of commands receives all of them, also
   }
   t.deepEqual(pages, [[1], [2, 3], [4, 5], [6]]);
 });
+
+test("a feed that exceeds its commands or bytes drops the older half, and knows exactly what it still has", (t) => {
+  for (const [length, kept] of [
+    [1, 16_384],
+    [2 ** 20, 8],
+  ]) {
+    const bytes = new Uint8Array(length);
+    const feed = new Feed({ commands: { encode: () => bytes }, apply() {}, snapshot: () => [] });
+    let [appliedIndex, from] = [0, 0];
+    feed.open({ status: () => ({ appliedIndex }) });
+    feed.copy();
+    const apply = () => feed.machine.apply(null, { index: ++appliedIndex, time: 0 });
+    for (let round = 0; round < 3; round++) {
+      while (appliedIndex < from + kept) apply();
+      t.is(indexes(feed.after(from))[0], from + 1);
+      apply();
+      from += kept / 2 + 1;
+      t.deepEqual([feed.after(from - 1).forgotten, indexes(feed.after(from))[0]], [true, from + 1]);
+    }
+  }
+});

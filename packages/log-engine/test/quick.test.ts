@@ -1,8 +1,11 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./agreement.cases.ts";
 import "./applier.cases.ts";
+import "./apply-pause.cases.ts";
 import "./check-state-machine.cases.ts";
 import "./destroyed.cases.ts";
 import "./feed.cases.ts";
+import "./followers.cases.ts";
 import "./group-journal.cases.ts";
 import "./groups/failure-detector.cases.ts";
 import "./groups/shared-channel.cases.ts";
@@ -19,7 +22,11 @@ import "./persistence.cases.ts";
 import "./quorum.cases.ts";
 import "./readers.cases.ts";
 import "./recovery.cases.ts";
+import "./repair.cases.ts";
+import "./serve.cases.ts";
 import "./session.cases.ts";
+import "./snapshot-exchange.cases.ts";
+import "./snapshot-policy.cases.ts";
 import "./snapshot-sender.cases.ts";
 import "./snapshot-transfer.cases.ts";
 import "./test-log.cases.ts";

@@ -13,6 +13,7 @@ import "./leaderless-warning.cases.ts";
 import "./lease.cases.ts";
 import "./lost-and-hidden.cases.ts";
 import "./members.cases.ts";
+import "./node-parts.cases.ts";
 import "./paper.cases.ts";
 import "./planted.cases.ts";
 import "./progress.cases.ts";

@@ -1,0 +1,212 @@
+// The parts of a node without a vote, with members whose answers the test gives.
+import { memoryDisk } from "@coterie/storage";
+import { RemoteError, UnreachableError } from "@coterie/transport";
+import test from "ava";
+import { HandClock, outcomeOf } from "../../node-kit/test/hand-clock.ts";
+import { AskedMembers } from "../src/follow/asked-members.ts";
+import { followLog } from "../src/follow/follower.ts";
+import { FollowerVersions } from "../src/follow/follower-versions.ts";
+import { KnownMembers } from "../src/follow/known-members.ts";
+
+function hostOf(disk = memoryDisk()) {
+  const said = [];
+  const transport = { suggest: (id, address) => said.push(`${id} at ${address}`) };
+  const tell = (text) => said.push(text);
+  return {
+    id: "f",
+    clock: new HandClock(),
+    random: { float: () => 0 },
+    disk,
+    transport,
+    said,
+    warn: tell,
+    fail: tell,
+  };
+}
+const membersOf = (version, voters, learners = "") => ({
+  version,
+  voters: [...voters].map((id) => ({ id, address: `tcp://${id}` })),
+  learners: [...learners],
+});
+const refusal = (fields) => ({ refusal: { code: "NO", message: "no", ...fields } });
+
+test("a request goes to another member only if it certainly had no effect, or is a question", async (t) => {
+  const unknown = new RemoteError("a", "m", "ERR_UNKNOWN_METHOD", "");
+  for (const [answer, command, question] of [
+    [{}, "a? a: done", "a: done"],
+    [refusal({ elsewhere: true }), "a? a b? b: done", "a b: done"],
+    [refusal({ elsewhere: true, mayCommit: true }), "a? a: TimeoutError true", "a: TimeoutError true"],
+    [refusal({}), "a? a: MemberRefusedError false", "a: MemberRefusedError false"],
+    [new UnreachableError("a", "m"), "a? a b? b: done", "a b: done"],
+    [unknown, "a? a b? b: done", "a b: done"],
+    [new Error("lost"), "a? a: TimeoutError true", "a a a: TimeoutError false"],
+  ])
+    for (const isQuestion of [false, true]) {
+      const [host, calls] = [hostOf(), []];
+      const call = async (to, method) => {
+        calls.push(to + method);
+        if (to === "a" && method === "" && answer instanceof Error) throw answer;
+        return to === "a" && method === "" ? answer : {};
+      };
+      const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+      const sent = outcomeOf(members.send({ what: "It", method: "", isQuestion }, { timeoutMs: 250 }));
+      await host.clock.pass(250);
+      const effect = sent.error ? ` ${sent.error.mayCommit === true}` : "";
+      t.is(`${calls.join(" ")}: ${sent.is}${effect}`, isQuestion ? question : command);
+    }
+});
+
+test("a node pauses once all members have refused, and gives up pending requests only at a silent member", async (t) => {
+  const [host, signals] = [hostOf(), []];
+  const call = async (_to, _method, _request, { signal }) => {
+    signals.push(signal);
+    return refusal({ elsewhere: true });
+  };
+  const members = new AskedMembers(host, ["a", "b", "c"], { call });
+  const sent = outcomeOf(members.send({ isQuestion: true }, { timeoutMs: 1_000 }));
+  await host.clock.pass(100);
+  t.deepEqual([signals.length, signals[0].aborted], [6, false]);
+  members.moveOn("b");
+  t.deepEqual([members.current, signals[0].aborted], ["a", false], "a late report about another member");
+  members.moveOn("a");
+  await host.clock.pass(100);
+  t.deepEqual([signals[0].aborted, signals.at(-1).aborted], [true, false]);
+  members[Symbol.dispose]();
+  await host.clock.pass(0);
+  t.deepEqual([sent.is, signals.at(-1).aborted, host.clock.wakes.size], ["StoppedError", true, 0]);
+});
+
+test("a node leaves a member that was removed or has no leader for long, and asks former members last", async (t) => {
+  const host = hostOf();
+  const members = new AskedMembers(host, ["a", "b"], {}, {}, "g");
+  members.heardOf("", membersOf(2, "xy"));
+  t.deepEqual(
+    [members.current, members.membersVersion],
+    ["a", 0],
+    "a member without a leader may be outdated",
+  );
+  members.heardOf("b", membersOf(3, "bc"));
+  const asked = Array.from({ length: 4 }, () => {
+    const { current } = members;
+    members.moveOn(current);
+    return current;
+  });
+  t.deepEqual([asked.join(""), members.membersVersion], ["bcab", 3]);
+  await host.clock.pass(5_000);
+  members.heardOf("");
+  await host.clock.pass(1);
+  t.throws(() => members.heardOf(""), { message: "c knows no leader" });
+  members.moveOn("c");
+  t.notThrows(() => members.heardOf(""));
+});
+
+test("the latest voters are known after a restart, and a report that arrives during the start is not overwritten", async (t) => {
+  const disk = memoryDisk();
+  const start = async (...reports) => {
+    const host = hostOf(disk);
+    const known = new KnownMembers(host, "g/1", ["a", "b"], () => host.said.push("loaded"));
+    for (const report of reports) known.learn(report);
+    await known.idle;
+    return [known.current.join(""), known.version, host.said.at(-1)];
+  };
+  await start(membersOf(1, "ab"));
+  t.deepEqual(await start(), ["", 0, undefined]);
+  await start(membersOf(2, "ac"), membersOf(3, "cd", "az"));
+  t.deepEqual(await start(), ["cda", 0, "loaded"]);
+  t.deepEqual(await start(membersOf(4, "b")), ["b", 4, "b at tcp://b"]);
+  t.deepEqual(await start(), ["b", 0, "loaded"]);
+});
+
+test("a follower holds back later versions while it is connected, and one that is too old is refused", (t) => {
+  const host = hostOf();
+  const versions = new FollowerVersions(host, "g");
+  const lowestAfter = (ms) => {
+    host.clock.time += ms;
+    return versions.lowest();
+  };
+  versions.admit("f", 1, 1);
+  lowestAfter(10_000);
+  versions.admit("g", 2, 1);
+  t.deepEqual([lowestAfter(20_000), lowestAfter(1), lowestAfter(10_000)], [1, 2, Number.POSITIVE_INFINITY]);
+  for (const ms of [0, 59_999, 1]) {
+    lowestAfter(ms);
+    t.throws(() => versions.admit("f", 1, 2), { message: /needs version 2/ });
+  }
+  t.deepEqual([host.said.length, versions.lowest()], [2, Number.POSITIVE_INFINITY]);
+});
+
+/** A follower whose state is the list of its commands. The test answers its latest request. */
+function follower() {
+  const host = hostOf();
+  const self = { host, state: [], asked: [] };
+  const ask = (what) => {
+    self.asked.push(what);
+    self.request = Promise.withResolvers();
+    return self.request.promise;
+  };
+  const same = { encode: (value) => value, decode: (value) => value };
+  const stateMachine = {
+    ...{ commands: same, results: same, query: () => self.state.join("") },
+    apply: (command) => self.state.push(command),
+    async restore(chunks) {
+      self.state = [];
+      for await (const chunk of chunks) self.state.push(...chunk);
+    },
+  };
+  const call = async (to, { name }, { after, command }) =>
+    name === "Follow" ? ask(`${to} after ${after}`) : { index: self.committed, result: command, leader: "" };
+  async function* fetch(from) {
+    const [index, ...state] = await ask(`copy of ${from}`);
+    // The index is split, and its end shares a piece with the state.
+    yield Uint8Array.of(index, 0, 0);
+    yield Uint8Array.of(0, 0, 0, 0, 0, state[0]);
+    await host.clock.sleep(10);
+    yield Uint8Array.from(state.slice(1));
+  }
+  const options = { group: "g", members: ["a", "b"], stateMachine };
+  self.log = followLog(host, options, { calls: { call }, copies: { fetch } });
+  self.answer = (value, ms = 0) => {
+    self.request.resolve(value);
+    return host.clock.pass(ms);
+  };
+  self.news = (upTo, commands = [], forgotten = false) =>
+    self.answer({ upTo, forgotten, leader: "a", commands: commands.map((command) => ({ command })) });
+  return self;
+}
+
+test("a follower never shows half a copy or an older state, and its callers see their own writes", async (t) => {
+  const node = follower();
+  const { log, host, answer, news } = node;
+  const stale = () => outcomeOf(log.read(null, { consistency: "stale" }));
+  const first = stale();
+  await answer([5, 1, 2], 10);
+  t.is(first.value, "12");
+
+  node.committed = 8;
+  const calls = [log.propose(4), log.read(null), log.read(null, { consistency: "stale", maxStalenessMs: 1 })];
+  const outcomes = calls.map(outcomeOf);
+  await news(7, [3]);
+  t.true(outcomes.every(({ is }) => is === "pending"));
+  await news(8, [4]);
+  t.deepEqual(
+    outcomes.map(({ value }) => value),
+    [4, "1234", "1234"],
+  );
+
+  await news(8, [], true);
+  await answer([7, 1, 2, 3], 10);
+  await answer([8, 1, 2, 3, 4], 5);
+  const during = stale();
+  await host.clock.pass(5);
+  t.is(during.value, "1234");
+  await news(6);
+  t.is(node.asked.join(), "copy of a,a after 5,a after 7,a after 8,copy of a,copy of b,b after 8,b after 8");
+
+  node.committed = 20;
+  const [written, read] = [log.propose(5, { timeoutMs: 50 }), log.barrier()].map(outcomeOf);
+  await host.clock.pass(50);
+  t.is(written.value, 5, "a command that has taken effect succeeds, although this copy is behind");
+  await log[Symbol.asyncDispose]();
+  await host.clock.pass(0);
+  t.deepEqual([read.is, host.clock.wakes.size], ["StoppedError", 0]);
+});
