@@ -22,6 +22,8 @@ const garbageFactor = 4;
 const garbageMin = 1_024;
 /** Number of keys in each record of a compacted journal. */
 const chunk = 64;
+/** A record of a compacted journal has fewer keys if they would exceed this length, because it must fit into a segment. */
+const chunkLength = 2 ** 19;
 /** Each UTF-16 code unit takes up to three bytes in UTF-8. Doubled as a safety margin. */
 const bytesPerCharacterMax = 6;
 
@@ -78,9 +80,11 @@ export class StoreJournal implements AsyncDisposable {
     this.#records++;
     const { data, prepared } = this.state;
     const written = this.#append([{ kind }]);
-    if (this.#records > garbageMin + garbageFactor * (data.size / chunk + prepared.size)) {
+    const needed = data.size / chunk + prepared.size;
+    if (this.#records > garbageMin + garbageFactor * needed) {
       const snapshot = [...this.#snapshot()];
-      this.#records = snapshot.length;
+      // Large values take more records, which are no garbage.
+      this.#records = needed;
       this.#append(snapshot).then(
         (position) => this.#journal.trim(position),
         // The disk is full. The old journal stays in use.
@@ -102,11 +106,15 @@ export class StoreJournal implements AsyncDisposable {
   *#snapshot(): Iterable<StoreRecord> {
     const { data, prepared } = this.state;
     let changes: Change[] = [];
+    let length = 0;
     for (const [key, value] of data) {
+      length += key.length + value.length;
+      if (changes.length === chunk || (changes.length > 0 && length > chunkLength)) {
+        yield { kind: { $case: "changes", value: { changes } } };
+        changes = [];
+        length = key.length + value.length;
+      }
       changes.push({ key, value });
-      if (changes.length < chunk) continue;
-      yield { kind: { $case: "changes", value: { changes } } };
-      changes = [];
     }
     yield { kind: { $case: "changes", value: { changes } } };
     for (const [id, transaction] of prepared)
