@@ -7,6 +7,7 @@ import "./merkle.cases.ts";
 import "./ml-dsa.cases.ts";
 import "./model.cases.ts";
 import "./notes.cases.ts";
+import "./overlaps.cases.ts";
 import "./readme.cases.ts";
 import "./refused.cases.ts";
 import "./stored.cases.ts";

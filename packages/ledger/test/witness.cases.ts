@@ -5,6 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import test, { type ExecutionContext } from "ava";
+import { checkpointText } from "../src/core/checkpoint.ts";
+import { leafHash } from "../src/core/hashes.ts";
+import { readSigner } from "../src/core/keys.ts";
+import { signNote } from "../src/core/note.ts";
 import { witnessRequestText } from "../src/core/witness-request.ts";
 import {
   type AskWitness,
@@ -140,4 +144,56 @@ test("a witness rejects requests with the status codes of C2SP", async (t) => {
   await shorter.append("a");
   t.is((await witness.addCheckpoint(`old 3\n\n${shorter.checkpoint()}`)).status, 400);
   await shorter[Symbol.asyncDispose]();
+});
+
+test("of contradictory checkpoints that arrive together, a witness signs one, and stores it before it closes", async (t) => {
+  const folder = await folderFor(t);
+  const secret = createKey("witness.example", "cosignature");
+  const otherKey = createKey("example.com/other");
+  const requestOf = (key: string, text: string): string => {
+    const signer = readSigner(key);
+    const body = checkpointText({ origin: signer.verifier.name, size: 1, root: leafHash(Buffer.from(text)) });
+    return witnessRequestText({ old: 0, hashes: [], checkpoint: signNote(body, signer) });
+  };
+  const requests = [requestOf(key, "a"), requestOf(key, "b"), requestOf(otherKey, "c"), requestOf(key, "d")];
+  const open = () => createWitness(folder, { key: secret, logs: [log, verifierOf(otherKey)] });
+  const witness = await open();
+  const statuses: number[] = [];
+  for (const request of requests)
+    void witness.addCheckpoint(request).then(({ status }) => statuses.push(status));
+  await witness[Symbol.asyncDispose]();
+  t.deepEqual(statuses, [200, 409, 200, 409]);
+  await t.throwsAsync(witness.addCheckpoint(requests[0]!), { code: "LEDGER_STOPPED" });
+  await using again = await open();
+  for (const [origin, text] of Object.entries({ [name]: "a", "example.com/other": "c" }))
+    t.true(
+      (await again.latest(origin))!.includes(Buffer.from(leafHash(Buffer.from(text))).toString("base64")),
+    );
+});
+
+test("a receipt has all witnesses, even if its entry arrives while they sign an earlier checkpoint", async (t) => {
+  const folder = await folderFor(t);
+  await using one = await witnessIn(join(folder, "one"), createKey("one.example", "cosignature"));
+  await using two = await witnessIn(join(folder, "two"), createKey("two.example", "cosignature"));
+  const [asked, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let requests = 0;
+  const slow: AskWitness = async (request) => {
+    if (++requests > 1) return two.addCheckpoint(request);
+    asked.resolve();
+    await gate.promise;
+    throw new Error("no route to the witness");
+  };
+  await using ledger = await ledgerIn(join(folder, "ledger"), (request) => one.addCheckpoint(request), slow);
+  await ledger.append("a");
+  const published = ledger.publish();
+  await asked.promise;
+  await ledger.append("b");
+  const receipt = ledger.receipt(1);
+  gate.resolve();
+  await published;
+  const trust = { log, witnesses: [one.verifier, two.verifier] };
+  t.is(verifyReceipt(await receipt, "b", trust).witnesses.length, 2);
+  await ledger.append("c");
+  await ledger.receipt(2);
+  t.is(requests, 3, "the ledger remembers the size that a witness has signed");
 });

@@ -137,6 +137,10 @@ export class Publisher {
     this.#cancel?.();
     this.#cancel = undefined;
     this.#running ??= this.#write()
+      .then(() => {
+        // Entries may have arrived meanwhile, and their timer may have ended during this publication.
+        if (!this.#closed && this.#parts.writer.durable > this.#published.size) this.#schedule();
+      })
       .catch((error: Error & { code?: unknown }) => {
         if (error.code !== "DISK_FULL") this.onFailure(error);
         else if (!this.#closed) this.#schedule();
