@@ -3,5 +3,6 @@ import "./caches.cases.ts";
 import "./limits.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";
+import "./overlaps.cases.ts";
 import "./rights-machine.cases.ts";
 import "./stored.cases.ts";

@@ -25,7 +25,7 @@ export async function passBarrier(
   try {
     await files.write(`${at}/${id}`, "", { ephemeral: true, signal });
     for await (const _ of changes) {
-      const { names } = await files.list(at, { signal });
+      const names = await namesIn(files, at, signal);
       if (names.includes(open)) return;
       // The session ended while this node waited.
       if (!names.includes(id)) await files.write(`${at}/${id}`, "", { ephemeral: true, signal });
@@ -39,5 +39,15 @@ export async function passBarrier(
     // This node has not passed the barrier, so the others must not count it.
     void removeLater(files, `${at}/${id}`, () => false);
     throw error;
+  }
+}
+
+async function namesIn(files: Files, path: string, signal: AbortSignal | undefined): Promise<string[]> {
+  const all: string[] = [];
+  for (let after: string | undefined; ; ) {
+    const { names, next } = await files.list(path, { after, signal });
+    all.push(...names);
+    if (next === undefined) return all;
+    after = next;
   }
 }

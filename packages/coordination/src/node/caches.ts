@@ -124,7 +124,8 @@ class FolderCache implements Cache {
     const known = this.#read.get(path);
     if (known !== undefined) return copyOf(known);
     const file = await this.#files.read(this.#checked(path), { ...wait, consistency: "stale" });
-    if (this.#readAt === this.#caches.revision) this.#read.set(path, copyOf(file));
+    // The file may be older than a revision that has arrived meanwhile.
+    if (revision === this.#caches.revision) this.#read.set(path, copyOf(file));
     return file;
   }
 
