@@ -130,3 +130,50 @@ test.serial(
     t.true(counts.trials > 20);
   },
 );
+
+const bodiesIn = (world, name) =>
+  world.call("n1", async ({ queues }) =>
+    (await queues.existing(name).list()).messages.toSorted((a, b) => a.id - b.id).map(({ body }) => body),
+  );
+
+test.serial(
+  "a relay that closes at any moment leaves no row held, and none that it has delivered",
+  async (t) => {
+    const sizes = new Set();
+    for (const count of [0, 1, 2, 3, 4]) {
+      const { world, commit, rows } = await open(1);
+      for (const id of [1, 2, 3, 4]) commit(id, "message", "mail", id, { key: "ann" });
+      const { queues } = world.node("n1");
+      await world.until(() => rows("held_until > 0").length > 0 && queues.metrics().messages >= count, 5_000);
+      await world.call("n1", ({ relay }) => relay.close().then(() => queues.open("mail")));
+      t.deepEqual(rows("held_until > 0"), []);
+      t.deepEqual([...(await bodiesIn(world, "mail")), ...rows("true")], [1, 2, 3, 4]);
+      sizes.add(rows("true").length);
+    }
+    t.true(sizes.has(2) || sizes.has(3), "a relay has closed in the middle of a batch");
+  },
+);
+
+test.serial("rows that must wait keep their own errors, and are delivered once there is a way", async (t) => {
+  const { world, commit, sqlite, rows } = await open(1);
+  await world.call("n1", async ({ queues }) => {
+    await (await queues.open("full", { bytesMax: 400 })).put(0);
+    await queues.open("long", { rememberMs: 1e9 });
+  });
+  commit(1, "message", "full", 1, { key: "ann" });
+  commit(2, "newer", "mail", 2);
+  commit(3, "message", "long", 3, { key: "ann", ttlMs: 60_000 });
+  await world.runFor(1_000);
+  t.deepEqual(
+    ["true", "error LIKE '%is full%'", "error LIKE '%upgrade the relay%'", "failed_at IS NOT NULL"].map(rows),
+    [[1, 2], [1], [2], []],
+  );
+  sqlite.exec("UPDATE outbox SET kind = 'message'");
+  await world.call("n1", ({ queues }) => queues.existing("full").purge());
+  await world.runFor(1_000);
+  for (const [i, name] of ["full", "mail", "long"].entries())
+    t.deepEqual(await bodiesIn(world, name), [i + 1]);
+  t.like(await world.call("n1", ({ queues }) => queues.existing("long").options()), { rememberMs: 1e9 });
+  await world.runFor(60_000);
+  t.deepEqual(await bodiesIn(world, "long"), []);
+});

@@ -1,29 +1,9 @@
 // Whole operations, repeated with a fault at each of their steps.
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { faultAtEveryStep, World } from "@coterie/simulation";
+import { faultAtEveryStep } from "@coterie/simulation";
 import test from "ava";
-import { OutsideLog, settles, sleep, started } from "../../simulation/test/services.ts";
-import { createQueues } from "../src/index.ts";
-
-/** `clusters` has the options of each node. Nodes with the same `cluster` share a log. */
-async function open(clusters, program = () => {}) {
-  const logs = new Map(Object.values(clusters).map(({ cluster }) => [cluster, new OutsideLog()]));
-  const world = new World({
-    seed: "operations",
-    nodes: Object.keys(clusters),
-    async start(host, voters) {
-      const own = clusters[host.id];
-      const log = logs.get(own.cluster).on(host);
-      const queues = await createQueues(host, { log, voters, leaseMs: 2_000, timeoutMs: 1_500, ...own });
-      const node = { host, queues };
-      program(node);
-      return node;
-    },
-  });
-  for (const log of logs.values()) log.world = world;
-  await started(world);
-  return world;
-}
+import { settles, sleep } from "../../simulation/test/services.ts";
+import { open } from "./outside.ts";
 
 const isStep = ({ text }) => !/ (tick|renew|barrier|upgrade)$/.test(text);
 const usual = { faults: ["kill", "error", "slow", "twice"], only: isStep, slowMs: 2_500 };

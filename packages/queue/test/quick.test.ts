@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./batchers.cases.ts";
 import "./clusters.cases.ts";
 import "./inbox.cases.ts";
 import "./machine.cases.ts";

@@ -3,6 +3,7 @@ import "./alone.cases.ts";
 import "./assignment.cases.ts";
 import "./attempts.cases.ts";
 import "./balancer.cases.ts";
+import "./batches.cases.ts";
 import "./controller.cases.ts";
 import "./every.cases.ts";
 import "./failures.cases.ts";
