@@ -96,3 +96,17 @@ test("retained messages are limited, and expired ones make room", (t) => {
   broker.apply([retain("b", "")]);
   t.is(broker.machine.state.mqtt.retainedBytes, 0);
 });
+
+test("a snapshot has the retained messages as of its start, with their expiry and their size", async (t) => {
+  const broker = start();
+  broker.at(0, [retain("a", "short", { expiration: "1000" }), retain("b", "long")]);
+  const { retainedBytes } = broker.machine.state.mqtt;
+  const snapshot = broker.machine.snapshot();
+  broker.machine.state.mqtt.setRetained(broker.machine.state.vhost("/"), "b", undefined);
+  await broker.machine.restore(ReadableStream.from([...snapshot]));
+  t.is(broker.machine.state.mqtt.retainedBytes, retainedBytes);
+  t.deepEqual(
+    [999, 1_000].map((time) => broker.at(time, [getRetained("#")])),
+    [["short", "long"], ["long"]],
+  );
+});
