@@ -2,11 +2,13 @@
 import "./accounts.cases.ts";
 import "./call.cases.ts";
 import "./connection.cases.ts";
+import "./copying.cases.ts";
 import "./flags.cases.ts";
 import "./frames.cases.ts";
 import "./interrupted.cases.ts";
 import "./large.cases.ts";
 import "./maintenance.cases.ts";
+import "./meanwhile.cases.ts";
 import "./members.cases.ts";
 import "./model.cases.ts";
 import "./stored.cases.ts";
