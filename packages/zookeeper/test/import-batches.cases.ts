@@ -10,10 +10,11 @@ import { JuteWriter } from "../src/jute/writer.ts";
 
 const statBytes = 68;
 
-/** The reply of a server whose root has `count` children of 10,000 bytes. */
-function recordOf(type, path, count) {
+/** The reply of a server whose root has `count` children. Nodes have 10,000 bytes, unless `sizes` has their path. */
+function recordOf(type, path, count, sizes = {}) {
   const record = new JuteWriter();
-  if (type === op.getData) return record.buffer(new Uint8Array(10_000)).raw(new Uint8Array(statBytes));
+  if (type === op.getData)
+    return record.buffer(new Uint8Array(sizes[path] ?? 10_000)).raw(new Uint8Array(statBytes));
   if (type === op.getAcl) return record.int(0);
   record.int(path === "/" ? count : 0);
   for (let i = 0; path === "/" && i < count; i++) record.text(`${i}`);
@@ -21,7 +22,7 @@ function recordOf(type, path, count) {
 }
 
 /** Starts such a server on loopback. `closed` resolves when the last client has left. */
-async function source(t, count) {
+async function source(t, count, sizes) {
   const started = { address: "", closed: undefined };
   const server = createServer({ noDelay: true }, (socket) => {
     const frames = new Frames(1_000);
@@ -32,7 +33,7 @@ async function source(t, count) {
       for (let frame = frames.next(); frame; frame = frames.next()) {
         const request = new JuteReader(frame);
         const reply = new JuteWriter().int(request.int()).long(7).int(0);
-        if (isGreeted) reply.raw(recordOf(request.int(), request.text(), count).finish());
+        if (isGreeted) reply.raw(recordOf(request.int(), request.text(), count, sizes).finish());
         isGreeted = true;
         socket.write(frameOf(reply.finish()));
       }
@@ -65,6 +66,21 @@ test.serial(
     t.is(getEventListeners(signal, "abort").length, 0);
   },
 );
+
+test.serial("a node that is larger than an entry gets its own, wherever it comes", async (t) => {
+  const server = await source(t, 5, { "/": 300_000, "/2": 1_000_000, "/4": 300_000 });
+  const entries = [];
+  await importTree(server.address, {}, async ({ nodes, isLast }) =>
+    entries.push([nodes.map(([path, { data }]) => `${path} ${data.length}`).join(), isLast]),
+  );
+  t.deepEqual(entries, [
+    ["/ 300000", false],
+    ["/0 10000,/1 10000", false],
+    ["/2 1000000", false],
+    ["/3 10000", false],
+    ["/4 300000", true],
+  ]);
+});
 
 test.serial(
   "an import that is aborted or refused closes its connection, and proposes no last entry",

@@ -8,4 +8,5 @@ import "./model.cases.ts";
 import "./plan.cases.ts";
 import "./reads.cases.ts";
 import "./stored.cases.ts";
+import "./traffic.cases.ts";
 import "./write-batcher.cases.ts";

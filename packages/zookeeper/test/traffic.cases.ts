@@ -1,0 +1,278 @@
+// What a server does at its limits, and while its log or its clients are slow.
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { Duplex } from "node:stream";
+import { seededRandom } from "@coterie/host";
+import test from "ava";
+import { Situations } from "../../../tools/ci/situations.ts";
+import { forEachSeed } from "../../log-engine/test/draws.ts";
+import { code, op } from "../src/core/codes.ts";
+import { Frames, frameOf } from "../src/jute/frames.ts";
+import { JuteReader } from "../src/jute/reader.ts";
+import { JuteWriter } from "../src/jute/writer.ts";
+import { admit } from "../src/node/connection.ts";
+import { Server } from "../src/node/server.ts";
+import { settingsOf } from "../src/options.ts";
+import { creating, reading, setting } from "./client.ts";
+import { contents, machine } from "./machines.ts";
+
+const turn = () => new Promise(setImmediate);
+const range = (count) => Array.from({ length: count }, (_, i) => i);
+
+/** A real server whose log, clock and sockets are in the hands of a test. */
+class HeldServer {
+  now = 0;
+  /** The calls that the log has not answered. */
+  calls = [];
+  #timers = new Set();
+  #index = 0;
+
+  static async start(options = {}) {
+    const held = new HeldServer();
+    const wake = (at, act) => {
+      const timer = { at, act };
+      held.#timers.add(timer);
+      return () => held.#timers.delete(timer);
+    };
+    const clock = { now: () => held.now, wall: () => held.now, wake };
+    const host = { id: "1", epoch: 1, random: seededRandom(1), clock, failed: new AbortController().signal };
+    const log = async (_, given) => held.#log(given);
+    held.server = new Server(host, settingsOf({ log, voters: ["1"], tickMs: 200, ...options }));
+    await held.server.join();
+    return held;
+  }
+
+  #log({ stateMachine, commandBytesMax }) {
+    this.machine = stateMachine;
+    const call = (command, act) =>
+      new Promise((resolve, reject) => this.calls.push({ command, finish: () => resolve(act()), reject }));
+    const propose = (command) => {
+      const bytes = stateMachine.commands.encode(command);
+      return call(command, () => {
+        ok(bytes.length <= commandBytesMax, "the log accepts the entry");
+        return stateMachine.apply(stateMachine.commands.decode(bytes), {
+          index: ++this.#index,
+          time: this.now,
+        });
+      });
+    };
+    return { propose, barrier: () => call({}, () => {}), status: () => ({ id: "1", leader: "1" }) };
+  }
+
+  /** Lets time pass while the log answers nothing. */
+  async pass(ms) {
+    await turn();
+    this.now += ms;
+    for (const timer of [...this.#timers])
+      if (timer.at <= this.now && this.#timers.delete(timer)) timer.act();
+    await turn();
+  }
+
+  /** Answers calls until the server is idle. */
+  async settle(ms = 0) {
+    await this.pass(ms);
+    for (let idle = 0; idle < 2; idle++) {
+      for (const { finish } of this.calls.splice(0)) {
+        finish();
+        idle = -1;
+      }
+      await this.pass(0);
+    }
+  }
+
+  /** A client that has asked for a session. While `isStalled` is set, it does not read. */
+  client(timeoutMs = 4_000) {
+    const frames = new Frames(2 ** 30);
+    const client = { replies: [], xid: 0, isStalled: false };
+    const write = (chunk, _, done) => {
+      client.unread = () => {
+        client.unread = undefined;
+        frames.add(Buffer.from(chunk));
+        for (let frame = frames.next(); frame; frame = frames.next()) {
+          const record = new JuteReader(frame);
+          client.replies.push({ xid: record.int(), zxid: record.long(), error: record.int(), record });
+        }
+        done();
+      };
+      if (!client.isStalled) client.unread();
+    };
+    client.socket = Object.assign(new Duplex({ read() {}, write }), { setNoDelay() {} });
+    client.encode = (type, record = new JuteWriter()) =>
+      Buffer.from(
+        frameOf(
+          new JuteWriter()
+            .int(++client.xid)
+            .int(type)
+            .raw(record.finish())
+            .finish(),
+        ),
+      );
+    client.send = (...request) => client.socket.push(client.encode(...request));
+    client.catchUp = () => {
+      client.isStalled = false;
+      client.unread?.();
+    };
+    admit(this.server, client.socket);
+    const hello = new JuteWriter().int(0).long(0).int(timeoutMs).long(0).buffer(Buffer.alloc(16));
+    client.socket.push(frameOf(hello.finish()));
+    return client;
+  }
+}
+
+test("requests of any size and number are answered in order, however slow the log and the clients are", async (t) => {
+  const situations = new Situations(
+    "a write is larger than an entry should be",
+    "a client has more writes than fit into an entry",
+    "clients share an entry",
+    "the server stops reading",
+    "the server stops answering",
+    "an entry fails",
+  );
+  await forEachSeed(6, async ({ seed, pick, between, isLikely }) => {
+    const requestBytesMax = pick([300_000, 1_048_575]);
+    const held = await HeldServer.start({ requestBytesMax });
+    const clients = range(3).map((i) =>
+      Object.assign(held.client(), { path: `/${i}`, data: "", expected: [] }),
+    );
+    /** Each request expects the data that the client has written before it. */
+    const request = (client, kind, size = 8) => {
+      const { path, xid, data } = client;
+      client.expected.push(kind === op.getData ? data : undefined);
+      if (kind === op.setData) client.data = `${xid}`.padEnd(size, ".");
+      const records = {
+        [op.create]: () => creating(path),
+        [op.setData]: () => setting(path, client.data),
+        [op.getData]: () => reading(path),
+        [op.sync]: () => new JuteWriter().text(path),
+      };
+      return client.encode(kind, records[kind]?.());
+    };
+    for (const client of clients) client.socket.push(request(client, op.create));
+    // The other parts of the request have 22 bytes.
+    const largest = requestBytesMax - 22;
+    const bursts = [
+      (client) => range(1_100).map(() => request(client, op.setData)),
+      (client) => [8, largest, 270_000, 270_000, 8].map((size) => request(client, op.setData, size)),
+      (client) => {
+        client.isStalled = true;
+        return [request(client, op.setData, 290_000), ...range(18).map(() => request(client, op.getData))];
+      },
+    ];
+    for (let step = 0; step < 24; step++) {
+      for (const client of clients) {
+        const usual = () => request(client, pick([op.setData, op.setData, op.getData, op.sync, op.ping]));
+        const isBurst = step === 2 && client === clients[0];
+        const bytes = Buffer.concat(isBurst ? bursts[seed % 3](client) : range(between(0, 3)).map(usual));
+        for (let at = 0, cuts = 0; at < bytes.length; cuts++) {
+          const from = at;
+          at += cuts > 4 ? bytes.length : pick([1, 3, 4, 20]);
+          client.socket.push(bytes.subarray(from, at));
+        }
+        situations.reach("the server stops reading", client.socket.isPaused());
+        situations.reach("the server stops answering", client.socket.writableLength > 4 << 20);
+        ok(client.socket.writableLength < (4 << 20) + 400_000, "unsent replies are bounded");
+      }
+      await held.pass(0);
+      for (const { command, finish, reject } of held.calls.splice(between(0, 1))) {
+        const { writings = [] } = command;
+        situations.reach("clients share an entry", writings.length > 1);
+        for (const { operations } of writings) {
+          const bytes = operations.reduce((sum, [, { length }]) => sum + length, 0);
+          ok(
+            operations.length <= 200 && (operations.length === 1 || bytes <= 524_288),
+            "entries are bounded",
+          );
+          situations.reach("a write is larger than an entry should be", bytes > 524_288);
+          situations.reach("a client has more writes than fit into an entry", operations.length === 200);
+        }
+        if (step < 20 || writings.length !== 1 || isLikely(0.5)) finish();
+        else {
+          situations.reach("an entry fails");
+          clients[new JuteReader(writings[0].operations[0][1]).text()[1]].hasFailed = true;
+          reject(new Error("no majority"));
+        }
+      }
+    }
+    for (const client of clients) client.catchUp();
+    await held.settle();
+    for (const { socket, replies, expected, hasFailed = false } of clients) {
+      // After a write with an unknown outcome, the server must not go on with later requests.
+      deepEqual([socket.destroyed, replies.length <= expected.length], [hasFailed, hasFailed]);
+      ok(hasFailed || !socket.isPaused());
+      for (const [i, { xid, error, record }] of replies.slice(1).entries()) {
+        deepEqual([xid, error], [i + 1, code.ok]);
+        if (expected[i] !== undefined)
+          ok(Buffer.from(record.buffer()).toString() === expected[i], `reply ${xid}`);
+      }
+    }
+  });
+  t.deepEqual(situations.missed, []);
+});
+
+test("a single ping renews its session, also while the renewal of another session waits for the log", async (t) => {
+  for (const isPending of [false, true]) {
+    const held = await HeldServer.start();
+    const [other, client] = [held.client(), held.client(1_000)];
+    for (let i = 0; i < 6; i++) await held.settle(i && 100);
+    other.send(op.ping);
+    await held.pass(100);
+    t.is(held.calls.length, 1);
+    if (!isPending) await held.settle();
+    client.send(op.ping);
+    await held.settle();
+    while (!client.socket.destroyed && held.now < 3_000) await held.settle(100);
+    // The next tick renews the session at 700.
+    t.is(held.now, 1_800);
+  }
+});
+
+test("a client that leaves at any point is forgotten with all kinds of watches, and its session expires", async (t) => {
+  let isComplete = false;
+  for (let place = 0; !isComplete; place++) {
+    const held = await HeldServer.start();
+    const client = held.client(400);
+    for (const [i, [type, record]] of [
+      [op.getData, reading("/", true)],
+      [op.getChildren, reading("/", true)],
+      [op.exists, reading("/none", true)],
+      [op.addWatch, new JuteWriter().text("/p").int(0)],
+      [op.addWatch, new JuteWriter().text("/r").int(1)],
+    ].entries()) {
+      client.send(op.create, creating(`/${i}`, "", 1));
+      client.send(type, record);
+    }
+    for (let i = 0; i < place; i++) {
+      await held.pass(0);
+      held.calls.shift()?.finish();
+    }
+    isComplete = client.replies.length >= 12;
+    client.socket.destroy();
+    await held.settle();
+    t.deepEqual([held.server.connections.size, [...held.server.watches.all()]], [0, []], `${place}`);
+    for (let i = 0; i < 6; i++) await held.settle(100);
+    t.deepEqual([held.server.sessions.size, held.server.tree.ephemerals.size], [0, 0], `${place}`);
+    t.true(place < 30);
+  }
+});
+
+test("a snapshot of several records has every node as of its start, in whatever pieces it arrives", async (t) => {
+  const held = await HeldServer.start();
+  const client = held.client();
+  for (const count of [999, 1_000, 1_001, 2_001]) {
+    const { size } = held.server.tree.nodes;
+    for (let i = size; i < count; i++) client.send(op.create, creating(`/${i}`, "x", i % 2));
+    await held.settle();
+    equal(held.server.tree.nodes.size, count);
+    const [before, chunks] = [structuredClone(contents(held.machine)), held.machine.snapshot()];
+    client.send(op.setData, setting("/998", `${count}`));
+    await held.settle(100);
+    const bytes = Buffer.concat([...chunks]);
+    const other = machine();
+    await other.restore(
+      (async function* () {
+        for (let at = 0, size = 1; at < bytes.length; at += size, size *= 3)
+          yield bytes.subarray(at, at + size);
+      })(),
+    );
+    t.notThrows(() => deepEqual(contents(other), before));
+  }
+});
