@@ -9,3 +9,4 @@ import "./endings.cases.ts";
 import "./deployments.simulation.cases.ts";
 import "./mistakes.simulation.cases.ts";
 import "./model.cases.ts";
+import "./crowds.simulation.cases.ts";
