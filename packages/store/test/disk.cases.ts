@@ -3,6 +3,7 @@ import { copyFile, mkdir, mkdtemp, readdir, rm, stat, truncate } from "node:fs/p
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
@@ -299,3 +300,42 @@ test.serial(
     }
   },
 );
+
+test("a file with many leases, large values and a long history is checked while it changes, and opens again", async (t) => {
+  const path = join(await folderFor(t), "state");
+  const long = { ...stateLimits, history: { revisionsMax: 50, bytesMax: 2 ** 24 } };
+  const [disk, again, memory] = [
+    new DiskMachine(path, long, 0),
+    new DiskMachine(path, long, 0),
+    new Machine(long, 0),
+  ];
+  await disk.open();
+  let index = 0;
+  const apply = (command) => {
+    index++;
+    for (const machine of [disk, memory]) machine.apply(command, { index, time: index });
+  };
+  const write = (key, length, lease = 0) =>
+    apply({ ...put(key), do: [{ type: "put", key, value: "x".repeat(length), lease }] });
+  for (let lease = 100; lease < 400; lease++) {
+    apply({ type: "grant", ttlMs: 60_000, lease });
+    if (lease % 3 === 0) write(`key ${lease % 70}`, lease % 45 === 0 ? 70_000 : 9, lease);
+  }
+  disk.store(new Map());
+  let steps = 0;
+  // Each step changes rows before, at and after the end of the first page, and discards history.
+  for (const _ of disk.verify()) {
+    for (const lease of [100, 353, 354, 399]) apply({ type: "renew", lease });
+    apply({ type: "revoke", lease: 102 + 3 * ++steps });
+    for (let i = 0; i < 5; i++) write(`key ${steps * 5 + i}`, 9);
+    disk.store(new Map());
+  }
+  const changes = ({ state: { keyspace } }) =>
+    Array.from({ length: 52 }, (_, i) => keyspace.changesAfter(keyspace.compacted + i)?.revision);
+  t.deepEqual([steps > 6, changes(disk)], [true, changes(memory)]);
+  await disk.close();
+  await again.open();
+  const all = (machine) => [changes(machine), [...machine.state.leases], machine.state.keyspace.counts];
+  t.true(isDeepStrictEqual(all(again), all(memory)));
+  await again.close();
+});

@@ -4,4 +4,5 @@ import "./endings.simulation.cases.ts";
 import "./groups.simulation.cases.ts";
 import "./growth.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
+import "./remote.simulation.cases.ts";
 import "./store.simulation.cases.ts";
