@@ -2,5 +2,6 @@
 import "./admission.cases.ts";
 import "./keeper.cases.ts";
 import "./log.cases.ts";
+import "./overlaps.cases.ts";
 import "./sessions.cases.ts";
 import "./origin.cases.ts";
