@@ -12,6 +12,7 @@ import "./newer-data.cases.ts";
 import "./next-change.cases.ts";
 import "./operations.cases.ts";
 import "./operations-with-faults.cases.ts";
+import "./parts.cases.ts";
 import "./readiness.cases.ts";
 import "./record.cases.ts";
 import "./restore-everywhere.cases.ts";
