@@ -9,11 +9,11 @@ export class Situations<Name extends string> {
     this.#counts = new Map(names.map((name) => [name, 0]));
   }
 
-  /** Notes that the test is in this situation, if `isReached`. */
-  reach(name: Name, isReached = true): void {
+  /** Notes that the test is in this situation, unless a condition is given that is false or undefined. */
+  reach(name: Name, ...condition: [isReached?: unknown]): void {
     const count = this.#counts.get(name);
     if (count === undefined) throw new Error(`"${name}" is not in the test's list of situations`);
-    if (isReached) this.#counts.set(name, count + 1);
+    if (condition.every(Boolean)) this.#counts.set(name, count + 1);
   }
 
   /** The situations that the test never reached. End the test with `t.deepEqual(situations.missed, [])`. */

@@ -134,3 +134,19 @@ test("faults at every step need the same world each time, and no node may stop w
   const check = (_, { world }) => world.host("n2").fail(new Error("broken"));
   await t.throwsAsync(faultAtEveryStep({ prepare, call, check }), { message: /n2 failed: Error: broken/ });
 });
+
+test("options with which no fault would be tried are refused", async (t) => {
+  const prepare = async () => ({ world: new World({ seed: 1, nodes: 1, start: (host) => host }), at: "n1" });
+  const sound = { prepare, call: ({ disk }) => write(disk, "x", "text"), check() {} };
+  t.true((await faultAtEveryStep(sound)).trials > 0);
+  for (const [wrong, message] of [
+    [{ faults: ["powr"] }, /faults must be a list of kill, /],
+    [{ faults: "kill" }, /faults must be a list/],
+    [{ faults: ["meanwhile"] }, /needs a function/],
+    [{ faults: [] }, /would try no fault/],
+    [{ only: () => false }, /has 0 steps/],
+    [{ trialsMax: 0 }, /trialsMax must be at least 1/],
+    [{ check: undefined }, /check must be a function/],
+  ])
+    await t.throwsAsync(faultAtEveryStep({ ...sound, ...wrong }), { name: "WorldOptionsError", message });
+});

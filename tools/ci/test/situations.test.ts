@@ -6,6 +6,7 @@ test("a situation is missed until the test reaches it, and an unlisted one is an
   const situations = new Situations("full", "expired");
   situations.reach("full");
   situations.reach("expired", false);
+  situations.reach("expired", undefined);
   t.deepEqual(situations.missed, ["expired"]);
   t.throws(() => situations.reach("ful"), { message: /"ful" is not in the test's list/ });
 });

@@ -7,8 +7,8 @@ export type Choice<Value> = (() => Value | undefined) | readonly [number, () => 
 export interface CheckRun<Settings = undefined> {
   /** What `settings` drew for this sequence. */
   readonly settings: Settings;
-  /** Notes that the sequence is in one of the `situations`, unless `isReached` is false. */
-  readonly reach: (situation: string, isReached?: boolean) => void;
+  /** Notes that the sequence is in one of the `situations`, unless `isReached` is given, and is false or undefined. */
+  readonly reach: (situation: string, isReached?: boolean | undefined) => void;
   /** Whether this sequence uses a command or an option. The answer for a name is drawn once per sequence. */
   readonly uses: (name: string) => boolean;
   /** Calls one of the generators. Each sequence leaves out some names and favors some, unless no other name offers a value. */
@@ -46,6 +46,8 @@ export function createRun<Settings>(
     uses: (name) => factorOf(name) > 0,
     oneOf(choices) {
       const drawn = Object.entries(choices).map(([name, choice]) => {
+        if (typeof choice !== "function" && !Array.isArray(choice))
+          throw new TypeError(`oneOf: make ${name} a function that returns the value`);
         const [weight, generate] = typeof choice === "function" ? [1, choice] : choice;
         // Sorting by exponential delays gives a weighted order.
         return { generate, delay: -Math.log(1 - random.float()) / (weight * (factorOf(name) || 1e-9)) };

@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { isError, type Random, seededRandom } from "@coterie/host";
+import { isError, type Random, seededRandom, warnOfUnknown } from "@coterie/host";
 import type { LogPosition } from "@coterie/state-machine";
 import { OptionError } from "../errors.ts";
 import { type CheckRun, createRun, type SeededRun } from "./check-run.ts";
@@ -86,11 +86,12 @@ export async function checkStateMachine<
   Machine extends Checked<Command, Result>,
   Settings = undefined,
 >(check: StateMachineTest<Machine, Command, Result, Settings>): Promise<void> {
+  checkOptions(check);
   const { seeds = 20, situations = [] } = check;
   const missed = new Set(situations);
-  const reach = (situation: string, isReached = true): void => {
+  const reach = (situation: string, ...condition: [isReached?: unknown]): void => {
     if (!situations.includes(situation)) throw new Error(`add "${situation}" to the list of situations`);
-    if (isReached) missed.delete(situation);
+    if (condition.every(Boolean)) missed.delete(situation);
   };
   const first = firstSeed(seeds);
   for (let seed = first; seed < first + seeds; seed++) {
@@ -116,6 +117,19 @@ export async function checkStateMachine<
     throw new Error(
       `no sequence reached these situations: ${[...missed].join("; ")}. Draw smaller limits, other commands or more seeds.`,
     );
+}
+
+const optionNames = [
+  ...["settings", "create", "draw", "model", "inspect", "observe", "isRefused", "situations"],
+  ...["pauseMsMax", "idleMsMax", "seeds", "commands"],
+];
+
+/** A check with a wrong option could pass without having checked anything. */
+function checkOptions(check: { readonly seeds?: number; readonly commands?: number }): void {
+  warnOfUnknown("checkStateMachine", check, optionNames);
+  for (const name of ["seeds", "commands"] as const)
+    if (!((check[name] ?? 1) >= 1))
+      throw new OptionError(`checkStateMachine: ${name} must be at least 1, not ${check[name]}`);
 }
 
 const show = (value: unknown): string => inspect(value, { depth: 6, breakLength: 110, maxStringLength: 100 });

@@ -1,4 +1,5 @@
-import type { NodeId } from "@coterie/host";
+import { type NodeId, warnOfUnknown } from "@coterie/host";
+import { WorldOptionsError } from "../errors.ts";
 import type { NodeStep } from "../world/machine.ts";
 import { type Place, type StepFault, type SteppedOperation, TrialRun } from "./trial.ts";
 
@@ -37,6 +38,7 @@ const leftOut: Readonly<Record<NodeStep["type"], readonly StepFault[]>> = {
 export async function faultAtEveryStep<Node, Prepared, Value>(
   operation: SteppedOperation<Node, Prepared, Value>,
 ): Promise<StepCounts> {
+  checkOptions(operation);
   const scene = await operation.prepare();
   const { at } = scene;
   const first = new TrialRun(operation, scene);
@@ -57,6 +59,10 @@ export async function faultAtEveryStep<Node, Prepared, Value>(
   const places = [...kinds.values()].flatMap((indices) =>
     placesOf(steps[indices[0]!]!.type, indices, wanted, repeats),
   );
+  if (places.length === 0)
+    throw new WorldOptionsError(
+      `faultAtEveryStep would try no fault: the call has ${steps.length} steps that \`only\` selects, and the faults are [${wanted}].`,
+    );
   for (const place of sample(places, operation.trialsMax)) {
     const { node, text } = steps[place.index]!;
     const name = `${place.fault} at step ${place.index + 1} of ${steps.length} (${node}: ${text})`;
@@ -70,6 +76,46 @@ export async function faultAtEveryStep<Node, Prepared, Value>(
     if (trial.outcomes[0]?.is === "unknown") counts.unknown++;
   }
   return counts;
+}
+
+const allFaults: readonly StepFault[] = [
+  "kill",
+  "power",
+  "blackout",
+  "error",
+  "slow",
+  "cut",
+  "twice",
+  "meanwhile",
+];
+const required = ["prepare", "call", "check"] as const;
+const minimums = { repeats: 1, trialsMax: 1, downMs: 0, slowMs: 0, timeoutMs: 0 };
+const optionNames = [
+  ...required,
+  "atOnce",
+  "failed",
+  "meanwhile",
+  "faults",
+  "only",
+  ...Object.keys(minimums),
+];
+
+/** A test with a wrong option could pass without a single fault. */
+function checkOptions<Node, Prepared, Value>(operation: SteppedOperation<Node, Prepared, Value>): void {
+  const refuse = (why: string): never => {
+    throw new WorldOptionsError(`faultAtEveryStep: ${why}.`);
+  };
+  warnOfUnknown("faultAtEveryStep", operation, optionNames);
+  const { faults = [], meanwhile } = operation;
+  for (const name of required)
+    if (typeof operation[name] !== "function") refuse(`${name} must be a function`);
+  if (!Array.isArray(faults) || faults.some((fault) => !allFaults.includes(fault)))
+    refuse(`faults must be a list of ${allFaults.join(", ")}, not ${JSON.stringify(faults)}`);
+  if (faults.includes("meanwhile") && !meanwhile) refuse("the fault meanwhile needs a function of that name");
+  for (const [name, min] of Object.entries(minimums)) {
+    const value = operation[name as keyof typeof minimums] ?? min;
+    if (!(value >= min)) refuse(`${name} must be at least ${min}, not ${value}`);
+  }
 }
 
 function kindOf({ node, text }: NodeStep, caller: NodeId): string {
