@@ -15,10 +15,11 @@ export async function countLiveObjects(): Promise<Counts> {
   const objects = await liveObjects();
   const kinds = new Map<unknown, string>();
   const kindOf = (value: unknown): string =>
-    Object(value) === value ? (kinds.get(value) ?? "other object") : typeof value;
+    Object(value) === value ? (kinds.get(value) ?? "other object") : value === null ? "null" : typeof value;
   for (const object of objects) kinds.set(object, describe(object));
+  const ignored = new Set(objects.filter((object) => kinds.get(object) === "Client").map(fetchQueueOf));
   for (const [object, kind] of kinds) {
-    if (ownResults.has(object as object)) continue;
+    if (ownResults.has(object as object) || ignored.has(object)) continue;
     add(kind);
     if (Array.isArray(object)) {
       for (const item of Object.values(object)) add(`Array item: ${kindOf(item)}`);
@@ -32,6 +33,12 @@ export async function countLiveObjects(): Promise<Counts> {
 
 /** Earlier counts, which the caller still holds. */
 const ownResults = new WeakSet<object>();
+
+/** A connection of `fetch` keeps a `null` for each finished request, until there are 256 or the connection has been idle for seconds. */
+function fetchQueueOf(client: object): unknown {
+  const key = Object.getOwnPropertySymbols(client).find(({ description }) => description === "queue");
+  return key && Object.getOwnPropertyDescriptor(client, key)?.value;
+}
 
 /** Calls no getter of the object. */
 function describe(object: object): string {
