@@ -56,6 +56,19 @@ test("a request goes to another member only if it certainly had no effect, or is
     }
 });
 
+test("a request gets through on links that are slower than the first timeout of a question", async (t) => {
+  const [host, timeouts] = [hostOf(), []];
+  const call = async (_to, _method, _request, { timeoutMs }) => {
+    timeouts.push(timeoutMs);
+    if (timeoutMs < 2_000) throw new Error("timed out");
+    return {};
+  };
+  const members = new AskedMembers(host, ["a", "b"], { call }, { isQuestion: true });
+  const sent = outcomeOf(members.send({ isQuestion: false }, { timeoutMs: 10_000 }));
+  await host.clock.pass(1_000);
+  t.deepEqual([sent.is, timeouts.slice(0, 3)], ["done", [750, 1_500, 3_000]]);
+});
+
 test("a node pauses once all members have refused, and gives up pending requests only at a silent member", async (t) => {
   const [host, signals] = [hostOf(), []];
   const call = async (_to, _method, _request, { signal }) => {

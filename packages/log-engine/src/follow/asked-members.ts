@@ -9,6 +9,8 @@ import { KnownMembers } from "./known-members.ts";
 
 /** A member without a leader for this long counts as partitioned. If it is the only member, it may be silent for this long. */
 const leaderlessMs = 5_000;
+/** The longest timeout of a read-only request that is repeated. */
+const patienceMsMax = 4 * silenceMs;
 /** How long to pause once all members have refused a request. */
 const pauseMs = 100;
 
@@ -169,6 +171,7 @@ export class AskedMembers implements Disposable {
       new TimeoutError(errand.what, Math.round(clock.now() - begun), this.#leader, mayCommit);
     let tooOld: Error | undefined;
     let refusals = 0;
+    let patienceMs = silenceMs;
     for (;;) {
       signal?.throwIfAborted();
       if (this.closed.aborted) throw new StoppedError(false);
@@ -177,9 +180,15 @@ export class AskedMembers implements Disposable {
       const member = this.current;
       // A lost request must not be repeated if it may have changed something. So the member first gets a read-only request.
       const isProved = errand.isQuestion || this.#proved === member;
+      // A read-only request gets a short timeout, because it can be repeated. A command gets all the remaining time.
       const sent = (isProved ? errand : this.#question) as Errand<unknown>;
       try {
-        const response = await this.#call(member, sent, leftMs, signal);
+        const response = await this.#call(
+          member,
+          sent,
+          sent.isQuestion ? Math.min(leftMs, patienceMs) : leftMs,
+          signal,
+        );
         this.#proved = member;
         if (!isProved) continue;
         const { refusal } = response;
@@ -200,6 +209,8 @@ export class AskedMembers implements Disposable {
         }
         // After a lost response, do not switch: other requests may be pending there. The caller of `hear` detects failures.
         if (hadNoEffect) this.moveOn(member, tooOld === undefined);
+        // On slow links, a read through a follower may always take longer than the first timeout.
+        else patienceMs = Math.min(2 * patienceMs, patienceMsMax);
       }
       await this.pause(member === this.current ? 0 : ++refusals, begun + timeoutMs, signal);
     }
@@ -213,15 +224,13 @@ export class AskedMembers implements Disposable {
     return response;
   }
 
-  /** A read-only request gets a short timeout, because it can be repeated. A command gets all the remaining time. */
   #call(
     member: NodeId,
-    { method, request, isQuestion }: Errand<unknown>,
-    left: number,
+    { method, request }: Errand<unknown>,
+    timeoutMs: number,
     signal: AbortSignal | undefined,
   ): Promise<ForwardResponse> {
     const ended = this.#left.signal;
-    const timeoutMs = isQuestion ? Math.min(left, silenceMs) : left;
     // Combine the signals only if necessary, because this takes longer than the rest of the call.
     const either = signal ? AbortSignal.any([ended, signal]) : ended;
     return this.#calls.call(member, method, request, { timeoutMs, signal: either });
