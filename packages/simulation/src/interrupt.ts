@@ -37,6 +37,9 @@ export interface InterruptedCall<Node, Prepared = void> {
   readonly timeoutMs?: number;
 }
 
+/** The part of a world that `interruptCall` uses. */
+type Stage<Node> = Pick<World<Node>, "failures" | "ids" | "now" | "on" | "partition" | "runFor" | "until">;
+
 /** How late a call may end after its timeout, in virtual milliseconds. An aborted call must end at once. */
 const lateMsMax = 10;
 /** At most so many places are tried for each interruption, spread over the whole call. `EVERY_PLACE=1` tries all. */
@@ -56,7 +59,7 @@ type Ending<Value> = { readonly value: Value } | { readonly error: unknown };
  * Returns how many of the interrupted calls failed. If it is 0, the call never waits, and the test shows nothing.
  */
 export async function interruptCall<Node, Prepared = void>(
-  world: World<Node>,
+  world: Stage<Node>,
   check: InterruptedCall<Node, Prepared>,
 ): Promise<number> {
   const calls = new Calls(world, check);
@@ -84,12 +87,12 @@ export async function interruptCall<Node, Prepared = void>(
 
 /** Makes one kind of call in a world, with and without interruptions. */
 class Calls<Node, Prepared> {
-  readonly #world: World<Node>;
+  readonly #world: Stage<Node>;
   readonly #check: InterruptedCall<Node, Prepared>;
   readonly #timeoutMs: number;
   readonly #settleMs: number;
 
-  constructor(world: World<Node>, check: InterruptedCall<Node, Prepared>) {
+  constructor(world: Stage<Node>, check: InterruptedCall<Node, Prepared>) {
     this.#world = world;
     this.#check = check;
     this.#timeoutMs = check.timeoutMs ?? 30_000;

@@ -187,7 +187,7 @@ export abstract class ReplicationState {
   /** The highest heartbeat round that this node has responded to, and the leader's term. */
   answered: { readonly term: number; readonly round: number } = { term: 0, round: 0 };
   /** On an unconfirmed member: how far append requests have shown its log to agree with the leader of this term. */
-  verified: { readonly term: number; readonly index: number } = { term: 0, index: 0 };
+  verified?: { readonly term: number; readonly index: number } | undefined = undefined;
 
   // Candidates.
   /** The voters' responses. */

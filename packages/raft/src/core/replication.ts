@@ -239,7 +239,7 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
 }
 
 const verifiedIndex = ({ verified, term }: ReplicationState): number =>
-  verified.term === term ? verified.index : 0;
+  verified?.term === term ? verified.index : 0;
 
 /** Truncates the log at the first conflicting entry, if there is one, and appends the missing entries. */
 export function appendMissing(s: ReplicationState, entries: readonly Entry[]): void {
