@@ -2,6 +2,7 @@
 import "./core-contract.cases.ts";
 import "./elections.cases.ts";
 import "./log.cases.ts";
+import "./roles.cases.ts";
 import "./search.cases.ts";
 import "./synod-roles.cases.ts";
 import "./synod.cases.ts";
