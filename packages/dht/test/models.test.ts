@@ -2,4 +2,5 @@
 import "./chord.model.cases.ts";
 import "./multicast-costs.cases.ts";
 import "./planted.cases.ts";
+import "./siblings.model.cases.ts";
 import "./tables.cases.ts";
