@@ -1,11 +1,16 @@
-// A node starts again and again on a folder that is copied, found to be outdated, recovered and damaged in between.
+// A node starts again and again on a folder that is copied, adopted, found to be outdated, recovered and damaged in between.
 import assert from "node:assert/strict";
+import { cp, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate as turn } from "node:timers/promises";
 import { seededRandom } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
-import { identityOfCopy, isSameCluster, newIdentity } from "../src/cluster-identity.ts";
-import { claim, noteRecovery } from "../src/folder.ts";
+import { identityOfBranch, identityOfCopy, isSameCluster, newIdentity } from "../src/cluster-identity.ts";
+import { birthOf, claim, noteRecovery } from "../src/folder.ts";
+import { adoptFolder, createHost, folderOwner } from "../src/index.ts";
 
 test("each start finds the epoch, the last restore and the cluster that the earlier starts have left", async (t) => {
   const situations = new Situations(
@@ -67,4 +72,55 @@ test("each start finds the epoch, the last restore and the cluster that the earl
     }
   }
   t.deepEqual(situations.missed, []);
+});
+
+/** What may happen to a real folder between two starts. An adoption lists the names that it changes. */
+const interludes = [
+  [],
+  [[]],
+  [],
+  ["copy", ["cluster"]],
+  [],
+  ["copy"],
+  [["id"]],
+  [["cluster", "id"], "copy"],
+  [["cluster"], ["id"]],
+  [],
+];
+
+test("only the first start after a copy or an adoption skips epochs and delays the stored addresses", async (t) => {
+  const root = await mkdtemp(join(tmpdir(), "coterie-folder-"));
+  t.teardown(() => rm(root, { recursive: true }));
+  let directory = join(root, "original");
+  let names = { cluster: "c", id: "a" };
+  let [epoch, restoredAt, lineage, born] = [0, 0, undefined, undefined];
+  for (const [start, events] of interludes.entries()) {
+    for (const event of events)
+      if (event === "copy") {
+        await cp(directory, join(root, `copy${start}`), { recursive: true });
+        directory = join(root, `copy${start}`);
+      } else {
+        const changed = Object.fromEntries(event.map((name) => [name, `${name}${start}`]));
+        await adoptFolder(directory, changed);
+        names = { ...names, ...changed };
+        t.deepEqual(await folderOwner(directory), names);
+        [lineage, born] = [identityOfBranch(lineage, names.cluster), await birthOf(directory)];
+      }
+    await using host = await createHost({ ...names, directory, listen: "tcp://127.0.0.1:*" });
+    const before = born;
+    born = await birthOf(directory);
+    // Some file systems store no creation times. There, a copy looks like the original.
+    const isCopy = start > 0 && before !== born;
+    const moved = isCopy || events.some(Array.isArray);
+    epoch += moved ? 1_001 : 1;
+    if (moved) restoredAt = epoch;
+    lineage ??= { founders: host.founderMarks() };
+    if (isCopy) lineage = identityOfCopy(lineage);
+    const usesAddresses = await Promise.race([host.recall().then(() => true), turn(false)]);
+    t.deepEqual(
+      [host.epoch, host.restoredAt, usesAddresses, host.founderMarks()],
+      [epoch, restoredAt, !moved, lineage.founders],
+      `start ${start}`,
+    );
+  }
 });
