@@ -9,6 +9,7 @@ import "./disk-machine.cases.ts";
 import "./links.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";
+import "./mqtt-model.cases.ts";
 import "./removing.cases.ts";
 import "./replicas.cases.ts";
 import "./requests.cases.ts";
