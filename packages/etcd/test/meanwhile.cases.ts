@@ -23,6 +23,13 @@ const keepsValue = (key, lease) => put(key, "", { ignoreValue: true, lease });
 const alarm = (member) => (server) =>
   setAlarm(server.backend, { member, type: "NOSPACE" }, true).then(() => {});
 
+const leader = { name: bytes(""), key: bytes("k"), rev: 3, lease: "7" };
+const inTurn =
+  (...acts) =>
+  async (server) => {
+    for (const act of acts) await act(server);
+  };
+
 const firsts = {
   "a put that keeps its value": does("put", keepsValue("k", 8)),
   "a put that keeps its lease": does("put", put("k", "first", { ignoreLease: true, prevKv: true })),
@@ -40,10 +47,28 @@ const firsts = {
   "a new role": does("addRole", { role: "r" }),
   "an alarm": alarm("1"),
   "a revocation": does("revoke", { ID: 7 }),
+  "a put that keeps both": does("put", put("k", "", { ignoreValue: true, ignoreLease: true })),
+  "a role for a user": (server) => server.call(...changes.grant({ name: "bob", role: "old" }), {}),
+  "a permission": does("grantPermission", { role: "old", perm: { type: 0, key: "k", end: "" } }),
+  "a deleted role": does("deleteRole", { role: "old" }),
+  "a proclamation": (server) => server.call("Election/Proclaim", { leader, value: bytes("first") }, {}),
+  "a resignation": (server) => server.call("Election/Resign", { leader }, {}),
 };
 const seconds = {
   "the key changes": does("put", put("k", "second", { lease: 8 })),
   "the key is deleted": does("delete", { type: "delete", key: "k" }),
+  "only the value changes": does("put", put("k", "second", { lease: 7 })),
+  "only the lease changes": does("put", put("k", "old", { lease: 8 })),
+  // The key has the same version as before.
+  "the key is created again": inTurn(
+    does("delete", { type: "delete", key: "k" }),
+    does("put", put("k", "second")),
+  ),
+  "another key changes": does("put", put("j", "second")),
+  "the old lease ends": does("revoke", { ID: 7 }),
+  "the new lease ends": does("revoke", { ID: 8 }),
+  "the role is deleted": does("deleteRole", { role: "old" }),
+  "the role changes": does("grantPermission", { role: "old", perm: { type: 1, key: "j", end: "" } }),
   "a condition changes": does("put", put("flag", "1")),
   "the same user is added": does("add", { name: "ann" }),
   "an alarm is raised": alarm("2"),
@@ -55,6 +80,8 @@ async function prepared() {
   const [a, b] = [await cluster.server("1"), await cluster.server("2")];
   for (const ID of [7, 8]) await send(b, "grant", { ID, TTL: 60 });
   for (const key of ["j", "k"]) await send(b, "put", put(key, key === "k" ? "old" : "j", { lease: 7 }));
+  await send(b, "add", { name: "bob" });
+  await send(b, "addRole", { role: "old" });
   return { cluster, a, b };
 }
 
@@ -63,7 +90,8 @@ const outcomeOf = (call) => call.then(plain, ({ message }) => message);
 async function stateOf(server) {
   const { kvs } = plain(await send(server, "range", { type: "range", key: "\0", end: "\0" }));
   const { accounts, alarms } = server.backend.shared;
-  return [kvs, [...accounts.users.keys()], [...accounts.roles.keys()], alarms];
+  const users = [...accounts.users].map(([name, { roles }]) => [name, roles]);
+  return [kvs, users, [...accounts.roles], alarms];
 }
 
 /** Calls `act` before step `place` of the server's requests to the log, and holds that step back until `act` has ended. */
