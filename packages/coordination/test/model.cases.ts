@@ -16,6 +16,7 @@ function drawCommand(model, { pick, isLikely, between, oneOf, uses, settings }) 
   const somePath = () => pick(uses("rights") ? paths : paths.slice(0, 5));
   const path = isLikely(0.03) ? "/" : somePath();
   const session = (isLikely(0.97) && pick([...model.sessions.keys()])) || 1;
+  const revoked = pick([...model.sessions].filter(([, { isRevoked }]) => isRevoked))?.[0];
   const request = between(1, 6);
   const { revision } = model;
   const near = (number = 0) => (isLikely(0.7) ? undefined : pick([0, number, number, number + 1, revision]));
@@ -25,7 +26,10 @@ function drawCommand(model, { pick, isLikely, between, oneOf, uses, settings }) 
   const holding =
     uses("holding") && isLikely(0.3) ? { name, token: token + pick([0, 0, 0, -1, 1]) } : undefined;
   const contentOf = (at) => {
-    const text = at === "/acl/ops" ? pick(["x", "y", "x y", "y\nx", "xy", "*"]) : "z".repeat(between(0, 9));
+    const text =
+      at === "/acl/ops"
+        ? pick(["x", "y", "x y", "y\nx", "xy", "*"])
+        : "z".repeat(between(0, pick([9, 9, 40])));
     return isLikely(0.3) ? new TextEncoder().encode(text) : text;
   };
   const owner = isLikely(settings.ephemeral) ? session : null;
@@ -59,14 +63,14 @@ function drawCommand(model, { pick, isLikely, between, oneOf, uses, settings }) 
             () => ({ type: "write", path, content: contentOf(path), expected, session: owner, holding }),
           ],
           acquire: [
-            4,
+            settings.isCrowded ? 16 : 4,
             () => ({
               type: "acquire",
               session,
               request,
               name,
               mayWait: isLikely(0.8),
-              places: uses("shared") ? pick([1, 2, 3, Number.POSITIVE_INFINITY]) : 1,
+              places: settings.isCrowded || uses("shared") ? pick([1, 2, 2, 3, Number.POSITIVE_INFINITY]) : 1,
               delayMs: pick([0, between(1, 6), between(1, 30)]),
               ...(isLikely(0.3) && { isOneOfMany: true }),
             }),
@@ -81,9 +85,9 @@ function drawCommand(model, { pick, isLikely, between, oneOf, uses, settings }) 
               ...(isLikely(0.9) && { seen: pick([revision, between(0, revision)]) }),
             }),
           ],
-          close: [0.4, () => ({ type: "close", session })],
-          revoke: [0.3, () => ({ type: "revoke", session })],
-          release: () => ({ type: "release", session, request }),
+          close: [revoked ? 3 : 0.4, () => ({ type: "close", session: revoked ?? session })],
+          revoke: [0.5, () => ({ type: "revoke", session })],
+          release: [settings.isCrowded ? 8 : 1, () => ({ type: "release", session, request })],
           cache: () => ({ type: "cache", session, request: between(7, 10), folder: pick(["/", path, path]) }),
           remove: () => ({ type: "remove", path, expected, holding }),
           together: () => ({
@@ -107,7 +111,7 @@ test.serial(
     let model = null;
     await t.notThrowsAsync(
       checkStateMachine({
-        seeds: 100,
+        seeds: 110,
         commands: 70,
         // Short times, so that commands arrive just before and just when leases and delays end.
         pauseMsMax: 3,
@@ -127,6 +131,8 @@ test.serial(
           return {
             ...drawn,
             ephemeral: random.between(0, 2) * 0.45,
+            // Many callers ask for the same locks, each with its own options.
+            isCrowded: random.float() < 0.25,
             locks: random.between(1, 3),
             ttlMsMax: random.between(10, 80),
           };

@@ -20,7 +20,17 @@ export const situations = [
   "a delay ends in this millisecond",
   "a second holder is lost during a delay",
   "two waiting requests are granted at once",
+  "an exclusive holder keeps out a request that would share",
+  "a holder with few places keeps out a request with more",
+  "a holder other than the first keeps out a request with more places",
+  "a request with few places waits for holders with more",
+  "a request that would fit waits behind a stricter one",
+  "holders with different places share a lock",
+  "a lost holder has another delay than one that stays",
+  "a request is repeated with other places",
+  "two sessions have the same deadline",
   "a transaction is undone",
+  "a transaction is full before a smaller write",
   "a writer waits for two caches",
   "a client's cache waits for a change of rights",
   "changes are forgotten",
@@ -61,6 +71,8 @@ export class CoordinationModel {
     const ends = [...this.sessions.values()].map(({ expiresAt }) => expiresAt - time);
     this.reach("a lease ends in this millisecond", ends.includes(0));
     this.reach("a lease ends in the next millisecond", ends.includes(1));
+    const past = ends.filter((ms) => ms <= 0);
+    this.reach("two sessions have the same deadline", new Set(past).size < past.length);
     this.reach("two sessions expire at once", ends.filter((ms) => ms <= 0).length > 1);
     for (const [id, { expiresAt }] of [...this.sessions]) if (expiresAt <= time) this.end(id, true);
     for (const name of [...this.delayed]) {
@@ -189,6 +201,25 @@ export class CoordinationModel {
       this.events.granted.push({ session: next.session, request: next.request, token: lock.token });
     }
     if (holders.length === 0) this.locks.delete(name);
+    else this.noteMixedPlaces(lock);
+  }
+
+  /** Callers may ask for the same lock with different numbers of places. */
+  noteMixedPlaces({ holders, waiting: [next, ...later] }) {
+    const hasRoom = ({ places }) => holders.length < places;
+    this.reach(
+      "holders with different places share a lock",
+      holders.some(({ places }) => places !== holders[0].places),
+    );
+    if (next === undefined) return;
+    if (hasRoom(next)) {
+      this.reach("an exclusive holder keeps out a request that would share", holders.length === 1);
+      this.reach("a holder with few places keeps out a request with more", holders.length > 1);
+      this.reach("a holder other than the first keeps out a request with more places", hasRoom(holders[0]));
+    } else if (holders.every(hasRoom)) {
+      this.reach("a request with few places waits for holders with more");
+      this.reach("a request that would fit waits behind a stricter one", later.some(hasRoom));
+    }
   }
 
   acquire({ session, request, name, mayWait, places, delayMs, isOneOfMany }) {
@@ -208,6 +239,9 @@ export class CoordinationModel {
       requests.set(request, name);
     }
     const own = requests.get(request);
+    const { holders, waiting } = this.locks.get(own);
+    const claim = [...holders, ...waiting].find(this.isHolder(session, request));
+    this.reach("a request is repeated with other places", own === name && claim.places !== places);
     const token = this.tokenOf(own, session, request);
     return token > 0 ? { token } : { heldBy: this.locks.get(own).client };
   }
@@ -228,6 +262,10 @@ export class CoordinationModel {
     lock.waiting = lock.waiting.filter((claim) => !this.isHolder(session, request)(claim));
     if (isLost && holder?.delayMs > 0) {
       this.reach("a second holder is lost during a delay", lock.freeAt > this.time + holder.delayMs);
+      this.reach(
+        "a lost holder has another delay than one that stays",
+        lock.holders.some(({ delayMs }) => delayMs !== holder.delayMs),
+      );
       lock.freeAt = Math.max(lock.freeAt, this.time + holder.delayMs);
       this.delayed.add(name);
     }
@@ -314,6 +352,11 @@ export class CoordinationModel {
       const change = { type, path, expected, content, session: isEphemeral ? session : null, as };
       const result = this.denial(change) ?? this[type](change);
       if (result?.refused) {
+        const isSmaller = (later) => later.type === "write" && sizeOf(later.content) < sizeOf(content);
+        this.reach(
+          "a transaction is full before a smaller write",
+          result.refused === "full" && changes.slice(at + 1).some(isSmaller),
+        );
         this.reach("a transaction is undone", this.revision > revision + 1);
         Object.assign(this, { revision, files });
         this.changes.length = count;

@@ -5,7 +5,7 @@ export function drawSettings(random) {
   const between = (min, max) => random.between(min, max);
   const pick = (items) => items[between(0, items.length - 1)];
   // With a large overhead, few messages fill a record of a snapshot.
-  const messageBytes = pick([300, 100_000]);
+  const messageBytes = pick([300, 300, 100_000]);
   return {
     /** Without it, only commands that releases with version 2 know. */
     isNew: random.float() < 0.8,
@@ -28,7 +28,7 @@ export function drawSettings(random) {
       stepMax: between(2, 6),
       idsMax: pick([4, 100]),
       pageBytes: pick([3, 1_000]),
-      outcomesBytesMax: pick([51, 102, 1_000]),
+      outcomesBytesMax: pick([51, 102, 160, 160]),
     },
     defaults: {
       attemptsMax: between(2, 5),
@@ -58,8 +58,10 @@ export function drawCommand(state, { index, time }, run) {
   const at = isLikely(0.9) && { at: 1_700_000_000_000 + time };
   const version = isNew && isLikely(0.8) && { version: 3 };
   const delayMs = () => pick([0, between(1, 6), between(1, 30)]);
+  // A large body takes the room of several small ones, so limits fall in the middle of batches.
+  const size = () => (uses("large bodies") && isLikely(0.25) ? between(300, 1_500) : between(0, 3));
   const put = () => ({
-    body: new Uint8Array(between(0, 3)).fill(index),
+    body: new Uint8Array(size()).fill(index),
     ...sometimes("key", 0.5, () => pick(["k", "l"])),
     ...sometimes("priority", 0.5, () => between(-1, 2)),
     ...sometimes("delayMs", 0.3, delayMs),
@@ -122,7 +124,7 @@ export function drawCommand(state, { index, time }, run) {
           refused: () => "refused",
           released: [0.4, () => "released"],
         }),
-        ...(isNew && sometimes("result", 0.5, () => new Uint8Array(between(1, 2)).fill(id % 100))),
+        ...(isNew && sometimes("result", 0.5, () => new Uint8Array(pick([1, 2, 120])).fill(id % 100))),
         ...sometimes("retryAfterMs", 0.3, () => pick([null, 0, 4, never])),
         ...sometimes("reason", 0.5, () => pick(["no", "not now"])),
         ...sometimes("error", 0.5, () => `error ${index}`),
@@ -154,14 +156,15 @@ export function drawCommand(state, { index, time }, run) {
   };
   const receive = () => {
     const origin = pick(["rome", "rome", "oslo", "bonn"]);
-    const first = Math.max(1, (state.received.get(origin) ?? 0) + between(-1, 3));
+    const start = origin === "oslo" ? Number.MAX_SAFE_INTEGER - 1_000 : 0;
+    const first = Math.max(1, (state.received.get(origin) ?? start) + between(-1, 3));
     const passed = ({ id: _id, isAside: _isAside, ...message }, i) => ({
       number: first + i,
       put: message,
       hops: pick([0, 14, 15]),
       ...(isLikely(0.3) && { death: { queue: "far", reason: "no", attempts: 2 } }),
     });
-    return { type: "receive", queue, defaults: own, origin, messages: several(put, 3).map(passed), ...at };
+    return { type: "receive", queue, defaults: own, origin, messages: several(put, 5).map(passed), ...at };
   };
   const [outgoing] = state.outgoing;
 
@@ -187,7 +190,7 @@ export function drawCommand(state, { index, time }, run) {
     purge: [0.5, () => ({ type: "purge", queue, version: 1 })],
     "remove-queue": () => ({ type: "remove-queue", queue }),
     move: () => ({ type: "move", queue, to: pick(names), version: 1 }),
-    receive: [1.5, receive],
+    receive: [3, receive],
     forwarded: [2, () => outgoing && { type: "forwarded", queue: outgoing.name, upTo: some().id }],
     pause: () => ({ type: "pause", queue, isPaused: isLikely(0.3), version: 2 }),
     "delete-messages": operation("delete-messages"),

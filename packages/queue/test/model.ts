@@ -50,6 +50,18 @@ export const situations = [
   "an acknowledgement is late",
   "forwarded messages arrive twice",
   "forwarded messages fit only in part",
+  ...["put", "put-flows", "receive"].flatMap((type) =>
+    ["queue", "group"].map((what) => `${type}: the ${what} is full before a smaller message`),
+  ),
+  "publish: only some of the queues have room",
+  "a page is full before a smaller message",
+  "a step ends in the middle of a queue",
+  "two leases have the same deadline",
+  "two timers have the same deadline",
+  "a queue with messages is opened with other settings",
+  "the consumers of a queue have different prefetches",
+  "an id is repeated with another key or priority",
+  "messages with the same key have different priorities",
   "a message goes in a circle",
   "a message is published to two queues",
   "a second page of messages",
@@ -101,7 +113,14 @@ export class QueuesModel {
       ["consume", "put", "pause", "tick", "renew"].includes(command.type) && this.nextDue() > time;
     for (const session of [...this.sessions.values()]) {
       this.reach("a lease ends in this millisecond", session.expiresAt === time);
-      if (session.expiresAt <= time) this.closeSession(session, true);
+      if (session.expiresAt > time) continue;
+      this.reach(
+        "two leases have the same deadline",
+        [...this.sessions.values()].some(
+          (other) => other !== session && other.expiresAt === session.expiresAt,
+        ),
+      );
+      this.closeSession(session, true);
     }
     this.reach("a command arrives while a timer ends", command.type !== "tick" && this.nextDue() <= time);
     this.endTimers();
@@ -408,6 +427,12 @@ export class QueuesModel {
         .filter((message) => this.dueAt(message) <= this.time)
         .sort((a, b) => this.dueAt(a) - this.dueAt(b) || a.id - b.id);
       if (first === undefined) return;
+      this.reach(
+        "two timers have the same deadline",
+        [...this.messages.values()].some(
+          (other) => other !== first && this.dueAt(other) === this.dueAt(first),
+        ),
+      );
       this.reach("a timer ends in this millisecond", this.dueAt(first) === this.time);
       if (first.holder) {
         this.reach("a held message is overdue");
@@ -559,6 +584,10 @@ export class QueuesModel {
     if (isNewlyOutgoing && this.isUsed(name)) return { refused: "in-use" };
     if (settings.ageingMs < never && !(queue.settings.ageingMs < never))
       queue.settings = { ...queue.settings, ageingSince: this.time };
+    const differs = Object.entries(settings).some(
+      ([key, value]) => key !== "subjects" && value !== queue.settings[key],
+    );
+    this.reach("a queue with messages is opened with other settings", differs && this.in(name).length > 0);
     queue.settings = { ...queue.settings, ...settings };
     if (isNewlyOutgoing) queue.settings.forwards = defaults.forwards;
     return { values: [] };
@@ -589,15 +618,34 @@ export class QueuesModel {
       : undefined;
   }
 
+  /** Like `fullness`, and notes a batch in which a message does not fit, although the last one does. */
+  batchFullness(type, queues, messages) {
+    const refusals = messages.map((put) => this.fullness(queues, [put]));
+    const refusal = refusals.find(Boolean);
+    if (refusal)
+      this.reach(`${type}: the ${refusal.what} is full before a smaller message`, !refusals.at(-1));
+    return this.fullness(queues, messages);
+  }
+
   /** Only commands of version 3 tie the id to the message, and set messages aside. */
   addPut(queue, put, version) {
+    const { id, key = "", priority = 0 } = put;
+    const others = this.in(queue).filter((one) => one.key !== key || one.priority !== priority);
+    this.reach(
+      "an id is repeated with another key or priority",
+      others.some(({ putId }) => putId === id),
+    );
+    this.reach(
+      "messages with the same key have different priorities",
+      key !== "" && others.some((one) => one.key === key),
+    );
     return this.add(queue, put, version === 3 ? { putId: put.id ?? "", isAside: put.isAside === true } : {});
   }
 
   put({ queue, messages, version }) {
     if (!this.queues.has(queue)) return { refused: "no-queue", queue };
     return (
-      this.fullness([queue], messages) ?? {
+      this.batchFullness("put", [queue], messages) ?? {
         values: messages.map((put) => this.addPut(queue, put, version)),
       }
     );
@@ -629,7 +677,9 @@ export class QueuesModel {
       });
     };
     return (
-      this.fullness(queues, flows.filter((flow) => !known(flow)).flat()) ?? { values: flows.flatMap(add) }
+      this.batchFullness("put-flows", queues, flows.filter((flow) => !known(flow)).flat()) ?? {
+        values: flows.flatMap(add),
+      }
     );
   }
 
@@ -666,6 +716,8 @@ export class QueuesModel {
       )
       .sort();
     this.reach("a message is published to two queues", queues.length > 1);
+    const fits = queues.map((queue) => !this.fullness([queue], [message]));
+    this.reach("publish: only some of the queues have room", fits.includes(true) && fits.includes(false));
     return (
       this.fullness(queues, [message]) ?? {
         values: queues.map((queue) => this.addPut(queue, message, version)),
@@ -676,6 +728,7 @@ export class QueuesModel {
   purge({ queue }) {
     if (!this.queues.has(queue)) return { refused: "no-queue", queue };
     const messages = this.waiting(queue).slice(0, limits.stepMax);
+    this.reach("a step ends in the middle of a queue", messages.length < this.waiting(queue).length);
     for (const message of messages) this.remove(message);
     return { values: [messages.length] };
   }
@@ -760,6 +813,10 @@ export class QueuesModel {
     if (session === undefined) return { refused: "session" };
     if (this.isOutgoing(queue)) return { refused: "elsewhere", queue };
     if (session.consumers.has(number)) return { values: [] };
+    this.reach(
+      "the consumers of a queue have different prefetches",
+      this.consumersOf(queue).some((other) => other.prefetch !== prefetch),
+    );
     if (session.consumers.size >= limits.consumersMax)
       return { refused: "full", what: "consumers", limit: limits.consumersMax };
     const turn = ++this.turn;
@@ -805,10 +862,15 @@ export class QueuesModel {
       if (opened.refused) return opened;
     }
     let upTo = this.received.get(origin) ?? 0;
-    for (const { number, put, hops, death = null } of messages) {
+    for (const [i, { number, put, hops, death = null }] of messages.entries()) {
       this.reach("forwarded messages arrive twice", number <= upTo);
       if (number <= upTo) continue;
       if (this.fullness([queue], [put])) {
+        this.batchFullness(
+          "receive",
+          [queue],
+          messages.slice(i).map((later) => later.put),
+        );
         this.reach("forwarded messages fit only in part", upTo > (this.received.get(origin) ?? 0));
         break;
       }
@@ -900,6 +962,10 @@ export class QueuesModel {
       );
       this.reach("a second page of messages", after !== null);
       this.reach("a page is full of bytes", left.length > 0 && expected.length < limit);
+      this.reach(
+        "a page is full before a smaller message",
+        expected.length < limit && left[0]?.body.length < expected.at(-1)?.body.length,
+      );
       after = next;
     } while (after);
     deepStrictEqual(machine.state.queues.get(queue).numbers.size, all.length, `the index of ${queue}`);

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";
-import { allKeys, keysWithPrefix, oneKey } from "../src/core/key-range.ts";
+import { allKeys, contains, keysWithPrefix, oneKey } from "../src/core/key-range.ts";
 import { plain, sizeOf } from "../src/core/keyspace.ts";
-import { leaseFields } from "../src/core/lease-id.ts";
+import { leaseFields, leaseOf } from "../src/core/lease-id.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
@@ -24,6 +24,16 @@ function drawLimits(random) {
   return {
     ...stateLimits,
     hasLargeValues,
+    // Clients of etcd may choose any 64-bit id. The ids that follow one of these are rounded to the same number.
+    firstLargeId: pick([
+      undefined,
+      undefined,
+      undefined,
+      2n ** 53n - 1n,
+      2n ** 60n,
+      2n ** 63n - 3n,
+      -(2n ** 63n),
+    ]),
     // Most keys take 151 to 155 bytes.
     bytesMax: hasLargeValues ? 100_000 : pick([2, 3, 4, 9]) * 153,
     changesMax: pick([2, 3, 20]),
@@ -47,9 +57,19 @@ function drawRange({ pick }) {
   ]);
 }
 
+const drawLargeId = ({ between, settings: { firstLargeId } }) =>
+  firstLargeId && firstLargeId + BigInt(between(0, 2));
+
 /** The fields that name a lease, which usually exists. */
-const drawLease = ({ pick, isLikely }, { leases }) =>
-  leaseFields((isLikely(0.95) && pick([...leases])?.exactId) || 99);
+const drawLease = (run, { leases }) =>
+  leaseFields((run.isLikely(0.93) && run.pick([...leases])?.exactId) || drawLargeId(run) || 99);
+
+/** A grant whose lease often has the deadline of another one. */
+function drawGrant(run, { leases }, time, id) {
+  const leftMs = (run.pick([...leases])?.deadline ?? 0) - time;
+  const ttlMs = leftMs > 0 && run.isLikely(0.4) ? leftMs : run.between(1, 30);
+  return { type: "grant", ttlMs, ...(id !== undefined && leaseFields(id)) };
+}
 
 const drawPut = (run, state, key = run.pick(keys)) => ({
   type: "put",
@@ -58,7 +78,7 @@ const drawPut = (run, state, key = run.pick(keys)) => ({
   value:
     run.settings.hasLargeValues && run.isLikely(0.05)
       ? "y".repeat(66_000)
-      : run.pick(["", "x", "xx", "\xfe", "xxx"]),
+      : run.pick(["", "x", "xx", "\xfe", "xxx", run.isLikely(0.4) ? "z".repeat(160) : "x"]),
   ...(state.leases.size > 0 && run.isLikely(0.6) ? drawLease(run, state) : { lease: 0 }),
 });
 
@@ -78,12 +98,14 @@ function drawTransaction(run, state, kinds, isNested = false) {
       // The store refuses transactions that put a key twice.
       .filter((one, i, all) => one.type !== "put" || all.findIndex(({ key }) => key === one.key) === i);
   const { lease: operand, ...exact } = isLikely(0.3) ? { lease: 0 } : drawLease(run, state);
+  const leased = pick([...state.leases].flatMap((lease) => [...lease.keys]));
   const condition = () => ({
     keys: drawRange(run),
     ...pick([
       { target: "value", operand: pick(["", "x", "xx"]) },
       { target: "version", operand: between(0, 3) },
       { target: "lease", operand, ...exact },
+      { target: "lease", operand, ...exact, ...(leased && { keys: oneKey(leased) }) },
       { target: pick(["created", "revision"]), operand: pick([0, state.revision, revision()]) },
     ]),
     relation: pick(["=", "!=", "<", ">"]),
@@ -164,7 +186,7 @@ const drawCompaction = ({ between }, { keyspace }) => ({
 
 test("drawn commands: the store returns what was written, at every revision, and watches miss nothing", (t) =>
   t.notThrowsAsync(
-    checkStore(t, undefined, 50, ({ machines: [{ state }] }, { index }, run) => {
+    checkStore(t, undefined, 60, ({ machines: [{ state }] }, { index, time }, run) => {
       const { pick, isLikely, between, oneOf, uses } = run;
       const isVersion2 = uses("version 2") && isLikely(0.3);
       const imported = (key) => {
@@ -172,8 +194,6 @@ test("drawn commands: the store returns what was written, at every revision, and
         const revision = Math.max(1, state.revision + between(-3, 2));
         return { ...put, created: between(1, revision), revision, version: between(1, 3) };
       };
-      // Clients of etcd may choose any id. The last two differ only beyond the precision of a number.
-      const chosen = () => leaseFields(pick([index + 1, index + 2, -index, 7, 2n ** 60n, 2n ** 60n + 1n]));
       const command = oneOf({
         put: [4, () => ({ type: "transaction", ...only(drawPut(run, state)) })],
         transaction: [
@@ -183,8 +203,8 @@ test("drawn commands: the store returns what was written, at every revision, and
             ...drawTransaction(run, state, isVersion2 ? [...writes, "dated"] : writes),
           }),
         ],
-        grant: [2, () => ({ type: "grant", ttlMs: between(1, 30) })],
-        "chosen grant": () => ({ type: "grant", ttlMs: between(1, 30), ...chosen() }),
+        grant: [3, () => drawGrant(run, state, time, drawLargeId(run))],
+        "chosen grant": () => drawGrant(run, state, time, pick([index + 1, index + 2, -index, 7])),
         renew: () => ({ type: "renew", ...drawLease(run, state) }),
         revoke: [0.5, () => ({ type: "revoke", ...drawLease(run, state) })],
         compact: () => drawCompaction(run, state),
@@ -235,13 +255,18 @@ function drawStep({ isLikely, between }, machines, from) {
 
 test("drawn commands: keys migrate between shards, and none is lost or has two owners", (t) =>
   t.notThrowsAsync(
-    checkStore(t, 3, 35, ({ machines, sent }, { index }, run) => {
+    checkStore(t, 3, 40, ({ machines, sent }, { index, time }, run) => {
       const { pick, isLikely, between, oneOf } = run;
       const key = pick(keys);
       const owner = machines.findIndex(({ state }) => state.owned.find(key));
       const shard = owner >= 0 && isLikely(0.9) ? owner : between(0, 2);
       const { state } = machines[shard];
       const migrating = [0, 1, 2].filter((one) => machines[one].state.migration);
+      const leaving = migrating.flatMap((one) => [
+        ...machines[one].state.keyspace.in(machines[one].state.migration.keys),
+      ]);
+      const leased = leaving.find((entry) => entry.lease !== 0);
+      if (leased && isLikely(0.15)) return { command: { type: "revoke", ...leaseFields(leaseOf(leased)) } };
       if (migrating.length > 0 && isLikely(0.35)) {
         sent.push(drawStep(run, machines, pick(migrating)));
         return sent.at(-1);
@@ -258,12 +283,18 @@ test("drawn commands: keys migrate between shards, and none is lost or has two o
           command: {
             type: "give",
             keys: { from, to },
-            to: between(0, 2),
+            // Keys may return to a shard that has not yet ended their migration.
+            to: (isLikely(0.5) ? pick(migrating) : undefined) ?? between(0, 2),
             pieceBytes: pick([153, 200, 330, 700]),
           },
         };
       };
-      if (isLikely(0.1)) return give();
+      const hasArrived = migrating.some(
+        (one) => one !== shard && contains(machines[one].state.migration.keys, key),
+      );
+      if (isLikely(hasArrived && shard === owner ? 0.6 : 0.1)) return give();
+      // A sharded store never uses the id of a lease again.
+      const lease = run.settings.firstLargeId ? 2n ** 60n + BigInt(index) : index;
       const later = () => state.revision + between(0, 200);
       const after = isLikely(0.2) && { after: later() };
       return oneOf({
@@ -284,7 +315,7 @@ test("drawn commands: keys migrate between shards, and none is lost or has two o
         late: () => pick(sent),
         advance: [0.5, () => ({ shard, command: { type: "advance", revision: later() } })],
         compact: [0.5, () => ({ shard, command: drawCompaction(run, state) })],
-        grant: [2, () => ({ command: { type: "grant", ttlMs: between(1, 30), lease: index } })],
+        grant: [4, () => ({ command: drawGrant(run, state, time, lease) })],
         lease: () => ({ command: { type: pick(["renew", "revoke"]), ...drawLease(run, state) } }),
       });
     }),

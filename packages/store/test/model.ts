@@ -37,7 +37,7 @@ export class Shards {
   digest() {
     return this.machines.map((machine) => {
       const { keyspace, owned, migration, received, reach, kept, leases } = machine.state;
-      const ends = [...leases].map(({ id, deadline, keys }) => [id, deadline, [...keys].sort()]);
+      const ends = [...leases].map(({ exactId, deadline, keys }) => [exactId, deadline, [...keys].sort()]);
       const { bytesMax, needsVersion2, isSharded } = machine.state;
       return [
         machine.digest(),
@@ -81,6 +81,8 @@ const isIn = ({ from, to }, key) => key >= from && (to === null || key < to);
 const sizeOf = ({ key, value }) => key.length + value.length + 150;
 const bytesOf = (entries) => entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
 const leaseOf = ({ lease, exactLease }) => exactLease ?? lease;
+/** Whether two ids differ only beyond the precision of a number. */
+const areTwins = (a, b) => a !== b && Number(a) === Number(b);
 const deletion = (key, revision) => ({ key, value: "", created: 0, revision, version: 0, lease: 0 });
 const plain = ({ key, value, created, revision, version, lease, exactLease }) => ({
   key,
@@ -99,6 +101,12 @@ const shared = [
   "a lease ends in this millisecond",
   "two leases with keys end at once",
   "a key moves to another lease",
+  "a put without a lease takes a key from its lease",
+  "two leases with the same rounded id have the same deadline",
+  "a lease ends before another one with the same rounded id",
+  "a key moves to a lease with the same rounded id",
+  "a command names a lost lease with the rounded id of another one",
+  "a transaction is full before a smaller put",
   "the store is exactly full",
   "the history has too many revisions",
   "the history has too many bytes",
@@ -113,6 +121,9 @@ export const situations = {
     ...["grant: exists", "transaction: guard", "transaction: compacted", "transaction: future", "load: full"],
     "a client has chosen the next id of a lease",
     "a full store gets smaller",
+    "a condition tells two leases with the same rounded id apart",
+    "a lease is granted again with another time to live",
+    "an import is full before a smaller key",
     "a lease has too many keys",
     "an imported key replaces another",
     "an imported key has lost its lease",
@@ -151,7 +162,7 @@ export class StoreModel {
     Object.assign(this, { run, bounds, limits: run.settings, bytesMax: run.settings.bytesMax });
     this.hasShards = shards !== undefined;
     const own = situations[this.hasShards ? "sharded" : "plain"];
-    this.reach = (name, isReached) => own.includes(name) && run.reach(name, isReached);
+    this.reach = (name, ...condition) => own.includes(name) && run.reach(name, ...condition);
     /** Which shard has owned the keys from each bound on, in which revisions. */
     this.owners = new Map(bounds.map((bound) => [bound, [{ shard: 0, since: 0, until: never }]]));
     this.shards = Array.from({ length: shards ?? 1 }, (_, id) => ({
@@ -262,7 +273,14 @@ export class StoreModel {
       "two leases with keys end at once",
       over.filter(([lease]) => this.keysOf(lease).length > 0).length > 1,
     );
-    for (const [lease] of over) this.endLease(lease);
+    for (const [lease, { deadline }] of over) {
+      for (const [other, twin] of this.leases) {
+        if (!areTwins(lease, other)) continue;
+        this.reach("two leases with the same rounded id have the same deadline", twin.deadline === deadline);
+        this.reach("a lease ends before another one with the same rounded id", twin.deadline > time);
+      }
+      this.endLease(lease);
+    }
     const shard = this.shards[id ?? 0];
     this.changed = shard;
     const isStale = command.guard !== undefined && command.guard !== this.kept.changes;
@@ -297,7 +315,7 @@ export class StoreModel {
 
   load(shard, { revision, entries }) {
     const alive = entries.filter((entry) => entry.lease === 0 || this.leases.has(leaseOf(entry)));
-    const refusal = this.fullness(shard, alive);
+    const refusal = this.fullness(shard, alive, "an import is full before a smaller key");
     if (refusal) return refusal;
     this.reach("an imported key has lost its lease", alive.length < entries.length);
     shard.revision = Math.max(shard.revision, revision, ...alive.map((entry) => entry.revision));
@@ -333,6 +351,8 @@ export class StoreModel {
       this.reach("a client has chosen the next id of a lease", this.leases.has(this.index));
       for (id = this.index; this.leases.has(id); ) id++;
     }
+    const { ttlMs } = this.leases.get(id) ?? command;
+    this.reach("a lease is granted again with another time to live", ttlMs !== command.ttlMs);
     if (this.leases.has(id)) return { refused: "exists", lease: Number(id) };
     const limit = this.limits.leasesMax * (isVersion2 ? 10 : 1);
     if (this.leases.size >= limit) return { refused: "leases", limit };
@@ -341,7 +361,12 @@ export class StoreModel {
   }
 
   lossOf(named) {
-    return this.leases.has(leaseOf(named)) ? undefined : { refused: "lost", lease: named.lease };
+    if (this.leases.has(leaseOf(named))) return undefined;
+    this.reach(
+      "a command names a lost lease with the rounded id of another one",
+      [...this.leases.keys()].some((id) => areTwins(id, leaseOf(named))),
+    );
+    return { refused: "lost", lease: named.lease };
   }
 
   renew(_, command) {
@@ -362,6 +387,10 @@ export class StoreModel {
     if (found.length === 0 && target === "value") return false;
     if (found.length === 0) found.push(0);
     const b = exactLease ?? operand;
+    this.reach(
+      "a condition tells two leases with the same rounded id apart",
+      target === "lease" && found.some((a) => areTwins(a, b)),
+    );
     return found.every((a) => ({ "=": a === b, "!=": a !== b, "<": a < b, ">": a > b })[relation]);
   }
 
@@ -404,8 +433,11 @@ export class StoreModel {
       };
     if (step.type === "put") {
       const { type: _, ...put } = step;
-      const { created = revision, version = 0, lease } = this.get(put.key) ?? {};
-      this.reach("a key moves to another lease", !!lease && !!put.lease && lease !== put.lease);
+      const { created = revision, version = 0, ...before } = this.get(put.key) ?? {};
+      const [from, to] = [leaseOf(before), leaseOf(put)];
+      this.reach("a key moves to another lease", !!from && !!to && from !== to);
+      this.reach("a key moves to a lease with the same rounded id", areTwins(from, to));
+      this.reach("a put without a lease takes a key from its lease", !!from && !to);
       changes.push(this.change({ ...put, created, revision, version: version + 1 }));
       return { previous: changes.at(-1).previous };
     }
@@ -433,12 +465,18 @@ export class StoreModel {
       return { refused: "changes", limit: changesMax };
     }
     const unreadable = operations.map(({ revision }) => revision && this.unreadable(shard, revision));
-    return unreadable.find(Boolean) ?? this.fullness(shard, puts);
+    return (
+      unreadable.find(Boolean) ?? this.fullness(shard, puts, "a transaction is full before a smaller put")
+    );
   }
 
-  fullness(shard, puts) {
-    const added = bytesOf(puts) - bytesOf(puts.flatMap(({ key }) => this.get(key) ?? []));
-    const excess = bytesOf(this.storedBy(shard)) + added - this.bytesMax;
+  fullness(shard, puts, situation) {
+    const growthOf = (some) => bytesOf(some) - bytesOf(some.flatMap(({ key }) => this.get(key) ?? []));
+    const room = this.bytesMax - bytesOf(this.storedBy(shard));
+    const added = growthOf(puts);
+    const excess = added - room;
+    const fits = puts.map((put) => growthOf([put]) <= room);
+    this.reach(situation, added > 0 && excess > 0 && fits.includes(false) && fits.at(-1));
     this.reach("the store is exactly full", added > 0 && excess === 0);
     this.reach("a full store gets smaller", added < 0 && excess > 0);
     return added > 0 && excess > 0 ? { refused: "full", limit: this.bytesMax } : undefined;

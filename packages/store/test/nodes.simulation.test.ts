@@ -5,4 +5,5 @@ import "./groups.simulation.cases.ts";
 import "./growth.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
 import "./remote.simulation.cases.ts";
+import "./resuming.simulation.cases.ts";
 import "./store.simulation.cases.ts";
