@@ -271,3 +271,13 @@ test("two rings that a partition has made merge again", (t) => {
   ring.reaches = () => true;
   t.deepEqual(ring.run(6_000).pointers, pointers);
 });
+
+test("a route that names a node twice yields each owner once", (t) => {
+  const table = new Table(12, { kind: "ring" });
+  const core = table.core("n1");
+  const numbers = Array.from({ length: 20 }, (_, i) => core.lookup(`k${i}`, table.now));
+  const seek = core.drain().find(({ type }) => type === "seek");
+  core.routeFound(seek.number, { owners: ["n2", "n2", "n3"], path: ["n1"] }, table.now);
+  const [found] = core.drain().filter(({ number }) => numbers.includes(number));
+  t.deepEqual(found.owners, ["n2", "n3"]);
+});

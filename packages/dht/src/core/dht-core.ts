@@ -192,7 +192,8 @@ export class DhtCore implements TableCore<DhtMessage> {
   routeFound(number: number, route: Route | undefined, now: number): void {
     const done = this.#pendingRoutes.get(number);
     this.#pendingRoutes.delete(number);
-    done?.(route, now);
+    // While the ring is small or broken, a node may be named twice. Two requests to it would keep restarting each other.
+    done?.(route && { ...route, owners: [...new Set(route.owners)] }, now);
   }
 
   /** The arc lies between the last node on the path and the first owner. */
