@@ -61,7 +61,9 @@ class NotOpenError extends Error {
 
 export const workload: Workload<Member, string> = {
   draw: (_, { index }) => `value ${index}`,
-  async perform(member, value, wait) {
+  async perform(member, call, wait) {
+    // The simulator may repeat a call in another cluster, where its id is unknown. That makes another message.
+    const value = `${call} of ${member.cluster}`;
     if (member.queue === undefined) throw new NotOpenError("The queue is not open yet.");
     const options = { ...wait, timeoutMs: wait.timeoutMs! / 2, id: value };
     await member.queue.put(value, options).catch((error) => {
