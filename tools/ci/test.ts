@@ -128,8 +128,8 @@ async function tests(name: string, command: string, args: readonly string[], pla
 
 const testProject = (project: string): Promise<void> => tests(project, "ava", [], placeOf(project));
 
-/** These projects mostly wait for their processes, so they run beside everything else. */
-const [cluster, examples] = ["apps/cluster", "tools/doc-examples"];
+/** This project mostly waits for its processes, so it runs beside everything else. */
+const cluster = "apps/cluster";
 /** These projects need no build, so they run beside the linter and the compiler. */
 const unbuilt = ["packages/crdt", "packages/dht", "packages/hashing"];
 /** Long projects start first, so that short ones keep the cores busy at the end. Busy and waiting ones take turns. */
@@ -149,7 +149,7 @@ const longest = [
 /** Three projects at a time keep the cores busy while some tests wait for real timeouts. */
 async function testOthers(busyLane: Promise<void>): Promise<void> {
   const all = [...new Set([...longest, ...projectsWith("test")])];
-  const others = all.filter((project) => ![cluster, examples, ...unbuilt].includes(project)).values();
+  const others = all.filter((project) => ![cluster, ...unbuilt].includes(project)).values();
   const lane = async (): Promise<void> => {
     for (const project of others) await testProject(project);
   };
@@ -189,7 +189,7 @@ if (args.length > 0) {
   });
   await lint();
   await build();
-  await Promise.all([early, testProject(examples).then(checkPackages), testOthers(firstLane)]);
+  await Promise.all([early, checkPackages(), testOthers(firstLane)]);
   const slowest = [...seconds].sort(([, a], [, b]) => b - a).slice(0, 20);
   console.log(`\nThe slowest projects: ${slowest.map(([project, s]) => `${project} ${s} s`).join(", ")}`);
   for (const one of await retry()) console.log(`\n${one}`);

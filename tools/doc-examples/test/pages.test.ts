@@ -1,24 +1,23 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import test from "ava";
-import { blocksOf, pagesIn } from "../src/blocks.ts";
-import { faultsOf, programsOf } from "../src/programs.ts";
-import { runProgram } from "../src/run.ts";
+import { blocksOf, pagesIn, root } from "../src/blocks.ts";
+import { faultsOf } from "../src/programs.ts";
 
-const pages = pagesIn().map((page) => ({ page, blocks: blocksOf(page) }));
+const textOf = (page: string) => readFileSync(join(root, page), "utf8").replaceAll(/ +/g, " ");
 
-test("every example is run by this file or by the test that its fence names", (t) => {
-  t.true(pages.some(({ page }) => page === "README.md"));
+test("every example is run by pages.trial.ts or by the test that its fence names", (t) => {
+  const pages = pagesIn();
+  t.true(pages.includes("README.md"));
   t.deepEqual(
-    pages.flatMap(({ page, blocks }) => faultsOf(blocks, page)),
+    pages.flatMap((page) => faultsOf(blocksOf(page), page)),
     [],
   );
 });
 
-// Many examples mostly wait, so three run at a time. They import the built packages, as users do.
-const lanes: Promise<unknown>[] = [Promise.resolve(), Promise.resolve(), Promise.resolve()];
-for (const { page, blocks } of pages)
-  for (const program of programsOf(blocks))
-    test(`the example at ${page}:${program.line} runs as printed`, async (t) => {
-      const run = lanes.shift()!.then(() => runProgram(program));
-      lanes.push(run.catch(() => {}));
-      await t.notThrowsAsync(run);
-    });
+test("the README's figures are rows of the benchmarks", (t) => {
+  const section = textOf("README.md").split("## Performance")[1]!.split("\n## ")[0]!;
+  const rows = section.split("\n").filter((line) => /^\|.*\d/.test(line));
+  t.true(rows.length > 0);
+  for (const row of rows) t.true(textOf("docs/benchmarks.md").includes(row), row);
+});
