@@ -149,9 +149,9 @@ test("a follower holds back later versions while it is connected, and one that i
 });
 
 /** A follower whose state is the list of its commands. The test answers its latest request. */
-function follower() {
+function follower(changes = {}) {
   const host = hostOf();
-  const self = { host, state: [], asked: [] };
+  const self = { host, state: [], asked: [], streams: 0 };
   const ask = (what) => {
     self.asked.push(what);
     self.request = Promise.withResolvers();
@@ -165,16 +165,22 @@ function follower() {
       self.state = [];
       for await (const chunk of chunks) self.state.push(...chunk);
     },
+    ...changes,
   };
   const call = async (to, { name }, { after, command }) =>
     name === "Follow" ? ask(`${to} after ${after}`) : { index: self.committed, result: command, leader: "" };
   async function* fetch(from) {
     const [index, ...state] = await ask(`copy of ${from}`);
-    // The index is split, and its end shares a piece with the state.
-    yield Uint8Array.of(index, 0, 0);
-    yield Uint8Array.of(0, 0, 0, 0, 0, state[0]);
-    await host.clock.sleep(10);
-    yield Uint8Array.from(state.slice(1));
+    self.streams++;
+    try {
+      // The index is split, and its end shares a piece with the state.
+      yield Uint8Array.of(index, 0, 0);
+      yield Uint8Array.of(0, 0, 0, 0, 0, state[0]);
+      await host.clock.sleep(10);
+      yield Uint8Array.from(state.slice(1));
+    } finally {
+      self.streams--;
+    }
   }
   const options = { group: "g", members: ["a", "b"], stateMachine };
   self.log = followLog(host, options, { calls: { call }, copies: { fetch } });
@@ -222,4 +228,81 @@ test("a follower never shows half a copy or an older state, and its callers see 
   await log[Symbol.asyncDispose]();
   await host.clock.pass(0);
   t.deepEqual([read.is, host.clock.wakes.size], ["StoppedError", 0]);
+});
+
+test("a follower closes the stream of a copy that is too old, or that its state machine does not read to its end", async (t) => {
+  const restores = [() => Promise.reject(new Error("bug")), async () => {}];
+  const node = follower({ restore: () => restores.shift()() });
+  await node.answer([5, 1, 2]);
+  await node.answer([5, 1, 2]);
+  await node.news(5, [], true);
+  await node.answer([4, 1, 2]);
+  t.deepEqual([node.asked.slice(0, 4).join(), node.streams], ["copy of a,copy of b,b after 5,copy of b", 0]);
+});
+
+test("a follower applies commands with their position, and fails its host if its state machine throws", async (t) => {
+  const [positions, bug] = [[], new Error("bug")];
+  const node = follower({
+    apply(command, at) {
+      if (command === "bad") throw bug;
+      positions.push(at);
+    },
+  });
+  await node.answer([5, 1], 10);
+  const at = [
+    { index: 6, time: 3, term: 2 },
+    { index: 7, time: 4 },
+  ];
+  await node.answer({ upTo: 8, leader: "a", commands: [...at, { command: "bad" }] }, 200);
+  t.deepEqual([positions, node.host.said, node.asked.length], [at, [bug], 2]);
+});
+
+test("a follower that members do not accept tells its waiting callers, and asks the next member", async (t) => {
+  const node = follower();
+  const read = outcomeOf(node.log.read(null, { consistency: "stale" }));
+  await node.answer(Promise.reject(new RemoteError("a", "m", "LOG_OUTSIDER", "no")));
+  t.deepEqual([read.is, node.asked], ["MemberRefusedError", ["copy of a", "copy of b"]]);
+});
+
+test("the only member may be silent for five seconds before its pending commands are given up", async (t) => {
+  const host = hostOf();
+  const call = (_to, method, _request, { signal }) =>
+    new Promise((resolve, reject) =>
+      method === "?" ? resolve({}) : signal.addEventListener("abort", reject),
+    );
+  const members = new AskedMembers(host, ["a"], { call }, { method: "?", isQuestion: true });
+  const send = () => outcomeOf(members.send({ isQuestion: false }, { timeoutMs: 60_000 }));
+  const sent = send();
+  const afterSilence = async (ms) => {
+    await host.clock.pass(ms);
+    members.moveOn("a");
+    await host.clock.pass(0);
+    return sent.is;
+  };
+  t.deepEqual([await afterSilence(0), await afterSilence(4_999)], ["pending", "pending"]);
+  members.heardOf("a");
+  t.deepEqual([await afterSilence(1), await afterSilence(5_000)], ["pending", "TimeoutError"]);
+  const last = send();
+  await host.clock.pass(0);
+  members[Symbol.dispose]();
+  await host.clock.pass(0);
+  t.deepEqual([sent.error.mayCommit, last.is, last.error.mayCommit], [true, "StoppedError", true]);
+});
+
+test("a node asks the stored voters after a restart, and replaces their list if it is damaged", async (t) => {
+  const disk = memoryDisk();
+  const start = async (report) => {
+    const host = hostOf(disk);
+    host.transport = { connect: (id) => (id === "x" ? null.invalid : host.said.push(id)) };
+    const members = new AskedMembers(host, ["a"], {}, {}, "g");
+    if (report) members.heardOf("y", report);
+    await members.stored();
+    return `${members.current}: ${host.said.map((text) => text.slice(0, 24))}`;
+  };
+  t.is(await start(membersOf(1, "xfy")), "x: y");
+  t.is(await start(), "x: y");
+  await (await disk.open("followers/g.members")).truncate(3);
+  t.is(await start(), "a: This node could not read");
+  await start(membersOf(2, "y"));
+  t.is(await start(), "y: y");
 });

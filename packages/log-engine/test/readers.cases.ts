@@ -1,5 +1,6 @@
 import { getEventListeners } from "node:events";
 import test from "ava";
+import { idle, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { Readers } from "../src/node/readers.ts";
 import { sleepUntil } from "../src/sleep-until.ts";
@@ -30,6 +31,8 @@ class Scene {
       core: {
         read: () => this.ticket,
         forgetRead: (ticket) => this.forgotten.push(ticket),
+        leaseIndex: () => this.leaseIndex,
+        freshAt: (applied) => (applied === 5 ? this.freshAt : undefined),
         inspection: { leader: "a" },
       },
       applier: this.applier,
@@ -101,4 +104,31 @@ test("a pause ends at its time or with its signal, and leaves neither a timer no
   await t.throwsAsync(aborted, { message: "enough" });
   await t.throwsAsync(sleepUntil(scene.clock, 20, signal), { message: "enough" });
   t.is(scene.wakes.size, 0);
+});
+
+test("a read needs no round trip only with a lease whose index is applied, or within its bound of staleness", async (t) => {
+  const stale = (maxStalenessMs, more) => ({ consistency: "stale", maxStalenessMs, ...more });
+  const lease = { consistency: "lease" };
+  for (const [options, state, atOnce, atLast] of [
+    [{}, { leaseIndex: 5 }, "pending", "TimeoutError"],
+    [lease, { leaseIndex: 5 }, "done", "done"],
+    [lease, { leaseIndex: 6 }, "pending", "TimeoutError"],
+    [lease, {}, "pending", "TimeoutError"],
+    [lease, { leaseIndex: 5, isRestoring: true }, "pending", "TimeoutError"],
+    [stale(10), { freshAt: -10 }, "done", "done"],
+    [stale(10), { freshAt: -11 }, "pending", "StaleError"],
+    [stale(10), {}, "pending", "StaleError"],
+    [stale(10, { timeoutMs: 0 }), { freshAt: -11 }, "StaleError", "StaleError"],
+    [stale(10), { freshAt: -11, isAnswered: true }, "pending", "done"],
+  ]) {
+    const scene = Object.assign(new Scene(), state);
+    scene.applier.isRestoring = state.isRestoring;
+    const read = outcomeOf(scene.readers.ready(options));
+    await idle();
+    const first = read.is;
+    if (state.isAnswered) scene.readers.answer(1);
+    scene.pass(100);
+    await idle();
+    t.deepEqual([first, read.is], [atOnce, atLast], JSON.stringify([options, state]));
+  }
 });

@@ -3,7 +3,7 @@ import { encodeCommand, type LoggedCommand, type Outcome, Replica } from "@coter
 import test from "ava";
 import fc from "fast-check";
 import { type Command, Registers } from "../src/contract/registers.ts";
-import { BusyError, TimeoutError } from "../src/errors.ts";
+import { BusyError, OutcomeUnknownError, TimeoutError } from "../src/errors.ts";
 import { Session } from "../src/node/session.ts";
 import type { OnceOptions } from "../src/options.ts";
 
@@ -137,4 +137,25 @@ test("the number of waiting commands is limited like that of pending proposals",
   t.false(error!.mayCommit);
   for (const _ of calls) await log.applyOne(0);
   t.true((await Promise.all(calls)).every(Boolean));
+});
+
+test("a command with an unknown outcome is repeated, and is given up only if no attempt can have taken effect", async (t) => {
+  const [unknown, busy] = [new OutcomeUnknownError(), new BusyError("It")];
+  for (const [ends, expected, answered] of [
+    [[unknown, { type: "result", result: true }], true, 1],
+    [[busy], busy, 1],
+    [[unknown, busy], unknown, 0],
+  ]) {
+    const { session, proposed } = new SlowLog();
+    const call = session.propose({ key: "x", value: 1 }).catch((error) => error);
+    for (const end of ends) {
+      await new Promise(setImmediate);
+      t.is(proposed[0].once.sequence, 1);
+      proposed.shift().end(end);
+    }
+    t.is(await call, expected);
+    void session.propose({ key: "x", value: 2 });
+    await new Promise(setImmediate);
+    t.like(proposed[0].once, { sequence: 2, answered });
+  }
 });

@@ -139,6 +139,15 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   /** Replaces the state with a copy of the member's state. */
   async #copyFrom(member: NodeId): Promise<void> {
     const pieces = this.#channels.copies.fetch(member, copyStream, { signal: this.#members.closed });
+    try {
+      await this.#restoreFrom(member, pieces);
+    } finally {
+      // The stream of a copy that was refused, or not read to its end, would otherwise stay open.
+      await pieces.return();
+    }
+  }
+
+  async #restoreFrom(member: NodeId, pieces: AsyncGenerator<Uint8Array, void>): Promise<void> {
     let head = new Uint8Array();
     while (head.length < indexBytes) {
       const { value, done } = await pieces.next();

@@ -82,7 +82,12 @@ export async function openGroups<Message, Options, Member extends GroupMember>(
     });
     const groups = new Groups(host, parts, journal, { control, bulk });
     // Completes deletions that a crash has interrupted.
-    await Promise.all(journal.destroyed.map((group) => groups.removeSnapshots(group)));
+    await Promise.all(journal.destroyed.map((group) => groups.removeSnapshots(group))).catch(
+      async (error: unknown) => {
+        await groups[Symbol.asyncDispose]();
+        throw error;
+      },
+    );
     return groups;
   } catch (error) {
     control[Symbol.dispose]();
@@ -179,6 +184,10 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
     try {
       const opener = this.#journal.opener(group, () => this.#closed(group));
       const node = await this.#parts.start(opened.host, group, options, opener);
+      if (this.#closing) {
+        await node[Symbol.asyncDispose]();
+        throw new errors.StoppedError(false);
+      }
       opened.node = node;
       this.#trackPeers(group, node);
       return node;

@@ -132,6 +132,7 @@ export class Session<Command, Result> {
   async #answer(sequence: number, command: Uint8Array, options: ProposeOptions): Promise<Result> {
     const { clock, limits } = this.#parts;
     const deadline = clock.now() + (options.timeoutMs ?? limits.timeoutMs);
+    let unknown: OutcomeUnknownError | undefined;
     for (;;) {
       const once = { session: this.id, sequence, answered: this.#answered };
       try {
@@ -143,9 +144,15 @@ export class Session<Command, Result> {
         this.#settle(sequence);
         return result;
       } catch (error) {
-        if (error instanceof OutcomeUnknownError && clock.now() < deadline) continue;
+        if (error instanceof OutcomeUnknownError && clock.now() < deadline) {
+          unknown = error;
+          continue;
+        }
+        if ((error as { mayCommit?: boolean }).mayCommit !== false) throw error;
+        // This attempt had no effect, but an earlier one may have had.
+        if (unknown) throw unknown;
         // The command has certainly not taken effect. Its number must not hold back later commands.
-        if ((error as { mayCommit?: boolean }).mayCommit === false) this.#settle(sequence);
+        this.#settle(sequence);
         throw error;
       }
     }

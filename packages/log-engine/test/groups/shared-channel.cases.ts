@@ -1,6 +1,8 @@
 import test from "ava";
 import fc from "fast-check";
 import * as errors from "../../src/errors.ts";
+import { SnapshotMessage } from "../../src/gen/log.ts";
+import { batchesOf, weighSnapshot } from "../../src/groups/batch.ts";
 import { PeerGroups } from "../../src/groups/peer-groups.ts";
 import { SharedChannel } from "../../src/groups/shared-channel.ts";
 
@@ -98,4 +100,15 @@ test("a host knows which groups it shares with each peer, and when the first beg
       }
     }),
   );
+});
+
+test("a batch keeps its messages, also with unknown fields or a codec that takes only bytes", (t) => {
+  const chunk = { transfer: 1, offset: 0, data: new Uint8Array(300), last: false, pass: 0 };
+  const sent = [{ term: 3, body: { $case: "chunk", value: chunk } }, { term: 0 }];
+  const messages = sent.map((one) => SnapshotMessage.decode(SnapshotMessage.encode(one).finish()));
+  const batch = { epoch: 2 ** 40, messages: messages.map((message, i) => ({ group: `g${i}`, message })) };
+  const ofBytes = { ...SnapshotMessage, decode: (input) => SnapshotMessage.decode(input.slice()) };
+  for (const codec of [SnapshotMessage, ofBytes].map((one) => batchesOf(one)))
+    t.deepEqual(codec.decode(codec.encode(batch).uint32(0x1a).string("later").finish()), batch);
+  t.deepEqual(messages.map(weighSnapshot), [300, 0]);
 });
