@@ -96,3 +96,53 @@ test("invalid options are rejected", async (t) => {
   t.regex(String(errors[0]), /does not include this node, n1/);
   t.regex(String(errors[1]), /silenceMs/);
 });
+
+for (const algorithm of algorithms)
+  test(`${algorithm}: listeners hear of each leader, callers wait through a vacancy, and a close ends them`, async (t) => {
+    let nodes = ["n1", "n2"];
+    const w = new World<Election>({
+      seed: 1,
+      nodes: 3,
+      start: (host) => createElection(host, { nodes: () => nodes, algorithm }),
+    });
+    w.crash("n3");
+    await w.runFor(3_000);
+    const [heard, ends, terms] = [[], [], [w.node("n1")!.term]];
+    const wait = (node: Election) =>
+      void node.elected().then(
+        (id) => ends.push(id),
+        ({ name }) => ends.push(name),
+      );
+    w.on("n1", (node) => {
+      wait(node);
+      node.on("leader", ({ leader, term }) => {
+        heard.push(leader);
+        if (leader !== null) return void terms.push(term);
+        wait(node);
+        wait(node);
+      });
+    });
+    nodes = ["n1", "n2", "n3"];
+    w.crash("n2");
+    await w.runFor(4_000);
+    t.deepEqual(
+      [heard, ends.splice(0)],
+      [
+        [null, "n1"],
+        ["n2", "n1", "n1"],
+      ],
+    );
+    t.true(terms[1]! > terms[0]! && terms[1] === w.node("n1")!.term);
+    t.like(w.node("n1")!.metrics(), { leads: 1, leaders_total: 2 });
+
+    w.partition(["n1"], ["n2", "n3"]);
+    w.start("n2");
+    await w.until(() => w.node("n2") !== undefined, 1_000);
+    for (const id of ["n1", "n2"])
+      w.on(id, (node) => {
+        if (id === "n2") wait(node);
+        void node[Symbol.asyncDispose]().then(() => wait(node));
+      });
+    await w.runFor(10);
+    t.deepEqual(ends, ["StoppedError", "StoppedError", "StoppedError"]);
+  });

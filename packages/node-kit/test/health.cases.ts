@@ -1,5 +1,5 @@
 import test from "ava";
-import { journalExtent, NodeHealth } from "../src/health.ts";
+import { journalExtent, NodeHealth, reportRepair } from "../src/health.ts";
 import { HandClock, outcomeOf } from "./hand-clock.ts";
 
 function scene(options) {
@@ -93,4 +93,26 @@ test("only the first start on a copied folder accepts journals as they are", (t)
     hosts.map((host) => journalExtent({ epoch: 5, ...host })),
     ["reset", "check", "check", undefined],
   );
+});
+
+test("a repair from a mirror counts as damage and as a repair", (t) => {
+  const { health } = scene();
+  for (const one of [health, undefined]) reportRepair("a", one)("bad");
+  t.like(health.metrics(), { problems: 0, damageFound: 1, repairs: 1 });
+});
+
+test("an aborted verify closes its check, and later passes keep to their rate", async (t) => {
+  const { clock, health } = scene(slow);
+  const [abort, steps] = [new AbortController(), []];
+  health.scrub(async function* () {
+    try {
+      abort.abort(new RangeError());
+      for (const _ of [1, 2]) yield steps.push("step") && 100;
+    } finally {
+      steps.push("closed");
+    }
+  });
+  await t.throwsAsync(health.verify(abort.signal), { name: "RangeError" });
+  await clock.pass(599);
+  t.deepEqual(steps, ["step", "closed", "step"]);
 });

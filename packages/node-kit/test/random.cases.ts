@@ -1,5 +1,5 @@
 import test from "ava";
-import { seededRandom } from "../src/index.ts";
+import { processIdOf, seededRandom } from "../src/index.ts";
 
 test("the same seed gives the same stream", (t) => {
   const draw = () =>
@@ -38,4 +38,13 @@ test("a seed gives the same stream in every version", (t) => {
   t.is(seededRandom(7).uint32(), 2201555341);
   t.is(random.float(), 0.4801778825931251);
   t.is(random.between(1, 1_000), 266);
+});
+
+test("the id of a process is the same at each call, differs between processes, and draws nothing from the host", (t) => {
+  const [a, b] = [1, 2].map((seed) => ({ random: seededRandom(seed) }));
+  const id = processIdOf(a);
+  t.is(a.random.uint32(), seededRandom(1).uint32());
+  t.deepEqual([processIdOf(a), processIdOf(b) === id], [id, false]);
+  const ids = Array.from({ length: 50 }, (_, seed) => processIdOf({ random: seededRandom(seed) }));
+  t.is(Math.floor(Math.log2(Math.max(...ids))), 29);
 });

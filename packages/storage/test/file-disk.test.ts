@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import test from "ava";
-import { fileDisk } from "../src/index.ts";
+import { fileDisk, isDamage, lockFolder } from "../src/index.ts";
 import { canMount, ownMounts } from "./support/namespaces.ts";
 
 async function folder(use: (root: string) => Promise<unknown>): Promise<void> {
@@ -19,20 +19,25 @@ async function folder(use: (root: string) => Promise<unknown>): Promise<void> {
   }
 }
 
-/** Runs `use` with a hook before each `fsync`; `found` is the file or folder that is synced. */
-async function withSync<T>(sync: (found: Stats) => Promise<void>, use: () => Promise<T>): Promise<T> {
-  const real = fs.fsync;
-  Object.assign(fs, {
-    fsync: (fd: number, done: fs.NoParamCallback) =>
-      void sync(fs.fstatSync(fd)).then(() => real(fd, done), done),
-  });
+/** Runs `use` while a function of `node:fs` is replaced. */
+async function withFs<T>(name: string, replacement: unknown, use: () => Promise<T>): Promise<T> {
+  const real = fs[name];
+  fs[name] = replacement;
   syncBuiltinESMExports();
   try {
     return await use();
   } finally {
-    Object.assign(fs, { fsync: real });
+    fs[name] = real;
     syncBuiltinESMExports();
   }
+}
+
+/** Runs `use` with a hook before each `fsync`; `found` is the file or folder that is synced. */
+function withSync<T>(sync: (found: Stats) => Promise<void>, use: () => Promise<T>): Promise<T> {
+  const real = fs.fsync;
+  const hooked = (fd: number, done: fs.NoParamCallback) =>
+    void sync(fs.fstatSync(fd)).then(() => real(fd, done), done);
+  return withFs("fsync", hooked, use);
 }
 
 test.serial("every parent folder is made durable, also one that an earlier process created", (t) =>
@@ -237,5 +242,83 @@ test.serial("where the file system ignores case, two names never share a file", 
       await t.throwsAsync(disk.createFolder("raft/Orders"), collides);
       await t.throwsAsync(disk.open("raft/Orders/Log"), collides);
     });
+  }),
+);
+
+const systemError = (code: string, syscall?: string) => Object.assign(new Error(code), { code, syscall });
+
+test.serial("errors of the system reach the caller as a full disk, as damage, or as a failure", (t) =>
+  folder(async (root) => {
+    await using file = await fileDisk(root).open("a", { create: true });
+    for (const [code, expected] of [
+      ["ENOSPC", "DISK_FULL"],
+      ["EDQUOT", "DISK_FULL"],
+      ["EIO", "DISK_FAILED"],
+    ]) {
+      const failSync = (_fd, done) => done(systemError(code, "fdatasync"));
+      const error = await withFs("fdatasync", failSync, () => t.throwsAsync(file.sync(), { code: expected }));
+      t.false(isDamage(error));
+    }
+    const failRead = () => {
+      throw systemError("EIO", "read");
+    };
+    t.true(isDamage(await withFs("readSync", failRead, async () => t.throws(() => file.readNow!(0, 1)))));
+    await file.sync();
+  }),
+);
+
+test.serial(
+  "a parent folder that may not be synced is skipped, but a failed sync is an error, and is repeated",
+  (t) =>
+    folder(async (root) => {
+      const [disk, { ino }] = [fileDisk(root), fs.statSync(dirname(root))];
+      const create = (code: string) =>
+        withSync(
+          async (found) => (found.ino === ino ? Promise.reject(systemError(code, "fsync")) : undefined),
+          () => disk.createFolder("journal"),
+        );
+      for (const _ of [1, 2]) await t.throwsAsync(create("EIO"), { code: "DISK_FAILED" });
+      await create("EACCES");
+    }),
+);
+
+test.serial.runIf(process.platform === "linux")(
+  "a lock that this process has dropped is taken again after an error, and is reported as lost if another process has it",
+  (t) =>
+    folder(async (root) => {
+      mock.timers.enable({ apis: ["setInterval"] });
+      t.teardown(() => mock.reset());
+      const lost = [];
+      await using _ = await lockFolder(root, ({ code }) => lost.push(code));
+      const { prototype } = process.getBuiltinModule("node:sqlite").DatabaseSync;
+      const { exec } = prototype;
+      const codes = [10, 0, 5];
+      mock.method(prototype, "exec", function (sql) {
+        const errcode = sql.startsWith("BEGIN") && codes.shift();
+        if (errcode) throw Object.assign(new Error(), { errcode });
+        return exec.call(this, sql);
+      });
+      const seen = [];
+      for (const isDropped of [true, false, false, true, false]) {
+        // Closing any descriptor of the file releases the lock.
+        if (isDropped) fs.readFileSync(join(root, "host/lock"));
+        mock.timers.tick(1_000);
+        seen.push(`${codes.length} ${lost.length}`);
+      }
+      t.deepEqual(seen, ["2 0", "1 0", "1 0", "0 1", "0 1"]);
+    }),
+);
+
+test.serial("where files cannot be locked, a folder opens all the same, and no trial file stays", (t) =>
+  folder(async (root) => {
+    t.teardown(() => mock.reset());
+    const { prototype } = process.getBuiltinModule("node:sqlite").DatabaseSync;
+    for (const errcode of [5, 10]) {
+      mock.method(prototype, "exec", () => {
+        throw Object.assign(new Error(), { errcode });
+      });
+      await (await lockFolder(root))[Symbol.asyncDispose]();
+      t.deepEqual(await readdir(join(root, "host")), ["lock"]);
+    }
   }),
 );

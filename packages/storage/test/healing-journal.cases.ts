@@ -7,6 +7,7 @@ import {
   openHealingJournal,
 } from "../src/index.ts";
 import { CrashDisk, chance } from "./support/crash-disk.ts";
+import { slowDisk, turns } from "./support/slow-disk.ts";
 
 const words = Array.from({ length: 30 }, (_, i) => `record ${i} `.padEnd(500, "x"));
 const first = "j/0000000000000000.journal";
@@ -28,7 +29,8 @@ function watcher() {
   return { said, checks, health, scrub };
 }
 
-async function open(disk: Disk, atOpen: Healing["atOpen"], health?: Healing["health"]) {
+async function open(disk: Disk, atOpen: Healing["atOpen"], health?: Healing["health"], changes = {}) {
+  const { onLoss, ...options } = changes;
   const found: string[] = [];
   const journal = await openHealingJournal(disk, {
     folder: "j",
@@ -36,7 +38,8 @@ async function open(disk: Disk, atOpen: Healing["atOpen"], health?: Healing["hea
     extent: "check",
     replay: (record) => void found.push(Buffer.from(record).toString()),
     onFailure: () => {},
-    healing: { health, atOpen, records: () => words.map((word) => Buffer.from(word)) },
+    healing: { health, atOpen, onLoss, records: () => words.map((word) => Buffer.from(word)) },
+    ...options,
   });
   return { journal, found };
 }
@@ -150,4 +153,93 @@ test("healing: a replacement of several batches has each record once, and positi
   await (await reopen())[Symbol.asyncDispose]();
   t.deepEqual(found, [0, 1, 2, 3, 4, 5, 6, 7, 8, 101]);
   t.deepEqual(said, ["damaged", "repaired", "damaged", "repaired"]);
+});
+
+test("healing: the owner learns of a loss before any file is moved, and can prevent it", async (t) => {
+  const [disk, { said, health }] = [memoryDisk(), watcher()];
+  await fill(disk);
+  await damage(disk);
+  const refuse = () => turns(500).then(() => Promise.reject(new RangeError()));
+  await t.throwsAsync(open(disk, "discard", health, { onLoss: refuse }), { name: "RangeError" });
+  t.deepEqual(await disk.list("damaged"), []);
+  await open(disk, "discard", health, { onLoss: async () => said.push("lost") });
+  t.deepEqual(said, ["damaged", "damaged", "lost"]);
+});
+
+test("healing: an error of the disk or of the owner is no damage, and leaves no file open", async (t) => {
+  const [failing, { said, health, scrub }] = [new CrashDisk(chance(1)), watcher()];
+  const disk = slowDisk(failing, () => 1);
+  await fill(disk);
+  const replay = () => {
+    throw Object.assign(new Error(), { code: "OWNER_CORRUPT" });
+  };
+  await t.throwsAsync(open(disk, "discard", health, { replay }), { code: "OWNER_CORRUPT" });
+  failing.faults = { failing: "read of" };
+  await t.throwsAsync(open(disk, "discard", health), { code: "DISK_FAILED" });
+  t.is(disk.openFiles, 0);
+  failing.faults = {};
+  const { found } = await open(disk, "discard", health);
+  failing.faults = { failing: "read of" };
+  await t.throwsAsync(scrub(), { code: "DISK_FAILED" });
+  t.deepEqual([said, found], [[], words]);
+});
+
+test("healing: a replacement that fails at any step says so, and never leaves a part of the records as the journal", async (t) => {
+  let failures = 0;
+  for (let after = 0, isDone = false; !isDone; after += process.env.EVERY_PLACE ? 1 : 3) {
+    const [disk, { health, scrub }, errors] = [new CrashDisk(chance(after)), watcher(), []];
+    await fill(disk);
+    let during: Promise<string> | undefined;
+    const damaged = (): void => {
+      disk.faults = { failAt: disk.operations + after };
+      const bytes = Buffer.from("during");
+      during = journal.append([bytes]).then(String, ({ code }) => code);
+      bytes.fill(0);
+    };
+    const onFailure = (error) => errors.push(error);
+    const { journal } = await open(disk, "refuse", { ...health, damaged }, { onFailure });
+    await damage(disk);
+    await scrub();
+    const isStored = /^\d+$/.test(await during!);
+    isDone = disk.operations <= disk.faults.failAt!;
+    failures += errors.length;
+    if (errors.length > 0) t.false(isStored);
+    else t.regex(await during!, /^\d+$|JOURNAL_FAILED/);
+    const { found, code } = await open(disk.restart(), "refuse").catch((error) => error);
+    if (isStored) t.deepEqual(found, [...words, "during"]);
+    else if (found) t.deepEqual(found.slice(0, words.length), words);
+    else t.is(code, "JOURNAL_CORRUPT");
+  }
+  t.true(failures > 5);
+});
+
+test("healing: closing waits for a replacement, and a closed journal is not replaced", async (t) => {
+  for (const isReplacing of [true, false]) {
+    const [disk, { said, health }] = [slowDisk(memoryDisk(), () => 1), watcher()];
+    await fill(disk);
+    const begun = Promise.withResolvers();
+    const { journal } = await open(disk, "refuse", { ...health, damaged: begun.resolve });
+    await damage(disk);
+    const verified = Array.fromAsync(journal.verify!());
+    if (isReplacing) await begun.promise;
+    await journal[Symbol.asyncDispose]();
+    t.deepEqual(said, isReplacing ? ["repaired"] : []);
+    await verified;
+    t.deepEqual([(await disk.list("damaged")).length, disk.openFiles], [isReplacing ? 1 : 0, 0]);
+  }
+});
+
+test("healing: salvage skips a file that the disk cannot read, and fails on other errors", async (t) => {
+  for (const code of ["EIO", "EMFILE"]) {
+    const disk = memoryDisk();
+    await fill(disk);
+    await damage(disk);
+    const real = disk.open.bind(disk);
+    const cause = Object.assign(new Error(), { code, syscall: "read" });
+    const read = () => Promise.reject(new Error("unreadable", { cause }));
+    disk.open = async (path, options) =>
+      Object.assign(await real(path, options), path === `damaged/${first}` && { read });
+    const { found, message } = await open(disk, "salvage").catch((error) => error);
+    t.deepEqual(found ?? message, code === "EIO" ? words.slice(15) : "unreadable");
+  }
 });

@@ -1,5 +1,6 @@
+import { crc32 } from "node:zlib";
 import test from "ava";
-import { type Journal, memoryDisk } from "../src/index.ts";
+import { type Journal, memoryDisk, openAtomicFile } from "../src/index.ts";
 import { contentOf, damages, overwrite } from "./support/damages.ts";
 import { openNumbered, record } from "./support/records.ts";
 
@@ -79,4 +80,51 @@ test("a prepared segment that has vanished is created again", async (t) => {
   await journal.append([record(9, 1_200)]);
   await journal[Symbol.asyncDispose]();
   t.is((await openNumbered(disk, { extent })).numbers.length, 10);
+});
+
+test("a journal that has lost all segments, or all later ones, is refused and not created again", async (t) => {
+  for (const kept of [0, 2]) {
+    const { disk, journal, segments } = await threeSegments();
+    await journal[Symbol.asyncDispose]();
+    const names = (await disk.list("journal")).filter((name) => name !== "extent");
+    for (const name of names.slice(kept)) await disk.remove(`journal/${name}`);
+    await t.throwsAsync(openNumbered(disk, { extent }), {
+      code: "JOURNAL_CORRUPT",
+      message: /file is missing/,
+    });
+    t.false((await disk.list("journal")).includes(segments[kept]!.path.slice("journal/".length)));
+  }
+});
+
+test("a segment that was cut while the journal is open is damage, and no reason to read on forever", async (t) => {
+  const { disk, journal, segments } = await threeSegments();
+  await damages["a cut end"](disk, segments[0]!.path, 4_200);
+  await t.throwsAsync(journal.read(0, 1), { code: "JOURNAL_CORRUPT" });
+});
+
+test("files of a later format are refused, and a journal of that format does not count as damaged", async (t) => {
+  const { disk, journal, segments } = await threeSegments();
+  await journal[Symbol.asyncDispose]();
+  const segment = Buffer.from(await contentOf(disk, segments[0]!.path));
+  segment[4]!++;
+  segment.writeUInt32LE(crc32(segment.subarray(0, 4_092)), 4_092);
+  await overwrite(disk, segments[0]!.path, segment);
+  await t.throwsAsync(openNumbered(disk), { code: "JOURNAL_MISMATCH" });
+
+  await (await openAtomicFile(disk, "file")).replace(new Uint8Array());
+  const file = Buffer.from(await contentOf(disk, "file"));
+  file[4]!++;
+  file.writeUInt32LE(crc32(file.subarray(0, 12)), 12);
+  await overwrite(disk, "file", file);
+  await t.throwsAsync(openAtomicFile(disk, "file"), { message: /version 2 of the format/ });
+});
+
+test("a journal opens although an earlier attempt, which is still under way, fails", async (t) => {
+  const { disk } = await threeSegments();
+  const [, second] = await Promise.allSettled([
+    openNumbered(disk, { identity: "other" }),
+    openNumbered(disk),
+  ]);
+  t.is(second.value?.numbers.length, 9);
+  await t.throwsAsync(openNumbered(disk, { extent: true }), { code: "INVALID_OPTION" });
 });

@@ -1,5 +1,6 @@
 import test from "ava";
 import { memoryDisk, openAtomicFile, openMirroredFile, readMirroredFile } from "../src/index.ts";
+import { CrashDisk, chance } from "./support/crash-disk.ts";
 import { contentOf, damages } from "./support/damages.ts";
 
 async function written(path: string) {
@@ -50,4 +51,15 @@ test("the value of a version that keeps no mirror replaces the mirror's", async 
   await disk.remove("id");
   t.deepEqual(said, []);
   t.deepEqual((await open()).value, { starts: 3 });
+});
+
+test("a file that cannot be read for a moment is not replaced with an older mirror", async (t) => {
+  const disk = new CrashDisk(chance(1));
+  const file = await openMirroredFile(disk, "file", () => t.fail("nothing is damaged"));
+  await file.replace({ n: 1 });
+  disk.faults = { failing: "creation of file.mirror" };
+  await t.throwsAsync(file.replace({ n: 2 }));
+  disk.faults = { failAt: disk.operations + 4 };
+  await t.throwsAsync(readMirroredFile(disk, "file"), { message: "size of file failed: injected" });
+  t.deepEqual(await readMirroredFile(disk, "file"), { n: 2 });
 });

@@ -264,3 +264,24 @@ test("after a failed write the store accepts another snapshot", async (t) => {
   await take(store, 3, 10);
   t.is(await verify(store, (await store.latest())!), 3);
 });
+
+test("verify reports damage to the newest snapshot, but not that a snapshot was replaced meanwhile", async (t) => {
+  const disk = memoryDisk();
+  const store = await openSnapshots(disk, { folder, keep: 1 });
+  const verified = async () =>
+    (await Array.fromAsync(store.verify!())).reduce((sum, bytes) => sum + bytes, 0);
+  const cut = async () => (await disk.open(`${folder}/${(await disk.list(folder))[0]}`)).truncate(280_000);
+  t.is(await verified(), 0);
+  await take(store, 1, 300_000);
+  t.is(await verified(), 300_000);
+  await cut();
+  await t.throwsAsync(verified(), { code: "SNAPSHOT_CORRUPT" });
+
+  const [old, steps] = [(await store.latest())!, store.verify!()[Symbol.asyncIterator]()];
+  await steps.next();
+  await take(store, 2, 10);
+  t.like(await steps.next(), { done: true });
+  await t.throwsAsync(Array.fromAsync(store.read(old)), { code: "FILE_NOT_FOUND" });
+  await disk.remove(`${folder}/0000000000000002.snapshot`);
+  await t.throwsAsync(verified(), { code: "SNAPSHOT_CORRUPT", message: /is missing/ });
+});

@@ -1,0 +1,76 @@
+// Several callers on one node, and the end of a node.
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { createMutex } from "../src/index.ts";
+
+async function scene(algorithm) {
+  const options = { algorithm, lostAfterMs: 1_000, hopIntervalMs: 50, timeoutMs: 8_000 };
+  const start = (host, nodes) => createMutex(host, { ...options, nodes: [...nodes, "n1"] });
+  const world = new World({ seed: 1, nodes: 3, start });
+  await world.runFor(1_500);
+  const acquire = async (id, ms = 300) => {
+    const call = { is: "waiting" };
+    world.on(id, (mutex) => {
+      mutex.acquire().then(
+        (held) => Object.assign(call, { is: "holding", held }),
+        (error) => Object.assign(call, { is: error.name }),
+      );
+    });
+    await world.runFor(ms);
+    return call;
+  };
+  const act = (id, step) => {
+    world.on(id, (mutex) => void step(mutex));
+    return world.runFor(300);
+  };
+  return { world, acquire, act };
+}
+const statesOf = (calls) => calls.map(({ is }) => is).join();
+
+for (const algorithm of ["ricart-agrawala", "maekawa", "token-ring"]) {
+  test(`${algorithm}: another node comes before the next caller, and a second release changes nothing`, async (t) => {
+    const { acquire, act } = await scene(algorithm);
+    const calls = [await acquire("n1"), await acquire("n1"), await acquire("n1"), await acquire("n2")];
+    await act("n1", () => calls[0].held[Symbol.dispose]());
+    t.is(statesOf(calls), "holding,waiting,waiting,holding");
+    await act("n2", () => calls[3].held[Symbol.dispose]());
+    calls.push(await acquire("n3"));
+    await act("n1", () => calls[0].held[Symbol.dispose]());
+    t.is(statesOf(calls.slice(1)), "holding,waiting,holding,waiting");
+    t.false(calls[1].held.signal.aborted);
+  });
+
+  test(`${algorithm}: a caller that gives up does not release the lock of another caller on its node`, async (t) => {
+    const { acquire, act } = await scene(algorithm);
+    const calls = [await acquire("n1"), await acquire("n2")];
+    await act("n1", (mutex) => mutex.acquire({ timeoutMs: 10 }).catch(() => {}));
+    t.is(statesOf(calls), "holding,waiting");
+  });
+
+  test(`${algorithm}: a node that closes tells its holder and its callers, and lets the others in`, async (t) => {
+    const { world, acquire, act } = await scene(algorithm);
+    const calls = [await acquire("n1"), await acquire("n1"), await acquire("n2")];
+    await act("n1", (mutex) => mutex[Symbol.asyncDispose]());
+    calls.push(await acquire("n1"));
+    t.is(statesOf(calls), "holding,StoppedError,holding,StoppedError");
+    t.deepEqual([calls[0].held.signal.reason.name, world.failures], ["StoppedError", []]);
+  });
+}
+
+test("token ring: after a holder was expelled, the next caller on its node gets the lock, and keeps it", async (t) => {
+  const { world, acquire, act } = await scene("token-ring");
+  const [expelled, next] = [await acquire("n1"), await acquire("n1")];
+  const heal = world.partition(["n1"], ["n2", "n3"]);
+  const other = await acquire("n2", 3_000);
+  heal();
+  await act("n2", () => other.held[Symbol.dispose]());
+  await world.runFor(2_000);
+  await act("n1", () => expelled.held[Symbol.dispose]());
+  t.deepEqual(
+    [expelled.held.signal.aborted, next.is, (await acquire("n3")).is],
+    [true, "holding", "waiting"],
+  );
+});
+
+test("a node must be one of the nodes", (t) =>
+  t.throwsAsync(createMutex({ id: "a" }, { nodes: ["b"] }), { message: /does not include this node/ }));
