@@ -9,6 +9,7 @@ import "./groups/copies.simulation.cases.ts";
 import "./groups/replace-when-quiet.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./leaders.simulation.cases.ts";
+import "./member.simulation.cases.ts";
 import "./new-disk.simulation.cases.ts";
 import "./on-disk.simulation.cases.ts";
 import "./removed.simulation.cases.ts";

@@ -21,6 +21,7 @@ import "./quiescence.cases.ts";
 import "./reach.cases.ts";
 import "./read-parts.cases.ts";
 import "./reads.cases.ts";
+import "./recovered-members.cases.ts";
 import "./search.cases.ts";
 import "./snapshots.cases.ts";
 import "./staleness.cases.ts";

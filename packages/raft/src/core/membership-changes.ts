@@ -202,8 +202,10 @@ export function reachOf(
   };
   const answer = members.voters.filter((id) => id === s.id || answers(id));
   const others = members.voters.filter((id) => !answer.includes(id));
+  // A commit quorum may be larger than a majority. If it exceeds the number of voters, `changeMembers` refuses the change.
+  const canCommit = answer.length >= Math.min(commitQuorum ?? 0, voters.length);
   return {
-    isEnough: tally(members, new Map(answer.map((id) => [id, true]))) === "won",
+    isEnough: canCommit && tally(members, new Map(answer.map((id) => [id, true]))) === "won",
     answer,
     silent: others.filter((id) => answeredAt(id) !== undefined),
     never: others.filter((id) => answeredAt(id) === undefined),

@@ -387,6 +387,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#log.close(() => this.#stepAside());
+    // The last transfer began after the member had stopped, and its timer is still set.
+    this.#transfers.refuseAll(() => new this.#protocol.errors.StoppedError(false));
     this.#removeMetrics?.();
   }
 }

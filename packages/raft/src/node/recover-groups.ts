@@ -7,6 +7,7 @@ import {
   inStoredGroup,
   Members,
   type Protocol,
+  reachedByQuorum,
   SharedJournal,
   tally,
 } from "@coterie/log-engine";
@@ -80,8 +81,11 @@ export async function recoverGroups(
 /** Journal sizes for a few small records per group. */
 const sizes = { segmentBytes: 16_777_216, recordBytesMax: 1_048_576, bytesMax: Number.POSITIVE_INFINITY };
 
-function canDecide(members: Configuration, survivors: readonly NodeId[]): boolean {
-  return tally(new Members(0, members), new Map(survivors.map((id) => [id, true]))) === "won";
+/** Whether the survivors can both elect a leader and commit entries. With a commit quorum, either may need more voters. */
+function canDecide(configuration: Configuration, survivors: readonly NodeId[]): boolean {
+  const members = new Members(0, configuration);
+  const canCommit = reachedByQuorum(members, (id) => Number(survivors.includes(id))) > 0;
+  return canCommit && tally(members, new Map(survivors.map((id) => [id, true]))) === "won";
 }
 
 /** The new voters: this host, and the survivors that were voters and hold commands. */

@@ -87,7 +87,9 @@ export async function recover(
     throw new GroupStateError(
       `${id} is no member of group ${group} in this folder: is it the right folder, and the right name?`,
     );
-  const witness = members.voters.find((member) => member.witness && voters.includes(member.id));
+  const witness = [...members.voters, ...members.outgoing].find(
+    (member) => member.witness && voters.includes(member.id),
+  );
   if (witness)
     throw new OptionError(
       `${witness.id} is a witness: it has no commands. Leave it out, and add a new witness later.`,
