@@ -5,15 +5,20 @@ import { runLifetime } from "../simulation/lifetime.ts";
 import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./backup.cases.ts";
+import "./cluster-node.cases.ts";
 import "./damage.cases.ts";
+import "./damaged-logs.cases.ts";
 import "./first-start.cases.ts";
+import "./founding.cases.ts";
 import "./in-memory.cases.ts";
+import "./member-keeper.cases.ts";
 import "./newer-data.cases.ts";
 import "./next-change.cases.ts";
 import "./operations.cases.ts";
 import "./operations-with-faults.cases.ts";
 import "./parts.cases.ts";
 import "./readiness.cases.ts";
+import "./readiness-rules.cases.ts";
 import "./record.cases.ts";
 import "./restore-everywhere.cases.ts";
 

@@ -1,37 +1,6 @@
 import { openAtomicFile } from "@coterie/storage";
 import test from "ava";
-import { firstStep } from "../src/core/founding.ts";
 import { addressOf, began, founders, greeting, Nodes, together } from "./nodes.ts";
-
-const fresh = (disk, list = founders) => ({ disk, founders: list, isMember: false });
-const charter = { a: "1", b: "2", c: "3" };
-const answers = (more = {}) =>
-  new Map(Object.entries({ a: fresh("1"), b: fresh("2"), c: fresh("3"), ...more }));
-
-test("founders begin after two rounds with the same empty disks", (t) => {
-  t.deepEqual(firstStep("a", answers(), undefined), { type: "confirm", charter });
-  t.deepEqual(firstStep("a", answers(), charter), { type: "found", charter });
-  t.is(firstStep("a", answers({ c: fresh("4") }), charter).type, "confirm");
-});
-
-test("a founder adopts a charter that names its disk, and otherwise joins", (t) => {
-  const b = { disk: "2", founders: [], charter, isMember: true };
-  t.deepEqual(firstStep("a", answers({ b, c: undefined }), undefined), { type: "found", charter });
-  t.deepEqual(firstStep("a", answers({ a: fresh("9"), b }), undefined), { type: "join" });
-  t.deepEqual(firstStep("a", answers({ d: { ...fresh("4", []), isMember: true } }), charter), {
-    type: "join",
-  });
-});
-
-test("a node waits while a node is silent or the lists of founders differ, and says why", (t) => {
-  const reason = (more) => firstStep("a", answers(more), charter).reason;
-  t.regex(reason({ c: undefined }), /no answer from c/);
-  t.regex(reason({ d: undefined }), /no answer from d/);
-  t.regex(reason({ b: fresh("2", []) }), /those of b are not set/);
-  t.regex(reason({ d: fresh("4", ["d"]) }), /those of d are d/);
-  t.regex(reason({ a: fresh("1", []) }), /not a founder/);
-  t.is(reason({ b: fresh("2", ["c", "b", "a"]), d: fresh("4", []) }), undefined);
-});
 
 test("two founders with empty disks do not begin a second cluster while the third is down", async (t) => {
   const nodes = await began("two empty");

@@ -146,3 +146,70 @@ test("a node that is far behind gets no vote, and votes move to the nodes that t
   t.is(next({ hasCaughtUp: false }), undefined);
   t.like(next(), { type: "voters", voters: ["a", "b", "d"] });
 });
+
+/** A node is its id and its traits: down `-`, for long `_`, new `*`, behind `<`, leaving `>`, lost vote `?`, no disk `~`. */
+function nodeOf([id, ...traits]) {
+  const has = (trait) => traits.includes(trait);
+  return alive(id, {
+    isAlive: !has("-") && !has("_"),
+    forMs: has("_") ? settings.forgetAfterMs : has("*") ? settings.steadyMs - 1 : settings.steadyMs,
+    hasCaughtUp: !has("<"),
+    isLeaving: has(">"),
+    hasLostVote: has("?"),
+    hasDisk: !has("~"),
+  });
+}
+
+test("the next change follows from the state of each voter and learner", (t) => {
+  for (const [group, wanted, preferred = "", votersMax = 3] of [
+    ["a b c- | d_", "remove d"],
+    ["a b c | d-", "none"],
+    ["a b c | d-~", "remove d"],
+    ["a~ b~ c~ | d-~", "none"],
+    ["a~ b~ c~ | d-", "none"],
+    ["a b c-? | d", "none"],
+    ["a b c | d?", "none"],
+    ["a b c | | d- e>", "none"],
+    ["a b c> | d | e", "add e"],
+    ["a b c_ | d* e< f> g? h~", "remove f"],
+    ["a b c_ | d e", "replace c e", "abe"],
+    ["a b c> | d* e", "replace c e"],
+    ["a b c> | d< e*", "replace c e", "abe"],
+    ["a b c> | d~ e> f-", "voters a"],
+    ["a- b c> |", "voters b"],
+    ["a b c> |", "voters b", "b"],
+    ["a~ b c> |", "voters b"],
+    ["a> b- c- |", "none"],
+    ["a> b> c |", "voters c"],
+    ["a- b c d e> |", "voters bcd"],
+    ["a- b- c d e> |", "voters acd"],
+    ["a b c~ |", "none"],
+    ["a b c~? |", "none"],
+    ["a b c~ | d", "voters abd"],
+    ["a b c~ | d e f", "voters abd"],
+    ["a b~ |", "voters a"],
+    ["a- b~ c~ |", "none"],
+    ["a- b~ c~ | d", "voters d"],
+    ["a~ | b*", "none"],
+    ["a~ | b c d", "voters b"],
+    ["a b | c", "voters abc"],
+    ["a | b c d", "voters abc", "", 5],
+    ["a | b c d e f g", "voters abcde", "", 5],
+    ["a | b c", "none", "", 1],
+    ["a b c d e |", "none"],
+    ["a b c | d", "none", "abcd"],
+    ["a b c | d e", "voters ade", "ade"],
+  ]) {
+    const [voting, learning, others = []] = group
+      .split("|")
+      .map((part) => part.match(/\S+/g)?.map(nodeOf) ?? []);
+    const members = { voters: voting.map(({ id }) => id), learners: learning.map(({ id }) => id) };
+    const nodes = [...voting, ...learning, ...others].reverse();
+    const next = (now) => nextChange(now, nodes, { ...settings, votersMax }, [...preferred]);
+    // The votes move to the preferred nodes one at a time.
+    const change = preferred === "ade" ? next(applied(members, next(members))) : next(members);
+    const { type = "none", node, leaving, joining, voters } = change ?? {};
+    const found = [type, node, leaving, joining, voters?.toSorted().join("")].filter(Boolean).join(" ");
+    t.is(found, wanted, group);
+  }
+});
