@@ -1,4 +1,5 @@
-import { cpSync } from "node:fs";
+import { once } from "node:events";
+import { cpSync, readFileSync } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -139,4 +140,34 @@ test("two nodes that each began a cluster alone refuse each other, also after a 
     t.false(await b.reaches(x));
     t.deepEqual(x.heard, []);
     await stop([a, b, x]);
+  }));
+
+test("a node whose disk has gone back stops, and its next start counts as a restore", (t) =>
+  folder(async (directory) => {
+    const [a, first] = await Promise.all([start(directory, "a"), start(directory, "b")]);
+    t.true(await first.reaches(a));
+    await first.stop();
+    const identity = (path: string): boolean => !path.endsWith("lock");
+    await cp(join(directory, "b"), join(directory, "snapshot"), { recursive: true, filter: identity });
+    const second = await start(directory, "b");
+    t.true(await second.reaches(a));
+    await second.stop();
+    await cp(join(directory, "snapshot"), join(directory, "b"), { recursive: true });
+
+    const back = await start(directory, "b");
+    t.false(await back.reaches(a));
+    if (!back.host.failed.aborted) await once(back.host.failed, "abort");
+    t.deepEqual([back.host.failed.reason.name, a.host.failed.aborted], ["OutdatedFolderError", false]);
+    await back.stop();
+    const next = await start(directory, "b");
+    t.like(next.host, { epoch: 1_003, restoredAt: 1_003 });
+    await stop([a, next]);
+  }));
+
+test("a cluster that a node begins alone is on its disk when the call ends", (t) =>
+  folder(async (directory) => {
+    const node = await start(directory, "a");
+    t.true(await node.host.beginCluster!());
+    t.regex(readFileSync(join(directory, "a/host/identity.mirror"), "utf8"), /"settled":true/);
+    await node.stop();
   }));

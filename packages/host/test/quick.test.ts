@@ -5,5 +5,7 @@ import "./cluster-identity.cases.ts";
 import "./clusters.cases.ts";
 import "./create-host.cases.ts";
 import "./folder.model.cases.ts";
+import "./guard-memory.cases.ts";
 import "./remembered-addresses.cases.ts";
 import "./reserve.cases.ts";
+import "./settings.cases.ts";

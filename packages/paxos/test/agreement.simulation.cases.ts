@@ -12,6 +12,7 @@ import { createSynod, OptionError, type Synod, TimeoutError, ValueTooLargeError 
 import "./folders.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./recovery.simulation.cases.ts";
+import "./synod-node.simulation.cases.ts";
 
 function worlds<Node, Call>(suite: Suite<Node, Call>, count: number) {
   test.serial(`${suite.name}, seeds 1 to ${count}`, async (t) => {

@@ -222,3 +222,77 @@ test("a candidate that borrows a change of the members also needs promises of th
   cores.settle(without("a"));
   t.deepEqual([cores.get("c").is.role, commands(cores.get("c"))], ["leader", ["x"]]);
 });
+
+test("a member that has just lost its disk promises nothing", (t) => {
+  const cores = new Cores(ids, { marksFolder: true });
+  const sent = tell(cores, "a", "b", 70_000, "prepare", { transfer: false, lastIndex: 9, lastTerm: 9 });
+  t.deepEqual([sent.filter(({ kind }) => kind === "promise"), cores.get("b").is.vote], [[], null]);
+});
+
+test("a candidate waits for a full member with a witness's entries, and forgets the logs of an earlier attempt", (t) => {
+  const five = ["a", "b", "c", "d", "e"];
+  const cores = new Cores(five, { witness: "b" });
+  const promise = (from, lastIndex, granted = true) =>
+    tell(cores, from, "a", a.is.term, "promise", { granted, lastIndex, lastTerm: lastIndex && 65_793 });
+  const a = candidate(cores, "a");
+  t.deepEqual(
+    [promise("b", 3), promise("c", 2), promise("e", 9, false), a.is.role],
+    [[], [], [], "candidate"],
+  );
+  t.like(promise("d", 3), [{ kind: "borrow", to: "d" }]);
+  candidate(cores, "a");
+  promise("b", 0);
+  t.like(promise("c", 1), [{ kind: "borrow", to: "c" }]);
+  candidate(cores, "a");
+  for (const from of ["d", "e"]) promise(from, 0);
+  t.is(a.is.role, "leader");
+});
+
+test("a ballot follows the latest one that any answer has named, also a late answer", (t) => {
+  const cores = new Cores(ids);
+  tell(cores, "b", "a", 7 * ballotStep + 2, "polled", { free: false });
+  tell(cores, "c", "a", 3 * ballotStep + 3, "polled", { free: true });
+  t.is(ballotOf(candidate(cores, "a").is.term).number, 8);
+});
+
+test("a loan of many messages may take longer than an election timeout", (t) => {
+  const cores = new Cores(ids, { messageBytesMax: 1 });
+  cores.remember("b", [65_793, 65_793, 65_793]);
+  const a = candidate(cores, "a");
+  const { term } = a.is;
+  const [promise] = tell(cores, "a", "b", term, "prepare", { transfer: false });
+  let [request] = tell(cores, "b", "a", term, "promise", promise);
+  for (let lent = 1; lent <= 3; lent++) {
+    t.like(request, { kind: "borrow", prevIndex: lent - 1 });
+    cores.now += 900;
+    a.core.advance(cores.now);
+    [request] = tell(cores, "b", "a", term, "lend", tell(cores, "a", "b", term, "borrow", request)[0]);
+  }
+  t.like(a.is, { role: "leader", term });
+});
+
+test("entries that are being read from the disk are lent once, and not after a later promise", (t) => {
+  for (const [meanwhile, wanted] of [
+    [["a", 70_000, "borrow", { prevIndex: 0, prevTerm: 0 }], ["a"]],
+    [["c", 80_000, "prepare", { transfer: true }], []],
+  ]) {
+    const cores = new Cores(ids, { logCacheBytes: 1 });
+    cores.remember("b", [65_793, 65_793]);
+    tell(cores, "a", "b", 70_000, "prepare", { transfer: true });
+    const b = cores.get("b");
+    const hear = (from, term, $case, value) =>
+      b.core.receive(from, { term, body: { $case, value } }, cores.now);
+    hear("a", 70_000, "borrow", { prevIndex: 0, prevTerm: 0 });
+    const fetch = b.core.drain().find(({ type }) => type === "fetch");
+    cores.drop();
+    hear(...meanwhile);
+    cores.drain("b");
+    t.is(b.fetched, 0);
+    b.core.fetched(fetch, [b.entry(1), b.entry(2)], cores.now);
+    cores.drain("b");
+    t.deepEqual(
+      cores.network.filter((one) => kind(one) === "lend").map(({ to }) => to),
+      wanted,
+    );
+  }
+});

@@ -214,3 +214,75 @@ test("a leader appends nothing while it transfers the leadership, not even for a
   cores.settle(({ to }) => to !== "c");
   t.is(a.is.log.lastIndex, lastIndex);
 });
+
+test("a member that has just lost its disk reports no history and promises nothing", (t) => {
+  const cores = new Cores(ids, { marksFolder: true });
+  const sent = [
+    ...tell(cores, "a", "b", 0, "look"),
+    ...tell(cores, "a", "b", 7, "newEpoch", { transfer: false, lastIndex: 9, lastTerm: 9 }),
+  ];
+  t.deepEqual([sent.filter(({ kind }) => kind !== "greeting"), cores.get("b").is.vote], [[], null]);
+});
+
+test("a witness reports its history, and that it cannot lead", (t) => {
+  const cores = new Cores(ids, { witness: "c" });
+  cores.remember("c", [1, 2]);
+  cores.now += 10_000;
+  t.like(tell(cores, "a", "c", 0, "look"), [
+    { free: true, eligible: false, history: { epoch: 2, index: 2 } },
+  ]);
+});
+
+test("what members reported in an earlier round decides nothing in the next one", (t) => {
+  const [none, long] = [0, 1].map((epoch) => ({ epoch, index: 9 * epoch }));
+  const answer = (cores, from, history, eligible = true) =>
+    tell(cores, from, "a", 0, "notification", { free: true, eligible, history })[0]?.kind;
+  for (const second of [
+    [
+      ["c", none],
+      ["d", none],
+    ],
+    [
+      ["b", long, false],
+      ["c", none],
+    ],
+  ]) {
+    const cores = new Cores([..."abcde"]);
+    cores.timeout("a");
+    answer(cores, "b", long);
+    cores.timeout("a");
+    t.deepEqual(
+      second.map((one) => answer(cores, ...one)),
+      [undefined, "newEpoch"],
+    );
+  }
+  const cores = new Cores([..."abcde"]);
+  cores.timeout("a");
+  answer(cores, "b", long);
+  tell(cores, "c", "a", 0, "nominate");
+  const sent = [..."cde"].flatMap((from) =>
+    tell(cores, from, "a", 1, "ackEpoch", { granted: false, history: none }),
+  );
+  t.deepEqual([cores.get("a").is.role, sent], ["follower", []]);
+});
+
+test("an epoch follows the latest one that any answer has named, also a late answer", (t) => {
+  const cores = new Cores(ids);
+  for (const term of [7, 3]) tell(cores, "b", "a", term, "notification", { free: false });
+  t.is(candidate(cores, "a").is.term, 8);
+});
+
+test("a new leader sends each follower exactly what follows their common history", (t) => {
+  const cores = new Cores([..."abcde"]);
+  cores.remember("a", [1, 1, 3, 3]);
+  const a = candidate(cores, "a");
+  const sent = Object.entries({ b: [1, 1], c: [2, 4] }).flatMap(([from, [epoch, index]]) =>
+    tell(cores, from, "a", a.is.term, "ackEpoch", { granted: true, history: { epoch, index } }),
+  );
+  t.deepEqual(
+    sent
+      .filter(({ kind }) => kind === "appendRequest")
+      .map(({ to, prevLogIndex }) => `${to} ${prevLogIndex}`),
+    ["b 1", "c 2", "d 4", "e 4"],
+  );
+});

@@ -214,3 +214,33 @@ test("a proposal that a snapshot may contain has an unknown outcome, and so have
     cores.get(id).own.flatMap((effect) => (effect.type === "outcome-unknown" ? [effect.ids.length] : []));
   t.deepEqual([unknown("b"), unknown("c")], [[], [2]]);
 });
+
+test("proposals that wait behind a lost one are lost with it, and go on if no earlier one is lost", (t) => {
+  for (const [earlier, unknown, delivered] of [
+    [["1"], [2], ["later"]],
+    [[], [], ["2", "later"]],
+  ]) {
+    const cores = new Cores(ids);
+    cores.elect("a");
+    for (const text of earlier) cores.propose("c", text);
+    cores.drop();
+    cores.get("a").core.transferLeadership("b", cores.now);
+    cores.drain("a");
+    cores.settle(between("a", "b"));
+    // c learns of the new epoch, but has not delivered its first transaction.
+    cores.deliver((mail) => mail.to === "c" && kindOf(mail) === "newEpoch");
+    cores.drop();
+    cores.propose("c", "2");
+    cores.takeSnapshot("b");
+    cores.installSnapshot("b", "c");
+    cores.propose("c", "later");
+    for (let i = 0; i < 3; i++) {
+      cores.timeout("b");
+      cores.settle();
+    }
+    const lost = cores
+      .get("c")
+      .own.flatMap((one) => (one.type === "outcome-unknown" ? [one.ids.length] : []));
+    t.deepEqual([lost, commands(cores.get("b"))], [unknown, delivered]);
+  }
+});

@@ -1,0 +1,76 @@
+// The settings that commands pass to a host: the data folder, the secret file and the options.
+import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { homedir, tmpdir } from "node:os";
+import { join } from "node:path";
+import { keysFromSecret } from "@coterie/transport";
+import test from "ava";
+import { createHost, dataFolderOf, keysFromSecretFile } from "../src/index.ts";
+
+async function folder(t) {
+  const path = await mkdtemp(join(tmpdir(), "coterie-settings-"));
+  t.teardown(() => rm(path, { recursive: true }));
+  return path;
+}
+
+/** Returns the path, whether it is new, and the kinds of warnings. */
+function read(given) {
+  const warnings = [];
+  const { path, isNew } = dataFolderOf(given, (text) =>
+    warnings.push(/Move|read as|not replaced/.exec(text)[0]),
+  );
+  return [path, isNew, warnings.join()];
+}
+
+test("a new data folder is read without quotes and comments, and is refused in an accidental place", async (t) => {
+  const root = await folder(t);
+  const absent = root.split(/[/\\]/).at(-1);
+  for (const [given, path, warning] of [
+    [root, root, ""],
+    [`"${root}" # the data`, root, "read as"],
+    [`~/${absent}`, `${homedir()}/${absent}`, "read as"],
+    [`~${absent}`, `~${absent}`, ""],
+    [`${root}/$NODE`, `${root}/$NODE`, "not replaced"],
+  ])
+    t.deepEqual(read(given), [path, true, warning]);
+  for (const given of ["", '""', `"${root}`, "$DATA/a", "%DATA%"])
+    t.throws(() => read(given), { name: "OptionError" }, given);
+});
+
+test("a node keeps the folder that has its data, even if only one copy of its identity is left", async (t) => {
+  for (const name of ["identity", "identity.mirror"]) {
+    const meant = join(await folder(t), "data");
+    const given = `${meant} # comment`;
+    for (const [used, warning] of [
+      [meant, "read as"],
+      [given, "Move"],
+    ]) {
+      await mkdir(join(used, "host"), { recursive: true });
+      await writeFile(join(used, "host", name), "");
+      t.deepEqual(read(given), [used, false, warning]);
+    }
+  }
+});
+
+test("a secret file gives the keys of its text without white space, and never those of no secret", async (t) => {
+  const [file, secret] = [join(await folder(t), "secret"), "correct horse battery stäple"];
+  await t.throwsAsync(keysFromSecretFile(file), { name: "HostOptionError" });
+  await writeFile(file, " \n");
+  await t.throwsAsync(keysFromSecretFile(file), { name: "HostOptionError" });
+  await writeFile(file, ` ${secret}\r\n`);
+  t.deepEqual(await keysFromSecretFile(file), keysFromSecret(secret));
+});
+
+test("invalid options are refused before the folder belongs to a node", async (t) => {
+  const directory = await folder(t);
+  const options = { id: "a", listen: "tcp://127.0.0.1:*", directory };
+  const wrong = [
+    { directory: "" },
+    { cluster: "" },
+    { cluster: "c".repeat(65) },
+    { peers: [] },
+    { peers: null },
+  ];
+  for (const given of [null, ...wrong.map((one) => ({ ...options, ...one }))])
+    await t.throwsAsync(createHost(given), { name: "HostOptionError" });
+  t.deepEqual(await readdir(directory), []);
+});
