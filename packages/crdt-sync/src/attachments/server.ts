@@ -7,6 +7,7 @@ import { Companions } from "../server/companions.ts";
 import type { Documents } from "../server/documents.ts";
 import { checkedName } from "../server/names.ts";
 import type { Handlers } from "../server/requests.ts";
+import { TurnsByName } from "../server/turns.ts";
 import { within } from "../server/within.ts";
 
 /** The attachments of all documents. The methods throw `RequestError`, `DocumentDeletedError` and disk errors. */
@@ -41,6 +42,8 @@ export class Attachments implements ServerAttachments {
   readonly #clock: Clock;
   readonly #files: Companions<typeof attachment>;
   readonly #limits: Limits;
+  /** Uploads to a document take turns, so that each counts the earlier ones against the limit. */
+  readonly #uploads = new TurnsByName();
 
   constructor(clock: Clock, documents: Documents, handlers: Handlers, limits: Limits) {
     this.#clock = clock;
@@ -61,7 +64,7 @@ export class Attachments implements ServerAttachments {
   put(document: string, file: Uint8Array, wait: Wait = {}): Promise<string> {
     return within(this.#clock, wait, "The upload", async () => {
       checkedName(document);
-      const { attachmentBytesMax, attachmentsBytesMax } = this.#limits;
+      const { attachmentBytesMax } = this.#limits;
       if (!isBytes(file)) throw new RequestError("invalid", "An attachment must be a Uint8Array.");
       if (file.length > attachmentBytesMax)
         throw new RequestError(
@@ -69,24 +72,31 @@ export class Attachments implements ServerAttachments {
           `The attachment has ${file.length} bytes, but the server's attachmentBytesMax is ${attachmentBytesMax}.`,
         );
       const own = new Uint8Array(file);
-      const id = idOf(own);
-      let total = Math.max(BYTES_MIN, own.length);
-      for (const other of this.#files.keys(document))
-        if (other !== id) total += Math.max(BYTES_MIN, await this.#files.bytes(document, other));
-      if (total > attachmentsBytesMax)
-        throw new RequestError(
-          "limit",
-          `The attachments of ${document} would have ${total} bytes, but the server's attachmentsBytesMax is ${attachmentsBytesMax}.`,
-        );
-      await this.#files.use(
-        document,
-        ({ root }) => {
-          if (root.file.value?.length !== own.length) root.file.set(own);
-        },
-        { key: id },
-      );
-      return id;
+      return this.#uploads.run(document, () => this.#store(document, own));
     });
+  }
+
+  async #store(document: string, file: Uint8Array): Promise<string> {
+    const { attachmentsBytesMax } = this.#limits;
+    const id = idOf(file);
+    let total = Math.max(BYTES_MIN, file.length);
+    for (const other of this.#files.keys(document))
+      if (other !== id) total += Math.max(BYTES_MIN, await this.#files.bytes(document, other));
+    await this.#files.use(
+      document,
+      ({ root }) => {
+        // A file that is already stored needs no room.
+        if (root.file.value?.length === file.length) return;
+        if (total > attachmentsBytesMax)
+          throw new RequestError(
+            "limit",
+            `The attachments of ${document} would have ${total} bytes, but the server's attachmentsBytesMax is ${attachmentsBytesMax}.`,
+          );
+        root.file.set(file);
+      },
+      { key: id },
+    );
+    return id;
   }
 
   get(document: string, id: string, wait: Wait = {}): Promise<Uint8Array | undefined> {

@@ -8,7 +8,7 @@ import type { HistoryOptions } from "../options.ts";
 import { Companions } from "../server/companions.ts";
 import type { Documents } from "../server/documents.ts";
 import { companionName } from "../server/names.ts";
-import { Turns } from "../server/turns.ts";
+import { Turns, TurnsByName } from "../server/turns.ts";
 import { Archive, type ArchiveSchema, archiveSchema, type Entry } from "./archive.ts";
 import { type Claim, usersFrom } from "./claims.ts";
 import { Recorder, type Snapshot } from "./recorder.ts";
@@ -29,8 +29,8 @@ export class Keeper {
   readonly #versions: Companions<ArchiveSchema>;
   readonly #authors: Companions<ClaimsSchema>;
   readonly #recorders = new Set<Recorder>();
-  /** The last unfinished task of each document. Tasks never open the document itself, because closing it may wait for them. */
-  readonly #tasks = new Map<string, Promise<unknown>>();
+  /** Tasks never open the document itself, because closing it may wait for them. */
+  readonly #tasks = new TurnsByName();
   readonly #background = new Turns(64);
   #writeUntil = Number.POSITIVE_INFINITY;
   #versionCount = 0;
@@ -67,7 +67,7 @@ export class Keeper {
 
   /** Passes the versions of all servers to `act`, after the earlier tasks. Resolves once its changes are on disk. */
   withArchive<T>(name: string, act: (archive: Archive) => T): Promise<T> {
-    return this.#inTurn(name, () => this.#openArchive(name, act));
+    return this.#tasks.run(name, () => this.#openArchive(name, act));
   }
 
   /** Returns the new version; undefined if there is no room for it. */
@@ -85,7 +85,7 @@ export class Keeper {
   /** The claims of all servers on a document's operations. */
   claims(name: string, witness: Witness): Promise<Claim[]> {
     const recent = [...witness.unstored];
-    return this.#inTurn(name, async () => {
+    return this.#tasks.run(name, async () => {
       const stored = await this.#authors.use(name, (document) => document.value(), { askPeers: true });
       const all = new Map(Object.entries(stored));
       for (const [key, claim] of recent) if (claim.to > (all.get(key)?.to ?? 0)) all.set(key, claim);
@@ -94,8 +94,8 @@ export class Keeper {
   }
 
   /** Resolves once the document's background tasks so far have ended. */
-  async settled(name: string): Promise<void> {
-    await this.#tasks.get(name);
+  settled(name: string): Promise<void> {
+    return this.#tasks.settled(name);
   }
 
   /** Stores what is still unsaved. Call it before the documents are closed. */
@@ -104,7 +104,7 @@ export class Keeper {
     const until = clock.now() + SNAPSHOTS_MS;
     this.#writeUntil = clock.now() + WRITES_MS;
     for (const recorder of this.#recorders) recorder.close(clock.now() < until);
-    while (this.#tasks.size > 0) await Promise.all(this.#tasks.values());
+    await this.#tasks.drained();
   }
 
   #record(name: string, content: () => Content, opened: Uint8Array | undefined): Recorder {
@@ -157,22 +157,14 @@ export class Keeper {
   async #keepAuthors(name: string, content: Content, witness: Witness): Promise<void> {
     const credits = creditsAfterForgetting(content, usersFrom(await this.claims(name, witness)));
     const claims = credits.map((credit) => ({ ...credit, isOwn: true, timeMs: 0 }));
-    await this.#inTurn(name, () => this.#writeClaims(name, claims));
+    await this.#tasks.run(name, () => this.#writeClaims(name, claims));
   }
 
   /** Thousands of documents may close at once. Only a few of them write at a time, so that few files are open. */
   #inBackground(name: string, task: () => Promise<void>): Promise<void> {
-    return this.#inTurn(name, () =>
+    return this.#tasks.run(name, () =>
       this.#background.run(async () => (this.#host.clock.now() < this.#writeUntil ? task() : undefined)),
     );
-  }
-
-  #inTurn<T>(name: string, task: () => Promise<T>): Promise<T> {
-    const result = (this.#tasks.get(name) ?? Promise.resolve()).then(task);
-    const end = (): void => void (this.#tasks.get(name) === ended && this.#tasks.delete(name));
-    const ended: Promise<void> = result.then(end, end);
-    this.#tasks.set(name, ended);
-    return result;
   }
 
   #warner(name: string): (error: unknown) => void {

@@ -48,9 +48,4 @@ export class Companions<S extends Schema> {
   async bytes(document: string, key = ""): Promise<number> {
     return (await this.#documents.describe(companionName(document, this.#kind, key))).bytes;
   }
-
-  /** Whether this server has an item. */
-  has(document: string, key = ""): boolean {
-    return this.#documents.catalog.has(companionName(document, this.#kind, key));
-  }
 }

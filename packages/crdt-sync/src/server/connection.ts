@@ -248,27 +248,33 @@ export class Connection {
       );
     } catch (error) {
       if (!isOpen()) return;
-      if (error instanceof DocumentDeletedError) return this.#refuse(room, true, "deleted", error.message);
-      if (error instanceof HistoryForgottenError && (await this.#sendDiscardedHistory(room, document)))
-        return;
-      const isServerFault = !(error instanceof CrdtError);
-      const reason = isServerFault
-        ? "The document cannot be opened now."
-        : contentMismatch(error as CrdtError);
-      this.#refuse(room, !isServerFault, isServerFault ? "unavailable" : "invalid", reason);
-      if (isServerFault) this.#settings.documents.warn(document, error);
+      if (!(error instanceof HistoryForgottenError) || this.#sentHistory.has(room))
+        return this.#refuseJoin(room, document, error);
+      await documents.discardedHistory(document).then(
+        (history) =>
+          isOpen() &&
+          (history.length > 0
+            ? this.#sendDiscardedHistory(room, history)
+            : this.#refuseJoin(room, document, error)),
+        (failure: unknown) => isOpen() && this.#refuseJoin(room, document, failure),
+      );
     }
   }
 
-  /** Sends discarded history to a page, which then joins again. Returns false if there is none, or if it was already sent. */
-  async #sendDiscardedHistory(room: number, document: string): Promise<boolean> {
-    if (this.#sentHistory.has(room)) return false;
+  #refuseJoin(room: number, document: string, error: unknown): void {
+    if (error instanceof DocumentDeletedError) this.#refuse(room, true, "deleted", error.message);
+    else if (error instanceof CrdtError) this.#refuse(room, true, "invalid", contentMismatch(error));
+    else {
+      this.#refuse(room, false, "unavailable", "The document cannot be opened now.");
+      this.#settings.documents.warn(document, error);
+    }
+  }
+
+  /** Sends discarded history to a page, which then joins again. */
+  #sendDiscardedHistory(room: number, history: readonly Uint8Array[]): void {
     this.#sentHistory.add(room);
-    const discardedHistory = await this.#settings.documents.discardedHistory(document);
-    for (const update of discardedHistory) this.#send({ kind: "update", room, update });
-    if (discardedHistory.length > 0)
-      this.#refuse(room, false, "unavailable", "The page was offline for a long time and joins again.");
-    return discardedHistory.length > 0;
+    for (const update of history) this.#send({ kind: "update", room, update });
+    this.#refuse(room, false, "unavailable", "The page was offline for a long time and joins again.");
   }
 
   #createMember(room: number, replica: string, user: string, shared: SharedDocument): Member {

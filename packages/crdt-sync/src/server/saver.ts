@@ -21,6 +21,8 @@ export class Saver {
   readonly #store: DocumentStore;
   readonly #hooks: SaverHooks;
   #savedBytes = 0;
+  /** A failure closes the document. It may then be opened again, so this copy must not be saved any more. */
+  #hasFailed = false;
 
   constructor(store: DocumentStore, hooks: SaverHooks) {
     this.#store = store;
@@ -34,7 +36,7 @@ export class Saver {
       else if (!(await this.save(shared)))
         throw new Error("A long update depends on changes that are missing.");
     } catch (error) {
-      this.#hooks.failed(shared, error);
+      this.#fail(shared, error);
       throw error;
     }
     // If the document was closed during the write, the next one to open it saves it.
@@ -49,6 +51,7 @@ export class Saver {
   save(shared: SharedDocument, mayKeepPlace = true): Promise<boolean> {
     const { name, source, recorder } = shared;
     const saving = this.saving.then(async () => {
+      if (this.#hasFailed) return false;
       // Pending updates are only in the journal: encode() leaves them out.
       if (source.pendingBytes > 0 || this.#hooks.isDeleted(name)) return false;
       const bytes = recorder?.encode() ?? source.content.encode();
@@ -59,7 +62,7 @@ export class Saver {
     });
     this.saving = saving.then(
       () => {},
-      (error) => this.#hooks.failed(shared, error),
+      (error) => this.#fail(shared, error),
     );
     return saving;
   }
@@ -76,6 +79,12 @@ export class Saver {
     if (forgotten === undefined) return;
     await this.#store.saveHistory(name, changes, forgotten);
     await this.save(shared);
+  }
+
+  #fail(shared: SharedDocument, error: unknown): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
+    this.#hooks.failed(shared, error);
   }
 }
 
