@@ -8,6 +8,7 @@ import {
   type ServeOptions,
   serveDocuments,
 } from "../src/index.ts";
+import { shortenJournal } from "./servers.ts";
 
 interface Node {
   readonly server: DocumentServer;
@@ -27,6 +28,7 @@ async function start(nodes: number, options: ServeOptions = {}) {
     seed: "damage",
     nodes,
     async start(host) {
+      await shortenJournal(host);
       await harms.get(host.id)?.(host.disk);
       harms.delete(host.id);
       const warn = (text: string): void => void said.push(`${host.id}: ${text}`);
@@ -268,10 +270,18 @@ test("a damaged journal keeps its intact changes, and documents are refused unti
     ask("n1", ({ server }) => exported(server)),
     { code: "JOURNAL_CORRUPT" },
   );
+  await t.throwsAsync(
+    ask("n1", ({ server }) => server.attachments.put("shared", Uint8Array.of(1))),
+    { code: "JOURNAL_CORRUPT" },
+  );
   t.is(world.node("n1")!.health.problems.length, 1);
   alive.add("n2");
   t.deepEqual([await read("n1", "shared"), await read("n1", "own")], ["known to both", "known to one"]);
   t.deepEqual(world.node("n1")!.health.problems, []);
+  await world.runFor(100);
+  alive.delete("n2");
+  await restart("n1");
+  t.is(await read("n1", "shared"), "known to both", "the repair is not needed again");
 });
 
 test("a server without peers does not start from a damaged journal", async (t) => {

@@ -5,7 +5,7 @@ import { World } from "@coterie/simulation";
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
-import { sleep, started } from "../../simulation/test/services.ts";
+import { started } from "../../simulation/test/services.ts";
 import { requestIn } from "../src/client/requests.ts";
 import { Archive, archiveSchema } from "../src/history/archive.ts";
 import { serveDocuments } from "../src/index.ts";
@@ -19,21 +19,7 @@ import { RequestQueue } from "../src/server/requests.ts";
 import { SavedIndex } from "../src/server/saved-index.ts";
 import { digestOfVersion } from "../src/server/saver.ts";
 import { Vacancies } from "../src/server/vacancies.ts";
-
-const upTo = (count, first = 0) => Array.from({ length: count }, (_, i) => first + i);
-const seedOf = (name) => `${process.env.FC_SEED ?? 1}/${name}`;
-
-function drawsOf(host) {
-  const random = host.random.fork("test");
-  const below = (bound) => Math.floor(random.float() * bound);
-  return { below, pick: (...choices) => choices[below(choices.length)], pause: (ms) => sleep(host, ms) };
-}
-
-/** Runs `act` in virtual time. */
-function inWorld(name, act) {
-  const start = async (host) => ({ host, ...drawsOf(host) });
-  return new World({ seed: seedOf(name), nodes: 1, start }).call("n1", act, 600_000);
-}
+import { drawsOf, inWorld, seedOf, upTo } from "./servers.ts";
 
 test("documents: a stored update is never needed again, in any order, and across saves and restarts", async (t) => {
   const situations = new Situations(

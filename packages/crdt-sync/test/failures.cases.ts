@@ -2,11 +2,9 @@
 import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";
 import { requestIn } from "../src/client/requests.ts";
+import { is, kept, write } from "./page-steps.ts";
 import { Pages, Server } from "./pages.ts";
 
-const kept = { keep: "app" };
-const write = (page, words) => page.do((text) => text.insert(text.length, words));
-const is = (world, page, name) => world.until(() => page.room.status[name]);
 const hasProblem = (world, page, code) => world.until(() => page.room.status.problem?.code === code);
 const never = () => new Promise(() => {});
 

@@ -1,38 +1,21 @@
 import { createText, schema } from "@coterie/crdt";
-import { World } from "@coterie/simulation";
 import test from "ava";
 import { usersFrom } from "../src/history/claims.ts";
 import { Witness } from "../src/history/witness.ts";
 import { serveDocuments } from "../src/index.ts";
+import { startServers } from "./servers.ts";
 
 const HOUR = 3_600_000;
 
 /** Servers in virtual time. */
 async function start(options, nodes = 1) {
-  const world = new World({ seed: "history", nodes, start: (host) => serveDocuments(host, options) });
-  const started = () => world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
-  await started();
-  const ask = async (act, id = "n1") => {
-    let result = null;
-    world.on(id, (server) => {
-      const called = (async () => act(server.history("d"), server))();
-      const end = () => {
-        result = { called };
-      };
-      called.then(end, end);
-    });
-    if (!(await world.until(() => result !== null, 120_000))) throw new Error("it has not ended");
-    return result.called;
-  };
+  const { world, restart } = await startServers(nodes, (host) => serveDocuments(host, options));
+  const ask = (act, id = "n1") => world.call(id, (server) => act(server.history("d"), server), 120_000);
   const write = (words, id) =>
     ask((_, server) => server.use("d", (content) => (content.root ?? content).update(words)), id);
   const all = (id) =>
     ask(async (history) => Promise.all((await history.list()).map((one) => history.read(one.id))), id);
-  const crash = async () => {
-    world.crash("n1");
-    world.start("n1");
-    await started();
-  };
+  const crash = () => restart("n1");
   return { world, ask, write, all, crash, now: () => new Date(world.host("n1").clock.wall()) };
 }
 

@@ -260,6 +260,8 @@ class TabChannel {
 class Browser {
   databases = new Map();
   isFull = false;
+  /** How long it takes to open a database. */
+  openMs = 0.1;
   #world;
 
   constructor(world) {
@@ -273,7 +275,7 @@ class Browser {
 
   open(name) {
     const request = {};
-    this.#world.later(0.1, () => {
+    this.#world.later(this.openMs, () => {
       const isNew = !this.databases.has(name);
       if (isNew) this.databases.set(name, { entries: new Map(), next: 1, open: new Set() });
       const database = this.databases.get(name);

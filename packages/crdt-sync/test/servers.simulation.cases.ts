@@ -5,36 +5,13 @@ import { serveDocuments } from "../src/index.ts";
 import { chooseServeOptions } from "../src/options.ts";
 import { DocumentStore } from "../src/server/document-store.ts";
 import { Documents } from "../src/server/documents.ts";
+import { startServers } from "./servers.ts";
 
 /** Servers in virtual time. Only those in `cluster.peers` share their documents. */
 async function start(options = {}, nodes = 3) {
   const cluster = { peers: ["n1"] };
-  const world = new World({
-    seed: "servers",
-    nodes,
-    start: (host) => serveDocuments(host, { peers: () => cluster.peers, openMax: 20, ...options }),
-  });
-  const started = () => world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
-  await started();
-  const ask = async (id, act) => {
-    let result = null;
-    world.on(id, (node) => {
-      const called = (async () => act(node))();
-      const end = () => {
-        result = { called };
-      };
-      called.then(end, end);
-    });
-    if (!(await world.until(() => result !== null, 120_000))) throw new Error("it has not ended");
-    return result.called;
-  };
-  const restart = async (id, isWiped = false) => {
-    world.crash(id);
-    if (isWiped) world.wipe(id);
-    world.start(id);
-    await started();
-  };
-  return Object.assign(cluster, { world, ask, restart });
+  const all = { peers: () => cluster.peers, openMax: 20, ...options };
+  return Object.assign(cluster, await startServers(nodes, (host) => serveDocuments(host, all)));
 }
 
 const write = (name, words) => (server) => server.use(name, (text) => text.insert(text.length, words));
@@ -279,7 +256,7 @@ test("quiet open documents keep only their bytes, and lose nothing", async (t) =
     seed: "packing",
     nodes: 1,
     start: async (host) =>
-      new Documents(host, await DocumentStore.open(host), {
+      new Documents(host, await DocumentStore.open(host, false, 1 << 18), {
         ...chooseServeOptions({ content }),
         idleMs: 1e6,
       }),

@@ -4,6 +4,13 @@ import { suite } from "../simulation/crdt-sync.suite.ts";
 import "./damage.simulation.cases.ts";
 import "./documents.simulation.cases.ts";
 import "./history.simulation.cases.ts";
+import "./operations-faults.simulation.cases.ts";
+import "./open-documents.simulation.cases.ts";
+import "./history-keeper.simulation.cases.ts";
+import "./recorder.simulation.cases.ts";
+import "./connection.simulation.cases.ts";
+import "./peers.simulation.cases.ts";
+import "./calls.simulation.cases.ts";
 import "./servers.simulation.cases.ts";
 
 for (const seed of [1])

@@ -10,6 +10,7 @@ import { DocumentStore } from "../src/server/document-store.ts";
 import { Documents } from "../src/server/documents.ts";
 import { pageMessages, serverMessages } from "../src/wire/messages.ts";
 import { Inbox } from "../src/wire/outbox.ts";
+import { shortenJournal } from "./servers.ts";
 
 const idleMs = 20;
 const segmentBytes = 8_192;
@@ -157,9 +158,7 @@ const file = Uint8Array.of(7);
 async function open(nodes, options = {}) {
   const scene = { at: "n1", peers: nodes > 1 ? ["n1", "n2"] : [] };
   const start = async (host) => {
-    // Each start reads the journal's whole segment.
-    if (host.epoch === 1)
-      await (await DocumentStore.open(host, false, 8 * segmentBytes))[Symbol.asyncDispose]();
+    await shortenJournal(host, 8 * segmentBytes);
     const peers = nodes > 1 ? () => scene.peers : [];
     return { host, server: await serveDocuments(host, { idleMs, peers, ...options }) };
   };

@@ -146,7 +146,7 @@ test("the server replies to a joining page only when the whole document is on di
   connection.close();
 });
 
-test("changes made offline are sent even if a status listener throws", (t) => {
+test.serial("changes made offline are sent even if a status listener throws", (t) => {
   const { room: opened, text, joined, numbers } = room();
   const thrown: (() => void)[] = [];
   const { queueMicrotask } = globalThis;

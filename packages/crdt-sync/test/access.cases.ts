@@ -46,10 +46,30 @@ test("reauthorize on one server withdraws and changes the rights of pages on ano
 });
 
 test("a numeric user is accepted, and an invalid grant is rejected", async (t) => {
-  const authorize = ({ token }) => token === "true" || { rights: "write", user: 7 };
+  const invalid = {
+    true: true,
+    admin: { rights: "admin" },
+    expired: { rights: "write", expiresInMs: 0 },
+    unknown: { rights: "write", expiresInMs: Number.NaN },
+  };
+  const asked = [];
+  const authorize = ({ token, document }) =>
+    asked.push(document) && (invalid[token] ?? { rights: "write", user: 7 });
   const { url, documents } = await serve(t, await temporary(t), { authorize });
   t.true((await open(t, url, "")).room.status.isConnected);
-  t.is((await open(t, url, "true")).room.status.error.code, "forbidden");
+  for (const token of Object.keys(invalid))
+    t.is((await open(t, url, token)).room.status.error.code, "forbidden");
+  await open(t, url, "", "other");
+  for (const [selection, wanted] of [
+    [undefined, ["plans", "other"]],
+    ["other", ["other"]],
+    [{ user: 7, document: "plans" }, ["plans"]],
+    [{ user: "8" }, []],
+  ]) {
+    asked.length = 0;
+    await documents.reauthorize(selection);
+    t.deepEqual(asked, wanted);
+  }
   await t.throwsAsync(documents.reauthorize({ userId: 7 }), { name: "OptionError" });
 });
 
