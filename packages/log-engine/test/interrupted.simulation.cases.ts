@@ -22,7 +22,8 @@ async function open() {
           Uint8Array.of(await log.propose(commands.decode(command), wait)),
         ask: async (_query, _from, wait) => Uint8Array.of(await log.read("x", wait)),
       });
-      const { log } = await openFollowed(host, createFixedLeaderLog, { ...parts, voters: members }, desk);
+      const options = { ...parts, voters: members, commandBytesMax: 1_000, journalSegmentBytes: 1 };
+      const { log } = await openFollowed(host, createFixedLeaderLog, options, desk);
       return log;
     },
   });

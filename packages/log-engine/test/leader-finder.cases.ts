@@ -8,7 +8,13 @@ import { createFixedLeaderLog } from "../src/testing/test-log.ts";
 async function afterCalls(call, { leaderServes = true } = {}) {
   const world = new World({ seed: "leader-finder", nodes: 3, start: () => ({}) });
   await world.runFor(1);
-  const options = () => ({ group: "g", voters: ["n1", "n2"], stateMachine: new Registers() });
+  const options = () => ({
+    group: "g",
+    voters: ["n1", "n2"],
+    stateMachine: new Registers(),
+    commandBytesMax: 1_000,
+    journalSegmentBytes: 1,
+  });
   const open = leaderServes ? (host) => openFollowed(host, createFixedLeaderLog, options()) : undefined;
   world.on("n1", () => void (open ?? createFixedLeaderLog)(world.host("n1"), options()));
   world.on("n2", () => void openFollowed(world.host("n2"), createFixedLeaderLog, options()));

@@ -34,7 +34,13 @@ async function run(program) {
   return ended;
 }
 
-const optionsOf = (voters) => ({ group: "g", voters, stateMachine: new Registers() });
+const optionsOf = (voters) => ({
+  group: "g",
+  voters,
+  stateMachine: new Registers(),
+  commandBytesMax: 1_000,
+  journalSegmentBytes: 1,
+});
 const sizesOf = (node, host, pattern) =>
   Object.entries(collectionSizes(node, [host, host.clock, host.disk, host.transport])).filter(([name]) =>
     pattern.test(name),

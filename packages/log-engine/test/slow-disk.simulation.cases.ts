@@ -13,7 +13,13 @@ async function answerWith(syncMs: number): Promise<unknown> {
     nodes: 2,
     disk: { sync: { minMs: syncMs, meanMs: 0 } },
     start: (host, voters) =>
-      createFixedLeaderLog(host, { group: "g", voters, stateMachine: new Registers() }),
+      createFixedLeaderLog(host, {
+        group: "g",
+        voters,
+        stateMachine: new Registers(),
+        commandBytesMax: 1_000,
+        journalSegmentBytes: 1,
+      }),
   });
   await world.until(() => world.ids.every((id) => world.node(id)), 60_000);
   world.crash("n2");

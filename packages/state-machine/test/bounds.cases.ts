@@ -115,6 +115,11 @@ test("answers do not change when the buffers that they were decoded from are reu
 test("commands in one batch do not share bytes", (t) => {
   const plain = (value: number) => encodeCommand({ kind: "plain", command: new Uint8Array(50).fill(value) });
   const waiting = Array.from({ length: 400 }, (_, i) => plain(i % 251));
-  for (const [i, bytes] of waiting.entries())
-    t.deepEqual(bytes, Uint8Array.of(0, ...new Uint8Array(50).fill(i % 251)));
+  t.true(
+    waiting.every((bytes, i) =>
+      Buffer.alloc(51, i % 251)
+        .fill(0, 0, 1)
+        .equals(bytes),
+    ),
+  );
 });

@@ -91,3 +91,17 @@ test("a restore discards the changes of sessions that were not stored", async (t
 test("a digest of 0 is a digest", (t) => {
   t.deepEqual([onDisk({ digest: () => 0 }).replica.digest(), onDisk().replica.digest()], ["0", undefined]);
 });
+
+test("a snapshot with a cut session table is refused before the state is touched", async (t) => {
+  const { replica } = onDisk({ restore: () => t.fail("the state is replaced") });
+  const chunks = (async function* () {
+    yield Uint8Array.of(1, 0, 0, 0, 0);
+  })();
+  await t.throwsAsync(replica.restore(chunks, at(1)), { name: "SnapshotFormatError" });
+});
+
+test("a result that its codec refuses stops the replica, instead of leaving a command that can be repeated", (t) => {
+  const { replica } = onDisk({ results: { encode: () => null.bug } });
+  replica.apply(open, at(1));
+  t.throws(() => replica.apply(once(1, 0), at(2)), { name: "TypeError" });
+});

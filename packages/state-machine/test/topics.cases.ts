@@ -75,7 +75,10 @@ test("a page has the lowest wanted keys, and says whether more follow", (t) => {
 test("more topics than are cached still find their targets", (t) => {
   const topics = new Topics();
   topics.add("*.even", "even");
-  for (const _ of ["first", "again"])
-    for (let i = 0; i <= 10_001; i++)
-      t.is(topics.match(`${i}.${i % 2 ? "odd" : "even"}`).length, i % 2 ? 0 : 1);
+  const keys = Array.from({ length: 10_002 }, (_, i) => `${i}.${i % 2 ? "odd" : "even"}`);
+  t.true(
+    [...keys, ...keys.slice(-4), ...keys.slice(0, 4)].every(
+      (key, i) => topics.match(key).length === 1 - (i % 2),
+    ),
+  );
 });

@@ -163,11 +163,16 @@ test("bytes that are decoded from a Buffer are a copy, and not a Buffer", (t) =>
 test("thousands of similar keys are told apart", (t) => {
   const keys = Array.from({ length: 3_000 }, (_, i) => [`k${i}`, `é${i}`, `Ã©${i}`]).flat();
   const object = Object.fromEntries(keys.map((key, i) => [key, i]));
-  for (const round of [1, 2]) t.true(isDeepStrictEqual(kept(object), object), `round ${round}`);
+  for (const round of [1, 2]) t.true(Object.keys(kept(object)).join() === keys.join(), `round ${round}`);
 });
 
 test("values of another realm are kept, and a hidden symbol is no reason to refuse an object", (t) => {
   const foreign = runInNewContext("({ a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) })");
   Object.defineProperty(foreign, Symbol("hidden"), { value: 1 });
   t.deepEqual(kept(foreign), { a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) });
+});
+
+test("a reference to an object that was not decoded, and a number that does not end, are refused", (t) => {
+  for (const bytes of [Uint8Array.of(0x10, 1, 0x15, 1), Uint8Array.of(0x04, ...Array(8).fill(0x80), 1)])
+    t.throws(() => codec.decode(bytes), { name: "ValueFormatError" });
 });

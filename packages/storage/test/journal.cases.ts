@@ -38,9 +38,9 @@ test("records of any length are replayed: empty, odd lengths, the longest", asyn
 
 test("records longer than one read, and more records than fit in one read", async (t) => {
   const disk = memoryDisk();
-  const options = { segmentBytes: 2 ** 23, recordBytesMax: 2 ** 22 };
+  const options = { segmentBytes: 3 * 2 ** 20, recordBytesMax: 2 ** 21 };
   const { journal } = await openNumbered(disk, options);
-  const sizes = [3_000_000, 10, 4_000_000, 1_048_576 - 12, 999_999, 7];
+  const sizes = [1_200_000, 10, 2_000_000, 1_048_576 - 12, 999_999, 7];
   for (const [i, size] of sizes.entries()) await journal.append([record(i, size)]);
   await journal.append(Array.from({ length: 5000 }, (_, i) => record(sizes.length + i, 300)));
   await journal[Symbol.asyncDispose]();

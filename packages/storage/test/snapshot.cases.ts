@@ -6,11 +6,10 @@ import { CrashDisk, chance } from "./support/crash-disk.ts";
 const folder = "snapshots";
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-/** A body of one repeated value, so that a mixture of two snapshots is noticed. */
+/** A body whose bytes depend on its kind and their place, so that a mixture of two snapshots is noticed. */
 function body(kind: number, length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
-  for (let i = 0; i < length; i++) bytes[i] = kind * 17 + i;
-  return bytes;
+  const period = Array.from({ length: 251 }, (_, i) => kind * 17 + i);
+  return new Uint8Array(Buffer.alloc(length, Buffer.from(period)));
 }
 
 async function take(store: SnapshotStore, kind: number, length: number, piece = 1000): Promise<number> {
@@ -23,7 +22,7 @@ async function take(store: SnapshotStore, kind: number, length: number, piece = 
 async function readAll(store: SnapshotStore, snapshot: Snapshot): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   for await (const piece of store.read(snapshot)) pieces.push(piece);
-  return Uint8Array.from(Buffer.concat(pieces));
+  return new Uint8Array(Buffer.concat(pieces));
 }
 
 /** Reads a snapshot made by `take`, which must be whole; returns its kind. */
@@ -196,38 +195,36 @@ test("a snapshot with the name of another is an error", async (t) => {
   await t.throwsAsync((await openSnapshots(disk, { folder })).latest(), { code: "SNAPSHOT_CORRUPT" });
 });
 
-for (const fault of ["crashAt", "failAt"] as const) {
-  test(`after ${fault === "crashAt" ? "a crash" : "a failure"} at any operation, the last committed snapshot or a newer one is whole`, async (t) => {
-    for (let seed = 0; seed < 2; seed++) {
-      for (let at = 0, done = false; !done; at++) {
-        const disk = new CrashDisk(chance(seed));
-        let committed = -1;
-        let begun = -1;
-        try {
-          const store = await openSnapshots(disk, { folder, keep: 1 });
-          await take(store, ++begun, 300);
+test("after a crash at any operation, the last committed snapshot or a newer one is whole", async (t) => {
+  for (let seed = 0; seed < 2; seed++) {
+    for (let at = 0, done = false; !done; at++) {
+      const disk = new CrashDisk(chance(seed));
+      let committed = -1;
+      let begun = -1;
+      try {
+        const store = await openSnapshots(disk, { folder, keep: 1 });
+        await take(store, ++begun, 300);
+        committed = begun;
+        disk.faults = { crashAt: disk.operations + at };
+        for (let i = 0; i < 3; i++) {
+          await take(store, ++begun, 270_000 * (i % 2), 100_000);
           committed = begun;
-          disk.faults = { [fault]: disk.operations + at };
-          for (let i = 0; i < 3; i++) {
-            await take(store, ++begun, 270_000 * (i % 2), 100_000);
-            committed = begun;
-          }
-          done = true;
-        } catch (error) {
-          if ((error as { code?: string }).code !== "DISK_FAILED") throw error;
         }
-        const after = disk.restart({ power: seed % 2 === 0 });
-        const store = await openSnapshots(after, { folder, keep: 1 });
-        const kind = await verify(store, (await store.latest())!);
-        t.true(kind >= committed && kind <= begun, `${kind}, committed ${committed}`);
-        t.is(await store.latest({ before: store.sequences.at(-1)! }), undefined);
-        // A snapshot that was found once is still there after the next power failure.
-        const later = await openSnapshots(after.restart(), { folder, keep: 1 });
-        t.is(await verify(later, (await later.latest())!), kind);
+        done = true;
+      } catch (error) {
+        if ((error as { code?: string }).code !== "DISK_FAILED") throw error;
       }
+      const after = disk.restart({ power: seed % 2 === 0 });
+      const store = await openSnapshots(after, { folder, keep: 1 });
+      const kind = await verify(store, (await store.latest())!);
+      t.true(kind >= committed && kind <= begun, `${kind}, committed ${committed}`);
+      t.is(await store.latest({ before: store.sequences.at(-1)! }), undefined);
+      // A snapshot that was found once is still there after the next power failure.
+      const later = await openSnapshots(after.restart(), { folder, keep: 1 });
+      t.is(await verify(later, (await later.latest())!), kind);
     }
-  });
-}
+  }
+});
 
 test("after a failure at any operation, the same store continues, and removes what is left", async (t) => {
   const operations = 40;

@@ -58,5 +58,11 @@ export function createTestLog<Command, Result, Query, Answer>(
     reach: () => {},
     async [Symbol.asyncDispose]() {},
   };
-  return createFixedLeaderLog(host, { group: "test", voters: ["test"], stateMachine });
+  // The smallest segments, because filling one of the default size takes longer than most unit tests.
+  return createFixedLeaderLog(host, {
+    group: "test",
+    voters: ["test"],
+    stateMachine,
+    journalSegmentBytes: 1,
+  });
 }

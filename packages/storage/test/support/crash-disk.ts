@@ -83,6 +83,15 @@ function* sectors(position: number, length: number): Generator<[number, number]>
   }
 }
 
+/** An error without a stack, which would take longer than most operations. */
+function injected(text: string): DiskError {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = new DiskError(text);
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
 interface NameChange {
   readonly folder: string;
   apply(names: Map<string, Inode>): void;
@@ -144,17 +153,17 @@ export class CrashDisk implements Disk {
 
   /** Counts an operation. `partly` is carried out if it crashes or fails. */
   step(what: string, partly: () => void = () => {}): void {
-    if (this.crashed) throw new DiskError(`${what} failed: the power is off`);
+    if (this.crashed) throw injected(`${what} failed: the power is off`);
     const operation = this.operations++;
     if (operation === this.faults.crashAt) {
       if (this.random(2) === 0) partly();
       this.crashed = true;
-      throw new DiskError(`${what} failed: the power went off`);
+      throw injected(`${what} failed: the power went off`);
     }
     const { failAt, failing } = this.faults;
     if (operation === failAt || (failing !== undefined && what.startsWith(failing))) {
       if (this.random(2) === 0) partly();
-      throw new DiskError(`${what} failed: injected`);
+      throw injected(`${what} failed: injected`);
     }
   }
 
@@ -247,7 +256,7 @@ class CrashFile implements DiskFile {
   }
 
   async write(position: number, chunks: readonly Uint8Array[]): Promise<void> {
-    const bytes = Uint8Array.from(Buffer.concat(chunks));
+    const bytes = new Uint8Array(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks));
     const write = (part: Uint8Array): void => this.#change({ position, bytes: part, doomed: false });
     this.#disk.step(`write to ${this.path}`, () =>
       write(bytes.subarray(0, this.#disk.random(bytes.length + 1))),

@@ -3,7 +3,9 @@ import { type Disk, type Journal, type JournalOptions, openJournal } from "../..
 /** A record that contains its number. Every byte depends on it, so that mixed-up bytes are noticed. */
 export function record(number: number, length = 8): Uint8Array {
   const bytes = new Uint8Array(Math.max(4, length));
-  for (let i = 4; i < bytes.length; i++) bytes[i] = (number * 31 + i * 7) & 0xff;
+  const period = Math.min(256, bytes.length);
+  for (let i = 0; i < period; i++) bytes[i] = (number * 31 + i * 7) & 0xff;
+  for (let at = period; at < bytes.length; at *= 2) bytes.copyWithin(at, 0, at);
   new DataView(bytes.buffer).setUint32(0, number, true);
   return bytes;
 }
