@@ -50,13 +50,17 @@ export const suite: Suite<Member, Call> = {
   name: "raft-first-members",
   nodes: 5,
   settings: { wrong: Object.keys(wrong) },
-  node: (host, voters, settings) =>
-    createRaft<Command, boolean, string, number | null>(host, {
+  async node(host, voters, settings) {
+    const member = await createRaft<Command, boolean, string, number | null>(host, {
       group: "registers",
       ...(host.id === misfit ? wrong[String(settings.wrong)]!(voters) : { voters }),
       stateMachine: new Registers(),
       ...small,
-    }),
+    });
+    // A member without a listener would also print the error, which this suite expects.
+    member.on("failed", ({ error }) => host.fail(error));
+    return member;
+  },
   invariants,
   mayStop: (error, id) => id === misfit && error instanceof FirstMembersError,
   // The misfit stops again, so the other four must be healthy.
