@@ -13,6 +13,7 @@ import { fromHtml, type Loss, toHtml } from "../src/formats/html.ts";
 import { fromMarkdown, toMarkdown } from "../src/formats/markdown.ts";
 import { append, assign, documentOf, marksFor } from "../src/index.ts";
 import { convert } from "./formats-page.ts";
+import { after, team } from "./team.ts";
 
 const schema = new Schema({
   nodes: addListNodes(basic.spec.nodes, "paragraph block*", "block").append(
@@ -399,4 +400,32 @@ inBrowser("a browser converts like a server, and runs no code of the file", asyn
   t.deepEqual(await page.evaluate(`formats.convert(${JSON.stringify(html)})`), convert(html));
   t.regex(convert(html)[0]!, /^## A & B\n\ntwo {2}\*\*spaces\*\*/);
   t.is(await page.evaluate("window.ran"), undefined);
+});
+
+test("text that was typed into a removed paragraph is exported without a loss", async (t) => {
+  const { ann, bob, texts, meet } = await team(["one", "two", "three"]);
+  ann.dispatch(ann.state.tr.delete(5, 10));
+  bob.dispatch(bob.state.tr.insertText("new", after(bob, "tw")));
+  meet();
+  t.is(toHtml(schema, texts[0]!, strict), "<p>one</p><p>new</p><p>three</p>");
+});
+
+test("no element, attribute or style that could run code is exported", (t) => {
+  const urls = ["href", "src", "poster", "action", "formaction", "data", "background", "cite", "ping"];
+  const styles = ["x: URL (/x)", "x: image-set(a)", "x: expression(a)", "x: \\75", "x: /**/", "behavior: a"];
+  for (const spec of [
+    ...["style", "meta", "base", "link", "object", "embed", "form", "noscript", "xmp"].map((name) => [
+      name,
+      0,
+    ]),
+    ...urls.map((name) => ["p", { [name]: "javascript:go()" }, 0]),
+    ...styles.map((style) => ["p", { style }, 0]),
+    ["p", { srcdoc: "go()" }, 0],
+    ["p", { src: "data:image/svg+xml,go()" }, 0],
+  ]) {
+    const [html, losses] = lossesOf((options) =>
+      toHtml(schema, paragraphOf(schema.text("a")), { ...options, nodes: { paragraph: () => spec } }),
+    );
+    t.regex(`${html} ${losses}`, /^(a|<p( style="")?>a<\/p>) unsafe \S+$/, JSON.stringify(spec));
+  }
 });

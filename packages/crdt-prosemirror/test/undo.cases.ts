@@ -2,7 +2,7 @@ import { createDocument, createRichText, schema as shapes } from "@coterie/crdt"
 import test from "ava";
 import { wrapIn } from "prosemirror-commands";
 import { Schema } from "prosemirror-model";
-import { EditorState, Plugin } from "prosemirror-state";
+import { AllSelection, EditorState, NodeSelection, Plugin } from "prosemirror-state";
 import { marksFor, redo, redoDepth, replicated, textIn, undo, undoDepth } from "../src/index.ts";
 import { commands, Editor, schema } from "./editor.ts";
 import { after, caretIn, linesIn, team } from "./team.ts";
@@ -189,3 +189,44 @@ for (const type of ["paragraph", "blockquote"])
     set("id", "user", true);
     t.deepEqual(press(undo), ["plugin", "right"]);
   });
+
+test("a pause, a jump, another editor and closeHistory each begin a step, but a slow composition does not", async (t) => {
+  const { ann, texts } = await team([""]);
+  const other = new Editor(texts[0]!);
+  await Promise.resolve();
+  let atMs = 0;
+  const type = (ms, letter, { editor = ann, meta = "none", at = editor.state.doc.content.size - 1 } = {}) => {
+    editor.select(at);
+    atMs += ms;
+    editor.dispatch(editor.state.tr.insertText(letter).setTime(atMs).setMeta(meta, 1));
+  };
+  type(0, "a");
+  type(499, "b");
+  type(500, "c");
+  type(5_000, "d", { meta: "composition" });
+  type(0, "e", { editor: other });
+  type(0, "f", { editor: other });
+  other.dispatch(other.state.tr.setMeta("closeHistory$", true));
+  type(0, "g", { editor: other });
+  type(0, "h", { editor: other, at: 1 });
+  const seen = [];
+  while (ann.run(undo)) seen.push(linesIn(ann));
+  t.deepEqual(seen, ["abcdefg", "abcdef", "abcd", "ab", ""]);
+});
+
+test("undo restores a selected node or everything, also in a full history", async (t) => {
+  const { ann } = await team(["one"]);
+  for (let i = 0; i < 1_000; i++)
+    ann.dispatch(ann.state.tr.insertText(`${i % 2}`, 1, 2).setMeta("closeHistory$", true));
+  ann.select(2);
+  ann.run(commands.image!);
+  for (const select of [(doc) => NodeSelection.create(doc, 2), (doc) => new AllSelection(doc)]) {
+    ann.dispatch(ann.state.tr.setSelection(select(ann.state.doc)));
+    const selection = ann.state.selection.toJSON();
+    ann.dispatch(ann.state.tr.deleteSelection().setMeta("closeHistory$", true));
+    t.deepEqual(
+      [undoDepth(ann.state), ann.run(undo), ann.state.selection.toJSON()],
+      [1_000, true, selection],
+    );
+  }
+});

@@ -1,6 +1,6 @@
 import { type EditableRichText, InvalidArgumentError } from "@coterie/crdt";
 import type { Node, Schema } from "prosemirror-model";
-import { blockName, nodeName } from "../block-text.ts";
+import { blockName, nodeName, removedPrefix } from "../block-text.ts";
 import { documentOf } from "../plugin.ts";
 import type { Conversion } from "./options.ts";
 
@@ -19,6 +19,7 @@ export function documentFrom(schema: Schema, source: Exportable, conversion: Con
   };
   for (const { attributes } of source.runs(0, source.length))
     for (const [name, value] of Object.entries(attributes)) {
+      if (name.startsWith(removedPrefix)) continue;
       if (name !== blockName && name !== nodeName) check("mark", name.split(":")[0]);
       else {
         // Other replicas wrote these values, so they may have any shape.
