@@ -10,6 +10,9 @@ import { build } from "esbuild";
 import { type BrowserContext, chromium as browser, type Page } from "playwright-core";
 import { cases, useEditors } from "./editor-page.ts";
 import { HeadlessView } from "./headless.ts";
+import "./extensions.cases.ts";
+import "./headless.cases.ts";
+import "./line-ends.cases.ts";
 
 interface Context {
   readonly folder: string;

@@ -1,8 +1,11 @@
 // What a browser's input methods and other users do to an editor, without a browser.
+import { EditorState } from "@codemirror/state";
+import { EditorView, ViewPlugin } from "@codemirror/view";
+import { createText } from "@coterie/crdt";
 import test from "ava";
-import { carets, redo, undo } from "../src/index.ts";
+import { carets, redo, replicated, undo } from "../src/index.ts";
+import { HeadlessView } from "./headless.ts";
 import { pair, type } from "./pair.ts";
-import "./extensions.cases.ts";
 
 test("remote changes next to composed characters wait until the composition ends, and none are lost", async (t) => {
   const {
@@ -26,7 +29,7 @@ test("remote changes next to composed characters wait until the composition ends
   t.is(view.state.doc.toString(), "the first\na wordか");
 });
 
-test("pauses, moved carets and other kinds of edits begin a new undo step", (t) => {
+test.serial("pauses, moved carets and other kinds of edits begin a new undo step", (t) => {
   const {
     texts: [ann],
     views: [view],
@@ -132,7 +135,7 @@ test("the carets of others stay at their characters, and a user's own selection 
   t.is(listeners.size, 0);
   texts[0].insert(0, "after");
   await settle();
-  t.pass();
+  t.not(ann.state.doc.toString().slice(0, 5), "after");
 });
 
 test("editors with open compositions converge once these have ended", async (t) => {
@@ -165,4 +168,120 @@ test("editors with open compositions converge once these have ended", async (t) 
       `seed ${seed}`,
     );
   }
+});
+
+const editorOf = (text, more = []) =>
+  new HeadlessView({
+    state: EditorState.create({ doc: String(text), extensions: [replicated(text), more] }),
+  });
+
+test.serial(
+  "a step goes on during a slow composition and with a listener's change, but not after another writer",
+  (t) => {
+    const { now } = Date;
+    let atMs = 1_000;
+    Date.now = () => atMs;
+    t.teardown(() => Object.assign(Date, { now }));
+    const text = createText({ replica: "ann" });
+    const [view, other] = [editorOf(text), editorOf(text)];
+    text.onChange(() => String(text).endsWith("(") && text.insert(text.length, ")"));
+    type(view, "a");
+    atMs += 5_000;
+    type(view, "b", 1, 1, "input.type.compose");
+    text.insert(0, "1");
+    type(view, "c");
+    type(other, "2", 0);
+    type(view, "(");
+    const seen = [String(text)];
+    while (undo(view)) seen.push(String(text));
+    t.deepEqual(seen, ["21abc()", "21abc", "1abc", "1ab", "ab", ""]);
+    for (let i = 0; i < 3; i++) redo(view);
+    t.is(view.state.selection.main.head, 4, "the caret is behind what was redone");
+  },
+);
+
+test("the undo history ends with the last editor, and a closed editor is left alone", async (t) => {
+  const text = createText({ replica: "ann" });
+  const [first, second] = [editorOf(text), editorOf(text)];
+  type(first, "a");
+  first.destroy();
+  await Promise.resolve();
+  type(second, "b", 0);
+  t.deepEqual([undo(first), undo(second), String(text)], [false, true, "a"]);
+  second.destroy();
+  await Promise.resolve();
+  const third = editorOf(text);
+  t.false(undo(third));
+  type(third, "c");
+  t.deepEqual([String(first.state.doc), String(second.state.doc), undo(third)], ["a", "a", true]);
+});
+
+test.serial("undo follows the keys and the browser's menu, and other keys pass", (t) => {
+  const isMac = /^(Mac|iP)/.test(navigator.platform);
+  const key = (init) => ({ type: "keydown", key: "z", [isMac ? "metaKey" : "ctrlKey"]: true, ...init });
+  globalThis.document ??= { activeElement: null };
+  t.teardown(() => delete globalThis.document);
+  for (const [event, wanted] of [
+    [key({ key: "я", keyCode: 90 }), ""],
+    [key({ key: "y" }), isMac ? "a" : "ba"],
+    [key({ key: "y", shiftKey: true }), "a"],
+    [key({ altKey: true }), "a"],
+    [key({ ctrlKey: false, metaKey: false }), "a"],
+    [{ type: "beforeinput", inputType: "historyUndo" }, ""],
+    [{ type: "beforeinput", inputType: "historyRedo" }, "ba"],
+    [{ type: "beforeinput", inputType: "insertText" }, "a"],
+  ]) {
+    const text = createText({ replica: "ann" });
+    const view = editorOf(text);
+    for (const letter of "ab") type(view, letter, 0, 0, "input.paste");
+    undo(view);
+    let isPrevented = false;
+    view.contentDOM.dispatchEvent({ ...event, preventDefault: () => (isPrevented = true) });
+    t.deepEqual([String(text), isPrevented], [wanted, wanted !== "a"], JSON.stringify(event));
+  }
+});
+
+test("a change to the text in the middle of an editor's update is shown afterwards", async (t) => {
+  const text = createText({ replica: "ann" });
+  const meddler = ViewPlugin.define(() => ({
+    update: ({ selectionSet }) => selectionSet && text.length === 0 && text.insert(0, "late"),
+  }));
+  const errors = [];
+  const view = editorOf(text, [meddler, EditorView.exceptionSink.of((error) => errors.push(error))]);
+  view.dispatch({ selection: { anchor: 0 } });
+  await Promise.resolve();
+  t.deepEqual([String(view.state.doc), errors], ["late", []]);
+});
+
+test("carets at unknown or hidden places are not drawn, and a backward selection is", async (t) => {
+  const {
+    texts: [ann, bob],
+    meet,
+  } = pair("words");
+  const states = new Map();
+  const others = { states, set: (state) => states.set("ann", state), onChange: () => () => {} };
+  const extension = carets(ann, others, { name: "Ann" });
+  const view = Object.assign(editorOf(ann, extension), { hasFocus: true });
+  const marks = async () => {
+    view.dispatch({ selection: { anchor: view.state.doc.length } });
+    await Promise.resolve();
+    const found = [];
+    view.plugin(extension[0]).marks.between(0, 99, (from, to) => void found.push([from, to]));
+    return found.sort();
+  };
+  bob.insert(5, " of Bob");
+  states.set("new", { name: "New" });
+  states.set("back", { anchor: bob.cursorAt(4), head: bob.cursorAt(1) });
+  states.set("bob", { anchor: bob.cursorAt(10), head: bob.cursorAt(10) });
+  const backward = [
+    [1, 1],
+    [1, 4],
+  ];
+  t.deepEqual(await marks(), backward);
+  view.composing = true;
+  meet();
+  t.deepEqual(await marks(), backward);
+  ann.remove(0, 11);
+  await marks();
+  t.is(ann.indexOf(states.get("ann").head), 1, "the editor still shows more than the text has");
 });
