@@ -90,3 +90,21 @@ test("a count is refused if the bytes that are left cannot hold its items", (t) 
   t.is(count(2), 2);
   t.throws(() => count(3), { name: "CorruptBytesError" });
 });
+
+test("a text deep in a document hears only of itself, and passes on sides and formats", (t) => {
+  const document = createDocument(schema.record(schema.record(richText())), { replica: "a" });
+  const [body, other] = [
+    ["ab", "c"],
+    ["a", "bc"],
+  ].map(([one, two]) => textIn(document, document.root.at(one).at(two)));
+  const events = [];
+  body.onChange(({ origin, formatted }) => events.push([origin, formatted?.length]));
+  other.insert(0, "other");
+  body.insert(0, "ab");
+  const [from, to] = [body.cursorAt(1, "left"), body.cursorAt(1, "right")];
+  body.insert(1, "--");
+  body.formatBetween(from, to, { bold: true });
+  t.deepEqual([body.indexOf(from), body.indexOf(to), events.length, events.at(-1)], [1, 3, 3, ["local", 1]]);
+  t.deepEqual(body.runs(1, 3), [{ insert: "--", attributes: { bold: true } }]);
+  t.throws(() => textIn(document, undefined), { code: "CRDT_INVALID_ARGUMENT" });
+});

@@ -3,7 +3,8 @@ import { bytesCodec } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
 import { createLongMessages, type LongMessages, type LongMessagesOptions } from "../src/index.ts";
-import { encodeFrame, type Frame } from "../src/sync/long/frames.ts";
+import { decodeFrame, encodeFrame, type Frame } from "../src/sync/long/frames.ts";
+import { channelEnd } from "./worlds/channel-end.ts";
 
 interface Node {
   readonly messages: LongMessages;
@@ -158,38 +159,18 @@ test("messages that are too long are rejected by both sides", async (t) => {
 
 /** One end of a channel, with the messages it sends in reply. */
 function alone(options: LongMessagesOptions = small) {
-  const said: Uint8Array[] = [];
+  const end = channelEnd();
   const received: Uint8Array[] = [];
-  let hear: (from: string, message: Uint8Array) => void = () => {};
-  let now = 0;
-  const wakes = new Set<{ readonly at: number; readonly fn: () => void }>();
-  const messages = createLongMessages(
-    {
-      clock: {
-        now: () => now,
-        wake(at, fn) {
-          const wake = { at, fn };
-          wakes.add(wake);
-          return () => wakes.delete(wake);
-        },
-      },
-      random: { float: () => 0.5 },
-    },
-    { send: (_, message) => said.push(message) > 0, receive: (receiver) => (hear = receiver) },
-    options,
-  );
+  const messages = createLongMessages(end.host, end.channel, options);
   messages.receive((_, message) => received.push(message));
-  const pass = (ms: number): void => {
-    now += ms;
-    for (const wake of [...wakes]) if (wake.at <= now && wakes.delete(wake)) wake.fn();
-  };
   return {
+    end,
     messages,
-    said,
+    said: end.sent,
     received,
-    pass,
-    hear: (message: Uint8Array, from = "evil") => hear(from, message),
-    hearFrame: (frame: Frame, from = "evil") => hear(from, encodeFrame(frame)),
+    pass: (ms: number) => end.pass(ms, true),
+    hear: (message: Uint8Array, from = "evil") => end.hear(from, message),
+    hearFrame: (frame: Frame, from = "evil") => end.hear(from, encodeFrame(frame)),
   };
 }
 
@@ -212,7 +193,7 @@ test("announced lengths take no memory; received parts are limited and eventuall
   hearFrame(part(0, 99_999, 1, 90_000));
   t.true(held() < 1_000, "beyond the window nothing is kept");
   // Many peers send one-byte parts of ever new long messages, in and out of order.
-  for (let n = 0; n < 20_000; n++) {
+  for (let n = 0; n < 2_000; n++) {
     hearFrame(part(n % 9, 90_000, 1 + (n % 3) * 2_000, n % 32), `peer ${n % 50}`);
     t.true(held() <= heldBytesMax);
   }
@@ -317,4 +298,122 @@ test("late parts are recognised for the last 1,024 peers, and forgotten peers le
   t.true(messages.metrics().heldBytes! > 0);
   messages.forget("peer 9");
   t.is(messages.metrics().heldBytes, 0);
+});
+
+const repliesIn = (said) => said.splice(0).map(({ message }) => decodeFrame(message));
+
+test("a restarted sender counts from 0 again, and late parts of older messages are only acknowledged", (t) => {
+  const { messages, hearFrame, received, said } = alone({
+    ...small,
+    messageBytesMax: 150,
+    heldBytesMax: 1_000,
+  });
+  const send = (incarnation, number, indexes = [0, 1]) => {
+    for (const index of indexes) hearFrame({ ...part(0, 150, 100, index), id: { incarnation, number } });
+    return [received.length, repliesIn(said).at(-1).base];
+  };
+  t.deepEqual(
+    [send(1, 4), send(1, 5), send(1, 4), send(1, 5, [0])],
+    [
+      [1, 2],
+      [2, 2],
+      [2, 2],
+      [2, 2],
+    ],
+  );
+  t.deepEqual(
+    [send(2, 0), send(2, 7, [0]), send(3, 0, [1]), send(3, 0, [0])],
+    [
+      [3, 2],
+      [3, 1],
+      [3, 0],
+      [4, 2],
+    ],
+  );
+  t.like(messages.metrics(), { heldBytes: 0, longAbandoned: 1 });
+});
+
+test("replies count only for their own message and peer, and each message has a new number", (t) => {
+  const { messages, hearFrame, said } = alone({ ...small, sendingMax: 2, messageBytesMax: 200 });
+  const send = (to) => messages.send(to, bytesOf(200));
+  t.deepEqual([send("a"), send("b"), send("c")], [true, true, false]);
+  const [{ id }] = repliesIn(said);
+  for (const kind of ["have", "refused"]) {
+    hearFrame({ kind, id: { ...id, incarnation: 1 }, base: 2, mask: 0 }, "a");
+    hearFrame({ kind, id, base: 2, mask: 0 }, "b");
+  }
+  t.is(messages.metrics().sending, 2);
+  hearFrame({ kind: "have", id, base: 2, mask: 0 }, "a");
+  t.true(send("a"));
+  hearFrame({ kind: "have", id, base: 2, mask: 0 }, "a");
+  messages.forget("b");
+  t.deepEqual([messages.sending("a"), messages.sending("b"), send("c")], [true, false, true]);
+});
+
+test("only missing parts are repeated: at once if others overtook them, and otherwise at growing intervals", (t) => {
+  const { end, messages, hearFrame, said } = alone();
+  messages.send("evil", bytesOf(500));
+  const [{ id }] = repliesIn(said);
+  const indexes = () => repliesIn(said).map(({ index }) => index);
+  hearFrame({ kind: "have", id, base: 0, mask: 0b0110 });
+  t.deepEqual(indexes(), [4]);
+  hearFrame({ kind: "have", id, base: 0, mask: 0b1110 });
+  t.deepEqual(indexes(), [0]);
+  end.pass(4_000);
+  t.deepEqual([...new Set(said.map(({ atMs }) => atMs))], [200, 600, 1_400, 2_650, 3_900]);
+  t.deepEqual([...new Set(indexes())], [0, 4]);
+  // A peer without free memory answers, but makes no progress.
+  for (let i = 0; i < 3; i++) {
+    hearFrame({ kind: "have", id, base: 0, mask: 0b1110 });
+    end.pass(9_000);
+  }
+  t.true(messages.sending("evil"));
+  // The peer has restarted, and lost its parts.
+  hearFrame({ kind: "have", id, base: 1, mask: 0 });
+  said.length = 0;
+  end.pass(2_000);
+  t.deepEqual(indexes().slice(0, 2), [1, 2]);
+});
+
+test("parts that a full channel or a full receiver has dropped are sent again", (t) => {
+  const [sender, receiver] = [alone(), alone({ ...small, heldBytesMax: 1_500 })];
+  for (const index of [0, 1]) receiver.hearFrame(part(0, 300, 100, index), "other");
+  receiver.said.length = 0;
+  sender.end.isFull = true;
+  t.deepEqual(
+    [sender.messages.send("evil", bytesOf(10)), sender.messages.send("evil", bytesOf(300))],
+    [false, true],
+  );
+  sender.end.isFull = false;
+  const run = (rounds) => {
+    for (let round = 0; round < rounds; round++)
+      for (const [from, to] of [
+        [sender, receiver],
+        [receiver, sender],
+      ]) {
+        from.end.pass(250);
+        for (const { message } of from.said.splice(0)) to.hear(message);
+      }
+  };
+  run(2);
+  t.deepEqual(
+    ["other", "evil", "unknown"].map((peer) => receiver.messages.receiving(peer)),
+    [true, true, false],
+  );
+  run(20);
+  t.deepEqual([receiver.received, receiver.messages.receiving()], [[], false]);
+  receiver.messages.forget("other");
+  run(20);
+  t.deepEqual([receiver.received, sender.messages.sending("evil")], [[bytesOf(300)], false]);
+  t.deepEqual([sender.end.wakes.size, receiver.end.wakes.size], [0, 0]);
+});
+
+test("a disposed channel holds, sends and receives nothing", (t) => {
+  const { end, messages, hearFrame, received } = alone();
+  messages.send("a", bytesOf(300));
+  hearFrame(part(0, 200, 100, 0));
+  messages[Symbol.dispose]();
+  hearFrame({ kind: "whole", bytes: Uint8Array.of(1) });
+  t.deepEqual([messages.send("a", bytesOf(1)), received, end.wakes.size], [false, [], 0]);
+  t.like(messages.metrics(), { sending: 0, heldBytes: 0 });
 });

@@ -5,3 +5,5 @@ import "./known-faults.cases.ts";
 import "./long-messages.cases.ts";
 import "./since.cases.ts";
 import "./sync.cases.ts";
+import "./anti-entropy-messages.cases.ts";
+import "./undo-options.cases.ts";

@@ -62,18 +62,24 @@ class Network {
 const step = fc.record({
   who: fc.constantFrom(...names),
   n: fc.nat(),
-  what: fc.constantFrom("add", "remove", "offer", "deliver", "deliver", "double", "lose"),
+  what: fc.constantFrom("add", "remove", "offer", "deliver", "deliver", "double", "lose", "offer", "restart"),
 });
 
-test("replicas converge by deltas over a faulty network", (t) => {
+test("replicas converge by deltas over a faulty network, and after restarts with or without their state", (t) => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.constantFrom(2, 1024), (script, deltasMax) => {
       const network = new Network(deltasMax);
+      const incarnations = new Map(names.map((name) => [name, 1]));
       for (const { who, n, what } of script) {
         const node = network.nodes.get(who)!;
+        const incarnation = incarnations.get(who)!;
         const element = "wxyz"[n % 4]!;
-        if (what === "add") node.change((state) => set.add(state, who, element));
-        else if (what === "remove") node.change((state) => set.remove(state, element));
+        if (what === "add") node.change((state) => set.add(state, `${who} ${incarnation}`, element));
+        else if (what === "restart") {
+          incarnations.set(who, incarnation + 1);
+          const options = { incarnation: incarnation + 1, deltasMax };
+          network.nodes.set(who, createDeltaSync(set, options, n % 2 === 0 ? node.state : undefined));
+        } else if (what === "remove") node.change((state) => set.remove(state, element));
         else if (what === "offer") network.offer(who);
         else network.deliver(n, what as "deliver" | "double" | "lose");
         t.true(node.buffered <= deltasMax);
@@ -422,4 +428,41 @@ test("a replica that restarts under its old id is seen again, whether or not its
     }
     t.deepEqual([other!.states.get("here"), other!.tick(5_004).message], ["new", undefined]);
   }
+});
+
+test("late messages of a peer's earlier incarnation do not count for the restarted one", (t) => {
+  const [ann, old] = [0, 1].map(() => createDeltaSync(gCounter, { incarnation: 1 }));
+  for (let i = 0; i < 2; i++) ann.change((state) => gCounter.increment(state, "ann"));
+  old.change((state) => gCounter.increment(state, "bob", 10));
+  const [state, acknowledgement] = [old.messageFor("ann"), old.receive("ann", ann.messageFor("bob"))];
+  const bob = createDeltaSync(gCounter, { incarnation: 2 });
+  const send = () => ann.receive("bob", bob.receive("ann", ann.messageFor("bob")));
+  ann.receive("bob", bob.messageFor("ann"));
+  ann.receive("bob", acknowledgement);
+  send();
+  ann.receive("bob", state);
+  send();
+  t.deepEqual([gCounter.value(bob.state), ann.messageFor("bob"), ann.buffered], [12, undefined, 0]);
+});
+
+test("a full table of present replicas still follows its members, and reports each departure once", (t) => {
+  const [ann, cy] = ["ann", "cy"].map((replica) => createAwareness(json, options(replica)));
+  const bob = createAwareness(json, { ...options("bob"), replicasMax: 1 });
+  const state = { at: 1 };
+  bob.apply(ann.set(state, 0), 0);
+  state.at = 2;
+  t.deepEqual(ann.states.get("ann"), { at: 1 });
+  t.deepEqual(bob.apply(ann.set(undefined, 1), 1).left, ["ann"]);
+  t.deepEqual(bob.apply(ann.set(undefined, 2), 2), { joined: [], updated: [], left: [] });
+  t.deepEqual([bob.tick(1_002).left, ann.tick(1_002).message], [[], undefined]);
+  t.deepEqual(bob.apply(cy.set(1, 1_002), 1_002).joined, ["cy"]);
+  t.deepEqual([cy.tick(9_000).left, cy.states.size], [[], 1]);
+});
+
+test("duplicates and outdated snapshots are not answered with snapshots", (t) => {
+  const [ann, bob, cy] = ["ann", "bob", "cy"].map((replica) => createAwareness(text, options(replica)));
+  cy.apply(ann.set("old", 0), 0);
+  const newer = ann.set("new", 1);
+  for (const message of [newer, newer, cy.snapshot(1)]) bob.apply(message, 1);
+  t.is(bob.tick(2).message, undefined);
 });
