@@ -56,6 +56,29 @@ export class Cluster {
     for (const timer of [...this.timers]) if (timer.at <= this.now && this.timers.delete(timer)) timer.act();
   }
 
+  /** Lets time pass in steps of `ms` until a call has ended. Resolves with the response, or with the text of the error. */
+  async outcomeOf(call, ms = 200) {
+    let outcome = null;
+    call.then(
+      (response) => (outcome = { response }),
+      (error) => (outcome = { response: error.message.replace("etcdserver: ", "") }),
+    );
+    for (let steps = 0; steps < 1_000; steps++) {
+      await new Promise(setImmediate);
+      if (outcome !== null) return outcome.response;
+      this.pass(ms);
+    }
+    throw new Error("The call never ends.");
+  }
+
+  /** Lets time pass in several steps, between which the servers work. */
+  async run(steps, ms = 200) {
+    for (let i = 0; i < steps; i++) {
+      this.pass(ms);
+      await new Promise(setImmediate);
+    }
+  }
+
   /** `limits`: smaller limits for the store. */
   async server(id, limits = {}, clusterId = "1") {
     const wake = (at, act) => {
@@ -112,4 +135,20 @@ export class Cluster {
       [Symbol.asyncDispose]: async () => {},
     };
   }
+}
+
+/** Calls `act` before step `place` of the server's requests to the log, and holds that step back until `act` has ended. */
+export function interject(server, place, act) {
+  const { api } = server.backend;
+  const progress = { steps: 0 };
+  for (const name of ["read", "propose"]) {
+    const request = api[name].bind(api);
+    api[name] = async (...args) => {
+      if (progress.steps++ === place) await act();
+      const result = await request(...args);
+      if (progress.steps++ === place) await act();
+      return result;
+    };
+  }
+  return progress;
 }

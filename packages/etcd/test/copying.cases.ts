@@ -1,7 +1,4 @@
 // Copies and snapshots of a store that needs several pages, pieces and records of every kind.
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";
 import { EtcdError } from "../src/errors.ts";
@@ -13,7 +10,8 @@ import { etcdFile } from "../src/snapshot/etcd-file.ts";
 import { addImport } from "../src/snapshot/importing.ts";
 import { Spool } from "../src/snapshot/spool.ts";
 import { Cluster } from "./cluster.ts";
-import { bytes, operationOf, whole } from "./requests.ts";
+import { bytes, changes, operationOf, whole } from "./requests.ts";
+import { fileWith } from "./snapshot.ts";
 
 const range = (count) => Array.from({ length: count }, (_, i) => i);
 const everything = whole(wire.RangeRequest, { key: bytes("\0"), rangeEnd: bytes("\0") });
@@ -105,10 +103,7 @@ test("a snapshot restores the keys as of its start, also after failed entries an
   const writing = etcdFile({ keys: api.snapshot(), leases, accounts: shared.accounts }, spool, async () => {
     await source.write(put("z", "changed"));
   });
-  const folder = await mkdtemp(join(tmpdir(), "coterie-etcd-"));
-  t.teardown(() => rm(folder, { recursive: true }));
-  const file = join(folder, "snapshot.db");
-  await writeFile(file, Buffer.concat([...(await writing).pages]));
+  const file = await fileWith(t, Buffer.concat([...(await writing).pages]));
   t.true(api.revision > revision);
 
   const cluster = new Cluster();
@@ -142,4 +137,36 @@ test("a snapshot restores the keys as of its start, also after failed entries an
   cluster.pass(200);
   await new Promise(setImmediate);
   t.deepEqual(finished, ["a", "b"]);
+});
+
+test("a copy has each role with its permissions and each user with its roles, and skips a lease that ends", async (t) => {
+  const [source, target] = [await start(), await start()];
+  for (const role of ["r", "s"]) {
+    await source.call(...changes.addRole({ role }), {});
+    for (const perm of [
+      { type: 1, key: role, end: "" },
+      { type: 2, key: "x", end: "\0" },
+    ])
+      await source.call(...changes.grantPermission({ role, perm }), {});
+  }
+  for (const name of ["ann", "bob"]) await source.call(...changes.add({ name }), {});
+  for (const role of ["r", "s", "root"]) await source.call(...changes.grant({ name: "bob", role }), {});
+  for (const ID of ["1", "2"]) await source.call("Lease/LeaseGrant", { ID, TTL: 60 }, {});
+  await source.write(put("a", "", 1), put("b", "", 2));
+  const from = clientOf(source, async (path, { ID }) => {
+    if (path === "Lease/LeaseTimeToLive" && ID === "1") await source.call("Lease/LeaseRevoke", { ID }, {});
+  });
+  const copy = new Copy(
+    from,
+    clientOf(target, () => {}),
+  );
+  t.like(await copy.exactly(0), { leases: 1 });
+  t.is(await contentsOf(target), await contentsOf(source));
+  await copy.users();
+  const accountsOf = ({ backend: { shared } }) => [
+    shared.accounts.roles,
+    [...shared.accounts.users].map(([name, { roles, password }]) => [name, roles, password]),
+  ];
+  t.deepEqual(accountsOf(target), accountsOf(source));
+  await t.throwsAsync(copy.exactly(0), { message: /without keys/ });
 });

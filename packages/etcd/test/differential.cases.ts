@@ -129,7 +129,7 @@ run("hundreds of random requests get the same responses as from etcd, including 
         [ours, theirs].map((client) => client.call(path, asked, answered, all as object)),
       );
       const about = `${i}: ${path} ${JSON.stringify(plain(all))}`;
-      t.deepEqual(plain(mine), plain(its), about);
+      t.is(JSON.stringify(plain(mine)), JSON.stringify(plain(its)), about);
       const { header } = (mine!.response ?? {}) as { header?: wire.ResponseHeader };
       latest = header?.revision ?? latest;
     };

@@ -173,3 +173,64 @@ test("a misspelled variable and a placeholder as the password cause a warning", 
     "",
   );
 });
+
+test("each flag sets its own part of the configuration", (t) => {
+  const tls = "--cert-file=c --key-file=k";
+  const joins = "--insecure --initial-cluster-state=existing --initial-advertise-peer-urls=http://h:9";
+  const ports = (line) => configurationOf(words(line)).ports.map((one) => Object.values(one).join(" "));
+  for (const [line, expected] of [
+    ["--data=a --data-dir=b --name=c", { data: "a" }],
+    ["--data-dir=b --name=c --id=d", { data: "b", id: "d" }],
+    ["--max-request-bytes=2000 --max-txn-ops=7", { server: { requestBytesMax: 2_000, txnOpsMax: 7 } }],
+    ["--quota-backend-bytes=0 --max-txn-ops=0", { server: { quotaBytes: undefined, txnOpsMax: undefined } }],
+    ["--experimental-watch-progress-notify-interval=1.5s", { server: { progressMs: 1_500 } }],
+    ["--watch-progress-notify-interval=5", { server: { progressMs: 100 } }],
+    ["--auto-compaction-retention=500ms", { server: { compaction: { retentionMs: 500 } } }],
+    [
+      "--enable-grpc-gateway=0 --heartbeat-interval=7",
+      { server: { json: false }, timing: { heartbeatIntervalMs: 7 } },
+    ],
+    ["--initial-snapshot=f", { restore: { file: "f", bump: 1e9 } }],
+    ["--initial-snapshot=f --bump-revision=0", { restore: { bump: 0 } }],
+    [`${joins} --initial-snapshot=f`, { restore: undefined, id: "h-9", listen: "h:9" }],
+    [`${joins} --listen-peer-urls=http://localhost:8`, { listen: "127.0.0.1:8", peerUrls: ["http://h:9"] }],
+    [`${joins} --listen-peer-urls=http://127.0.0.1:8,http://10.0.0.1:8`, { listen: "10.0.0.1:8" }],
+    [`${joins} --listen-peer-urls=http://10.0.0.2:8,http://10.0.0.1:8`, { listen: "0.0.0.0:8" }],
+    [
+      "--name=a --insecure --initial-cluster=a=http://h:1,b=http://h:2,b=http://h:3",
+      { members: new Map(Object.entries({ a: "h:1", b: "h:2" })), peerUrls: ["http://h:1"] },
+    ],
+    ["--listen-peer-urls=http://[::1]:8", { closedAdvice: undefined, peerUrls: ["http://[::1]:8"] }],
+    ["--listen-peer-urls=http://0.0.0.0:8 --insecure", { closedAdvice: undefined, peerUrls: { length: 0 } }],
+    [`${tls} --tls-max-version=TLS1.2`, { tls: { maxVersion: "TLSv1.2", minVersion: undefined } }],
+  ])
+    t.like(configurationOf(words(line)), expected, line);
+  t.deepEqual(ports(tls), ["127.0.0.1 2379 true false"]);
+  t.deepEqual(ports(`${tls} --listen-client-urls=http://[::1]:1 --listen-metrics-urls=http://h`), [
+    "::1 1 true false",
+    "h 2381 false true",
+  ]);
+  t.deepEqual(
+    ports(
+      `${tls} --listen-client-urls=https://0.0.0.0:443,http://h:1 --listen-client-http-urls=https://[::1]:443`,
+    ),
+    ["0.0.0.0 443 true false", "h 1 false false", "::1 443 true false"],
+  );
+  t.is(ports("--listen-client-urls=http://h:0,http://h:0,http://localhost:1,http://127.0.0.1:1").length, 3);
+  t.is(configurationOf([], { ETCD_CONFIG_FILE: "f", ETCD_NAME: "a" }, () => "name: b").id, "b");
+  for (const [line, message] of [
+    [`${tls} --client-cert-auth`, /needs --trusted-ca-file/],
+    ["--trusted-ca-file=a", /need --cert-file/],
+    [`${tls} --tls-min-version=TLS1.3 --tls-max-version=TLS1.2`, /not be above/],
+    ["--listen-peer-urls=http://a:1,http://b:2", /same port/],
+    ["--initial-cluster-state=existing --listen-peer-urls=http://127.0.0.1:1", /To join/],
+    [joins.replace("--insecure", ""), /Other machines can reach/],
+    ["--id=a --members=a=127.0.0.1:1,b=https://127.0.0.1:2", /To encrypt/],
+    ["--id=a --members=a=127.0.0.1:1,b=127.0.0.1:2 --listen-peer-urls=http://0.0.0.0:1", /Other machines/],
+    ["--initial-cluster-state=old", /new or existing/],
+    ["--port=65536", /from 0 to 65535/],
+    ["--host-whitelist=a*", /not supported/],
+    ["--auth-token-ttl=3000", /not supported/],
+  ])
+    t.throws(() => configurationOf(words(line)), { message }, line);
+});

@@ -80,3 +80,14 @@ test("headers have the log's term, and a member that has joined reports the id o
   cluster.pass(1);
   t.is(joined.backend.header().raftTerm, 4);
 });
+
+test("requests for the remaining time share a tick, and see what other members have done since", async (t) => {
+  const { cluster, server, call } = await start();
+  const other = await cluster.server("b");
+  const left = async () => (await call("Lease/LeaseTimeToLive", { ID: "7" })).TTL;
+  t.is(await left(), -1);
+  await other.call("Lease/LeaseGrant", { ID: "7", TTL: 60 }, {});
+  t.deepEqual([await left(), server.backend.api.status().appliedIndex], [60, 2]);
+  cluster.pass(250);
+  t.deepEqual(await Promise.all([left(), left()]), [59, 59]);
+});

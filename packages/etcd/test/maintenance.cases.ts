@@ -138,3 +138,47 @@ test("a put that keeps its value is refused inside a nested transaction, and cha
   await t.throwsAsync(call("KV/Txn", txn([putOp("b", "1"), {}])), { message: /key not found/ });
   t.is(await hash(), before);
 });
+
+test("a hash of several pages covers every key as of its start", async (t) => {
+  const hashOf = async (changed, meanwhile) => {
+    const { cluster, call, put, hash } = await start();
+    const keys = [...Array.from({ length: 1_000 }, (_, i) => `${1_000 + i}`), "1999\0", "z"];
+    for (let i = 0; i < keys.length; i += 125) {
+      const success = keys.slice(i, i + 125).map((key) => putOp(key, key === changed ? "other" : "same"));
+      await call("KV/Txn", { compare: [], success, failure: [] });
+    }
+    const hashing = hash();
+    await turn();
+    if (meanwhile) await put("z", "later");
+    return cluster.outcomeOf(hashing, 0);
+  };
+  const usual = await hashOf();
+  t.is(await hashOf(undefined, true), usual);
+  t.not(await hashOf("1999\0"), usual);
+});
+
+test("a read is stale only if all its ranges allow it, and a range of the past needs the second version of the store", async (t) => {
+  const { cluster, server, call } = await start();
+  const other = await start(cluster, "b");
+  const range = (more) => ({
+    request: { $case: "requestRange", value: whole(wire.RangeRequest, { key: Buffer.from("a"), ...more }) },
+  });
+  const txn = (...success) => call("KV/Txn", { compare: [], success, failure: [] });
+  const stale = range({ serializable: true });
+  for (const [success, isFresh] of [
+    [[stale], false],
+    [[stale, range()], true],
+    [[], true],
+  ]) {
+    const { header } = await other.put("a", "1");
+    t.is((await txn(...success)).header.revision === header.revision, isFresh);
+  }
+  const { api } = server.backend;
+  const [propose, versions] = [api.propose.bind(api), []];
+  api.propose = (command) => versions.push(command.version) && propose(command);
+  await txn(putOp("b", "1"), range());
+  for (const more of [{}, { ignoreValue: true }]) await txn(putOp("b", "", more), range({ revision: 2 }));
+  t.deepEqual(versions, [undefined, 2, 2]);
+  for (const more of [{ sortTarget: 5 }, { sortOrder: 3 }, { sortOrder: -1 }])
+    await t.throwsAsync(txn(range(more)), { message: /invalid sort/ });
+});

@@ -6,7 +6,7 @@ import * as wire from "../src/gen/etcd.ts";
 import { CallCounts } from "../src/monitoring/call-counts.ts";
 import { setAlarm } from "../src/service/alarms.ts";
 import { addLeases } from "../src/service/leases.ts";
-import { Cluster } from "./cluster.ts";
+import { Cluster, interject } from "./cluster.ts";
 import { bytes, calls, changes, operationOf, plain, whole, withWireIds } from "./requests.ts";
 import { Stream, turns } from "./watch-stream.ts";
 
@@ -74,6 +74,8 @@ const seconds = {
   "an alarm is raised": alarm("2"),
 };
 
+const isShared = (name) => /user|role|permission|alarm/.test(name);
+
 /** Two servers, of which the first has not heard of the keys yet. */
 async function prepared() {
   const cluster = new Cluster();
@@ -94,26 +96,12 @@ async function stateOf(server) {
   return [kvs, users, [...accounts.roles], alarms];
 }
 
-/** Calls `act` before step `place` of the server's requests to the log, and holds that step back until `act` has ended. */
-function interject(server, place, act) {
-  const { api } = server.backend;
-  const progress = { steps: 0 };
-  for (const name of ["read", "propose"]) {
-    const request = api[name].bind(api);
-    api[name] = async (...args) => {
-      if (progress.steps++ === place) await act();
-      const result = await request(...args);
-      if (progress.steps++ === place) await act();
-      return result;
-    };
-  }
-  return progress;
-}
-
 test("a call of several steps has the effect of one step, whatever another server does between them", async (t) => {
   const orders = new Set();
   for (const [name, first] of Object.entries(firsts))
     for (const [otherName, second] of Object.entries(seconds)) {
+      // Any change of the shared record has the same effect on a call for keys, and no key concerns the record.
+      if (isShared(name) !== isShared(otherName) && otherName !== "an alarm is raised") continue;
       const allowed = [];
       for (const isFirst of [true, false]) {
         const { a, b } = await prepared();
@@ -252,21 +240,4 @@ test("a watch sends all fragments of the latest revision, also if its client pau
     t.deepEqual(stream.take(), ["0 created", "0 more a=xxxxx b=xxxxx", "0 c=x"]);
     stream.close();
   }
-});
-
-test("a full store raises its alarm again after it was cleared, and after an attempt has failed", async (t) => {
-  const server = await new Cluster().server("a", { bytesMax: 1_000 });
-  const { backend } = server;
-  const overfill = () => outcomeOf(send(server, "put", put("k", "x".repeat(2_000))));
-  backend.updateShared = () => {
-    delete backend.updateShared;
-    return Promise.reject(new Error("no majority"));
-  };
-  const counts = [];
-  for (let round = 0; round < 3; round++) {
-    for (const message of await Promise.all([overfill(), overfill()])) t.regex(message, /space exceeded/);
-    counts.push(backend.shared.alarms.length);
-    await setAlarm(backend, { member: "a", type: "NOSPACE" }, false);
-  }
-  t.deepEqual(counts, [0, 1, 1]);
 });

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../log-engine/test/draws.ts";
@@ -205,7 +206,9 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
       );
       situations.reach("a second page", expected.more === true);
       situations.reach("a failed comparison", expected.succeeded === false);
-      t.deepEqual(response, expected, about());
+      // AVA's comparison is slow, so it only describes a difference.
+      const compare = (own, right) => isDeepStrictEqual(own, right) || t.deepEqual(own, right, about());
+      compare(response, expected);
       // Nothing looks at the token of an invalid request.
       if (typeof response === "object" || !response.startsWith("duplicate key")) use();
       if (typeof expected === "object" && call === "change") {
@@ -213,9 +216,9 @@ test("drawn requests to two servers get what etcd promises", async (t) => {
         if (what === "enable" || what === "disable") tokens = [];
       }
       await server.backend.catchUp();
-      t.is(server.backend.header().revision, model.revision, about());
+      compare(server.backend.header().revision, model.revision);
       const { enabled, authRevision } = await server.call("Auth/AuthStatus", {}, {});
-      t.deepEqual([enabled, authRevision], [model.isEnabled, model.authRevision], about());
+      compare([enabled, authRevision], [model.isEnabled, model.authRevision]);
     }
   });
   t.deepEqual(situations.missed, []);

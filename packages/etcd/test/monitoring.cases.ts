@@ -1,7 +1,10 @@
 import test from "ava";
 import { Health } from "../src/monitoring/health.ts";
 import { LogSampler } from "../src/monitoring/log-sampler.ts";
+import { PeerProbes } from "../src/monitoring/peer-probes.ts";
+import { warnOfLostDisk } from "../src/run/lost-disk.ts";
 import { compactRegularly } from "../src/service/auto-compaction.ts";
+import { repeat } from "../src/timers.ts";
 import { Cluster } from "./cluster.ts";
 
 async function start(leader = "a") {
@@ -15,7 +18,7 @@ async function start(leader = "a") {
       await new Promise(setImmediate);
     }
   };
-  return { backend, state, pass };
+  return { cluster, backend, state, pass };
 }
 
 test("without a leader, a member is alive but not ready", async (t) => {
@@ -75,4 +78,89 @@ test("only the leader compacts, and it keeps the history that the option names",
   state.leader = "a";
   await pass(300_000);
   t.deepEqual([backend.api.compacted, backend.api.revision], [5, 7]);
+});
+
+test("each trouble of a member fails exactly the checks that it concerns", async (t) => {
+  const fail = () => {
+    throw new Error("no majority");
+  };
+  for (const [expected, cause] of [
+    ["200 200 200", () => {}],
+    ["503 200 503", ({ health }) => (health.isStarted = false)],
+    ["200 200 503", ({ members }) => (members.isLearner = true)],
+    ["200 200 503", ({ host }) => (host.health = { problems: ["the disk hangs"] })],
+    ["503 503 503", ({ host }) => (host.failed = AbortSignal.abort())],
+    ["503 200 503", ({ api }) => (api.read = async (_, { consistency }) => consistency ?? fail())],
+  ]) {
+    const { backend } = await start();
+    const members = { isLearner: false };
+    const health = Object.assign(new Health(backend, members), { isStarted: true });
+    cause({ health, members, ...backend });
+    const answers = ["/health", "/livez", "/readyz"].map((path) =>
+      health.answer(path, new URLSearchParams()),
+    );
+    t.is((await Promise.all(answers)).map(({ status }) => status).join(" "), expected, `${cause}`);
+  }
+});
+
+test("a member counts as down after three missed probes, unless it has never responded or has left", async (t) => {
+  const { cluster, backend } = await start();
+  let [ids, responding, receive] = [["a", "b", "old"], ["b"], undefined];
+  const responses = [];
+  const channel = {
+    receive: (listener) => (receive = listener),
+    send(to, [isResponse, at]) {
+      if (isResponse) responses.push([to, at]);
+      else if (responding.includes(to)) receive(to, [true, at]);
+    },
+    [Symbol.dispose]: () => responses.push("closed"),
+  };
+  const probes = new PeerProbes({ ...backend.host, transport: { open: () => channel } }, () => ids);
+  const downAfter = async (seconds) => {
+    await cluster.run(seconds, 1_000);
+    return ["a", "b", "old"].filter(probes.isDown).join();
+  };
+  t.is(await downAfter(5), "");
+  responding = [];
+  t.deepEqual([await downAfter(3), await downAfter(1)], ["", "b"]);
+  responding = ["b"];
+  t.is(await downAfter(1), "");
+  responding = [];
+  t.is(await downAfter(4), "b");
+  ids = ["a"];
+  t.deepEqual([await downAfter(1), probes.peers.size], ["", 0]);
+  for (const isResponse of [true, false]) receive("b", [isResponse, 7]);
+  probes[Symbol.dispose]();
+  t.deepEqual([responses, cluster.timers.size], [[["b", 7], "closed"], 0]);
+});
+
+test("a regular task continues after a failure, never overlaps, and can be stopped while it runs", async (t) => {
+  const { cluster, backend } = await start();
+  const runs = [];
+  const task = repeat(backend.host.clock, 100, () => new Promise((_, reject) => runs.push(reject)));
+  await cluster.run(3, 100);
+  runs[0](new Error("failed"));
+  await cluster.run(3, 100);
+  task[Symbol.dispose]();
+  runs[1](new Error("failed"));
+  await cluster.run(3, 100);
+  t.deepEqual([runs.length, cluster.timers.size], [2, 0]);
+});
+
+test("a new leader compacts what was written before its election", async (t) => {
+  const { backend, state, pass } = await start("b");
+  using _ = compactRegularly(backend, { retentionMs: 10_000 });
+  for (let i = 0; i < 15; i++) {
+    await backend.store.put("a", "1");
+    await pass(1_000);
+  }
+  state.leader = "a";
+  await pass(1_000);
+  t.is(backend.api.compacted, 7);
+});
+
+test("the advice for a lost disk is given once", (t) => {
+  const warnings = [];
+  warnOfLostDisk({ id: "a", warn: (text) => warnings.push(text) }, { on: (_, tell) => [tell(), tell()] });
+  t.like(warnings, { length: 1 });
 });

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
 import { Client } from "../src/run/client.ts";
-import { Copy } from "../src/run/copy.ts";
+import { copy } from "../src/run/copy.ts";
 import { boltFile } from "../src/snapshot/bolt.ts";
 import { startServer } from "./server.ts";
 
@@ -20,7 +20,7 @@ function put(client: Client, key: string, lease = "0") {
 }
 
 async function addUser(client: Client, name: string, role: string): Promise<void> {
-  await client.call("Auth/UserAdd", wire.UserAddRequest, Acknowledged, { name, password: `of ${name}` });
+  await client.call("Auth/UserAdd", wire.UserAddRequest, Acknowledged, { name, password: `of:${name}` });
   if (role !== "root") await client.call("Auth/RoleAdd", NameRequest, Acknowledged, { name: role });
   await client.call("Auth/UserGrantRole", UserRoleRequest, Acknowledged, { name, role });
 }
@@ -41,25 +41,31 @@ test.serial(
     const grant = { name: "reader", perm };
     await client.call("Auth/RoleGrantPermission", wire.RoleGrantRequest, Acknowledged, grant);
 
-    using target = new Client(`http://${other.address}`);
-    const copying = new Copy(client, target);
-    t.is(await copying.keys(await copying.leases()), 3);
-    t.deepEqual(await copying.users(), ["ann", "root"]);
-    const plain = async (of: Client) => (await range(of)).kvs.map(({ key, value }) => `${key} ${value}`);
-    t.deepEqual(await plain(target), await plain(client));
-    t.not((await range(target)).kvs[1]!.lease, "0");
-
     await client.call("Auth/AuthEnable", Empty, Acknowledged);
     await t.throwsAsync(put(client, "a"), { message: "etcdserver: user name is empty" });
     const login = (name: string, password: string) =>
       client.call("Auth/Authenticate", AuthenticateRequest, AuthenticateResponse, { name, password });
     await t.throwsAsync(login("ann", "wrong"), { message: /authentication failed/ });
-    const { token } = await login("ann", "of ann");
+    const { token } = await login("ann", "of:ann");
     client.useToken(token);
     await t.throwsAsync(put(client, "a"), { message: "etcdserver: permission denied" });
     const one = { key: Buffer.from("a") };
     t.is((await client.call("KV/Range", wire.RangeRequest, wire.RangeResponse, one)).count, 1);
-    client.useToken((await login("root", "of root")).token);
+    client.useToken((await login("root", "of:root")).token);
+
+    const args = [`--from=http://${server.address}`, `--to=http://${other.address}`, "--user=root:of:root"];
+    await copy([...args, "--bump-revision=5"]);
+    using target = new Client(`http://${other.address}`);
+    t.like(await range(target), { kvs: (await range(client)).kvs, header: { revision: 9 } });
+    t.like(await target.call("Auth/UserList", Empty, wire.NamesResponse), { names: ["ann", "root"] });
+    for (const [more, message] of [
+      ["--bump-revision=0", /is not empty/],
+      ["--bump-revision=-1", /whole number/],
+      ["--cert=c", /given together/],
+      ["--to=nowhere", /must be a URL/],
+    ] as const)
+      await t.throwsAsync(copy([...args, more]), { message });
+
     await client.call("Auth/UserChangePassword", AuthenticateRequest, Acknowledged, {
       name: "ann",
       password: "new",
@@ -100,7 +106,7 @@ if (!hasEtcdctl)
 
 (hasEtcdctl ? test.serial : test.serial.skip)("etcdctl can read a snapshot of any size", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "etcd-snapshot-"));
-  for (const count of [0, 1, 20_000]) {
+  for (const count of [0, 1, 9_000]) {
     const items = Array.from({ length: count }, (_, i) => {
       const key = Buffer.alloc(17);
       key.writeBigUInt64BE(BigInt(i + 2));

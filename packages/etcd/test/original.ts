@@ -35,6 +35,8 @@ export class Original implements AsyncDisposable {
       ["--initial-advertise-peer-urls", peerUrl],
       ["--initial-cluster", `default=${peerUrl}`],
       ["--bcrypt-cost", "4"],
+      ["--heartbeat-interval", "20"],
+      ["--election-timeout", "100"],
     ].flat();
     const original = new Original(`127.0.0.1:${port}`, spawn("etcd", args, { stdio: "ignore" }), directory);
     using client = new Client(original.address);

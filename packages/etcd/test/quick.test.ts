@@ -1,17 +1,23 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./accounts.cases.ts";
+import "./alarms.cases.ts";
 import "./call.cases.ts";
+import "./calls.cases.ts";
 import "./connection.cases.ts";
 import "./copying.cases.ts";
+import "./first-start.cases.ts";
 import "./flags.cases.ts";
 import "./frames.cases.ts";
 import "./interrupted.cases.ts";
 import "./large.cases.ts";
+import "./logins.cases.ts";
 import "./maintenance.cases.ts";
 import "./meanwhile.cases.ts";
 import "./members.cases.ts";
 import "./model.cases.ts";
+import "./snapshot-files.cases.ts";
 import "./stored.cases.ts";
+import "./wait-queue.cases.ts";
 import "./watch-rules.cases.ts";
 import "./watches.cases.ts";
 import "./monitoring.cases.ts";

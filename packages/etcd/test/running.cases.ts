@@ -41,7 +41,8 @@ test.serial("a cluster on all interfaces grows as kubeadm grows it, and its memb
   });
   await a.call("Cluster/MemberUpdate", { ID: member.ID, peerURLs: [url(moved)] });
   await b.stop();
-  b = await start("b", flags(moved, joining));
+  // The flags of a first member do not change who a member is.
+  b = await start("b", flags(moved, `--initial-cluster=a=${url(portA)},b=${url(moved)}`));
   await until(() => b.put("after", "the move"));
   t.deepEqual(await list(b), [`a false ${url(portA)}`, `b false ${url(moved)}`]);
 
@@ -56,6 +57,12 @@ test.serial("a cluster on all interfaces grows as kubeadm grows it, and its memb
   await c.stop();
   await until(async () => /peer_sent_failures_total\S+ [1-9]/.test(await metrics()));
   await t.throwsAsync(a.call("Cluster/MemberRemove", member), { message: /unhealthy cluster/ });
+  await a.stop();
+  // The second attempt shows that the first one has released the folder.
+  for (let i = 0; i < 2; i++)
+    await t.throwsAsync(start("a", `--listen-peer-urls=http://0.0.0.0:${portA}`), {
+      message: /has 3 voters/,
+    });
 });
 
 test.serial("a single server in a container announces a usable URL, and admits no members", async (t) => {

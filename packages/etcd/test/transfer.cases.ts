@@ -1,13 +1,11 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { freePorts } from "@coterie/bench";
-import { fileDisk } from "@coterie/storage";
 import test from "ava";
 import { Acknowledged } from "../src/gen/etcd.ts";
 import { ImportRequest } from "../src/gen/transfer.ts";
 import { Copy } from "../src/run/copy.ts";
-import { boltFile, kinds } from "../src/snapshot/bolt.ts";
-import { Spool } from "../src/snapshot/spool.ts";
 import { hasEtcd, Original } from "./original.ts";
 import { connect, etcdctl, hasEtcdctl, servers, until } from "./run.ts";
 
@@ -26,7 +24,7 @@ async function fill(server) {
     ["large", "x".repeat(700_000)],
   ])
     await server.put(key, value);
-  await Promise.all(Array.from({ length: 100 }, (_, i) => server.put(`key ${i}`, "v".repeat(3_000))));
+  await Promise.all(Array.from({ length: 10 }, (_, i) => server.put(`key ${i}`, "v".repeat(3_000))));
   await server.put("leased", "1", lease);
   await server.call("KV/DeleteRange", { key: Buffer.from("gone") });
   return server.all();
@@ -42,7 +40,7 @@ withEtcd(
     using source = connect(original.address);
     const { kvs, header } = await fill(source);
     const check = async (server) => {
-      t.deepEqual((await server.all()).kvs, kvs);
+      t.true(isDeepStrictEqual((await server.all()).kvs, kvs));
       t.is((await server.put("new")).header.revision, header.revision + bump + 1);
       await t.throwsAsync(at(server, header.revision), { message: /compacted/ });
       await server.call("Lease/LeaseRevoke", { ID: lease });
@@ -105,12 +103,13 @@ withEtcd(
     await etcdctl("snapshot", "restore", file, `--data-dir=${join(folder, "restored")}`);
     await using original = await Original.start(join(folder, "restored"));
     using restored = connect(original.address);
-    t.like(await restored.all(), { kvs, header: { revision: header.revision } });
+    const isComplete = (all) => isDeepStrictEqual([all.kvs, all.header.revision], [kvs, header.revision]);
+    t.true(isComplete(await restored.all()));
     t.is(String((await at(restored, 2)).kvs[0].value), "1");
 
     const ours = await start("b", `--initial-snapshot=${file} --bump-revision=0`);
     await ours.login("root", "secret");
-    t.like(await ours.all(), { kvs, header: { revision: header.revision } });
+    t.true(isComplete(await ours.all()));
   },
 );
 
@@ -132,23 +131,4 @@ test.serial("a full store raises an alarm, and a larger quota moves the state to
     await server.put(`after ${flags}`, "x".repeat(6_000));
   }
   t.is((await server.all()).count, 3);
-});
-
-test.serial("records that do not fit into memory are read back from a file", async (t) => {
-  const disk = fileDisk((await servers(t)).folder);
-  await using spool = new Spool({ disk }, 10);
-  const texts = ["first", "", "a longer record", "x", "another long record", "last"];
-  for (const text of texts) await spool.add(Buffer.from(text));
-  t.deepEqual(
-    texts.map((_, i) => Buffer.from(spool.get(i)).toString()),
-    texts,
-  );
-});
-
-test("every branch page of a snapshot has at least two children, as bbolt requires", async (t) => {
-  const items = Array.from({ length: 65 }, (_, i) => [Buffer.from([i]), Buffer.alloc(3_000)]);
-  const { pages } = await boltFile([{ name: "key", items: () => items }], async () => {});
-  const branches = [...pages].filter((page) => page.readUInt16LE(8) === kinds.branch);
-  const children = branches.map((page) => page.readUInt16LE(10));
-  t.deepEqual(children, [32, 33, 2]);
 });

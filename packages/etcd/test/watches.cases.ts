@@ -222,3 +222,47 @@ test("a stream that requires a leader ends after three seconds without one, and 
   open(["hasleader", "true"]);
   t.is(await count(0), 3);
 });
+
+test("a new watch never takes the id of an open one, and nothing follows a cancellation while the client is slow", async (t) => {
+  const { server, put } = await start();
+  const stream = new Stream(server);
+  for (const watchId of [1, 2, 0, 0]) await stream.create(keysOf(watchId === 1 ? "a" : "b"), { watchId });
+  t.deepEqual(stream.take(), ["1 created", "2 created", "0 created", "3 created"]);
+  const read = stream.pause();
+  for (const value of "123") await put("a", value);
+  await stream.cancel(1);
+  await read();
+  t.deepEqual(stream.take(), ["1 a=1", "1 canceled"]);
+});
+
+test("periodic progress begins again for a new watch after the last one has ended, and each request gets its own", async (t) => {
+  const { cluster, server } = await start();
+  const stream = new Stream(server);
+  await stream.create(keysOf("a"), { progressNotify: true });
+  await stream.cancel(0);
+  await cluster.run(2, 600_000);
+  t.is(cluster.timers.size, 0);
+  for (const key of "ab") await stream.create(keysOf(key), { progressNotify: true });
+  stream.take();
+  t.is(cluster.timers.size, 1);
+  await cluster.run(1, 600_000);
+  t.deepEqual(stream.take(), ["1 progress 1", "2 progress 1"]);
+  const read = stream.pause();
+  for (let i = 0; i < 3; i++) await stream.requestProgress();
+  await read();
+  t.deepEqual(stream.take(), Array(3).fill("-1 progress 1"));
+});
+
+test("the previous value of a key that a transaction changes twice is that of the previous revision", async (t) => {
+  const { server, put } = await start();
+  await put("a", "1");
+  const stream = new Stream(server);
+  await stream.create(keysOf("a"), { prevKv: true });
+  const success = [
+    { $case: "requestPut", value: putting(["a", "2"]) },
+    { $case: "requestDeleteRange", value: whole(wire.DeleteRangeRequest, keysOf("a", "\0")) },
+  ].map((request) => ({ request }));
+  await server.call("KV/Txn", { compare: [], success, failure: [] }, {});
+  await turns();
+  t.deepEqual(stream.take(), ["0 created", "0 a=2 was 1 no a was 1"]);
+});

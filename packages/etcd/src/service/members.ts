@@ -141,18 +141,36 @@ export class Members implements Disposable {
           String(known?.[field]) === String(wanted[field]);
         const hasClusterId = this.#voters.length === 0 || this.#backend.shared.clusterId !== undefined;
         if (isSame("clientUrls") && isSame("peerUrls") && isSame("name") && hasClusterId) return;
-        await this.#write(id, wanted);
+        // A `member update` may arrive before this write.
+        await this.#update(id, (now) => ({
+          ...now,
+          ...wanted,
+          peerUrls: now?.hasMoved ? now.peerUrls : peerUrls,
+        }));
       } catch {
         await this.#pause();
       }
     }
   }
 
-  #write(id: string, change: Partial<MemberRecord> | undefined): Promise<unknown> {
+  #write(id: string, change: Partial<MemberRecord>): Promise<unknown> {
+    return this.#update(id, (known) => ({ clientUrls: [], peerUrls: [], ...known, ...change }));
+  }
+
+  /** Ends a request, unless a client has replaced it with another one in the meantime. */
+  #endRequest(id: string, wanted: MemberRecord["wanted"]): Promise<unknown> {
+    return this.#update(id, (known) => {
+      if (known === undefined || known.wanted !== wanted) return known;
+      return wanted === "gone" ? undefined : { ...known, wanted: undefined };
+    });
+  }
+
+  #update(id: string, next: (known: MemberRecord | undefined) => MemberRecord | undefined): Promise<unknown> {
     return this.#backend.updateShared((shared) => {
       const members = new Map(shared.members);
-      if (change === undefined) members.delete(id);
-      else members.set(id, { clientUrls: [], peerUrls: [], ...members.get(id), ...change });
+      const record = next(members.get(id));
+      if (record === undefined) members.delete(id);
+      else members.set(id, record);
       // A member that has joined later has no list of the initial voters, from which the id is derived.
       const clusterId = this.#voters.length > 0 ? this.#backend.clusterId : shared.clusterId;
       return { ...shared, members, clusterId };
@@ -244,8 +262,7 @@ export class Members implements Disposable {
       await this.#change(id, { wanted: "voter" }, isVoter, promoteMs);
       if (isVoter()) return this.#list();
       // A promotion that has failed must not happen later.
-      if (before !== "voter" && this.#backend.shared.members.get(id)?.wanted === "voter")
-        await this.#write(id, { wanted: undefined });
+      if (before !== "voter") await this.#endRequest(id, "voter");
       throw errors.learnerNotReady();
     });
     calls.unary("Cluster/MemberUpdate", MemberUpdateRequest, MemberListResponse, async (request, caller) => {
@@ -316,9 +333,9 @@ export class Members implements Disposable {
     try {
       if (wanted === "gone") {
         if ([...voters, ...learners].includes(id)) await consensus.remove(id);
-        await this.#write(id, undefined);
+        await this.#endRequest(id, wanted);
       } else if (voters.includes(id) || (wanted === "learner" && learners.includes(id)))
-        await this.#write(id, { wanted: undefined });
+        await this.#endRequest(id, wanted);
       else if (learners.includes(id)) await consensus.promote(id, { timeoutMs: reconcileMs });
       else await consensus.addLearner(id, `tcp://${urlOf(peerUrls[0]!).host}`);
     } catch {
