@@ -1,7 +1,7 @@
 import { getEventListeners, once } from "node:events";
 import { createServer } from "node:net";
 import test from "ava";
-import { op } from "../src/core/codes.ts";
+import { code, op } from "../src/core/codes.ts";
 import { importTree } from "../src/import/import-tree.ts";
 import { readTree } from "../src/import/read-tree.ts";
 import { Frames, frameOf } from "../src/jute/frames.ts";
@@ -21,9 +21,9 @@ function recordOf(type, path, count, sizes = {}) {
   return record;
 }
 
-/** Starts such a server on loopback. `closed` resolves when the last client has left. */
+/** Starts such a server on loopback. `closed` resolves when the last client has left. Each reply adds `step` to `zxid`. */
 async function source(t, count, sizes) {
-  const started = { address: "", closed: undefined };
+  const started = { address: "", closed: undefined, zxid: 7, step: 0 };
   const server = createServer({ noDelay: true }, (socket) => {
     const frames = new Frames(1_000);
     let isGreeted = false;
@@ -32,7 +32,8 @@ async function source(t, count, sizes) {
       frames.add(chunk);
       for (let frame = frames.next(); frame; frame = frames.next()) {
         const request = new JuteReader(frame);
-        const reply = new JuteWriter().int(request.int()).long(7).int(0);
+        started.zxid += started.step;
+        const reply = new JuteWriter().int(request.int()).long(started.zxid).int(0);
         if (isGreeted) reply.raw(recordOf(request.int(), request.text(), count, sizes).finish());
         isGreeted = true;
         socket.write(frameOf(reply.finish()));
@@ -110,3 +111,44 @@ test("a node with more children than a call has arguments can be imported", asyn
   await batches.next();
   t.is((await batches.next()).value.nodes[63][0], "/63");
 });
+
+test("a node that is deleted between two requests is skipped, and any other refusal ends the import", async (t) => {
+  const read = async (failing, error, record) => {
+    const request = async (type, paths) =>
+      paths.map((path) => {
+        const isFailing = type === failing && path === "/1";
+        const reply = (isFailing && record) || recordOf(type, path, 3);
+        return { zxid: 7, error: isFailing ? error : 0, record: new JuteReader(reply.finish()) };
+      });
+    const batches = await Array.fromAsync(readTree({ request }));
+    return batches.flatMap(({ nodes }) => nodes.map(([path]) => path)).join();
+  };
+  for (const type of [op.getData, op.getAcl, op.getChildren]) {
+    t.is(await read(type, code.noNode), "/,/0,/2");
+    await t.throwsAsync(read(type, code.noAuth), { message: /may not be read/ });
+    await t.throwsAsync(read(type, code.marshalling), { message: /error -5/ });
+  }
+  const hidden = new JuteWriter()
+    .int(2)
+    .int(1)
+    .text("world")
+    .text("anyone")
+    .int(31)
+    .text("digest")
+    .text("ann:x");
+  await t.throwsAsync(read(op.getAcl, code.ok, hidden), { message: /Only administrators/ });
+});
+
+test.serial(
+  "an import continues after the source's latest zxid, and reports that the source has changed",
+  async (t) => {
+    const server = await source(t, 2);
+    server.step = 2 ** 32;
+    const entries = [];
+    t.like(await importTree(server.address, {}, async (entry) => entries.push(entry)), { hasChanged: true });
+    t.is(entries.at(-1).zxid, server.zxid);
+    await t.throwsAsync(importTree(server.address, { signal: AbortSignal.abort() }), {
+      message: /Cannot connect/,
+    });
+  },
+);

@@ -66,7 +66,7 @@ test("a security setting that is not supported stops the start, from any source"
     "audit.enable=true",
     "enforce.auth.enabled=yes",
   ]) {
-    const base = ["secureClientPort=0", ...stores("server.pem", "ca.pem")];
+    const base = line.startsWith("ssl.") ? ["secureClientPort=0", ...stores("server.pem", "ca.pem")] : [];
     const flag = `-Dzookeeper.${line}`;
     const script = { "/conf/java.env": `export SERVER_JVMFLAGS="$SERVER_JVMFLAGS ${flag}"` };
     for (const [source, ...args] of [
@@ -183,4 +183,87 @@ test("settings that are ignored, or probably not meant as they are read, cause a
     [/--servers repeats/, null, ["--id", "1", "--servers", "1=a:1,1=b:1"]],
   ])
     t.regex((await plan(...given)).notices.join(), pattern);
+});
+
+test("each flag and key sets its own part of the plan, and the more specific source counts", async (t) => {
+  const three = ["server.1=a:1:2", "server.2=b:1:2", "server.3=c:1:2:observer", "group.1=1:2"];
+  const secure = ["secureClientPort=1", ...stores("server.pem", "ca.pem")];
+  const files = { "/dynamic": three.join("\n"), "/d/myid": "2\n", "/password": "secret\r\n" };
+  const tick = (ms) => `-Dzookeeper.tickTime=${ms}`;
+  for (const [expected, lines, args, variables] of [
+    [{ id: "3", options: { voters: ["1", "2"], weights: [{ 1: 1, 2: 1 }] } }, three, ["--id=3"]],
+    [{ options: { voters: { length: 0 }, weights: { length: 0 } } }, three, ["--id=1", "--join"]],
+    [{ id: "2", listen: "tcp://b:1" }, ["dataDir=/d", "dynamicConfigFile=/dynamic"], [], { ZOO_MY_ID: "1" }],
+    [{ id: "1", data: "/e" }, ["dataDir=/d", ...three], ["--data=/e"], { ZOO_MY_ID: "1" }],
+    [{ peers: { 1: "tcp://x:1", 2: undefined } }, three, ["--id=1", "--servers=1=x:1"]],
+    [{ options: { port: 3 } }, ["clientPort=1", "server.1=a:1:2;2"], ["--id=1", "--port=3"]],
+    [
+      { options: { port: 2, address: "h" } },
+      ["clientPort=1", "clientPortAddress=h", "server.1=a:1:2;0.0.0.0:2"],
+      ["--id=1"],
+    ],
+    [{ options: { prometheus: { port: 5, address: "127.0.0.1" } } }, null, ["--metrics-port=5"]],
+    [{ options: { tickMs: 1 } }, ["tickTime=1"], [tick(2)], { ZOO_CFG_EXTRA: "tickTime=3" }],
+    [{ options: { tickMs: 2 } }, [], [tick(2)], { JVMFLAGS: tick(3) }],
+    [{ data: "zookeeper-data" }, [], ["-Dzookeeper.dataDir=/d"]],
+    [
+      { options: { requestBytesMax: 0xfffff, sweepMs: 7 } },
+      [],
+      ["-Djute.maxbuffer=0xfffff", "-Dznode.container.checkIntervalMs=7"],
+    ],
+    [
+      { options: { ttls: true, quotas: undefined, reconfig: false } },
+      ["extendedTypesEnabled=TRUE", "reconfigEnabled=no"],
+    ],
+    [
+      { options: { quotas: true, reconfig: true, sessionMsMin: 5 } },
+      ["enforceQuota=true", "reconfigEnabled=true", "minSessionTimeout=5"],
+    ],
+    [
+      { options: { connectionsPerAddressMax: 0, words: ["srvr", "a", "b"] } },
+      ["maxClientCnxns=0", "4lw.commands.whitelist=a,\\", "  b"],
+    ],
+    [{ options: { requiredSchemes: { length: 0 } } }, ["enforce.auth.schemes=sasl"]],
+    [
+      { options: { tls: { clientCa: undefined, minVersion: "TLSv1.3" } } },
+      [...secure, "ssl.clientAuth=NONE", "ssl.protocol=TLSv1.3"],
+    ],
+    [{ options: { tls: { minVersion: "TLSv1.3" } } }, [...secure, "ssl.ciphersuites=TLS_AES_128_GCM_SHA256"]],
+    [
+      { options: { address: "h" } },
+      [
+        ...secure,
+        "ssl.keyStore.password=x",
+        "ssl.keyStore.passwordPath=/password",
+        "secureClientPortAddress=h",
+      ],
+    ],
+  ])
+    t.like(await plan(lines, args, variables, files), expected, JSON.stringify(expected));
+  for (const [message, lines, args] of [
+    [/must include this one, 4/, three, ["--id=4"]],
+    [/id of this server is missing/, ["dataDir=/e", ...three]],
+    [/need, want or none/, [...secure, "ssl.clientAuth=yes"]],
+    [/quorum.auth.enableSasl is a security setting/, [], ["-Dquorum.auth.enableSasl=true"]],
+    [/raft or zab/, null, ["--protocol=paxos"]],
+    [/must be a port/, null, ["--port=65536"]],
+    [/--servers must be like/, null, ["--servers=a=h:1"]],
+    [/must be HOST:PORT/, null, ["--advertise=tcp://h:1"]],
+  ])
+    await t.throwsAsync(async () => plan(lines, args), { message });
+});
+
+test("options that would leave a port unprotected, or none open, are refused without showing the key", (t) => {
+  const tls = { port: 1, cert: "c", key: "private" };
+  for (const more of [
+    { plain: false },
+    { tls: { ...tls, clientAuth: "need" } },
+    { tls: { ...tls, clientCa: "" } },
+    { tls: { ...tls, port: undefined } },
+  ]) {
+    const { message } = t.throws(() => settingsOf({ log() {}, voters: [], ...more }), {
+      code: "ZOOKEEPER_OPTION",
+    });
+    t.false(message.includes("private"));
+  }
 });

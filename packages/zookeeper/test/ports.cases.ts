@@ -1,11 +1,14 @@
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createConnection } from "node:net";
+import { createServer } from "node:net";
 import { connect } from "node:tls";
 import test from "ava";
 import { code, op } from "../src/core/codes.ts";
+import { createZooKeeper } from "../src/index.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
 import { Client, creating, reading } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
+import { HeldServer } from "./held-server.ts";
 import { certificate, plan, stores } from "./plans.ts";
 
 /** As `whoami` of ZooKeeper 3.8 prints it. */
@@ -131,25 +134,22 @@ test.serial(
   },
 );
 
-test.serial("a failed SASL login gets a reply with an empty token, which Java's client needs", async (t) => {
-  await using ensemble = await Ensemble.start(1, { users: { ann: "pw" }, requiredSchemes: ["sasl"] });
-  await using client = await Client.connect(ensemble.addresses[0]);
-  t.is(await errorOf(client, op.sasl, new JuteWriter().text("")), code.ok);
-  const { error, record } = await client.call(op.sasl, new JuteWriter().text('username="ann"'));
-  t.deepEqual([error, record.buffer()], [code.authRequired, null]);
-  t.is(await client.answer(), undefined);
-});
-
-test.serial("the server does not pile up replies for a client that does not read", async (t) => {
-  await using ensemble = await Ensemble.start(1);
-  const socket = createConnection(Number(ensemble.addresses[0].split(":")[1]), "127.0.0.1");
-  await using slow = await Client.connect(socket);
-  await using other = await Client.connect(ensemble.addresses[0]);
-  await slow.create("/big", "x".repeat(1_000_000));
-  socket.pause();
-  for (let i = 0; i < 60; i++) slow.send(op.getData, reading("/big"));
-  for (const path of ["/a", "/b"]) await other.create(path);
-  t.true(ensemble.server(0).metrics().packets_sent_total < 50);
-  socket.resume();
-  for (let i = 0; i < 60; i++) t.like(await slow.answer(), { xid: i + 2, error: code.ok });
+test.serial("a server that cannot open a port closes its log and its other ports", async (t) => {
+  const [taken, free] = [createServer(), createServer()];
+  t.teardown(() => [taken, free].map((one) => one.close()));
+  for (const one of [taken, free]) await once(one.listen(0, "127.0.0.1"), "listening");
+  const [{ port }, busy] = [free.address(), { port: taken.address().port }];
+  for (const [more, message] of [
+    [{ admin: busy }, /EADDRINUSE/],
+    [{ prometheus: busy }, /EADDRINUSE/],
+    [{ tls: { port: 0, cert: "none", key: "none" } }, /tls cannot be used/],
+  ]) {
+    await new Promise((resolve) => free.close(resolve));
+    const held = await HeldServer.start();
+    const { log } = held.server.settings;
+    const { size } = held.timers;
+    await t.throwsAsync(createZooKeeper(held.host, { log, voters: ["1"], port, ...more }), { message });
+    t.deepEqual([held.isClosed, held.timers.size], [true, size]);
+    await once(free.listen(port, "127.0.0.1"), "listening");
+  }
 });

@@ -203,3 +203,28 @@ test("ACLs, ephemeral nodes and the size of a subtree", (t) => {
     ["ip ::1", "digest ann"],
   );
 });
+
+test("a read sets a watch only if it is asked to, also within several reads, and an old client restores three kinds", (t) => {
+  const { ask, watched } = clientOf([["/a", 1]]);
+  for (const type of [op.exists, op.getData, op.getChildren, op.getChildren2])
+    ask(type, reading("/a", false));
+  t.deepEqual(watched(), []);
+  const several = (type) =>
+    record().int(type).bool(false).int(-1).text("/a").bool(true).int(-1).bool(true).int(-1);
+  t.is(ask(op.multiRead, several(op.exists)), code.unimplemented);
+  t.is(ask(op.removeWatches, record().text("/a").int(6)), code.badArguments);
+  ask(op.multiRead, several(op.getChildren));
+  t.is(typeof ask(op.setWatches, record().long(1).int(1).text("/a").int(0).int(-1)), "object");
+  t.deepEqual(watched(), ["data /a", "child /a"]);
+});
+
+test("an ACL can be read with the permission to read or to administer, and not with others", (t) => {
+  for (const [perms, isAllowed] of [
+    [Perms.read, true],
+    [Perms.admin, true],
+    [Perms.write | Perms.create | Perms.delete, false],
+  ]) {
+    const { ask } = clientOf([["/a", 1, { acl: [{ perms, ...ann }] }]]);
+    t.is(ask(op.getAcl, record().text("/a"), [ann]) !== code.noAuth, isAllowed);
+  }
+});

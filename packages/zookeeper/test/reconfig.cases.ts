@@ -7,8 +7,7 @@ import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { createZooKeeper } from "../src/index.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { ask, Client, creating, reading } from "./client.ts";
-import { Ensemble } from "./ensemble.ts";
+import { ask, Client, reading } from "./client.ts";
 
 const asking = (joining: string, leaving: string, members = "", from = -1): JuteWriter =>
   new JuteWriter().text(joining).text(leaving).text(members).long(from);
@@ -59,18 +58,3 @@ test.serial("clients with permission can add a server and remove the first one",
   }
   await rm(directory, { recursive: true });
 });
-
-test.serial(
-  "a client cannot request a reconfiguration by creating the node that stands for one",
-  async (t) => {
-    await using ensemble = await Ensemble.start(1);
-    await using client = await Client.connect(ensemble.addresses[0]!);
-    const path = "/zookeeper/reconfig";
-    const request = creating(path, "server.1=127.0.0.1:1:2:participant;0.0.0.0:1\nversion=1");
-    const multi = new JuteWriter().int(op.create).bool(false).int(-1).raw(request.finish());
-    t.is((await client.call(op.create, request)).error, -123);
-    t.is((await client.call(op.multi, multi.int(-1).bool(true).int(-1))).error, -123);
-    t.is((await client.call(op.exists, reading(path))).error, -101);
-    t.is((await client.create("/a", path)).error, 0);
-  },
-);

@@ -1,122 +1,16 @@
 // What a server does at its limits, and while its log or its clients are slow.
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { Duplex } from "node:stream";
-import { seededRandom } from "@coterie/host";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { code, op } from "../src/core/codes.ts";
-import { Frames, frameOf } from "../src/jute/frames.ts";
 import { JuteReader } from "../src/jute/reader.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { admit } from "../src/node/connection.ts";
-import { Server } from "../src/node/server.ts";
-import { settingsOf } from "../src/options.ts";
 import { creating, reading, setting } from "./client.ts";
+import { HeldServer } from "./held-server.ts";
 import { contents, machine } from "./machines.ts";
 
-const turn = () => new Promise(setImmediate);
 const range = (count) => Array.from({ length: count }, (_, i) => i);
-
-/** A real server whose log, clock and sockets are in the hands of a test. */
-class HeldServer {
-  now = 0;
-  /** The calls that the log has not answered. */
-  calls = [];
-  #timers = new Set();
-  #index = 0;
-
-  static async start(options = {}) {
-    const held = new HeldServer();
-    const wake = (at, act) => {
-      const timer = { at, act };
-      held.#timers.add(timer);
-      return () => held.#timers.delete(timer);
-    };
-    const clock = { now: () => held.now, wall: () => held.now, wake };
-    const host = { id: "1", epoch: 1, random: seededRandom(1), clock, failed: new AbortController().signal };
-    const log = async (_, given) => held.#log(given);
-    held.server = new Server(host, settingsOf({ log, voters: ["1"], tickMs: 200, ...options }));
-    await held.server.join();
-    return held;
-  }
-
-  #log({ stateMachine, commandBytesMax }) {
-    this.machine = stateMachine;
-    const call = (command, act) =>
-      new Promise((resolve, reject) => this.calls.push({ command, finish: () => resolve(act()), reject }));
-    const propose = (command) => {
-      const bytes = stateMachine.commands.encode(command);
-      return call(command, () => {
-        ok(bytes.length <= commandBytesMax, "the log accepts the entry");
-        return stateMachine.apply(stateMachine.commands.decode(bytes), {
-          index: ++this.#index,
-          time: this.now,
-        });
-      });
-    };
-    return { propose, barrier: () => call({}, () => {}), status: () => ({ id: "1", leader: "1" }) };
-  }
-
-  /** Lets time pass while the log answers nothing. */
-  async pass(ms) {
-    await turn();
-    this.now += ms;
-    for (const timer of [...this.#timers])
-      if (timer.at <= this.now && this.#timers.delete(timer)) timer.act();
-    await turn();
-  }
-
-  /** Answers calls until the server is idle. */
-  async settle(ms = 0) {
-    await this.pass(ms);
-    for (let idle = 0; idle < 2; idle++) {
-      for (const { finish } of this.calls.splice(0)) {
-        finish();
-        idle = -1;
-      }
-      await this.pass(0);
-    }
-  }
-
-  /** A client that has asked for a session. While `isStalled` is set, it does not read. */
-  client(timeoutMs = 4_000) {
-    const frames = new Frames(2 ** 30);
-    const client = { replies: [], xid: 0, isStalled: false };
-    const write = (chunk, _, done) => {
-      client.unread = () => {
-        client.unread = undefined;
-        frames.add(Buffer.from(chunk));
-        for (let frame = frames.next(); frame; frame = frames.next()) {
-          const record = new JuteReader(frame);
-          client.replies.push({ xid: record.int(), zxid: record.long(), error: record.int(), record });
-        }
-        done();
-      };
-      if (!client.isStalled) client.unread();
-    };
-    client.socket = Object.assign(new Duplex({ read() {}, write }), { setNoDelay() {} });
-    client.encode = (type, record = new JuteWriter()) =>
-      Buffer.from(
-        frameOf(
-          new JuteWriter()
-            .int(++client.xid)
-            .int(type)
-            .raw(record.finish())
-            .finish(),
-        ),
-      );
-    client.send = (...request) => client.socket.push(client.encode(...request));
-    client.catchUp = () => {
-      client.isStalled = false;
-      client.unread?.();
-    };
-    admit(this.server, client.socket);
-    const hello = new JuteWriter().int(0).long(0).int(timeoutMs).long(0).buffer(Buffer.alloc(16));
-    client.socket.push(frameOf(hello.finish()));
-    return client;
-  }
-}
 
 test("requests of any size and number are answered in order, however slow the log and the clients are", async (t) => {
   const situations = new Situations(

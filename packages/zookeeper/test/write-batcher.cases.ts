@@ -58,3 +58,19 @@ test("entries are limited in size, and the writes of one client are never split"
   t.deepEqual(await write(...all), [1, 2, 3, 4, 5]);
   t.deepEqual(sizes, [1, 1, 1, 2]);
 });
+
+test("an entry has at most 1,000 operations, waits as long as its most patient client, and delays no later one", async (t) => {
+  const entries: string[] = [];
+  const clock = {
+    now: () => 0,
+    wake: (_at: number, act: () => void) => queueMicrotask(act),
+  } as unknown as Clock;
+  const write = batchWrites(clock, (command, timeoutMs) => {
+    if (command.type === "writes") entries.push(`${command.writings.length} ${timeoutMs}`);
+    return new Promise(() => {});
+  });
+  const operations = Array(200).fill(written(1n).operations[0]);
+  for (const timeoutMs of [1, 9, 2, 3, 4, 5]) void write({ ...written(1n), operations }, timeoutMs);
+  await new Promise(setImmediate);
+  t.deepEqual(entries, ["5 9", "1 5"]);
+});

@@ -265,7 +265,8 @@ export class Server implements ZooKeeper, Listener {
     const server = BigInt(number);
     const next = (server << 56n) | ((BigInt(this.now) & 0xff_ffff_ffffn) << 16n);
     this.#lastSession = next > this.#lastSession ? next : this.#lastSession + 1n;
-    return this.#lastSession;
+    // Clients and the log read an id with a sign, so it is negative at servers from 128 on.
+    return BigInt.asIntN(64, this.#lastSession);
   }
 
   bindSession(connection: ClientConnection, session: bigint): void {
