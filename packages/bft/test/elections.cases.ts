@@ -62,3 +62,34 @@ test("21: a restarted member knows the current validators", (t) => {
   network.run(2_000);
   t.is(network.texts("a").length, 4);
 });
+
+test("a member without a vote signs nothing, and its command waits until it is elected", (t) => {
+  const network = electing({ a: 1, b: 1, c: 1, d: 1 }, ["e"]);
+  const kinds = new Set<unknown>();
+  network.propose("e", "a1 b1 c1 e2");
+  network.propose("a", "a1 b1 c1 d2");
+  network.run(2_000, ({ from, message }) => from !== "e" || kinds.add(message.body?.$case).size > 0);
+  t.deepEqual([[...kinds], of(network, "e")], [["status"], "a1 b1 c1 d2"]);
+  network.propose("a", "a1 b1 c1 d1 e1");
+  network.run(5_000);
+  t.is(of(network, "a"), "a1 b1 c1 e2");
+});
+
+test("the waiting batch of a member that is voted out is dropped, and the group becomes idle", (t) => {
+  const network = electing({ a: 1, b: 1, c: 1, d: 1 }, []);
+  network.run(10);
+  network.propose("d", "a9");
+  const batches = network.messages.splice(0);
+  network.propose("a", "a1 b1 c1");
+  let isSent = false;
+  network.run(5_000, ({ from, message }) => {
+    // The batch reaches c after the last block that could contain it was proposed.
+    if (!isSent && network.core("c").inspection.height === 2 && message.body?.$case === "proposal") {
+      network.deliver(batches.find(({ to }) => to === "c")!);
+      isSent = true;
+    }
+    return from !== "d" || message.body?.$case !== "batch";
+  });
+  t.deepEqual([isSent, of(network, "c")], [true, "a1 b1 c1"]);
+  t.like(network.core("c").inspection, { height: 3, round: 0 });
+});

@@ -44,6 +44,8 @@ export class Network {
   messages: Envelope[] = [];
   readonly evidence: Evidence[] = [];
   instantDisk = true;
+  /** If set, reads from the disk wait here until the test calls them. Each returns the id of its reader. */
+  slowReads: (() => string)[] | undefined;
   /** Position of the snapshot that starting members find. */
   snapshot: Position = logStart;
   readonly #options: Partial<BftCoreOptions>;
@@ -129,7 +131,13 @@ export class Network {
       const entries = member.journal.flatMap(({ record }) =>
         record?.$case === "entry" ? [record.value] : [],
       );
-      member.core.fetched(effect, entries.slice(effect.from - 1, effect.to), this.now);
+      const read = (): string => {
+        member.core.fetched(effect, entries.slice(effect.from - 1, effect.to), this.now);
+        if (this.slowReads) this.drain(id);
+        return effect.reader;
+      };
+      if (this.slowReads) this.slowReads.push(read);
+      else read();
     }
   }
 

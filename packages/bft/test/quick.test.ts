@@ -8,6 +8,8 @@ import "./evidence.cases.ts";
 import "./members.cases.ts";
 import "./model.cases.ts";
 import "./planted.cases.ts";
+import "./proposals.cases.ts";
+import "./pruning.cases.ts";
 import "./requests.cases.ts";
 import "./restarts.cases.ts";
 import "./stake.cases.ts";

@@ -9,6 +9,7 @@ import {
   type StakeCommand,
   signOrder,
   stake,
+  verifyEvidence,
 } from "../src/index.ts";
 import { Ed25519Signatures } from "../src/node/keys.ts";
 
@@ -112,4 +113,12 @@ test("22: contradicting votes cost a validator a part of its stake and its vote,
   bank.now = 1_000;
   t.is(bank.order("c", 2, { do: "pay", to: people("a").publicKey, amount: 90 }), "done");
   t.is(bank.do({ evidence: lie("c", { height: 8 }) }), "nothing of this validator is at stake");
+});
+
+test("amounts that could become inexact are refused at the start, and a key that is none verifies nothing", (t) => {
+  const rich = (amount: number) => ({ balances: { [people("rich").publicKey]: amount } });
+  t.notThrows(() => stake({ chain, validators, ...rich(2 ** 50 - 401), validatorsMax: 200 }));
+  for (const more of [rich(2 ** 50 - 400), rich(0.5), rich(-1), { validators: [] }, { validatorsMax: 201 }])
+    t.throws(() => stake({ chain, validators, ...more }), { code: "BFT_OPTION" });
+  t.false(verifyEvidence(chain, "no key", lie("a")));
 });
