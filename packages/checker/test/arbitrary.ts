@@ -23,9 +23,9 @@ export function smallHistory<I, O>(
       const invokedAt = free[process]! + wait;
       const completedAt = invokedAt + lasts;
       free[process] = completedAt;
-      return outcome === "ok"
-        ? { process, invokedAt, completedAt, input, output, outcome }
-        : { process, invokedAt, input, outcome: outcome as "unknown" | "failed" };
+      if (outcome === "ok") return { process, invokedAt, completedAt, input, output, outcome };
+      // Some callers note when they gave up.
+      return { process, invokedAt, ...(lasts < 2 && { completedAt }), input, outcome };
     });
   });
 }

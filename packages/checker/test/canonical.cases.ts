@@ -77,3 +77,30 @@ test("a value of another realm has the same text", (t) => {
   const foreign = runInNewContext("({ a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) })");
   t.true(same(foreign, { a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) }));
 });
+
+test("values that differ in one part, or only in where their parts end, are distinguished", (t) => {
+  const values = [
+    ...[new Date(0), new Date(1), 0, Uint8Array.of(1, 23), Uint8Array.of(12, 3), Uint8Array.of(1, 2, 3)],
+    ...[[1, 23], [12, 3], [[1], 23], ["a", "b"], ['a","b'], ["a,b"], new Set([1, 23]), new Set([123])],
+    ...[
+      { a: 1, b: 2 },
+      { "a:1,b": 2 },
+      { 'a":1,"b': 2 },
+      { a: 1, b: null },
+      { a: 1 },
+      { a: 1, b: 0 },
+      { b: 1 },
+    ],
+    ...[
+      [1, 2],
+      [1, 3],
+      [2, 2],
+      ["1", 2],
+    ].map((entry) => new Map([entry as [unknown, unknown]])),
+  ];
+  t.is(new Set(values.map(canonical)).size, values.length);
+  t.deepEqual([same(Number.NaN, Number.NaN), same(1, "1"), same(null, undefined)], [true, false, false]);
+  const nested = (depth: number): unknown => (depth === 0 ? 1 : [nested(depth - 1)]);
+  t.notThrows(() => canonical([nested(63), Object.create(null), Array(100).fill([])]));
+  t.throws(() => canonical(nested(65)), { instanceOf: ModelError });
+});

@@ -2,6 +2,7 @@ import test from "ava";
 import { stronglyConnected } from "../src/transactions/components.ts";
 import { classify, findCycles } from "../src/transactions/cycles.ts";
 import { type Dependency, DependencyGraph } from "../src/transactions/graph.ts";
+import { createRandom } from "./arbitrary.ts";
 
 /** Creates a graph from edges such as "0 rw 1". Nodes from `transactions` on are junctions. */
 function graphOf(transactions: number, junctions: number, ...edges: string[]): DependencyGraph {
@@ -67,4 +68,37 @@ test("strongly connected components of a long chain of cycles", (t) => {
     const [min] = component.sort((a, b) => a - b);
     t.deepEqual(component, [min!, min! + 1, min! + 2]);
   }
+});
+
+test("in drawn graphs, each component has exactly the nodes that reach each other", (t) => {
+  const random = createRandom(1);
+  const nodes = [0, 1, 2, 3, 4, 5, 6];
+  for (let i = 0; i < 200; i++) {
+    const out = nodes.map(() => nodes.filter(() => random() < 0.22));
+    const reached = nodes.map((node) => new Set([node]));
+    for (const set of reached) for (const node of set) for (const next of out[node]!) set.add(next);
+    const groups = nodes.map((node) =>
+      nodes.filter((other) => reached[node]!.has(other) && reached[other]!.has(node)),
+    );
+    const components = stronglyConnected(nodes.length, (node) => out[node]!).map((one) =>
+      one.sort().join(""),
+    );
+    const expected = new Set(groups.filter(({ length }) => length > 1).map((group) => group.join("")));
+    t.is(components.sort().join(), [...expected].sort().join());
+  }
+});
+
+test("each component gives its own cycle, and a node may be passed after either kind of edge", (t) => {
+  t.is(found(graphOf(4, 0, "0 ww 1", "1 ww 0", "1 ww 2", "2 ww 3", "3 ww 2")).length, 2);
+  // The shortest way to 3 ends with a missed write, which the next one must not follow.
+  const graph = graphOf(6, 0, "0 rw 1", "1 ww 2", "2 rw 3", "2 ww 4", "4 ww 3", "3 rw 5", "5 ww 0", "5 rw 1");
+  t.true(found(graph).some(([kind]) => kind === "G-nonadjacent"));
+});
+
+test("a path that passes one transaction twice is no cycle of its own", (t) => {
+  const graph = graphOf(4, 0, "0 rw 1", "1 ww 2", "2 ww 1", "1 rw 3", "3 ww 0");
+  t.deepEqual(
+    found(graph).map(([kind]) => kind),
+    ["G0", "G2-item"],
+  );
 });

@@ -138,3 +138,30 @@ test("a recorder records operations and unknown outcomes", (t) => {
   t.is(recorder.history()[0]?.outcome, "ok");
   t.throws(() => first.failed(10), { instanceOf: HistoryError, message: /ended twice/ });
 });
+
+test("a line of the maximum length needs no line end, and an output that is false, 0 or empty is kept", async (t) => {
+  for (const output of [false, 0, ""]) {
+    const line = JSON.stringify({
+      process: 0,
+      invokedAt: 0,
+      completedAt: 0,
+      input: 0,
+      output,
+      outcome: "ok",
+    });
+    for (const text of [line, `${line}\n`])
+      t.deepEqual(await readHistory([...text], { lineLengthMax: line.length }), [JSON.parse(line)]);
+  }
+  t.like(parseHistory('{"process":1,"invokedAt":1,"completedAt":null,"outcome":"unknown"}'), { length: 1 });
+});
+
+test("bytes may arrive in one reused buffer, and a file that ends within a character is refused", async (t) => {
+  const bytes = Buffer.from(`${start}\n# é`);
+  const reused = function* (length: number) {
+    const buffer = Buffer.alloc(1);
+    for (const byte of bytes.subarray(0, length)) yield buffer.fill(byte);
+  };
+  t.is((await readHistory(reused(bytes.length))).length, 1);
+  await t.throwsAsync(readHistory(reused(bytes.length - 1)), { message: /not valid utf-8/ });
+  await t.throwsAsync(readHistory(reused(1)), { message: /not JSON/ });
+});

@@ -82,23 +82,23 @@ test("with too few steps, the verdict is unknown and never wrong", (t) => {
 test("a time limit uses the given clock, and leads to unknown", (t) => {
   const hard = withStaleRead(linearizableHistory({ seed: 4, operations: 300, clients: 25, keys: 1 }), 0.5);
   let looks = 0;
-  const time = { now: () => looks++, limit: 20 };
+  const time = { now: () => looks++, limit: 6 };
   t.is(checkLinearizable(hard, searchedKv, { budget: { time } }).verdict, "unknown");
-  t.true(looks > 10 && looks < 100);
+  t.true(looks > 5 && looks < 30);
 });
 
 test("a memory limit leads to unknown", (t) => {
   const hard = withStaleRead(linearizableHistory({ seed: 4, operations: 300, clients: 25, keys: 1 }), 0.5);
-  const report = checkLinearizable(hard, searchedKv, { budget: { memoBytesMax: 1024 * 1024 } });
+  const report = checkLinearizable(hard, searchedKv, { budget: { memoBytesMax: 128 * 1024 } });
   t.is(report.verdict, "unknown");
-  t.true(report.steps < 10_000_000);
+  t.true(report.steps < 1_000_000);
 });
 
 test("a hard part does not use up the budget before an easy violation is found", (t) => {
   const hard = linearizableHistory({ seed: 5, operations: 600, clients: 40, keys: 1 });
   const easy = [put(100, 0, 1, 1, "easy"), get(100, 2, 3, 7, "easy")];
-  t.is(checkLinearizable(hard, searchedKv, { budget: { steps: 300_000 } }).verdict, "unknown");
-  const report = checkLinearizable([...hard, ...easy], searchedKv, { budget: { steps: 300_000 } });
+  t.is(checkLinearizable(hard, searchedKv, { budget: { steps: 60_000 } }).verdict, "unknown");
+  const report = checkLinearizable([...hard, ...easy], searchedKv, { budget: { steps: 60_000 } });
   t.is(report.violation?.part, "easy");
   t.true(report.steps < 20_000);
 });
@@ -273,4 +273,58 @@ test("ten thousand operations by fifty clients on a hundred keys take few steps"
   t.is(report.parts.length, 100);
   t.true(report.steps < 200_000);
   t.is(checkLinearizable(withStaleRead(right, 0.7), searchedKv).verdict, "illegal");
+});
+
+test("one undecided part makes the verdict unknown, and all parts share the budget", (t) => {
+  const twice = (key: string): Kv[] => [put(1, 0, 1, 1, key), put(1, 2, 3, 1, key), get(1, 4, 5, 1, key)];
+  const history = ["a", "b", "c"].flatMap((key) => twice(key).map((one) => ({ ...one, process: key })));
+  const { steps } = checkLinearizable(history, kv);
+  const report = checkLinearizable(history, kv, { budget: { steps: steps - 1 } });
+  t.deepEqual(
+    [report.verdict, ...report.parts.map(({ verdict }) => verdict)],
+    ["unknown", "linearizable", "linearizable", "unknown"],
+  );
+  t.is(checkLinearizable(history, kv, { budget: { steps } }).verdict, "linearizable");
+  const time = { now: () => 1e12, limit: 1 };
+  t.is(checkLinearizable(history, kv, { budget: { time } }).verdict, "linearizable");
+});
+
+test("a violation that the budget cannot locate is named at a completion up to which the history is illegal", (t) => {
+  const history = Array.from({ length: 30 }, (_, i) => put(1, 2 * i, 2 * i + 1, i % 2));
+  history[20] = get(1, 40, 41, 7);
+  const blocked = new Set<number | undefined>();
+  for (let steps = 10; steps < 600; steps += 10)
+    blocked.add(checkLinearizable(history, kv, { budget: { steps } }).violation?.blocked);
+  blocked.delete(undefined);
+  t.deepEqual([Math.min(...(blocked as Set<number>)), blocked.size > 1], [20, true]);
+});
+
+test("a text is not the value that it spells, and each part begins in its own state", (t) => {
+  for (const model of [kv, searchedKv])
+    t.is(checkLinearizable([put(1, 0, 1, [1]), get(1, 2, 3, "[1]")], model).verdict, "illegal");
+  const own = nondeterministic<unknown, KvInput, KvOutput>({
+    name: "own",
+    partition: ({ key }) => key,
+    initial: (part) => [part],
+    step: (state, _, output) => (output === state ? [state] : []),
+    verifies: ({ key }) => key === "a",
+  });
+  for (const model of [own, { ...kv, initial: (part: unknown) => part }] as (typeof kv)[])
+    t.is(checkLinearizable([get(1, 0, 1, "a", "a"), get(1, 2, 3, "b", "b")], model).verdict, "linearizable");
+  t.is(checkLinearizable([get(1, 0, 1, "a", "a"), get(1, 2, 3, "b", "b")], own).judged.answers, 1);
+});
+
+test("calls of a process must not overlap in any order of recording, but may follow one without a result", (t) => {
+  const pending: Kv = { process: 1, invokedAt: 1, input: { op: "get", key: "x" }, outcome: "unknown" };
+  t.notThrows(() => checkLinearizable([get(1, 2, 5, null), get(1, 2, 2, null), pending], kv));
+  for (const history of [
+    [get(1, 3, 8, null), get(1, 0, 5, null)],
+    [
+      get(1, 0, 1, null),
+      get(1, 2, 9, null),
+      { ...pending, invokedAt: 3, completedAt: 3 },
+      get(1, 4, 5, null),
+    ],
+  ])
+    t.throws(() => checkLinearizable(history, kv), { instanceOf: HistoryError });
 });

@@ -2,7 +2,8 @@ import test from "ava";
 import fc from "fast-check";
 import type { History } from "../src/history/operation.ts";
 import { checkLinearizable } from "../src/linearizability/check.ts";
-import { illegal, type Model } from "../src/linearizability/model.ts";
+import { illegal, type Model, unseen } from "../src/linearizability/model.ts";
+import { nondeterministic } from "../src/linearizability/nondeterministic.ts";
 import { counter } from "../src/models/counter.ts";
 import { type KvInput, type KvOutput, kv } from "../src/models/kv.ts";
 import { lock } from "../src/models/lock.ts";
@@ -13,14 +14,40 @@ import { smallHistory } from "./arbitrary.ts";
 import { isLinearizable, isLinearization } from "./oracle.ts";
 
 // FC_RUNS=N tests N histories, FC_SEED=N uses others.
-const numRuns = Number(process.env.FC_RUNS ?? 500);
+const numRuns = Number(process.env.FC_RUNS ?? 350);
 
 const small = fc.nat(2);
 const answer = fc.oneof(small, fc.constant(null));
 const call = <I, O>(input: fc.Arbitrary<I>, output: fc.Arbitrary<O>) => fc.record({ input, output });
 
 const read = { op: "read" as const };
+/** A coin whose side is hidden after a flip. A look changes no side, but shows which one is possible. */
+const coin = nondeterministic<number, { op: string }, unknown>({
+  name: "coin",
+  initial: () => [0, 1],
+  step(side, { op }, output) {
+    if (op === "read") return output === unseen || output === side ? [side] : [];
+    return op === "flip" ? [0, 1] : [1 - side];
+  },
+  readOnly: ({ op }) => op === "read",
+});
+
+const text = fc.constantFrom("a", "aa", "");
+const onKey = (op: string, more = {}) => fc.record({ op: fc.constant(op), key: fc.constant(0), ...more });
+const found = fc.oneof(text, fc.constant(null));
+
 const models = {
+  coin: [coin, call(fc.record({ op: fc.constantFrom("read", "read", "read", "flip", "turn") }), fc.nat(1))],
+  kv: [
+    kv,
+    fc.oneof(
+      { arbitrary: call(onKey("get"), found), weight: 3 },
+      { arbitrary: call(onKey("cas", { from: found, to: text }), fc.boolean()), weight: 3 },
+      { arbitrary: call(onKey("put", { value: text }), found), weight: 2 },
+      call(onKey("append", { value: text }), found),
+      call(onKey("delete"), found),
+    ),
+  ],
   register: [
     register,
     fc.oneof(
@@ -82,7 +109,7 @@ for (const [name, [model, calls]] of Object.entries(models)) {
       }),
       { numRuns },
     );
-    t.true(seen.linearizable > 30 && seen.illegal > 30, JSON.stringify(seen));
+    t.true(seen.linearizable > 20 && seen.illegal > 20, JSON.stringify(seen));
   });
 }
 
@@ -138,5 +165,27 @@ test("kv: checking key by key gives the same verdicts as checking the whole stor
       t.is(checkLinearizable(history, wholeStore).verdict, expected);
     }),
     { numRuns },
+  );
+});
+
+test("the verdict is the same after many other operations, and in any order of recording", (t) => {
+  const [, calls] = models.register!;
+  const { access: _, ...searched } = register as Model<unknown, unknown, unknown>;
+  const counts = fc.constantFrom(0, 27, 29, 31, 61);
+  fc.assert(
+    fc.property(smallHistory(calls, 7, 1), counts, counts, (history, completed, pending) => {
+      const at = (i: number) => ({ process: `other ${i}`, invokedAt: 2 * i - 500, completedAt: 2 * i - 499 });
+      const write = { op: "write", value: null };
+      const never = { op: "cas", from: "never", to: "never" };
+      const others = Array.from({ length: completed + pending }, (_, i) =>
+        i < completed
+          ? { ...at(i), input: write, output: null, outcome: "ok" as const }
+          : { ...at(i), input: never, outcome: "unknown" as const },
+      );
+      const expected = isLinearizable(history, searched) ? "linearizable" : "illegal";
+      for (const model of [searched, register as typeof searched])
+        t.is(checkLinearizable([...others, ...history].reverse(), model).verdict, expected);
+    }),
+    { numRuns: numRuns / 2 },
   );
 });

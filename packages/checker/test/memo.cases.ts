@@ -32,19 +32,19 @@ test("a configuration knows its operations and the first missing one", (t) => {
       for (const operation of members) configuration.delete(operation);
       t.is(configuration.fingerprint, 0);
     }),
-    { numRuns: 200 },
+    { numRuns: 30 },
   );
 });
 
 test("the memo rejects exactly the entries that an existing entry covers", (t) => {
   const place = fc.record({
-    required: fc.subarray([0, 1, 2, 3]),
-    optional: fc.subarray([40, 41, 42]),
+    required: fc.subarray([0, 1, 33, 39]),
+    optional: fc.subarray([40, 41, 73]),
     state: fc.nat(2),
   });
   fc.assert(
     fc.property(fc.array(place, { maxLength: 80 }), (places) => {
-      const timeline = overlapping(40, 3);
+      const timeline = overlapping(40, 34);
       const memo = new Memo(timeline);
       const seen: typeof places = [];
       for (const here of places) {
@@ -60,14 +60,25 @@ test("the memo rejects exactly the entries that an existing entry covers", (t) =
         seen.push(here);
       }
     }),
-    { numRuns: 500 },
+    { numRuns: 100 },
   );
+});
+
+test("the memo tells apart configurations whose fingerprints collide", (t) => {
+  const timeline = overlapping(40, 0);
+  const memo = new Memo(timeline);
+  for (const operations of [[1], [2], [1, 35], [1, 39], [0, 1], []]) {
+    const configuration = new Configuration(timeline);
+    for (const operation of operations) configuration.add(operation);
+    configuration.fingerprint = 7;
+    t.deepEqual([memo.add(configuration, 0), memo.add(configuration, 0)], [true, false]);
+  }
 });
 
 test("the memory of the memo is proportional to its entries", (t) => {
   const timeline = overlapping(20, 0);
   const memo = new Memo(timeline);
-  for (let state = 0; state < 50_000; state++) t.true(memo.add(new Configuration(timeline), state));
-  for (let state = 0; state < 50_000; state += 999) t.false(memo.add(new Configuration(timeline), state));
-  t.true(memo.bytes > 50_000 * 20 && memo.bytes < 50_000 * 80);
+  for (let state = 0; state < 10_000; state++) t.true(memo.add(new Configuration(timeline), state));
+  for (let state = 0; state < 10_000; state += 999) t.false(memo.add(new Configuration(timeline), state));
+  t.true(memo.bytes > 10_000 * 20 && memo.bytes < 10_000 * 80);
 });

@@ -111,3 +111,43 @@ test("operations are described, and unknown operations are named in errors", (t)
     });
   }
 });
+
+test("values are compared by content, and 0, false and the empty text are values like others", (t) => {
+  const at = (op: string, more: object, output: unknown = null): Step => [{ op, key: "x", ...more }, output];
+  for (const value of [0, false, "", { n: [1] }]) {
+    const copy = structuredClone(value);
+    for (const [model, write, get] of [
+      [kv, "put", "get"],
+      [register, "write", "read"],
+    ] as const) {
+      const written = at(write, { value });
+      t.is(
+        taken(model, written, at(get, {}, copy), at("cas", { from: copy, to: 1 }, true), at(get, {}, 1)),
+        4,
+      );
+      t.is(taken(model, written, at("cas", { from: 2, to: 3 }, unseen), at(get, {}, copy), at(get, {})), 3);
+      t.is(taken(model, written, at("cas", { from: copy, to: 3 }, false)), 1);
+      t.deepEqual((model as Any).access!({ op: get }, value), { finds: value });
+    }
+    t.is(
+      taken(
+        queue,
+        at("enqueue", { value }),
+        at("enqueue", { value }),
+        at("dequeue", {}, copy),
+        at("dequeue", {}),
+      ),
+      3,
+    );
+    const twice = [at("add", { value }), at("add", { value: copy }), at("add", { value: 1 })];
+    t.is(taken(set, ...twice, at("read", {}, [1, copy]), at("remove", { value }), at("read", {}, [1])), 6);
+  }
+  t.is(taken(kv, at("put", { value: 0 }), at("append", { value: 1 }), at("get", {}, "01")), 3);
+  t.is(taken(counter, at("add", { by: 1 }, 0)), 0);
+  const acquire = (owner: number, output: unknown) => at("acquire", { owner }, output);
+  const release = (owner: number, output: unknown = true) => at("release", { owner }, output);
+  t.is(taken(lock, acquire(0, 0), acquire(1, unseen), release(1, unseen), acquire(1, false), release(0)), 5);
+  for (const output of [true, unseen])
+    t.is(taken(lock, acquire(0, 5), release(0), acquire(1, output), release(1), acquire(0, 5)), 4);
+  t.is(taken(lock, acquire(0, true), release(0, false)), 1);
+});

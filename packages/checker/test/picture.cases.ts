@@ -61,3 +61,19 @@ test("undecided and empty histories can be drawn", (t) => {
   t.true(drawLinearizability(history, searched, report).includes("the result is undecided"));
   t.true(drawLinearizability([], kv, checkLinearizable([], kv)).includes("has no operations"));
 });
+
+test("the picture shows the illegal part with the state before its violation, whichever part comes first", (t) => {
+  const at = (time: number, input: KvInput, output: unknown) => {
+    return { process: 1, invokedAt: time, completedAt: time + 1, input, output, outcome: "ok" as const };
+  };
+  const history = [
+    at(0, { op: "get", key: "a" }, null),
+    at(2, { op: "put", key: "b", value: 1 }, null),
+    at(4, { op: "append", key: "b", value: "2" }, null),
+    at(6, { op: "get", key: "b" }, 1),
+  ];
+  t.regex(
+    drawLinearizability(history, kv, checkLinearizable(history, kv)),
+    /3 operations on &#34;b&#34;.*until operation 3.*2 operations and ends in the state &#34;12&#34;/s,
+  );
+});

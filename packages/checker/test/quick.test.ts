@@ -1,8 +1,9 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./canonical.cases.ts";
+import "./command.cases.ts";
 import "./cycles.cases.ts";
 import "./eventual.cases.ts";
-import "./gaps.cases.ts";
+import "./incomplete.cases.ts";
 import "./json-lines.cases.ts";
 import "./judged.cases.ts";
 import "./linearizability.cases.ts";

@@ -76,6 +76,43 @@ const history: fc.Arbitrary<Transactions> = fc
     );
   });
 
+test("registers: if each write follows a read of its key, the two strongest levels are exact", (t) => {
+  const seen = new Set<string>();
+  const plan = fc.record({
+    steps: fc.uniqueArray(fc.tuple(fc.constantFrom("x", "y"), fc.constantFrom(1, 1, 1, 2), fc.boolean()), {
+      minLength: 1,
+      maxLength: 2,
+      selector: ([key]) => key,
+    }),
+    start: fc.nat(4),
+  });
+  fc.assert(
+    fc.property(fc.array(plan, { maxLength: 5 }), (plans) => {
+      const versions: Record<string, number[]> = { x: [], y: [] };
+      const transactions = plans.map(({ steps, start }, process) => {
+        const output = steps.flatMap(([key, back, writes]): RegisterStep[] => {
+          const read: RegisterStep = ["r", key, versions[key]!.at(-back) ?? null];
+          return writes && versions[key]!.push(process) ? [read, ["w", key, process]] : [read];
+        });
+        return {
+          process,
+          invokedAt: start,
+          completedAt: start + 2,
+          input: output,
+          output,
+          outcome: "ok" as const,
+        };
+      });
+      const { strongest } = checkTransactions(transactions, { model: "register" });
+      seen.add(strongest);
+      t.is(strongest === "strict-serializable", isSerializable(transactions, true));
+      t.is(strongest.endsWith("serializable"), isSerializable(transactions, false));
+    }),
+    { numRuns: 400 },
+  );
+  t.true(seen.size >= 3);
+});
+
 test("registers: levels that are reported as violated are indeed impossible", (t) => {
   const seen = { "strict-serializable": 0, serializable: 0, weaker: 0, missed: 0 };
   fc.assert(

@@ -94,3 +94,10 @@ test("version: each guarantee is checked by the versions of a session", (t) => {
   t.deepEqual(versions(["a", found(2)], ["a", made(2)]), [["writes-follow-reads", 0, 1]]);
   t.deepEqual(versions(["a", made(9, "other")], ["a", found(1)]), []);
 });
+
+test("operations of a session at one time keep the order of the history", (t) => {
+  const atOnce = (...actions: VersionAction[]) =>
+    actions.map((input) => ({ ...sessions(["a", input])[0]!, completedAt: 0 }));
+  t.true(checkVersionSessions(atOnce(found(1), found(2)), same).ok);
+  t.false(checkVersionSessions(atOnce(found(2), found(1)), same).ok);
+});

@@ -401,3 +401,47 @@ test("thousands of interdependent transactions are analyzed", (t) => {
   t.is(report.strongest, "snapshot-isolation");
   t.is(report.anomalies[0]?.transactions.length, n);
 });
+
+test("what cannot be known is not reported, and what follows from an unknown or a cyclic part still is", (t) => {
+  const kinds = (model: Planted["model"], history: Transaction[], linearizableKeys?: boolean): string =>
+    [...checkTransactions(history, { model, linearizableKeys }).counts.keys()].sort().join();
+  const at = (time: number, steps: unknown[], status?: TransactionStatus) =>
+    txn(steps, status, [time, time + 1]);
+  const overwritten = [at(0, [w("x", 1)]), at(2, [w("x", 2)]), at(4, [g("x", 1)])];
+  t.is(kinds("register", overwritten), "");
+  t.is(kinds("register", [at(0, [w("x", 1)], "unknown"), ...overwritten.slice(1)], true), "");
+  t.is(kinds("register", [at(0, [w("x", 1)], "unknown"), at(2, [g("x", null)])]), "");
+  t.is(
+    kinds("register", [at(0, [w("x", 1)], "unknown"), at(2, [g("x", 1)]), at(4, [g("x", null)])]),
+    "G-single-realtime",
+  );
+  t.is(kinds("register", [at(0, [w("x", 1), w("x", 2)]), at(2, [g("x", 2), w("x", 3)])], true), "");
+  t.is(kinds("register", [txn([g("x", 2), w("x", 1)]), txn([g("x", 1), w("x", 2)])]), "G1c,cyclic-versions");
+  t.regex(kinds("register", [txn([w("x", 1)]), txn([g("x", null), g("x", 1)])]), /G-single,.*internal/);
+  t.is(kinds("list-append", [txn([a("x", 1), a("x", 2)]), txn([a("x", 3), r("x", 1, 2, 3)])]), "");
+  t.is(kinds("list-append", [txn([a("x", 1), a("x", 2), r("x", 2, 1)])]), "internal");
+  t.is(kinds("list-append", [txn([a("x", 1)]), txn([r("x", 7, 1)])]), "garbage-read");
+  const aborted = [txn([a("x", 1)], "failed"), txn([a("x", 2)]), txn([a("x", 3)])];
+  const { counts } = checkTransactions([...aborted, txn([r("x", 1, 2, 3)])], { model: "list-append" });
+  t.is(counts.get("dirty-update"), 1);
+  t.regex(kinds("list-append", [...aborted, at(0, [r("x", 1, 2)]), at(2, [r("x")])]), /G-single-realtime/);
+});
+
+test("each anomaly violates the level that the literature gives it, also if more of another kind are found", (t) => {
+  const byLevel = Object.groupBy(Object.keys(anomalyLevels), (kind) => anomalyLevels[kind as AnomalyKind]);
+  t.deepEqual(
+    isolationLevels.map((level) => byLevel[level]!.join(" ")),
+    [
+      "G0-realtime G1c-realtime G-single-realtime G2-item-realtime",
+      "G2-item",
+      "internal lost-update G-single G-nonadjacent",
+      "G1a G1b G1c dirty-update",
+      "garbage-read duplicate-elements incompatible-order cyclic-versions G0",
+    ],
+  );
+  const history = [txn([a("x", 1), r("x")]), txn([a("x", 2), r("x")]), txn([r("y", 7)])];
+  t.like(checkTransactions(history, { model: "list-append", perKindMax: 1 }), {
+    strongest: "none",
+    anomalies: { length: 2 },
+  });
+});

@@ -3,7 +3,9 @@ import fc from "fast-check";
 import type { History, Operation } from "../src/history/operation.ts";
 import { isolationLevels } from "../src/transactions/anomaly.ts";
 import { checkTransactions } from "../src/transactions/check.ts";
+import { forEachPrecedence } from "../src/transactions/realtime.ts";
 import type { ListAppendStep } from "../src/transactions/transaction.ts";
+import { smallHistory } from "./arbitrary.ts";
 import { precedes } from "./oracle.ts";
 
 type Transactions = History<readonly ListAppendStep[], readonly ListAppendStep[]>;
@@ -130,3 +132,60 @@ for (const readAtTheEnd of [true, false]) {
     for (const level of isolationLevels) t.true((seen.get(level) ?? 0) > 1, level);
   });
 }
+
+const rankOf = (history, options) =>
+  [...isolationLevels, "none"].indexOf(checkTransactions(history, options).strongest);
+
+const withSteps = (history, change) =>
+  history.map((one) => ({ ...one, input: one.input.flatMap(change), output: one.output?.flatMap(change) }));
+
+const asRegister = ([verb, key, value]) => [verb === "r" ? ["r", key, value?.at(-1)] : ["w", key, value]];
+
+test("the level does not depend on names or on the order of recording, and registers show no more than lists", (t) => {
+  const names = [0, "0", "", 1, "1"];
+  const rename = (value) => (Array.isArray(value) ? value.map(rename) : (names[value - 1] ?? value));
+  const renamed = ([verb, key, value]) => [[verb, key === "x" ? 0 : "0", rename(value)]];
+  fc.assert(
+    fc.property(weakHistory(true), (history) => {
+      const rank = rankOf(history, { model: "list-append" });
+      const other = withSteps(history, renamed).reverse();
+      t.is(rankOf(other, { model: "list-append" }), rank);
+      const ofRegisters = rankOf(withSteps(history, asRegister), { model: "register" });
+      t.is(rankOf(withSteps(other, asRegister), { model: "register" }), ofRegisters);
+      t.true(ofRegisters <= rank);
+      // Only the append of an aborted transaction makes this database weaker than read committed.
+      const read = history.at(-1).output.flatMap(([, , list]) => list);
+      const aborted = history.filter(({ outcome }) => outcome === "failed").flatMap(({ input }) => input);
+      t.is(
+        rank > 3,
+        aborted.some(([, , value]) => read.includes(value)),
+      );
+      t.true(rank < 5);
+    }),
+    { numRuns: 400 },
+  );
+});
+
+test("the pairs of real time imply exactly the order of the transactions", (t) => {
+  fc.assert(
+    fc.property(smallHistory(fc.constant({ input: [], output: [] }), 9), (history) => {
+      const later = history.map(() => []);
+      const transactions = history.map((one, index) => {
+        return {
+          ...one,
+          index,
+          completedAt: one.outcome === "ok" ? one.completedAt : Number.POSITIVE_INFINITY,
+        };
+      });
+      forEachPrecedence(transactions.toReversed(), (a, b) => later[a].push(b));
+      const leads = (a, b) => later[a].some((next) => next === b || leads(next, b));
+      const pairs = history.flatMap((_, a) => history.map((_, b) => [a, b]));
+      const isWrong = ([a, b]) =>
+        history[a].completedAt === history[b].invokedAt && history[a].process === history[b].process
+          ? later[a].includes(b) && !precedes(history[a], history[b], a, b)
+          : leads(a, b) !== precedes(history[a], history[b], a, b);
+      t.is(pairs.find(isWrong), undefined);
+    }),
+    { numRuns: 200 },
+  );
+});

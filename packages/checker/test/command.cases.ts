@@ -94,3 +94,40 @@ test("usage is printed on request and for invalid arguments", async (t) => {
   t.is((await run("a", "--steps", "0")).status, 3);
   t.is((await run("a", "--what")).status, 3);
 });
+
+test("a check that was incomplete or had nothing to judge does not end with status 0", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), "coterie-check-"));
+  t.teardown(() => rm(folder, { recursive: true }));
+  const statusOf = async (calls: unknown[][], ...args: string[]): Promise<number> => {
+    const history = calls.map(([input, output = input], process) => {
+      return { process, invokedAt: 0, completedAt: 0, input, output, outcome: "ok" as const };
+    });
+    await writeFile(join(folder, "history"), formatHistory(history));
+    return (await run(join(folder, "history"), ...args)).status;
+  };
+  const [write, read] = [
+    ["w", "x", 1],
+    ["r", "x", null],
+  ];
+  const skew = [[[read, ["w", "y", 1]]], [[["r", "y", null], write]]];
+  const model = "--model=transactions";
+  t.deepEqual(
+    [
+      await statusOf([[[write]], [[read]]], model),
+      await statusOf([[[write]]], model),
+      await statusOf([[[write], []], [[read]]], model),
+      await statusOf(skew, model),
+      await statusOf(skew, model, "--steps=1"),
+      await statusOf(
+        [
+          [{ op: "read" }, 0],
+          [{ op: "read" }, 0],
+        ],
+        "--model=counter",
+      ),
+      await statusOf([[{ op: "read" }, 0]], "--model=counter"),
+      await statusOf([[{ op: "add", by: 1 }, 2]], "--model=counter"),
+    ],
+    [0, 3, 2, 1, 2, 2, 0, 1],
+  );
+});
