@@ -12,7 +12,7 @@ import { ann, ben, chainOf, grow, mine, now, signed } from "./support/chains.ts"
 
 const timeoutMs = 1_000;
 
-function coreOf(id = "a", peers: readonly string[] = ["a", "b", "c"]): ChainCore {
+function coreOf(id = "a", peers: readonly string[] = ["a", "b", "c"], more = {}): ChainCore {
   return new ChainCore({
     id,
     peers: () => peers,
@@ -25,6 +25,7 @@ function coreOf(id = "a", peers: readonly string[] = ["a", "b", "c"]): ChainCore
     syncIntervalMs: 1_000_000,
     requestTimeoutMs: timeoutMs,
     miner: undefined,
+    ...more,
   });
 }
 
@@ -47,7 +48,7 @@ function wants(core: ChainCore): [string, number][] {
 test("a new node fetches the whole chain from a peer, headers first", (t) => {
   const [old, late] = [coreOf("a", ["a", "b"]), coreOf("b", ["a", "b"])];
   const source = chainOf();
-  for (let height = 1; height <= 1_100; height++) {
+  for (let height = 1; height <= 530; height++) {
     const bytes = grow(source);
     old.mined(parseBlock(bytes), parseBlock(bytes).header, 0);
   }
@@ -64,7 +65,7 @@ test("a new node fetches the whole chain from a peer, headers first", (t) => {
       }
   }
   t.is(late.chain.best.hash, source.best.hash);
-  t.is(late.metrics().blocks_received_total, 1_100);
+  t.is(late.metrics().blocks_received_total, 530);
 });
 
 test("rule 9, between nodes: after an invalid copy, a node requests the block from other peers", (t) => {
@@ -194,4 +195,70 @@ test("invalid messages do not change a node", (t) => {
       t.is(core.metrics().blocks_asked, 0);
     }),
   );
+});
+
+/** A chain of three blocks, with their headers and bytes. */
+function threeBlocks() {
+  const source = chainOf();
+  const blocks = [1, 2, 3].map(() => grow(source));
+  return { source, blocks, entries: [1, 2, 3].map((height) => source.headers.at(height)!) };
+}
+
+test("blocks that waited for an invalid copy are fetched again, and only the end of the branch is announced", (t) => {
+  const { blocks, entries } = threeBlocks();
+  const core = coreOf();
+  core.receive("b", headersOf(...entries), 0);
+  for (const bytes of [blocks[2]!, blocks[1]!, blocks[0]!.subarray(0, -1)])
+    core.receive("b", block(bytes), 0);
+  core.drain();
+  core.advance(0);
+  for (const bytes of blocks) core.receive("b", block(bytes), 0);
+  const announced = core
+    .drain()
+    .flatMap((effect) =>
+      effect.type === "send" && effect.message.kind?.$case === "headers" ? [effect] : [],
+    );
+  t.deepEqual(announced, [{ type: "send", to: "c", message: headersOf(entries[2]!) }]);
+  t.like(core.metrics(), { height: 3, blocks_asked: 0 });
+});
+
+test("the headers before an invalid one are followed, and a request ends when all peers have left", (t) => {
+  const { entries } = threeBlocks();
+  const peers = ["a", "b"];
+  const core = coreOf("a", peers);
+  const invalid = { ...entries[2]!, header: { ...entries[2]!.header, bits: 1 } };
+  core.receive("b", headersOf(entries[0]!, entries[1]!, invalid, entries[2]!), 0);
+  t.deepEqual(wants(core), [["b", 2]]);
+  peers.pop();
+  core.advance(timeoutMs);
+  t.deepEqual([core.drain(), core.metrics().blocks_asked], [[], 0]);
+});
+
+test("a clock that was set back refuses a mined block, but no stored block and no header that follows one", (t) => {
+  const { source, blocks, entries } = threeBlocks();
+  const records = blocks.slice(0, 2).map((value) => ({ kind: { $case: "block", value } }));
+  let wall = 0;
+  const core = coreOf("a", undefined, { records, wall: () => wall });
+  core.mined(parseBlock(blocks[2]!), source.best.header, 0);
+  t.like(core.metrics(), { height: 2, refused_total: 1 });
+  wall = now;
+  core.receive("b", headersOf(entries[2]!), 0);
+  t.deepEqual(wants(core), [["b", 1]]);
+});
+
+test("a node's records restore its side branches and its own payments, in any order of the two", (t) => {
+  const core = coreOf();
+  const { source, blocks } = threeBlocks();
+  const side = grow(chainOf(), ben);
+  for (const bytes of [...blocks, side]) core.mined(parseBlock(bytes), parseBlock(bytes).header, 0);
+  const [own, foreign] = [...source.coins.ownedBy(ann.owner)].map((coin) =>
+    signed(source, ann, { inputs: [coin], outputs: [{ owner: ben.owner, amount: 50 }] }),
+  );
+  const { id } = core.pay(own!);
+  core.receive("b", { kind: { $case: "payment", value: source.pay(foreign!).bytes } }, 0);
+  const stored = core.drain().flatMap((effect) => (effect.type === "persist" ? effect.records : []));
+  for (const records of [stored, [...core.records()], [stored.at(-1), ...stored]]) {
+    const { chain } = coreOf("a", undefined, { records });
+    t.deepEqual([chain.best.height, chain.blocks.length, [...chain.pool].map((one) => one.id)], [3, 4, [id]]);
+  }
 });

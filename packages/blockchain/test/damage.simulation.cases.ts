@@ -7,7 +7,7 @@ import { ann } from "./support/chains.ts";
 const journal = "blockchain/chain/0000000000000000.journal";
 
 /** Lets n2 mine and stop, damages an early block of n1, and restarts n1 after `runsOnMs`. */
-async function afterDamage(runsOnMs: number) {
+async function afterDamage(runsOnMs: number, isAlone = false) {
   const said: string[] = [];
   const world = new World({
     seed: 1,
@@ -17,7 +17,7 @@ async function afterDamage(runsOnMs: number) {
       const mines = host.id === "n2" && host.epoch === 1;
       const miner = mines ? { miner: simulatedMiner(ann.owner, { triesPerSecond: 16 }) } : {};
       return createBlockchain(withHost(host, { health }), {
-        peers,
+        peers: isAlone && host.epoch > 1 ? [host.id] : peers,
         blockSeconds: 1,
         firstTries: 16,
         ...miner,
@@ -49,4 +49,10 @@ test("a running node writes its damaged blocks again from memory", async (t) => 
   const { world, said, height } = await afterDamage(30_000);
   t.regex(said.at(-1)!, /from memory/);
   t.is(world.node("n1")!.best.height, height);
+});
+
+test("a node without peers does not start with a damaged block, which it could not fetch again", async (t) => {
+  const { world } = await afterDamage(0, true);
+  t.is(world.node("n1"), undefined);
+  t.regex(world.failures[0]!.error.message, new RegExp(journal));
 });

@@ -10,6 +10,7 @@ import "./headers/locator.cases.ts";
 import "./headers/mainnet.cases.ts";
 import "./headers/target.cases.ts";
 import "./ledger/block-chain.cases.ts";
+import "./ledger/invalid-blocks.cases.ts";
 import "./ledger/mempool.cases.ts";
 import "./ledger/miners.cases.ts";
 import "./lost-values.cases.ts";

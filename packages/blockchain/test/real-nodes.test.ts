@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createHost, type Host } from "@coterie/host";
+import { createHost, type Host, seededRandom } from "@coterie/host";
 import test from "ava";
 import {
   chainRules,
@@ -9,6 +9,9 @@ import {
   createBlockchain,
   createKey,
   HeaderChain,
+  hashHeader,
+  isMined,
+  regtest,
   threadMiner,
 } from "../src/index.ts";
 
@@ -101,4 +104,19 @@ test("invalid miners are rejected", (t) => {
   t.is(createKey(key.secret).owner, key.owner);
   t.regex(key.secret, /^secret-[0-9a-f]{64}$/);
   t.is(createKey(key.secret.slice("secret-".length)).owner, key.owner);
+});
+
+test("a thread leaves a search for a new one, and the nonce of an earlier search is not reported", async (t) => {
+  const host = { random: seededRandom(1), fail: (error: Error) => t.fail(error.message) };
+  await using mining = threadMiner(createKey().owner).open(host as unknown as Host);
+  // The threads do not keep the process alive.
+  const timer = setInterval(() => {}, 1_000);
+  t.teardown(() => clearInterval(timer));
+  const headerOf = (bits: number) => ({ ...regtest.genesis, bits });
+  for (const bits of [0x207fffff, 0x03000001])
+    mining.search(headerOf(bits), () => t.fail("the search has ended"));
+  const header = await new Promise<typeof regtest.genesis>((found) =>
+    mining.search(headerOf(0x1f7fffff), found),
+  );
+  t.true(isMined(hashHeader(header), 0x1f7fffff));
 });

@@ -1,3 +1,4 @@
+import { deepEqual } from "node:assert/strict";
 import test from "ava";
 import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../log-engine/test/draws.ts";
@@ -80,7 +81,7 @@ test("miners with competing branches always have the coins of their best branch,
       if (chain.pool.get(idOf(payment)) || chain.blockOf(idOf(payment))) return;
       const pending = attempt(() => chain.pay(payment)) && chain.pool.get(idOf(payment));
       if (!pending) {
-        t.deepEqual(
+        deepEqual(
           Array.from(chain.pool, ({ id }) => id),
           before.map(({ id }) => id),
           "a rejected payment changes nothing",
@@ -125,7 +126,7 @@ test("miners with competing branches always have the coins of their best branch,
         fetch: [0.7, () => fetching],
         pay: [4, () => payment && paying(from, payment)],
       })();
-      t.deepEqual(faultsOf(chain, poolBytesMax + 1_200), [], `seed ${seed}, step ${step}`);
+      deepEqual(faultsOf(chain, poolBytesMax + 1_200), [], `seed ${seed}, step ${step}`);
     }
     // All payments of the best branch, and no others, are confirmed.
     for (const chain of chains) {
