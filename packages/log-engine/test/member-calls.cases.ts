@@ -171,6 +171,32 @@ for (const isOnDisk of [false, true]) {
     await group.close();
   });
 
+  test(`a state ${where} is not copied while a snapshot replaces it`, async (t) => {
+    const group = await withLaggard("xyz");
+    const { node, machine } = group.c;
+    const { restore } = machine;
+    let copy: unknown;
+    machine.restore = (...args) => {
+      copy = node.pause().copyAt(1);
+      return restore.apply(machine, args);
+    };
+    group.cut.clear();
+    t.deepEqual([await group.result(node.read(null)), await copy], ["xyz", null]);
+  });
+
+  test(`a disk that cannot read a snapshot for a state ${where} stops the host`, async (t) => {
+    const group = await withLaggard("xyz");
+    const { node, host } = group.c;
+    const [{ install }, { open }, error] = [node.core, host.disk, new RangeError("no disk")];
+    node.core.install = (...args) => {
+      host.disk.open = (path) => (/snapshot/.test(path) ? Promise.reject(error) : open.call(host.disk, path));
+      install.apply(node.core, args);
+    };
+    group.cut.clear();
+    await group.outcome(node.read(null));
+    t.is(host.failed.reason, error);
+  });
+
   test(`a member with a state ${where} fetches another snapshot if the first one is damaged`, async (t) => {
     const group = await withLaggard("xyz");
     group.c.machine.faults.restore = damage();
@@ -239,11 +265,20 @@ test("a member that closes says goodbye once, and waits for its state machine at
     await group.clock.pass(ms);
     await group.result(Promise.all([node.close(leave), node.close(leave)]));
     t.deepEqual(goodbyes, [2]);
-    t.true((await group.a.host.disk.list("raft/g")).includes("needs-version-1") || ms < 2);
     await group.close();
     await group.restart(group.a);
     await group.agree("X");
   }
+});
+
+test("a member that closes ends its pause, and waits until the required version is stored", async (t) => {
+  const group = await Group.of("a");
+  const { node, host } = group.a;
+  host.disk.createFolder = () => group.clock.sleep(100);
+  await node.propose("X");
+  const copy = outcomeOf(node.pause().copyAt(5));
+  await group.result(node.close());
+  t.deepEqual([copy.value, (await host.disk.list("raft/g")).includes("needs-version-1")], [null, true]);
 });
 
 test("a member that opens on a failed host refuses calls", async (t) => {

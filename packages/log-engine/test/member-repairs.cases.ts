@@ -122,6 +122,32 @@ test("a repair ends a pause, and a read that has found its index waits for the n
   await group.agree("xyz");
 });
 
+test("entries that commit during a rebuild are applied after it, and a pause copies only the new state", async (t) => {
+  const group = await Group.of("abc", { isOnDisk: true, digestEntries: 1 });
+  const { node, machine } = group.b;
+  await group.write("x");
+  const { clear } = machine;
+  machine.clear = () => group.clock.sleep(100).then(() => clear.call(machine));
+  machine.text = "(wrong)";
+  machine.damaged(damage());
+  group.sent.length = 0;
+  const copy = outcomeOf(node.pause().copyAt(1));
+  await group.write("y");
+  t.is(copy.is, "pending");
+  t.is(await group.result(node.read(null)), "xy");
+  const digests = group.sent.filter(({ from, message }) => from === "b" && message.body?.$case === "machine");
+  t.deepEqual([...new Set(digests.map(({ message }) => message.body.value.digest))], ["xy"]);
+  t.not(copy.is, "pending");
+});
+
+test("the copy that has repaired a state on disk is deleted, without a further entry", async (t) => {
+  const group = await stuck();
+  group.cut.clear();
+  await group.result(group.b.node.read(null));
+  await group.clock.pass(20);
+  for (const { host } of group.members) t.deepEqual(await host.disk.list("raft/g/snapshots"), []);
+});
+
 test("only a trusted member that has applied the entry sends a snapshot, and only to a member", async (t) => {
   for (const [trustsMembers, from, requested, isSent] of [
     [true, "b", 2, true],
@@ -164,7 +190,11 @@ test("a member that differs from the majority takes its state three times, and t
     machine.text += "(wrong)";
     await group.write("xy");
     t.is(await group.result(node.read(null)), "xy".repeat(times));
-    t.is(node.seen.restored.length, times);
+    // Late reports are not compared with the state that was replaced.
+    for (const { from, to, message } of group.sent.splice(0))
+      if (to === "c" && message.body?.$case === "machine")
+        group.channels.get("c raft/g/snapshots").receiver(from, message);
+    t.deepEqual([node.seen.restored.length, node.status().isRepairing], [times, undefined]);
   }
   t.deepEqual(group.a.node.seen.diverged[0], { index: 2, members: ["c"] });
   machine.text += "(wrong)";
@@ -216,6 +246,43 @@ test("the check of a state ends when the state is replaced or closed, and report
     await group.result(host.health.verify());
     await group.clock.pass(10);
     t.is(steps, 1);
+  }
+});
+
+test("damage that a slow check finds in a state that was replaced meanwhile begins no second repair", async (t) => {
+  const verify = async function* () {
+    yield await this.clock.sleep(100).then(() => 1);
+    throw damage();
+  };
+  const group = await Group.of("a", { isOnDisk: true });
+  const { machine, host } = group.a;
+  machine.verify = verify;
+  const verified = host.health.verify();
+  await group.clock.pass(10);
+  machine.damaged(damage());
+  await group.result(verified);
+  t.like(host.health.metrics(), { damageFound: 1, repairs: 1 });
+});
+
+test("the repair of a journal waits neither for later entries nor for those that were truncated", async (t) => {
+  for (const isTruncated of [false, true]) {
+    // Segments that are so small that entries in two of them can share a place.
+    const group = await Group.of("ab", { commandBytesMax: 100, trailingEntries: 100 });
+    const { host, node } = group.a;
+    await group.write(["needle"]);
+    group.cut.add("b");
+    await spoil(host.disk, "raft/g/journal", "needle");
+    // This core never truncates its log, so the member sees a log that the test shortens.
+    const log = { base: { index: 0 }, lastIndex: 2, bytesBetween: () => 0, reachBack: (index) => index };
+    if (isTruncated) Object.defineProperty(node.core, "inspection", { value: { log } });
+    await group.result(host.health.verify());
+    if (isTruncated) log.lastIndex = 1;
+    else void node.propose("x").catch(() => {});
+    await group.clock.pass(200);
+    t.is(host.failed.reason, undefined);
+    t.deepEqual([host.health.metrics().repairs, await spoil(host.disk, "raft/g/journal", "oeedle")], [1, 0]);
+    group.cut.clear();
+    if (!isTruncated) await group.write("y").then(() => group.agree("needlexy"));
   }
 });
 

@@ -22,7 +22,7 @@ const acquisition = test.macro(async (t, algorithm, prepare) => {
     nodes: 3,
     start: (host, nodes) => createMutex(host, { ...options, nodes, algorithm }),
   });
-  await world.runFor(10_000);
+  await world.runFor(2_000);
   const failed = await interruptCall(world, {
     at: "n1",
     prepare: () => prepare(world),

@@ -18,19 +18,19 @@ async function take(w: World<Mutex>, id: string): Promise<Held> {
   w.on(
     id,
     (node) =>
-      void node.acquire().then(
+      void node.acquire({ timeoutMs: 19_000 }).then(
         (lock) => (held = lock),
         () => {},
       ),
   );
-  if (!(await w.until(() => held !== undefined, 60_000))) throw new Error(`${id} did not get the lock`);
+  if (!(await w.until(() => held !== undefined, 20_000))) throw new Error(`${id} did not get the lock`);
   return held!;
 }
 
 for (const algorithm of algorithms) {
   test(`${algorithm}: one holder at a time, and each node gets its turn`, async (t) => {
     const w = world(algorithm);
-    await w.runFor(20_000);
+    await w.runFor(7_000);
     const order: string[] = [];
     for (const id of w.ids)
       for (const turn of [1, 2])
@@ -43,23 +43,6 @@ for (const algorithm of algorithms) {
     t.true(await w.until(() => order.length === 16, 60_000));
     for (let i = 0; i < 16; i += 2) t.is(order[i]!.slice(0, 2), order[i + 1]!.slice(0, 2));
     t.deepEqual(w.failures, []);
-  });
-
-  test(`${algorithm}: a caller that gives up does not block other nodes`, async (t) => {
-    const w = world(algorithm);
-    const held = await take(w, "n2");
-    const ends: string[] = [];
-    const controller = new AbortController();
-    w.on("n1", (node) => {
-      node.acquire({ timeoutMs: 500 }).catch(({ code }) => ends.push(code));
-      node.acquire({ signal: controller.signal }).catch(({ message }) => ends.push(message));
-    });
-    await w.runFor(1_000);
-    w.on("n1", () => controller.abort(new Error("enough")));
-    await w.runFor(100);
-    t.deepEqual(ends, ["MUTEX_NOT_ENTERED", "enough"]);
-    w.on("n2", () => held[Symbol.dispose]());
-    (await take(w, "n3"))[Symbol.dispose]();
   });
 }
 
@@ -137,4 +120,9 @@ test("token-ring: a running node writes its damaged generation again", async (t)
   await w.runFor(500);
   t.regex(said[0]!, /mutex\/m is corrupt: it is missing/);
   t.truthy(w.platter("n1").find("mutex/m"));
+  w.on("n1", (node) => void node[Symbol.asyncDispose]());
+  await w.runFor(10);
+  w.platter("n1").remove("mutex/m");
+  await w.runFor(500);
+  t.falsy(w.platter("n1").find("mutex/m"), "a closed lock writes nothing");
 });

@@ -8,6 +8,7 @@ import {
   drive,
   type Effect,
   type Host,
+  invariant,
   type NodeId,
   type Receiver,
   seededRandom,
@@ -313,4 +314,31 @@ test("a very near deadline that is postponed causes no wake-up, and one that sta
   await wakesFor(2);
   driver[Symbol.dispose]();
   t.deepEqual(wakes, []);
+});
+
+test("a driver that stops drains nothing more, drops the rest of its effects, and fails its host with an Error", async (t) => {
+  for (const when of ["before the turn", "in an effect", "by throwing"]) {
+    const [failure, performed] = [new AbortController(), []];
+    const driver = drive(
+      { failed: failure.signal, fail: (error) => failure.abort(error) },
+      {
+        core: { drain: () => performed.push("drained") && [{ type: "first" }, { type: "second" }] },
+        channel: { receive() {}, [Symbol.dispose]() {} },
+        perform({ type }) {
+          performed.push(type);
+          if (when === "by throwing") throw "text";
+          failure.abort(new Error("text"));
+        },
+      },
+    );
+    if (when === "before the turn") driver[Symbol.dispose]();
+    await null;
+    t.deepEqual(performed, when === "before the turn" ? [] : ["drained", "first"]);
+    if (performed.length > 0) t.is(failure.signal.reason.message, "text");
+  }
+});
+
+test("a broken invariant throws", (t) => {
+  invariant(true, "all is well");
+  t.throws(() => invariant(false, "all is well"), { code: "COTERIE_INVARIANT" });
 });

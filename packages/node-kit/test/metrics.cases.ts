@@ -1,5 +1,5 @@
 import test from "ava";
-import { MetricsBoard } from "../src/index.ts";
+import { MetricsBoard, MetricsRegistry } from "../src/index.ts";
 
 test("metrics of everything on a host have one spelling, and end with their source", (t) => {
   const board = new MetricsBoard();
@@ -15,4 +15,10 @@ test("metrics of everything on a host have one spelling, and end with their sour
     gossip_map_rumors_hot: 3,
   });
   t.is(board.read().transport_dropped_outbox_full, 2);
+});
+
+test("the latest source of a name can be removed", (t) => {
+  const registry = new MetricsRegistry();
+  registry.add("a", () => ({ b: 1 }))();
+  t.deepEqual(registry.read(), {});
 });

@@ -53,3 +53,14 @@ test("the wall clock is that of the system", (t) => {
   const wall = clock.wall();
   t.true(wall >= before && wall <= Date.now());
 });
+
+test("a pending wake-up keeps the process running, unless the clock was told not to", (t) => {
+  const active = () => process.getActiveResourcesInfo().length;
+  for (const keepAlive of [undefined, false]) {
+    const [clock, before] = [systemClock({ keepAlive }), active()];
+    const cancels = [0, 60_000].map((ms) => clock.wake(clock.now() + ms, () => {}));
+    t.is(active() - before, keepAlive === false ? 0 : 2);
+    for (const cancel of cancels) cancel();
+    t.is(active(), before);
+  }
+});

@@ -261,7 +261,8 @@ test("a damaged shared journal is repaired, unless a group that is closed needs 
 test("groups that close during the repair of their journal do not fail the host", async (t) => {
   const { hosts, clock, groups } = await scene();
   const { host } = groups;
-  void (await groups.open("g", { voters: ["a", "b"] })).propose("needle").catch(() => {});
+  const machine = Object.assign(new StoredText(clock), { close: () => clock.sleep(10) });
+  void (await groups.open("g", { voters: ["a", "b"], machine })).propose("needle").catch(() => {});
   await clock.pass(20);
   await spoil(host.disk, "raft-groups/journal", "needle");
   await hosts.result(host.health.verify());
