@@ -1,4 +1,4 @@
-import type { Cancel, Host } from "@coterie/host";
+import { type Cancel, errorText, type Host } from "@coterie/host";
 import { type AtomicFile, isDamage, openAtomicFile } from "@coterie/storage";
 import { isInService, type Member } from "../core/membership/member-list.ts";
 import { AddressBook as Stored } from "../gen/membership.ts";
@@ -8,16 +8,21 @@ const path = "membership/addresses";
 const addressesMax = 32;
 /** Changes are collected for this long before they are written. */
 const writeEveryMs = 1_000;
+/** The pause after a failure of the disk. */
+const retryMs = 10_000;
 
 /**
  * Addresses of some members, on this node's disk, as additional seeds after a restart. Best effort: if the file cannot be read
- * or written, the node relies on its configured seeds. A damaged file is written again.
+ * or written, the node warns, relies on its configured seeds, and tries again later. A damaged file is written again.
  */
 export class AddressBook {
   readonly #host: Host;
   readonly #members: () => Iterable<Member>;
   #file: AtomicFile | undefined;
+  /** Settles when the file has been read. It must not be opened a second time before that. */
+  #reading: Promise<unknown> | undefined;
   #written = "";
+  #isFailing = false;
   #due = false;
   #closed = false;
   #callOff: Cancel = () => {};
@@ -30,11 +35,19 @@ export class AddressBook {
 
   /** The addresses stored before the last restart. */
   async read(): Promise<readonly string[]> {
+    const reading = this.#read();
+    this.#reading = reading;
+    const addresses = await reading;
+    if (!this.#closed) this.#endScrub = this.#host.health?.scrub(() => this.#verify());
+    return addresses;
+  }
+
+  async #read(): Promise<readonly string[]> {
     try {
       this.#file = await this.#open();
-      if (!this.#closed) this.#endScrub = this.#host.health?.scrub(() => this.#verify());
       return this.#file.value ? Stored.decode(this.#file.value).addresses.slice(0, addressesMax) : [];
-    } catch {
+    } catch (error) {
+      this.#failed(error);
       return [];
     }
   }
@@ -67,7 +80,8 @@ export class AddressBook {
     if (this.#due || this.#closed) return;
     this.#due = true;
     const { clock } = this.#host;
-    this.#callOff = clock.wake(clock.now() + writeEveryMs, () => void this.#write());
+    const pauseMs = this.#isFailing ? retryMs : writeEveryMs;
+    this.#callOff = clock.wake(clock.now() + pauseMs, () => void this.#write());
   }
 
   close(): void {
@@ -77,22 +91,36 @@ export class AddressBook {
   }
 
   async #write(): Promise<void> {
+    await this.#reading;
     const addresses = this.#choose();
     const text = addresses.join();
     // If no members are left, the stored addresses are kept, so that the node can find the cluster again.
-    if (this.#closed || this.#file === undefined || addresses.length === 0 || text === this.#written) {
+    if (this.#closed || addresses.length === 0 || text === this.#written) {
       this.#due = false;
       return;
     }
     try {
+      this.#file ??= await this.#open();
       await this.#file.replace(Stored.encode({ addresses }).finish());
       this.#written = text;
-    } catch {
-      this.#file = undefined;
+      this.#isFailing = false;
+    } catch (error) {
+      this.#failed(error);
     }
     this.#due = false;
-    // The members may have changed during the write.
-    if (this.#choose().join() !== text) this.changed();
+    // The write may have failed, or the members may have changed during it.
+    if (this.#choose().join() !== this.#written) this.changed();
+  }
+
+  /** After a failure, the content of the file is unknown, and the file refuses all writes until it is opened again. */
+  #failed(error: unknown): void {
+    this.#file = undefined;
+    this.#written = "";
+    if (!this.#isFailing && !this.#closed)
+      this.#host.warn?.(
+        `${path} cannot be used: ${errorText(error)}. Check the disk. Until a write succeeds, the node may need its seeds to find the other members after a restart.`,
+      );
+    this.#isFailing = true;
   }
 
   /** Prefers the members that have been known longest, so that newcomers do not change the list. */

@@ -1,5 +1,6 @@
 import { hybridStamp } from "@coterie/clocks";
 import {
+  type Channel,
   type Driver,
   drive,
   Events,
@@ -82,27 +83,38 @@ export async function createReplicatedMap<Value>(
   options: ReplicatedMapOptions<Value>,
 ): Promise<ReplicatedMap<Value>> {
   const settings = mapSettings(options);
-  const isAlone = typeof settings.peers !== "function" && settings.peers.every((peer) => peer === host.id);
-  const { journal, found } = settings.durable
-    ? await openCompactingJournal(host.disk, {
-        folder: `gossip/${settings.name}`,
-        identity: `gossip/${settings.name}`,
-        codec: ReplicaRecord,
-        segmentBytes: settings.journalSegmentBytes,
-        recordBytesMax: settings.keyLengthMax * 3 + settings.valueBytesMax + recordOverheadBytes,
-        onFailure: (error) => host.fail(error),
-        writer: new FastWriter(),
-        extent: journalExtent(host),
-        // The intact records are of no use: without a lost tombstone, a deleted key could return.
-        healing: { health: host.health, atOpen: isAlone ? "refuse" : "discard" },
-      })
-    : { journal: undefined, found: [] };
+  const wire = mapCodec({ keyLengthMax: settings.keyLengthMax, valueBytesMax: settings.valueBytesMax });
+  // Open the channel first: it rejects a second map with this name, which would take over the journal of the first.
+  const channel = host.transport.open(`gossip:${settings.name}`, wire, { droppable: true, lane: "bulk" });
+  let journal: CompactingJournal<ReplicaRecord> | undefined;
   try {
-    return new MapNode(host, settings, journal, found);
+    const opened = settings.durable ? await openJournal(host, settings) : undefined;
+    journal = opened?.journal;
+    return new MapNode(host, settings, channel, journal, opened?.found ?? []);
   } catch (error) {
+    channel[Symbol.dispose]();
     await journal?.[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+function openJournal<Value>(
+  host: Host,
+  settings: MapSettings<Value>,
+): ReturnType<typeof openCompactingJournal<ReplicaRecord>> {
+  const isAlone = typeof settings.peers !== "function" && settings.peers.every((peer) => peer === host.id);
+  return openCompactingJournal(host.disk, {
+    folder: `gossip/${settings.name}`,
+    identity: `gossip/${settings.name}`,
+    codec: ReplicaRecord,
+    segmentBytes: settings.journalSegmentBytes,
+    recordBytesMax: settings.keyLengthMax * 3 + settings.valueBytesMax + recordOverheadBytes,
+    onFailure: (error) => host.fail(error),
+    writer: new FastWriter(),
+    extent: journalExtent(host),
+    // The intact records are of no use: without a lost tombstone, a deleted key could return.
+    healing: { health: host.health, atOpen: isAlone ? "refuse" : "discard" },
+  });
 }
 
 /** The write is in memory and may still reach the disk. */
@@ -125,6 +137,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   constructor(
     host: Host,
     settings: MapSettings<Value>,
+    channel: Channel<MapMessage>,
     journal: CompactingJournal<ReplicaRecord> | undefined,
     found: readonly ReplicaRecord[],
   ) {
@@ -133,11 +146,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#journal = journal;
     this.#writes = new Waiting(host.clock);
     this.#core = openCore(host, settings, found);
-    const channelName = `gossip:${settings.name}`;
-    const wire = mapCodec({ keyLengthMax: settings.keyLengthMax, valueBytesMax: settings.valueBytesMax });
-    const channel = host.transport.open(channelName, wire, { droppable: true, lane: "bulk" });
     this.#driver = drive<MapMessage, ReplicaRecord, MapOwn>(host, {
-      name: channelName,
+      name: `gossip:${settings.name}`,
       core: this.#core,
       channel,
       persist: (records) => this.#persist(records),

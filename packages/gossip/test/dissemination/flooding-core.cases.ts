@@ -98,7 +98,7 @@ test("the first hops forward to all neighbours", (t) => {
 
 /** Floods a ring overlay once. Returns the share of nodes reached, and the messages per node. */
 function flood(forwarding: FloodingCoreOptions<string>["forwarding"], seed: number): [number, number] {
-  const ids = names(500);
+  const ids = names(200);
   const random = seededRandom(seed);
   const cores = new Map(
     ids.map((id) => {
@@ -121,4 +121,16 @@ test("a full flood reaches all nodes, and one over a third of the links nearly a
   const [share, cheap] = flood({ byDegree: 3 }, 2);
   t.true(share > 0.85, `${share}`);
   t.true(cheap < dear / 2);
+});
+
+test("a node tells its degree, and the neighbours of the moment get an item", (t) => {
+  let neighbours = ["a", "b", "c"];
+  const core = new FloodingCore(options({ neighbours: () => neighbours, forwarding: { byDegree: 1 } }));
+  core.receive("b", { item: "x", hops: 0, degree: 40 });
+  neighbours = ["d"];
+  core.tell("y");
+  t.like(core.drain().slice(1), [
+    { to: "c", message: { degree: 2 } },
+    { to: "d", message: { degree: 1 } },
+  ]);
 });

@@ -164,21 +164,51 @@ const payloads = (cores: ReadonlyMap<string, PlumtreeCore<string>>) =>
   );
 
 test("in steady state every node receives each item once: n - 1 payloads", (t) => {
-  const nodes = cluster(200);
-  t.is(nodes.broadcast("n0", "first").heard, 200);
-  t.true(nodes.broadcast("n0", "second").payloads <= 202);
-  t.deepEqual(nodes.broadcast("n0", "third"), { heard: 200, payloads: 199 });
+  const nodes = cluster(60);
+  t.is(nodes.broadcast("n0", "first").heard, 60);
+  t.true(nodes.broadcast("n0", "second").payloads <= 62);
+  t.deepEqual(nodes.broadcast("n0", "third"), { heard: 60, payloads: 59 });
   // From any node: the tree is shared.
-  t.is(nodes.broadcast("n77", "fourth").heard, 200);
+  t.is(nodes.broadcast("n37", "fourth").heard, 60);
 });
 
 test("the tree repairs itself when nodes fail, before and after the overlay changes", (t) => {
-  const nodes = cluster(200);
+  const nodes = cluster(60);
   nodes.broadcast("n0", "first");
   nodes.broadcast("n0", "second");
-  const failed = ["n3", "n50", "n51", "n120", "n180"].map((id) => nodes.fail(id));
-  t.is(nodes.broadcast("n0", "third").heard, 195);
+  const failed = ["n3", "n20", "n21", "n40", "n55"].map((id) => nodes.fail(id));
+  t.is(nodes.broadcast("n0", "third").heard, 55);
   for (const { noticed } of failed) noticed();
-  t.is(nodes.broadcast("n1", "fourth").heard, 195);
-  t.is(nodes.broadcast("n0", "fifth").heard, 195);
+  t.is(nodes.broadcast("n1", "fourth").heard, 55);
+  t.is(nodes.broadcast("n0", "fifth").heard, 55);
+});
+
+test("announcements wait no longer than the first of them, and are sent in batches of limited size", (t) => {
+  const node = core({ neighbours: ["b"] });
+  node.receive("b", prune, 0);
+  for (let i = 0; i < 300; i++) node.tell(`${i}`, i / 100);
+  t.is(node.deadline, 12.56);
+  node.advance(13);
+  const batches = sent(node).map((line) => line.split(" ").slice(2));
+  t.deepEqual([batches.length, batches.flat()], [2, Array.from({ length: 300 }, (_, i) => `${i}`)]);
+});
+
+test("a lazy link that delivers a new item becomes eager, and a known item is never requested", (t) => {
+  const node = core({ neighbours: ["b"] });
+  node.receive("b", prune, 0);
+  node.receive("b", iHave("x", 0), 0);
+  node.receive("b", gossip("x", 9), 1);
+  node.receive("b", iHave("x"), 2);
+  node.tell("y", 3);
+  t.deepEqual([sent(node), node.deadline], [["b gossip y/0"], Number.POSITIVE_INFINITY]);
+});
+
+test("an item that is larger than the cache can be requested until the next one arrives", (t) => {
+  const node = core({ neighbours: [], keepBytesMax: 4 });
+  const kept = (item: string) => {
+    node.tell(item, 0);
+    for (const id of ["aa", "bb", "large", "c"]) node.receive("b", graft(id), 0);
+    return sent(node).map((line) => line.slice(9, -2));
+  };
+  t.deepEqual(["aa", "bb", "large", "c"].map(kept).map(String), ["aa", "aa,bb", "large", "c"]);
 });

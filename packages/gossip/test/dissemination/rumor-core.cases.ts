@@ -161,3 +161,16 @@ test("each rumor is delivered once, limits hold, and a node with hot rumors has 
     }),
   );
 });
+
+test("a rumor that is larger than a packet is sent alone, and smaller ones do not overtake it for ever", (t) => {
+  const node = core({ messageBytesMax: 4, fanout: 3 });
+  for (const item of ["a", "large", "bb", "cc"]) node.tell(item, 0);
+  node.advance(0);
+  t.deepEqual(told(node), [["a"], ["large"], ["bb", "cc"]]);
+});
+
+test("a stream of new rumors does not postpone their sending, and exactly rememberMax ids are remembered", (t) => {
+  const node = core({ rememberMax: 2 });
+  for (const [i, item] of [..."xyz"].entries()) node.receive("b", push(item), i * 40);
+  t.deepEqual([node.deadline, ...[..."xyz"].map((id) => node.remembers(id))], [100, false, true, true]);
+});

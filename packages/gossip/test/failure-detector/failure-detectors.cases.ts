@@ -210,3 +210,62 @@ test("phi detector: time during which the process was stalled does not count", (
   for (let i = 0; i < 5; i++) beat();
   t.deepEqual(context.suspects, []);
 });
+
+test("SWIM: a stall extends the probe, each reply counts once, and a member that has gone is not suspected", (t) => {
+  const [detector, context, health] = swim();
+  health.worsen(3);
+  detector.advance(0);
+  detector.postpone(50);
+  t.is(detector.deadline, 1_650);
+  for (let i = 0; i < 2; i++) detector.acknowledged("t", 1);
+  t.deepEqual([health.multiplier, detector.deadline], [3, 4_050]);
+  for (let i = 0; i < 2; i++) detector.advance(detector.deadline);
+  detector.notAcknowledged("h1", 1);
+  detector.notAcknowledged("h2", 2);
+  context.members = ["other"];
+  detector.advance(detector.deadline);
+  t.deepEqual([health.multiplier, context.suspects], [4, []]);
+  detector.advance(detector.deadline + 10_000);
+  t.deepEqual([health.multiplier, context.suspects], [5, ["other"]], "a probe without helpers");
+});
+
+test("relays are limited, free their place when they end, and wait longer after a stall", (t) => {
+  const context = new FakeContext();
+  const relays = new ProbeRelays(context, 300);
+  for (let i = 0; i <= 1_024; i++) relays.requested("a", i, "t", i === 1_023 ? 100 : 0);
+  t.deepEqual(context.take().slice(-2), ["ping t", "nack a"]);
+  relays.acknowledged("t", 1);
+  relays.postpone(50);
+  for (const now of [349, 350]) relays.advance(now);
+  t.deepEqual([context.take().length, relays.deadline], [1 + 1_022, 450]);
+  for (const i of [1, 2]) relays.requested("a", i, "t", 400);
+  relays.advance(700);
+  t.deepEqual([relays.acknowledged("t", 2), relays.acknowledged("t", 3)], [false, true]);
+});
+
+test("phi forgets the intervals that have left its window", (t) => {
+  const [changed, steady] = [0, 1].map(() => new PhiAccrual({ ...phiOptions, samplesMax: 4 }, 0));
+  for (const now of [900, 1_000, 5_000]) changed!.heartbeat(now);
+  for (const one of [changed!, steady!])
+    for (const now of [5_000, 5_100, 5_300, 5_300, 5_400, 5_600, 5_500]) one.heartbeat(now);
+  t.is(changed!.phi(5_850), steady!.phi(5_850));
+});
+
+test("phi detector: old replies do not count, each silence is reported, and a member that returns begins again", (t) => {
+  const context = new FakeContext();
+  const detector = new PhiDetector({ probeIntervalMs: 1_000 }, context, 0);
+  const beats = (count: number, lag: number) => {
+    for (let i = 0; i < count; i++) {
+      const now = detector.deadline;
+      detector.advance(now);
+      for (const [to, { value }] of context.sent.splice(0))
+        detector.acknowledged(to, value.sequence - lag, now + 5);
+    }
+    return context.suspects.splice(0).join();
+  };
+  t.deepEqual([beats(50, 0), beats(6, 1), beats(50, 0), beats(20, 1)], ["", "t", "", "t"]);
+  for (const id of "tut") {
+    context.members = [id];
+    t.is(beats(60, 0), "");
+  }
+});

@@ -224,3 +224,40 @@ test("a peer is trusted if it has heard this node's latest state, and not that o
   t.false(state.trusts(heard("here", state.revision - 1)));
   t.false(state.trusts(heard("lost", state.revision)));
 });
+
+test("a peer's correct clock vouches only for its own message, and a wrong clock is reported once", (t) => {
+  const a = core("a", { driftMaxMs: 100 });
+  const far = {
+    key: "k",
+    wallMs: 50_000,
+    logical: 0,
+    writer: "b#1",
+    deleted: false,
+    value: Uint8Array.of(1),
+  };
+  const reports = (wallMs: number, give = []) => {
+    const syncState = { ...new SyncState("b", 1, 1).describeTo("a"), wallMs };
+    a.receive("b", { $case: "request", value: { syncState, push: true, compare: [], want: [], give } }, 0);
+    return types(a.drain()).filter((type) => type !== "send" && type !== "persist");
+  };
+  t.deepEqual(
+    [0, 1_101, 899, 1_201, 1_201].map((wallMs) => reports(wallMs, [far]).join()),
+    ["", "", "", "clocks", ""],
+  );
+  t.deepEqual([reports(1_100), reports(799), reports(900)], [[], ["clocks"], []]);
+  a.receive("c", { $case: "rumors", value: { rumors: [far], known: [] } }, 0);
+  t.deepEqual(a.drain(), [], "a refused rumor is neither spread nor reported as known");
+  t.deepEqual([reports(900, [far]), reports(900)], [["changed", "ahead"], []]);
+});
+
+test("a rumor does not bring back a key whose tombstone was garbage-collected", (t) => {
+  const a = core("a");
+  a.write("k", Uint8Array.of(1), 0);
+  const old = a.replica.get("k")!;
+  a.write("k", null, 0);
+  const b = core("b");
+  b.replica.merge(a.replica.get("k")!, true, 0);
+  b.advance(20_000);
+  b.receive("a", { $case: "rumors", value: { rumors: [old], known: [] } }, 20_000);
+  t.like(b.metrics(), { forgotten_total: 1, refused_total: 1, values: 0 });
+});

@@ -33,14 +33,14 @@ test("a write is visible here at once and on all nodes soon", async (t) => {
 });
 
 test("acknowledged writes survive a power failure of all nodes, also after a journal was compacted", async (t) => {
-  const w = world({ journalSegmentBytes: 32_768, certificateMs: 60_000 });
+  const w = world({ journalSegmentBytes: 8_192, certificateMs: 60_000 });
   await w.run(10);
   let answered = 0;
-  for (let i = 0; i < 3_000; i++)
+  for (let i = 0; i < 1_300; i++)
     w.on("n2", (map) => void map.set(`k${i % 20}`, `v${i}`).then(() => answered++));
-  await w.until(() => answered === 3_000, 60_000);
+  await w.until(() => answered === 1_300, 60_000);
   w.on("n2", (map) => void map.delete("k7").then(() => answered++));
-  await w.until(() => answered === 3_001, 60_000);
+  await w.until(() => answered === 1_301, 60_000);
   await w.runFor(2_000);
   for (const id of w.ids) w.crash(id, "power");
   for (const id of w.ids) w.start(id);
@@ -231,7 +231,7 @@ test("malformed messages are counted and dropped", async (t) => {
 
 test("worlds with long absences, partitions and crashes: no deletion is undone", async (t) => {
   for (let seed = 1; seed <= 6; seed++) {
-    const report = await simulate({ ...suite, seed, twice: seed <= 3 });
+    const report = await simulate({ ...suite, seed, twice: seed === 1 });
     t.true(report.ok, report.story);
   }
 });

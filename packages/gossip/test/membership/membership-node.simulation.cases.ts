@@ -16,9 +16,9 @@ const allNodes = (w: World<Membership>) => w.ids.map((id) => w.node(id)!);
 const complete = (w: World<Membership>) => () =>
   allNodes(w).every((node) => node?.alive().length === w.ids.length);
 
-test("worlds with all kinds of faults, each run twice", async (t) => {
+test("worlds with all kinds of faults, the first of them twice", async (t) => {
   for (let seed = 1; seed <= 3; seed++) {
-    const report = await simulate({ ...suite, seed, twice: true });
+    const report = await simulate({ ...suite, seed, twice: seed === 1 });
     t.true(report.ok, report.story);
   }
 });

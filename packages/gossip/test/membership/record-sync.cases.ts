@@ -152,3 +152,26 @@ test("a few new records are gossiped on, a bulk of them is not", (t) => {
     t.is([...Array(count).keys()].filter((i) => a.states.gossipQueue.has(`m${i}`)).length, told);
   }
 });
+
+test("more records and hashes than fit into a message are sent in several, each once", (t) => {
+  const { a, b, tell, compare, passed, recordsPassed } = pair();
+  const all = Array.from({ length: 8_400 }, (_, i) => record(`m${i}`));
+  tell(a, [...all.slice(1_500), record("b")]);
+  tell(b, [...all, record("a")]);
+  compare();
+  t.deepEqual([a.states.members.size, recordsPassed()], [8_401, 1_500]);
+  const lengths = (name: string, list: string) =>
+    passed.flatMap(({ kind }) => (kind.$case === name && kind.value[list].length) || []);
+  t.true(lengths("holdings", "hashes").length === 2 && lengths("page", "records").length > 2);
+  t.true(Math.max(...lengths("page", "records")) < 800);
+});
+
+test("records that differ only in their state or epoch are exchanged", (t) => {
+  for (const later of [record("m", 5, State.LEFT), record("m", 2 ** 32 + 5)]) {
+    const { a, b, tell, compare } = pair();
+    tell(a, [record("b"), record("m", 5)]);
+    tell(b, [record("a"), later]);
+    compare();
+    t.is(a.states.members.get("m")!.record, later);
+  }
+});

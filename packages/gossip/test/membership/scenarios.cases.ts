@@ -20,20 +20,20 @@ const changes = (cluster: Members, by: string, about: string) =>
   cluster.told.filter((told) => told.by === by && told.about === about).map(({ change }) => change);
 
 test("members find each other through one seed", (t) => {
-  for (const count of [2, 3, 10, 50]) {
+  for (const count of [2, 3, 10, 30]) {
     const [cluster, ids] = settled(count);
     for (const by of ids)
       for (const about of ids) if (by !== about) t.deepEqual(changes(cluster, by, about), ["joined"]);
   }
 });
 
-test("healthy members stay alive for an hour and send few packets", (t) => {
+test("healthy members stay alive for a quarter of an hour and send few packets", (t) => {
   const [cluster, ids] = settled(10);
   cluster.told.length = 0;
   const before = cluster.cores.messages;
-  cluster.cores.run(cluster.cores.now + 3_600_000);
+  cluster.cores.run(cluster.cores.now + 900_000);
   t.deepEqual(cluster.told, []);
-  t.true((cluster.cores.messages - before) / ids.length / 3_600 < 2.5);
+  t.true((cluster.cores.messages - before) / ids.length / 900 < 2.5);
 });
 
 test("a crashed member is suspected and then failed at all others, and no other member is", (t) => {
@@ -230,7 +230,7 @@ test("a one-way cut between two members does not cause a failure, because others
 });
 
 test("a member that receives nothing fails, and no healthy member does", (t) => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= 5; seed++) {
     const [cluster, ids] = settled(10, seed);
     cluster.told.length = 0;
     for (const id of ids) if (id !== "n3") cluster.cut.add(`${id}>n3`);

@@ -34,3 +34,35 @@ test("late events are delivered once, as long as they are within the window", (t
   t.true(events.receive(event(1, "another")), "origins are counted separately");
   t.false(events.receive(event(5, "here")), "a node ignores its own events");
 });
+
+test("an invalid event is neither delivered nor gossiped, and does not hide the events of its origin", (t) => {
+  const events = new UserEvents("here", 0);
+  const longest = { ...event(1), name: "é", payload: new Uint8Array(510), queryTimeoutMs: 600_000 };
+  for (const change of [
+    { name: "" },
+    { name: "éa" },
+    { queryTimeoutMs: 600_001 },
+    { origin: "a b" },
+    { number: 2 ** 53 - 1 },
+  ])
+    t.false(events.receive({ ...longest, ...change }));
+  t.deepEqual([events.queue.size, events.receive(longest), events.queue.size], [0, true, 1]);
+});
+
+test("events of different origins with one number are all gossiped, and an origin may begin again below its numbers", (t) => {
+  const events = new UserEvents("here", 0);
+  const all = [event(500_000), event(500_000, "other"), event(7)];
+  t.true(all.every((one) => events.receive(one)));
+  t.deepEqual(events.queue.take(1_000, 1).items, all);
+});
+
+test("a duplicate is recognised at the edge of the window, also right after old numbers were dropped", (t) => {
+  const events = new UserEvents("here", 0);
+  const repeated = [];
+  for (let number = 1; number < 1_200; number++) {
+    events.receive(event(number));
+    for (const old of [number - 255, number - 256])
+      if (old > 0 && events.receive(event(old))) repeated.push(old);
+  }
+  t.deepEqual(repeated, []);
+});
