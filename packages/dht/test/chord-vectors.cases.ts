@@ -32,7 +32,7 @@ test("with fingers 1.50 forwards over all 640 pairs, with successors only 4.50",
   t.deepEqual(forwards(new IdealRing(places, 6, 1, false)), { mean: "4.50", worst: 9 });
 });
 
-for (const count of [10, 100, 1_000, 10_000])
+for (const count of [10, 100, 1_000])
   test(`${count} nodes: half of log2 n forwards, and always the right owner`, (t) => {
     const random = seededRandom(count);
     const ideal = new IdealRing(

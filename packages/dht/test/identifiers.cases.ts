@@ -1,6 +1,7 @@
 import test from "ava";
 import fc from "fast-check";
 import { after, distance, identifierOf, isBetween, isUpTo } from "../src/core/identifiers.ts";
+import { MemberPlacement } from "../src/core/placement/member-placement.ts";
 
 test("intervals go upwards, also across zero", (t) => {
   t.true(isUpTo(5, 3, 5));
@@ -38,4 +39,13 @@ test("names are distributed evenly on the circle, for any number of bits", (t) =
   for (const name of names) counts[identifierOf(name, 4)]!++;
   for (const count of counts) t.true(Math.abs(count - 1_000) < 150, `${counts}`);
   t.is(new Set(names.map((name) => identifierOf(name))).size, names.length);
+});
+
+test("keys have the identifiers and owners under which earlier versions stored them", (t) => {
+  t.is(identifierOf("k"), 4_211_779_256_526_756);
+  const placement = new MemberPlacement({ self: "a", copies: 2, zoneOf: (node) => node }, [..."abcde"]);
+  t.is(
+    Array.from({ length: 24 }, (_, key) => placement.arcOf(identifierOf(`${key}`)).owners.join("")).join(" "),
+    "ad da ab bd ba cd ba ab cb ca be cd eb bc cd ad ce ad cb bd ea ba da ae",
+  );
 });

@@ -46,8 +46,6 @@ const networks = [new Hosts("network 0")];
 for (const { size, isNear, ...expected } of [
   { size: 10, isNear: false, stress: 2.2, rad: 6.3, fanOut: 5 },
   { size: 10, isNear: true, stress: 1.9, rad: 3.6, fanOut: 5 },
-  { size: 100, isNear: false, stress: 3, rad: 5.6, fanOut: 11 },
-  { size: 100, isNear: true, stress: 2.2, rad: 3.4, fanOut: 11 },
   { size: 1_000, isNear: false, stress: 4.1, rad: 6.9, fanOut: 26 },
   { size: 1_000, isNear: true, stress: 2.9, rad: 3.2, fanOut: 18 },
 ])

@@ -3,6 +3,7 @@ import test from "ava";
 import { identifierBits } from "../src/core/identifiers.ts";
 import { RangeSet } from "../src/core/placement/range-set.ts";
 import { Rebalancer } from "../src/core/rebalancing/rebalancer.ts";
+import { SyncedArcs } from "../src/core/rebalancing/synced-arcs.ts";
 import { entryOf, keysIn, replicaOf } from "./replicas.ts";
 
 const whole = new RangeSet().with(0, 0);
@@ -24,6 +25,8 @@ class Node {
   down = "";
   asked = [];
   events = [];
+  /** Called before each answer arrives. */
+  meanwhile = () => {};
   #answers = [];
 
   constructor(replica, peers, owners = "sab") {
@@ -82,7 +85,10 @@ class Node {
     const round = rounds();
     const isOver = () => this.#answers.length === 0 && this.rebalancer.deadline >= this.now + 100;
     while (!isOver() && rounds() === round) {
-      for (const answer of this.#answers.splice(0)) answer();
+      for (const answer of this.#answers.splice(0)) {
+        this.meanwhile();
+        answer();
+      }
       if (this.rebalancer.deadline < this.now + 100) this.now = Math.max(this.now, this.rebalancer.deadline);
       this.rebalancer.advance(this.now);
     }
@@ -233,4 +239,73 @@ test("the gaps of a set of ranges are never empty", (t) => {
       ],
     ],
   );
+});
+
+test("a new owner without room for a value is not complete until it has the value", (t) => {
+  const peers = { a: member(many("k", 2)), b: member(many("k", 2)) };
+  const node = new Node(member([entryOf("filler")], 0, {}, { bytesMax: 250 }), peers);
+  node.round();
+  t.deepEqual([keysIn(node.replica), node.replica.complete.covers(0, 0)], [["filler"], false]);
+  for (const replica of [node.replica, peers.a, peers.b]) replica.drop("filler");
+  t.true(node.rebalancer.deadline < node.now + 1_000);
+  node.round();
+  t.deepEqual([keysIn(node.replica), node.replica.complete.covers(0, 0)], [["k0", "k1"], true]);
+});
+
+test("a former owner keeps a value that was written after its round began", (t) => {
+  const peers = { a: member(), b: member(), c: member() };
+  const node = new Node(member([entryOf("k"), entryOf("old")]), peers, "abc");
+  node.meanwhile = () =>
+    node.asked.includes("write a") && node.replica.write([entryOf("k", 2), entryOf("new")]);
+  node.round();
+  t.deepEqual(keysIn(node.replica), ["k", "new"]);
+});
+
+test("a new owner copies the rest of an answer that was cut short, and of a read whose first value is gone", (t) => {
+  const a = member(many("k", 1_500));
+  const node = new Node(member([], 0), { a }, "sa");
+  const { read } = a;
+  a.read = (keys) => {
+    if (a.store.size === 1_500) a.drop(keys[0]);
+    return read.call(a, keys);
+  };
+  node.round();
+  t.deepEqual([node.replica.store.size, node.rebalancer.metrics().repair_rounds], [1_499, 1]);
+});
+
+test("a node that stops answering halfway does not count as compared", (t) => {
+  const peers = { a: member([entryOf("k")]), b: member(), c: member() };
+  const node = new Node(member([], 0), peers);
+  node.down = "c";
+  node.meanwhile = () => node.asked.includes("read a") && Object.assign(node, { down: "ac" });
+  node.round();
+  t.false(node.replica.complete.covers(0, 0));
+});
+
+test("a long-absent node stays in doubt until every owner has answered", (t) => {
+  const node = new Node(member([], 5, { seenWallMs: 1 }), { a: member(), b: member() });
+  t.deepEqual(
+    ["b", ""].map((down) => Object.assign(node, { down }).round() && node.replica.isStale),
+    [true, false],
+  );
+});
+
+test("an owner that was no member for a while is compared again at once", (t) => {
+  const a = member();
+  const node = new Node(member(), { a }, "sa");
+  node.round();
+  node.rebalancer.change({ ...node.placement("s"), members: ["s"] }, node.now);
+  node.replica.write([entryOf("missed")]);
+  node.rebalancer.change(node.placement("sa"), node.now);
+  node.round();
+  t.deepEqual([keysIn(a), node.now < 1_000], [["missed"], true]);
+});
+
+test("an arc is in sync only within a synced arc, and with no new owner", (t) => {
+  const end = 2 ** identifierBits;
+  const synced = new SyncedArcs();
+  synced.replace([{ after: end - 10, upTo: 10, owners: ["a", "b"] }]);
+  const has = (after, upTo, owners = "ab") => Number(synced.has({ after, upTo, owners: [...owners] }));
+  t.deepEqual([has(end - 10, 10), has(2, 5, "b"), has(end - 5, end - 1)], [1, 1, 1]);
+  t.deepEqual([has(end - 11, 10), has(2, 11), has(5, 2), has(5, 5), has(2, 5, "ac")], [0, 0, 0, 0, 0]);
 });

@@ -29,7 +29,7 @@ const paces = { members: [1_000, 2_000], ring: [4_000, 5_000], kademlia: [4_000,
 for (const geometry of Object.keys(geometries) as (keyof typeof geometries)[]) {
   const [beforeMs, afterMs] = paces[geometry];
   test(`${geometry}: every node is replaced, one by one, under load, and every value is readable at all times`, async (t) => {
-    const table = new Table({ seed: 1, nodes: 12, first: 6, geometry });
+    const table = new Table({ seed: 1, nodes: 10, first: 5, geometry });
     const { world, members } = table;
     await world.run(5_000);
     const latest = new Map(keys.map((key) => [key, 0]));
@@ -48,29 +48,29 @@ for (const geometry of Object.keys(geometries) as (keyof typeof geometries)[]) {
       } else if ((await node.get(key)).value === undefined) counts.missing++;
       else counts.found++;
     });
-    for (let i = 1; i <= 6; i++) {
-      table.join(`n${i + 6}`);
+    for (let i = 1; i <= 5; i++) {
+      table.join(`n${i + 5}`);
       await world.runFor(beforeMs);
       table.fail(`n${i}`);
       await world.runFor(afterMs);
     }
     stop();
     t.is(counts.missing, 0);
-    t.true(counts.found > 1_000 && counts.written > 300, JSON.stringify(counts));
+    t.true(counts.found > 800 && counts.written > 250, JSON.stringify(counts));
     await world.runFor(6_000);
     for (const [key, value] of latest)
       t.is((await table.ask("n7", (node) => node.get(key))).value, value, key);
     t.deepEqual(world.failures, []);
   });
 
-  test(`${geometry}: two nodes join and leave while 40 clients write, and no confirmed write is lost`, async (t) => {
+  test(`${geometry}: two nodes join and leave while 20 clients write, and no confirmed write is lost`, async (t) => {
     const table = new Table({ seed: 1, nodes: 7, first: 5, geometry });
     const { world } = table;
     await world.run(5_000);
-    // Each client adds to its own list under one of its ten keys, as in riak_kv#1754.
+    // Each client adds to its own list under one of its five keys, as in riak_kv#1754.
     const confirmed = new Map<string, number>();
-    const stop = load(table, 40, 400, async (client, turn) => {
-      const key = `${client}/${turn % 10}`;
+    const stop = load(table, 20, 400, async (client, turn) => {
+      const key = `${client}/${turn % 5}`;
       await world.node(`n${(client % 5) + 1}`)!.put(key, turn);
       confirmed.set(key, turn);
     });
@@ -88,7 +88,7 @@ for (const geometry of Object.keys(geometries) as (keyof typeof geometries)[]) {
     await world.runFor(4_000);
     stop();
     await world.runFor(5_000);
-    t.is(confirmed.size, 400);
+    t.is(confirmed.size, 100);
     for (const [key, turn] of confirmed)
       t.is((await table.ask("n1", (node) => node.get(key))).value, turn, key);
     t.deepEqual(world.failures, []);

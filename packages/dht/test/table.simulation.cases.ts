@@ -387,17 +387,18 @@ test("a journal compacted in parts contains all values, including concurrent cha
   const table = new Table({ seed: 1, nodes: 1, first: 1 });
   const { world } = table;
   await world.run(10);
-  const long = "x".repeat(12_000);
+  // The values that never change fill more than one part.
+  const valueFor = (round, i) => `${round}`.padEnd(i < 50 ? 0 : 24_000, "x");
   const keys = Array.from({ length: 100 }, (_, i) => `key ${i}`);
   for (let round = 1; round <= 30; round++) {
     const changed = keys.slice(0, round === 1 ? 100 : 50);
-    await table.ask("n1", (node) => Promise.all(changed.map((key) => node.put(key, `${round} ${long}`))));
+    await table.ask("n1", (node) => Promise.all(changed.map((key, i) => node.put(key, valueFor(round, i)))));
   }
   world.crash("n1", "power");
   world.start("n1");
   await world.runFor(1_000);
   for (const [i, key] of keys.entries())
-    t.is((await table.ask("n1", (node) => node.get(key))).value, `${i < 50 ? 30 : 1} ${long}`, key);
+    t.is((await table.ask("n1", (node) => node.get(key))).value, valueFor(i < 50 ? 30 : 1, i), key);
 });
 
 test("when one node joins many, only nodes whose values it takes over are asked", async (t) => {

@@ -266,6 +266,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       }
       for (const node of call.next(contacts.map((one) => one.node)))
         this.#give(contacts.find((one) => one.node === node)!, [entry], (answer) => {
+          // Ignore replies to the write's first attempt, which had an earlier timestamp.
+          if (call.entry !== entry) return;
           if (answer?.$case !== "stored") call.silent(node);
           else if (answer.value.full) call.refused(node);
           else call.answered(node, status, { entry, newer: answer.value.newer[0] });

@@ -51,6 +51,8 @@ export class RangeSync {
   #at = Number.NEGATIVE_INFINITY;
   /** Nodes that did not reply or had no room. They are not asked again in this round. */
   silent: Set<NodeId> = new Set();
+  /** Whether this node could not store a value that it has fetched in this round. */
+  isShortOfRoom = false;
   /** Bytes copied in both directions. */
   bytes = 0;
 
@@ -72,6 +74,7 @@ export class RangeSync {
   /** Starts a new round. Replies to earlier requests are ignored. */
   start(byPeer: ReadonlyMap<NodeId, readonly ArcComparison[]>): void {
     this.silent = new Set();
+    this.isShortOfRoom = false;
     this.#asked = new Set();
     const arcsOf = (of: readonly ArcComparison[]): Arc[] => of.map(({ arc }) => arc);
     this.#tasks = [...byPeer].map(([peer, of]) => this.#compare(peer, of, arcsOf(of)));
@@ -121,7 +124,8 @@ export class RangeSync {
     }
     if (answer.$case === "held" && question.$case === "read") {
       const { entries } = answer.value;
-      this.#replica.write(entries);
+      if (this.#replica.write(entries) === undefined)
+        this.isShortOfRoom ||= entries.some(({ key, deleted }) => !deleted && !this.#replica.store.get(key));
       this.#pace(entries, now);
       // Versions after the last entry did not fit into the message. Missing entries before it no longer exist at the peer.
       const last = wanted.findLastIndex(({ key }) => key === entries.at(-1)?.key);

@@ -175,12 +175,13 @@ export class Rebalancer {
     // This table was founded separately from an older table, which may have values that are missing here.
     if (foundedAt > 0 && state.foundedAt > foundedAt)
       this.#replica.updateState({ foundedAt }, new RangeSet());
-    this.#markComplete(foundedAt);
+    // A node that lacks a value must not tell readers that the key has none.
+    if (!this.#sync.isShortOfRoom) this.#markComplete(foundedAt);
     for (const comparison of this.#comparisons) this.#dropHandedOver(comparison);
     this.#recordContact(wall());
     if (this.#isOfAll) this.#allAt = now + repairIntervalMs;
     this.#synced.replace(this.#placement.arcs.filter((arc) => this.#isSynced(arc)));
-    const isCalm = this.#sync.silent.size === 0 && this.#replica.state === state;
+    const isCalm = this.#sync.silent.size === 0 && !this.#sync.isShortOfRoom && this.#replica.state === state;
     this.#retries = isCalm ? 0 : this.#retries + 1;
     this.#at = isCalm ? this.#allAt : Math.min(this.#allAt, now + retryIntervalMs * 2 ** (this.#retries - 1));
     if (this.#learned.length > 0) this.#at = now;
