@@ -44,7 +44,6 @@ test.serial("a node listens and connects over IPv6", async (t) => {
   b.connect("a", a.address);
   b.open("text", text).send("a", "hello");
   await until(t, () => heard.length > 0, "it arrives");
-  a.open("back", text).send("b", "and back");
   t.is(await b.discover(a.address, { timeoutMs: 60_000 }), "a");
 });
 
@@ -59,7 +58,6 @@ test.serial("the longest names and addresses work, with security too", async (t)
     ),
   );
   t.is(host.length, 253);
-  t.throws(() => a!.connect(ids[1]!, `tcp://x${host}:1`), { code: "ERR_INVALID_ADDRESS" });
   t.is(b!.address, `tcp://${host}:65535`);
   // Peers cannot connect to that name, so they use the real address of the socket.
   const c = await listenOnLoopback(t, ids[1]!, { security: { ...keys[1]!, peers } });

@@ -71,14 +71,14 @@ test("a piece of a stream is valid until the next one is requested, and the sour
   const { reader, writer } = pair(t, { ...small, windowBytes: 200_000, chunkBytes: 20_000 });
   const large = Uint8Array.from({ length: 90_000 }, (_, i) => (i * 7919) >>> 3);
   writer.offer("large", (offset) => [large.subarray(offset)]);
-  t.deepEqual(await collect(reader.fetch("b", "large", { borrow: true })), Buffer.from(large));
+  t.true((await collect(reader.fetch("b", "large", { borrow: true }))).equals(large));
   t.is(large.length, 90_000);
   const pieces: Uint8Array[] = [];
   for await (const piece of reader.fetch("b", "large", { borrow: true })) pieces.push(piece);
   t.true(pieces.slice(0, 4).every(({ length }) => length === 0));
   const kept: Uint8Array[] = [];
   for await (const piece of reader.fetch("b", "large")) kept.push(piece);
-  t.deepEqual(Buffer.concat(kept), Buffer.from(large), "without borrowing they stay");
+  t.true(Buffer.concat(kept).equals(large), "without borrowing they stay");
 });
 
 test("a slow reader holds the writer to one window", async (t) => {

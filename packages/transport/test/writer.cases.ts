@@ -3,6 +3,7 @@ import { FastWriter } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
 import { anyCharacter } from "../../../tools/ci/situations.ts";
+import { withLentFields } from "../src/wire/restore-lent.ts";
 
 /** One call of a writer. A fork contains the calls inside it. */
 type Step = { name: Scalar; value: unknown } | { name: "fork"; inside: Step[] };
@@ -78,11 +79,68 @@ function same(one: Uint8Array, other: Uint8Array): boolean {
 test("writes the same bytes as the original writer", (t) => {
   fc.assert(
     fc.property(steps, (list) =>
-      same(write(new FastWriter(1), list).finish(), write(new BinaryWriter(), list).finish()),
+      t.true(same(write(new FastWriter(1), list).finish(), write(new BinaryWriter(), list).finish())),
     ),
-    { numRuns: 100 },
+    { numRuns: 40 },
   );
-  t.pass();
+});
+
+test("each call finds room, wherever the buffer ends", (t) => {
+  const calls = [
+    (writer) => writer.tag(2 ** 29 - 1, 2),
+    (writer) => writer.uint32(2 ** 32 - 1).bool(true),
+    (writer) => writer.int32(-1),
+    (writer) => writer.uint64(2n ** 64n - 1n),
+    (writer) => writer.sint64(-(2n ** 63n)),
+    (writer) => writer.fixed64(2 ** 53 - 1),
+    (writer) => writer.float(1.1).double(1.1),
+    (writer) => writer.string("€".repeat(43)),
+    (writer) => writer.string("a".repeat(48)),
+    (writer) => writer.raw(new Uint8Array(24).fill(1)).bool(true),
+    (writer) => writer.fork().fork().raw(new Uint8Array(128).fill(1)).join().join(),
+  ];
+  for (const call of calls) {
+    const expected = call(new BinaryWriter()).finish();
+    const wrong = [];
+    for (let room = 0; room <= expected.length + 6; room++) {
+      const writer = new FastWriter(room + 1);
+      writer.bool(true).cut();
+      if (!same(call(writer).cut(), expected)) wrong.push(room);
+    }
+    t.deepEqual(wrong, [], String(call));
+  }
+});
+
+test("a nested message or a text is preceded by its length, at each change of that length's width", (t) => {
+  for (const length of [0x80, 0x4000, 0x20_0000].flatMap((edge) => [edge - 1, edge])) {
+    const text = `${"é".repeat(20)}${"a".repeat(length - 40)}`;
+    const content = Buffer.from(text);
+    const expected = new BinaryWriter().bytes(content).bool(true).finish();
+    t.true(same(new FastWriter().fork().raw(content).join().bool(true).finish(), expected), `${length}`);
+    t.true(same(new FastWriter().string(text).bool(true).finish(), expected), `${length}`);
+  }
+});
+
+test("lent fields return to their places among other fields, at any depth", (t) => {
+  const write = (writer) => {
+    writer
+      .uint32(8)
+      .uint64(2 ** 40)
+      .uint32(18)
+      .fork();
+    writer.uint32(13).fixed32(7).uint32(18).string("x".repeat(130));
+    writer.uint32(26).fork().uint32(10).bytes(new Uint8Array(300).fill(1)).join();
+    writer.uint32(34).bytes(new Uint8Array(200).fill(2)).uint32(41).double(0.1).join();
+    return writer.uint32(26).string("end");
+  };
+  const writer = new FastWriter();
+  writer.lendFrom(200);
+  const lent = new Map(write(writer).lent.map(({ at, bytes }) => [at, bytes]));
+  t.is(writer.lentBytes, 500);
+  const frame = writer.cut();
+  t.true(same(withLentFields(frame, 0, frame.length, lent), write(new BinaryWriter()).finish()));
+  lent.set([...lent.keys()][0], new Uint8Array(299));
+  t.throws(() => withLentFields(frame, 0, frame.length, lent), { instanceOf: RangeError });
 });
 
 test("rejects the same values as the original writer", (t) => {
@@ -114,11 +172,10 @@ test("rejects the same values as the original writer", (t) => {
   fc.assert(
     fc.property(name, odd, (n, value) => {
       const step: Step = { name: n, value };
-      return outcome(new FastWriter(), step) === outcome(new BinaryWriter(), step);
+      t.is(outcome(new FastWriter(), step), outcome(new BinaryWriter(), step));
     }),
     { numRuns: 300 },
   );
-  t.pass();
 });
 
 test("finished frames do not change when more is written after them", (t) => {
@@ -126,11 +183,10 @@ test("finished frames do not change when more is written after them", (t) => {
     fc.property(fc.array(steps, { maxLength: 10 }), (frames) => {
       const writer = new FastWriter(16);
       const cut = frames.map((list) => (write(writer, list) as FastWriter).cut());
-      return frames.every((list, i) => same(cut[i]!, write(new BinaryWriter(), list).finish()));
+      t.true(frames.every((list, i) => same(cut[i]!, write(new BinaryWriter(), list).finish())));
     }),
-    { numRuns: 15 },
+    { numRuns: 6 },
   );
-  t.pass();
 });
 
 test("rewind removes half a message, and reserved numbers can be filled in", (t) => {

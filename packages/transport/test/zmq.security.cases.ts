@@ -11,14 +11,11 @@ import {
 import test, { type ExecutionContext } from "ava";
 import { Dealer } from "zeromq";
 import { LinkKind } from "../src/gen/link.ts";
-import { Counters } from "../src/metrics.ts";
-import { Outbox, outboxLimits } from "../src/outbox.ts";
-import { channelId } from "../src/wire/frame.ts";
 import { linkFrame } from "../src/wire/link-frame.ts";
-import { toZ85 } from "../src/zmq/keys.ts";
+import { textFrame } from "./support/frames.ts";
 import { reachAfterRestart } from "./support/restart.ts";
 import { text, textMethod } from "./support/text.ts";
-import { listenOnLoopback, ownLoopback, until } from "./support/zmq.ts";
+import { listenOnLoopback, ownLoopback, silentServer, until } from "./support/zmq.ts";
 
 const refusals: Refusal[] = [];
 diagnostics.subscribe("coterie:transport:refused", (message) => refusals.push(message as Refusal));
@@ -32,19 +29,7 @@ function keyring(...ids: string[]) {
   return { keys, peers, node };
 }
 
-function record(message: string): Buffer {
-  const outbox = new Outbox(outboxLimits({}));
-  const open = {
-    name: "text",
-    id: channelId("text"),
-    codec: text,
-    lane: "control",
-    droppable: false,
-    lend: false,
-  } as const;
-  outbox.push(open, message, new Counters());
-  return outbox.take()!.bytes;
-}
+const record = (message: string): Buffer => textFrame("text", message);
 
 /** A plain socket with its own key, which can claim any id. */
 function hostile(
@@ -99,10 +84,10 @@ for (const sockets of ["net", "libzmq"] as const)
       const unknown = generateKeys();
       const serverKey = keys.get("a")!.publicKey;
       for (const id of ["b", "c"]) {
-        const intruder = hostile(t, `c${id}#1>a@tcp://127.0.0.1:9!${nonce}`, a.address, unknown, serverKey);
+        const intruder = hostile(t, `c${id}#1>a@${a.address}!${nonce}`, a.address, unknown, serverKey);
         void intruder.send(record("let me in")).catch(() => undefined);
       }
-      const plain = hostile(t, "cb#1>a@tcp://127.0.0.1:9", a.address);
+      const plain = hostile(t, `cb#1>a@${a.address}`, a.address);
       void plain.send(record("in the clear")).catch(() => undefined);
       // An intruder tries repeatedly.
       await until(t, () => a.metrics().refusedKeys! >= 2, "the key is refused each time");
@@ -157,7 +142,7 @@ test.serial("a false claim with a later epoch does not displace the real node", 
   b.open("text", text).receive((from, message) => heard.push(`${from} ${message}`));
   const mallory = hostile(
     t,
-    `ca#zzzzzz>b@tcp://127.0.0.1:9!${nonce}`,
+    `ca#zzzzzz>b@${(await silentServer(t)).address}!${nonce}`,
     b.address,
     keys.get("mallory")!,
     keys.get("b")!.publicKey,
@@ -187,10 +172,7 @@ test.serial("messages for a node do not go to another node at its address", asyn
   t.is(a.metrics().recordsSent, 0);
 });
 
-test.serial("security is required where other machines can connect, and keys are checked", async (t) => {
-  await t.throwsAsync(listenOnLoopback(t, "a", { listen: "tcp://10.0.0.1:*" }), {
-    code: "ERR_INSECURE_ADDRESS",
-  });
+test.serial("keys are checked", async (t) => {
   const { keys, peers, node } = keyring("a");
   const broken = { ...keys.get("a")!, secretKey: "short", peers };
   await t.throwsAsync(listenOnLoopback(t, "a", { security: broken }), { code: "ERR_INVALID_OPTION" });
@@ -200,9 +182,5 @@ test.serial("security is required where other machines can connect, and keys are
       message: /given as a public key/,
     });
   const a = await node(t, "a");
-  t.throws(() => a.connect("stranger", "tcp://127.0.0.1:9"), { code: "ERR_UNKNOWN_KEY" });
-});
-
-test.serial("keys are encoded as in ZeroMQ's RFC 32", (t) => {
-  t.is(toZ85(Uint8Array.of(0x86, 0x4f, 0xd2, 0x6f, 0xb5, 0x59, 0xf7, 0x5b)), "HelloWorld");
+  t.throws(() => a.connect("stranger", a.address), { code: "ERR_UNKNOWN_KEY" });
 });

@@ -1,12 +1,14 @@
-// Runs these tests in one process, because the start of a process takes longer than most of them. They are serial, because
+// Runs these tests in one process, because the start of a process takes longer than most of them. Most are serial, because
 // they use real time.
 import "./greeting.cases.ts";
+import "./net-sockets.cases.ts";
 import "./options.cases.ts";
 import "./restart.cases.ts";
 import "./runtime.cases.ts";
 import "./wire-v1.cases.ts";
 import "./worker-thread.cases.ts";
 import "./zmq.contract.cases.ts";
+import "./zmq.faults.cases.ts";
 import "./zmq.security.cases.ts";
 import "./zmtp.cases.ts";
 import "./zmtp.sockets.cases.ts";

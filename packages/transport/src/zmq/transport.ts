@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { systemClock } from "@coterie/node-kit";
-import type { Channel, ChannelOptions, Codec, NodeId, Transport, Wait } from "@coterie/ports";
+import type { Cancel, Channel, ChannelOptions, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
 import { InvalidNodeIdError, TransportClosedError } from "../errors.ts";
@@ -49,10 +49,12 @@ export async function openZmqTransport(settings: ZmqSettings): Promise<Transport
   const refusals = new RefusalEvents(settings.id);
   const refused = new RefusedPeers(settings.onRefused);
   const reports = { counters, refusals, refused };
-  return new ZmqTransport(settings, await openSockets(settings, reports), reports);
+  // Without `keepAlive`, a wake-up of an idle process would wait for the next other event. Closing cancels all wake-ups.
+  return new ZmqTransport(settings, await openSockets(settings, reports), reports, systemClock());
 }
 
-class ZmqTransport implements Transport, MessageSender {
+/** A transport over sockets that are already open. */
+export class ZmqTransport implements Transport, MessageSender {
   readonly id: NodeId;
   readonly address: string;
   readonly isSecured: boolean;
@@ -63,13 +65,13 @@ class ZmqTransport implements Transport, MessageSender {
   readonly #self: MemoryLink;
   readonly #peers = new Map<NodeId, Peer>();
   readonly #links: LinkParts;
-  readonly #ticking: NodeJS.Timeout;
+  #cancelTick: Cancel;
   #linksOpen = 0;
   #connections = 0;
   #closed = false;
   readonly #closing = new AbortController();
 
-  constructor(settings: ZmqSettings, sockets: Sockets, reports: Reports) {
+  constructor(settings: ZmqSettings, sockets: Sockets, reports: Reports, clock: Clock) {
     const { id, security } = settings;
     const { counters, refused } = reports;
     this.id = id;
@@ -103,10 +105,12 @@ class ZmqTransport implements Transport, MessageSender {
       channels: this.#channels,
       frameBytesMax: frameBytesMax(settings.limits),
     });
-    this.#ticking = setInterval(() => {
+    const tick = (): void => {
+      this.#cancelTick = clock.wake(clock.now() + tickMs, tick);
       admission.incoming.tick();
       challenges?.tick();
-    }, tickMs).unref();
+    };
+    this.#cancelTick = clock.wake(clock.now() + tickMs, tick);
     this.#links = {
       self: {
         id,
@@ -116,8 +120,7 @@ class ZmqTransport implements Transport, MessageSender {
       },
       sockets,
       settings,
-      // Without `keepAlive`, a wake-up of an idle process would wait for the next other event. Closing cancels all wake-ups.
-      clock: systemClock(),
+      clock,
       flushQueue: this.#flushQueue,
       counters,
       refused,
@@ -194,7 +197,7 @@ class ZmqTransport implements Transport, MessageSender {
     if (this.#closed) return;
     this.#closed = true;
     this.#closing.abort(new TransportClosedError(this.id));
-    clearInterval(this.#ticking);
+    this.#cancelTick();
     const started = performance.now();
     const { lingerMs } = this.#settings;
     const links = [...this.#openLinks()];

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createZmqTransport, type Transport, type ZmqTransportOptions } from "@coterie/transport";
 import type { ExecutionContext } from "ava";
@@ -20,6 +22,18 @@ export function stranger(t: ExecutionContext, routingId: string, address: string
   dealer.connect(address);
   t.teardown(() => dealer.close());
   return dealer;
+}
+
+/** A server that accepts connections and never answers, closed with the test. */
+export async function silentServer(t: ExecutionContext): Promise<{ address: string; accepted: Socket[] }> {
+  const accepted: Socket[] = [];
+  const server = createServer((socket) => accepted.push(socket.on("error", () => {}).resume()));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.teardown(() => {
+    for (const socket of accepted) socket.destroy();
+    server.close();
+  });
+  return { address: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`, accepted };
 }
 
 /** Waits until the condition is true. Fails the test after a time limit. */

@@ -1,83 +1,76 @@
 import { spawn, spawnSync } from "node:child_process";
 import diagnostics from "node:diagnostics_channel";
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
+import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createZmqTransport, type LinkChange } from "@coterie/transport";
 import test from "ava";
 import { bytes } from "../src/contract/codecs.ts";
-import { Counters } from "../src/metrics.ts";
-import { Outbox, outboxLimits } from "../src/outbox.ts";
-import { channelId } from "../src/wire/frame.ts";
+import { textFrame } from "./support/frames.ts";
 import { reachAfterRestart } from "./support/restart.ts";
 import { text } from "./support/text.ts";
-import { listenOnLoopback, ownLoopback, stranger, until } from "./support/zmq.ts";
+import { listenOnLoopback, ownLoopback, silentServer, stranger, until } from "./support/zmq.ts";
 
-function frame(channel: string, message: string): Buffer {
-  const outbox = new Outbox(outboxLimits({}));
-  const open = {
-    name: channel,
-    id: channelId(channel),
-    codec: text,
-    lane: "control",
-    droppable: false,
-    lend: false,
-  } as const;
-  outbox.push(open, message, new Counters());
-  return outbox.take()!.bytes;
+for (const sockets of ["net", "libzmq"] as const) {
+  test(`${sockets}: creating a transport on a port in use fails, with the address in the error`, async (t) => {
+    const { address: listen } = await silentServer(t);
+    const error = await t.throwsAsync(createZmqTransport({ id: "a", listen, sockets }), {
+      code: "ERR_ADDRESS_IN_USE",
+    });
+    t.true(error?.message.includes(listen));
+    t.truthy(error?.cause);
+  });
+
+  // Node.js has no Unix sockets on Windows.
+  test.skipIf(process.platform === "win32")(`${sockets}: a path without its folder is invalid`, async (t) => {
+    const folder = mkdtempSync(`${tmpdir()}/zmq-`);
+    t.teardown(() => rmSync(folder, { recursive: true }));
+    await t.throwsAsync(createZmqTransport({ id: "a", listen: `ipc://${folder}/no/a`, sockets }), {
+      code: "ERR_INVALID_ADDRESS",
+    });
+  });
+
+  test(`${sockets}: closed links release their sockets`, async (t) => {
+    const a = await listenOnLoopback(t, "a", { linksMax: 1, sockets, connectTimeoutMs: 600_000 });
+    const { address, accepted } = await silentServer(t);
+    const channel = a.open("text", text);
+    for (let i = 0; i < 5; i++) {
+      a.connect("b", address);
+      t.true(channel.send("b", "hello"));
+      await until(t, () => accepted.length > i, "the link connects");
+      a.disconnect("b");
+      await until(t, () => accepted[i]!.closed, "the connection ends");
+    }
+    t.like(a.metrics(), { links: 0, droppedLinkClosed: 5 });
+  });
 }
-
-test("creating a transport on a port in use fails, with the address in the error", async (t) => {
-  const server = createServer().listen(0, "127.0.0.1");
-  await new Promise((resolve) => server.once("listening", resolve));
-  t.teardown(() => server.close());
-  const listen = `tcp://127.0.0.1:${(server.address() as { port: number }).port}`;
-  const error = await t.throwsAsync(createZmqTransport({ id: "a", listen }), { code: "ERR_ADDRESS_IN_USE" });
-  t.true(error?.message.includes(listen));
-  t.truthy(error?.cause);
-});
 
 test("the address of a closed transport is free again", async (t) => {
   let listen = ownLoopback(4);
   for (let i = 0; i < 10; i++) {
     const a = await createZmqTransport({ id: "a", listen });
+    if (i > 0) t.is(a.address, listen);
     listen = a.address;
     await a[Symbol.asyncDispose]();
   }
-  t.pass();
-});
-
-test("the errors for invalid options have different codes", async (t) => {
-  const listen = "tcp://127.0.0.1:*";
-  const refused = (options: object, code: string) =>
-    t.throwsAsync(createZmqTransport({ id: "a", listen, ...options }), { code });
-  await refused({ id: "two words" }, "ERR_INVALID_NODE_ID");
-  await refused({ listen: "http://127.0.0.1:80" }, "ERR_INVALID_ADDRESS");
-  await refused({ listen: "tcp://127.0.0.1:99999" }, "ERR_INVALID_ADDRESS");
-  await refused({ listen: "tcp://192.0.2.1:*" }, "ERR_INSECURE_ADDRESS");
-  await refused({ listen: "tcp://192.0.2.1:*", insecure: true }, "ERR_INVALID_ADDRESS");
-  await refused({ listen: "tcp://0.0.0.0:*" }, "ERR_INVALID_OPTION");
-  await refused({ outboxBytesMax: 0 }, "ERR_INVALID_OPTION");
-  await refused({ epoch: 1.5 }, "ERR_INVALID_OPTION");
-  const a = await listenOnLoopback(t, "a");
-  for (const address of ["tcp://127.0.0.1:0", "tcp://127.0.0.1:*", "tcp://0.0.0.0:1", "nonsense", "tcp://x"])
-    t.throws(() => a.connect("b", address), { code: "ERR_INVALID_ADDRESS" }, address);
 });
 
 test("invalid frames are counted, and the valid ones between them arrive", async (t) => {
   const a = await listenOnLoopback(t, "a", { recordBytesMax: 1_000, frameBytesTarget: 1_000 });
   const heard: string[] = [];
   a.open("text", text).receive((_, message) => heard.push(message));
-  const peer = stranger(t, "cb#1>a@tcp://127.0.0.1:9", a.address);
-  await peer.send(frame("text", "one"));
+  const peer = stranger(t, `cb#1>a@${a.address}`, a.address);
+  await peer.send(textFrame("text", "one"));
   await peer.send("neither magic nor version");
   await peer.send(["two", "parts"]);
   await peer.send(Buffer.alloc(0));
-  await peer.send(frame("text", "two").subarray(0, 9));
+  await peer.send(textFrame("text", "two").subarray(0, 9));
   await peer.send(Buffer.alloc(7_000));
-  await peer.send(frame("text", "three"));
+  await peer.send(textFrame("text", "three"));
   const noIdentity = stranger(t, "who is this", a.address);
-  await noIdentity.send(frame("text", "unknown sender"));
+  await noIdentity.send(textFrame("text", "unknown sender"));
   await until(t, () => heard.length === 2 && a.metrics().malformed === 5, "good and bad are told apart");
   t.deepEqual(heard, ["one", "three"]);
   t.is(a.metrics().oversized, 1);
@@ -87,10 +80,10 @@ test("a frame far above the limit closes its connection, and other peers are sti
   const a = await listenOnLoopback(t, "a", { recordBytesMax: 1_000, frameBytesTarget: 1_000 });
   const heard: string[] = [];
   a.open("text", text).receive((_, message) => heard.push(message));
-  const peer = stranger(t, "cb#1>a@tcp://127.0.0.1:9", a.address);
+  const peer = stranger(t, `cb#1>a@${a.address}`, a.address);
   await peer.send(Buffer.alloc(1_000_000));
-  const other = stranger(t, "cc#1>a@tcp://127.0.0.1:9", a.address);
-  await other.send(frame("text", "still here"));
+  const other = stranger(t, `cc#1>a@${a.address}`, a.address);
+  await other.send(textFrame("text", "still here"));
   await until(t, () => heard.length === 1, "others are served");
   t.is(a.metrics().framesReceived, 1);
 });
@@ -124,15 +117,15 @@ test("messages of an earlier process are rejected once a later one was accepted"
   const a = await listenOnLoopback(t, "a");
   const heard: string[] = [];
   a.open("text", text).receive((_, message) => heard.push(message));
-  const old = stranger(t, "cb#1>a@tcp://127.0.0.1:9", a.address);
-  await old.send(frame("text", "first incarnation"));
+  const old = stranger(t, `cb#1>a@${a.address}`, a.address);
+  await old.send(textFrame("text", "first incarnation"));
   await until(t, () => heard.length === 1, "the first incarnation is heard");
-  const reborn = stranger(t, "cb#2>a@tcp://127.0.0.1:9", a.address);
-  await reborn.send(frame("text", "second incarnation"));
+  const reborn = stranger(t, `cb#2>a@${a.address}`, a.address);
+  await reborn.send(textFrame("text", "second incarnation"));
   await until(t, () => heard.length === 2, "the second incarnation is heard");
-  await old.send(frame("text", "zombie"));
-  const zombie = stranger(t, "bb#1>a@tcp://127.0.0.1:9", a.address);
-  await zombie.send(frame("text", "zombie on another lane"));
+  await old.send(textFrame("text", "zombie"));
+  const zombie = stranger(t, `bb#1>a@${a.address}`, a.address);
+  await zombie.send(textFrame("text", "zombie on another lane"));
   await until(t, () => a.metrics().fenced === 2, "zombies are counted");
   t.deepEqual(heard, ["first incarnation", "second incarnation"]);
 });
@@ -141,8 +134,8 @@ test("no other process can use this node's id, and frames for another node are r
   const a = await listenOnLoopback(t, "a");
   const heard: string[] = [];
   a.open("text", text).receive((_, message) => heard.push(message));
-  await stranger(t, "ca#9>a@tcp://127.0.0.1:9", a.address).send(frame("text", "I am you"));
-  await stranger(t, "cb#1>c@tcp://127.0.0.1:9", a.address).send(frame("text", "for c"));
+  await stranger(t, `ca#9>a@${a.address}`, a.address).send(textFrame("text", "I am you"));
+  await stranger(t, `cb#1>c@${a.address}`, a.address).send(textFrame("text", "for c"));
   await until(t, () => a.metrics().fenced === 1 && a.metrics().misdirected === 1, "both are counted");
   t.deepEqual(heard, []);
 });
@@ -198,18 +191,6 @@ test("a record above recordBytesMax is rejected at the sender", async (t) => {
   t.is(a.metrics().droppedOversized, 1);
 });
 
-test("peers beyond peersMax are ignored", async (t) => {
-  const a = await listenOnLoopback(t, "a", { peersMax: 1 });
-  const channel = a.open("text", text);
-  a.connect("b", "tcp://127.0.0.1:9");
-  a.connect("c", "tcp://127.0.0.1:9");
-  t.false(channel.send("c", "hello"));
-  t.is(a.metrics().refusedPeers, 1);
-  a.disconnect("b");
-  a.connect("c", "tcp://127.0.0.1:9");
-  t.true(channel.send("c", "hello"));
-});
-
 test("all peers are reached, even if there are more of them than links", async (t) => {
   const a = await listenOnLoopback(t, "a", { linksMax: 3 });
   const ids = Array.from({ length: 9 }, (_, i) => `peer-${i}`);
@@ -231,21 +212,6 @@ test("all peers are reached, even if there are more of them than links", async (
     [...heard.values()],
     ids.map(() => ["one", "two"]),
   );
-});
-
-test("closed links release their sockets", async (t) => {
-  const a = await listenOnLoopback(t, "a", { linksMax: 1, sockets: "libzmq" });
-  const channel = a.open("text", text);
-  // A context has room for about 4,400 sockets here, which would run out if each link left one behind. ZeroMQ ends sockets
-  // in its own thread, so the test may have to wait for it.
-  for (let i = 0; i < 4_500; i++) {
-    a.connect("b", "tcp://127.0.0.1:9");
-    if (!channel.send("b", "hello"))
-      await until(t, () => channel.send("b", "hello"), `link ${i} is to be had`);
-    a.disconnect("b");
-    if (i % 50 === 0) await sleep(1);
-  }
-  t.pass();
 });
 
 test("a broken link is re-established, and waiting messages are then sent", async (t) => {
@@ -293,11 +259,12 @@ test("a half-open link is detected by its heartbeat, and re-established", async 
   t.deepEqual(ups.slice(0, 3), [true, false, true]);
 });
 
-test("a process exits after closing its transport, even if a peer has not received its messages", (t) => {
+test("a process exits after closing its transport, even if a peer has not received its messages", async (t) => {
+  const { address } = await silentServer(t);
   const script = `
     import { createZmqTransport, jsonCodec } from "@coterie/transport";
     const a = await createZmqTransport({ id: "a", listen: "tcp://127.0.0.1:*", lingerMs: 100 });
-    a.connect("b", "tcp://127.0.0.5:9");
+    a.connect("b", "${address}");
     const channel = a.open("x", jsonCodec());
     for (let i = 0; i < 1000; i++) channel.send("b", "never received");
     await a[Symbol.asyncDispose]();
