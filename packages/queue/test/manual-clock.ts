@@ -27,6 +27,19 @@ export class ManualClock implements Clock {
       this.alarms.delete(next);
       next.act();
     }
-    this.time = end;
+    this.time = Math.max(this.time, end);
+  }
+
+  /** Lets time pass until a call has ended, and returns the call. */
+  async until<Value>(call: Promise<Value>): Promise<Value> {
+    let hasEnded = false;
+    const end = (): boolean => (hasEnded = true);
+    call.then(end, end);
+    await this.pass(0);
+    for (let ms = 0; !hasEnded; ms += 50) {
+      if (ms > 60_000) throw new Error("The call does not end.");
+      await this.pass(50);
+    }
+    return call;
   }
 }

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import test from "ava";
+import { isFromPage } from "../src/page-server.ts";
 import { readBody, readChunks } from "../src/pages/body.ts";
 import { hidesAddress, isLocalRequest, judgeOrigin, refusalOf } from "../src/pages/origin.ts";
 
@@ -112,6 +113,10 @@ test("a server without a login serves programs, its own pages and links, but no 
   ])
     t.is(refusalOf(arrived(headers, more))?.code, code, JSON.stringify([headers, more]));
   t.is(refusalOf(arrived(link), true)?.code, "FOREIGN_ORIGIN");
+  t.deepEqual(
+    [{}, pageAt("localhost:8080"), link].map((headers) => isFromPage(arrived(headers))),
+    [false, true, true],
+  );
 });
 
 test("a proxy hides the browser's address if it sends its target, or drops the port", (t) => {

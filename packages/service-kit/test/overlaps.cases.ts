@@ -233,6 +233,7 @@ test("overlaps: a silent page expires after three pings, and authorize leaves no
   heartbeat.markAlive();
   await clock.pass(100);
   t.deepEqual(events, [...upTo(6).fill("ping"), 70]);
+  new Heartbeat(later, 30, t.fail, t.fail).stop();
   t.is(await callAuthorize(later, async () => "granted"), "granted");
   await t.throwsAsync(
     callAuthorize(later, () => Promise.reject("secret")),
