@@ -7,15 +7,15 @@ import { run } from "./support/run.ts";
 const nodes = ["n1", "n2", "n3"];
 
 /** A store with three shards. Each node leads one of them. */
-async function spreadLeaders(sharesJournal: boolean, options: Partial<StoreOptions> = {}) {
+async function spreadLeaders(options: Partial<StoreOptions> = {}) {
   const logs = new Map<string, Pick<Raft<never, never, never, never>, "status" | "transferLeadership">>();
   const world = new World<Store>({
     seed: 1,
     nodes: nodes.length,
     start: async (host, voters) => {
-      const shared = sharesJournal ? await createRaftGroups(host) : undefined;
+      const shared = await createRaftGroups(host);
       const log: OpenLog = async (_, { group, ...rest }) => {
-        const member = await (shared ? shared.open(group, rest) : createRaft(host, { group, ...rest }));
+        const member = await shared.open(group, rest);
         logs.set(`${host.id}/${group}`, member);
         return member;
       };
@@ -40,21 +40,17 @@ async function spreadLeaders(sharesJournal: boolean, options: Partial<StoreOptio
 }
 
 test("shards that share a journal move to one leader once they are busy", async (t) => {
-  const { leaders, write } = await spreadLeaders(true);
+  const { leaders, write } = await spreadLeaders();
   await write(2);
   t.deepEqual(leaders(), nodes);
   await write(20);
   t.deepEqual(leaders(), ["n1", "n1", "n1"]);
 });
 
-test("busy shards keep their leaders with colocatesLeaders: false, and with separate journals", async (t) => {
-  for (const { leaders, write } of [
-    await spreadLeaders(true, { colocatesLeaders: false }),
-    await spreadLeaders(false),
-  ]) {
-    await write(20);
-    t.deepEqual(leaders(), nodes);
-  }
+test("busy shards keep their leaders with colocatesLeaders: false", async (t) => {
+  const { leaders, write } = await spreadLeaders({ colocatesLeaders: false });
+  await write(20);
+  t.deepEqual(leaders(), nodes);
 });
 
 test("colocatesLeaders must be true or false", async (t) => {

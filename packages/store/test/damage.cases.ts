@@ -1,29 +1,22 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { createHost, seededRandom } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
 import { allKeys, keysWithPrefix } from "../src/core/key-range.ts";
 import { Machine, type StoreMachine } from "../src/core/machine.ts";
 import { createStore, type OpenLog, StoreCorruptError } from "../src/index.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { DamageTrial, kinds } from "./support/damage-trial.ts";
+import { folderFor } from "./support/folder.ts";
 import { everythingOf } from "./support/stories.ts";
 import { change, limits, varied } from "./support/varied.ts";
 
 /** The number of damaged files that a test tries is multiplied by this factor. */
 const effort = Number(process.env.DAMAGE_EFFORT ?? 1);
 const pageBytes = 4_096;
-
-async function folderFor(t: ExecutionContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "store-damage-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 function inMemory(count?: number): Machine {
   const memory = new Machine(limits, 0);

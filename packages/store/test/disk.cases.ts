@@ -1,14 +1,13 @@
 import fs, { existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
-import { copyFile, mkdir, mkdtemp, readdir, rm, stat, truncate } from "node:fs/promises";
+import { copyFile, mkdir, readdir, stat, truncate } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import type { LogPosition } from "@coterie/state-machine";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
 import fc from "fast-check";
 import type { Command, Query } from "../src/core/commands.ts";
 import { allKeys } from "../src/core/key-range.ts";
@@ -16,15 +15,10 @@ import { Machine } from "../src/core/machine.ts";
 import { type StateLimits, stateLimits } from "../src/core/state.ts";
 import { createStore } from "../src/index.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
+import { folderFor } from "./support/folder.ts";
 import { everythingOf, story } from "./support/stories.ts";
 
 const limits: StateLimits = { ...stateLimits, history: { revisionsMax: 7, bytesMax: 2 ** 20 } };
-
-async function folderFor(t: ExecutionContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "store-disk-"));
-  t.teardown(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 /** What a crash of the process at this moment leaves behind, opened elsewhere. */
 async function crashed(from: string, to: string): Promise<string> {

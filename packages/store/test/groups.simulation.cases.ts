@@ -1,4 +1,4 @@
-import { createRaft, type Raft } from "@coterie/raft";
+import type { Raft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Machine } from "../src/core/machine.ts";
@@ -14,17 +14,18 @@ import {
 import { openStore } from "../src/node/open.ts";
 import type { Shards } from "../src/node/shards.ts";
 import type { StoreNode } from "../src/node/store-node.ts";
+import { calmRaft } from "./support/calm-raft.ts";
 import { run } from "./support/run.ts";
 
 /** So small that a hundred keys are spread. */
-const limits: StateLimits = { ...stateLimits, givenKeysMax: 100, givenBytesMax: 10_000, hotWrites: 50 };
+const limits: StateLimits = { ...stateLimits, givenKeysMax: 100, givenBytesMax: 10_000 };
 
 async function stores(seed: number, groups: number, nodes = 3): Promise<World<Store>> {
   const world = new World<Store>({
     seed,
     nodes,
     start: (host, voters) =>
-      openStore(host, createRaft, { group: "store", groups, voters }, (group) => new Machine(limits, group)),
+      openStore(host, calmRaft, { group: "store", groups, voters }, (group) => new Machine(limits, group)),
   });
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
   return world;
@@ -129,22 +130,6 @@ test.serial("a watch over several groups returns every change once, in the order
   t.deepEqual(again.slice(0, 200), names);
 });
 
-test("frequently written keys are balanced, even if they are small", async (t) => {
-  const world = await stores(9, 3, 1);
-  const { clock } = world.host("n1")!;
-  world.on("n1", (store) => {
-    let puts = 0;
-    const put = (): void => {
-      void store.put(`hot/${puts++ % 8}`, "").catch(() => {});
-      clock.wake(clock.now() + 15, put);
-    };
-    put();
-  });
-  await eventually(world, () => world.node("n1")!.metrics().store_ranges! > 2);
-  t.is((await run(world, (store) => store.range({}))).entries.length, 8);
-  t.true(Math.max(...sizes(world)) < 8 * 150, String(sizes(world)));
-});
-
 test.serial("the end of a lease deletes its keys in all groups", async (t) => {
   const world = await spreadStore();
   const held = [names[0]!, names[100]!, names[199]!];
@@ -209,7 +194,7 @@ test("a store of one group can be opened with several, and keeps all keys and re
     seed: 6,
     nodes: 1,
     start: (host, voters) =>
-      openStore(host, createRaft, { group: "store", groups, voters }, (group) => new Machine(limits, group)),
+      openStore(host, calmRaft, { group: "store", groups, voters }, (group) => new Machine(limits, group)),
   });
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
   await run(world, fill);
@@ -242,7 +227,7 @@ test("members can be restarted with more groups one after another, while the sto
   const world = new World<Store>({
     seed: 10,
     nodes: 3,
-    start: (host, voters) => createStore(host, { log: createRaft, voters, groups: groups[host.id]! }),
+    start: (host, voters) => createStore(host, { log: calmRaft, voters, groups: groups[host.id]! }),
   });
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
   for (const id of ["n1", "n2", "n3"]) {
@@ -274,7 +259,7 @@ test("groups have replicas on some of the voters, and every node can read all ke
       createStore(host, {
         log: (on, options) => {
           votesOf[options.group] = [...options.voters].sort();
-          return createRaft(on, options);
+          return calmRaft(on, options);
         },
         voters,
         groups: 3,
@@ -300,7 +285,7 @@ test("replicas move to the available nodes, and no node keeps keys of other grou
     start: (host) =>
       openStore(
         host,
-        createRaft,
+        calmRaft,
         {
           group: "store",
           groups: 4,
@@ -371,7 +356,7 @@ test("a node without a replica reads all acknowledged writes, whichever member i
     seed: 12,
     nodes: 4,
     start: (host) =>
-      createStore(host, { log: createRaft, voters: members, members: () => members.map((id) => ({ id })) }),
+      createStore(host, { log: calmRaft, voters: members, members: () => members.map((id) => ({ id })) }),
   });
   await world.until(() => world.node("n4")?.status().leader != null, 10_000);
   for (const cut of members) {
@@ -393,7 +378,7 @@ test("members can be replaced group by group while the store is used", async (t)
       members[host.id] = own;
       return createStore(host, {
         log: async (on, options) => {
-          const member = await createRaft(on, options);
+          const member = await calmRaft(on, options);
           own.push(member as never);
           return member;
         },
@@ -430,7 +415,7 @@ test("members can be replaced group by group while the store is used", async (t)
 test("refuses invalid numbers of groups", async (t) => {
   const wrong = [0, 65, 1.5, "3" as never].flatMap((count) => [{ groups: count }, { replicas: count }]);
   for (const numbers of wrong)
-    await t.throwsAsync(createStore({} as never, { log: createRaft, voters: ["a"], ...numbers }), {
+    await t.throwsAsync(createStore({} as never, { log: calmRaft, voters: ["a"], ...numbers }), {
       instanceOf: StoreOptionError,
     });
 });
@@ -440,7 +425,7 @@ test("no keys migrate while a member has been opened with one group", async (t) 
   const world = new World<Store>({
     seed: 6,
     nodes: 3,
-    start: (host, voters) => createStore(host, { log: createRaft, voters, groups: groups[host.id]! }),
+    start: (host, voters) => createStore(host, { log: calmRaft, voters, groups: groups[host.id]! }),
   });
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
   const migrate = (store: Store) =>

@@ -1,17 +1,17 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createStore } from "../src/index.ts";
+import { calmRaft } from "./support/calm-raft.ts";
 import { run } from "./support/run.ts";
 
 test("a store grows from one first voter to three replicas, and nodes without a vote follow it to other nodes", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "coterie-growth-"));
   t.teardown(() => rmSync(folder, { recursive: true }));
   let members = ["n1"];
-  const options = { log: createRaft, voters: ["n1"], groups: 2 };
+  const options = { log: calmRaft, voters: ["n1"], groups: 2 };
   const voting = { replicas: 3, members: () => members.map((id) => ({ id })) };
   // n5 keeps a copy of the store, and n6 asks members for each key.
   const own = { n5: { votes: false }, n6: { votes: false, folder } };

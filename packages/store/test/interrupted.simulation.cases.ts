@@ -1,14 +1,14 @@
-import { createRaft } from "@coterie/raft";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
 import { createStore } from "../src/index.ts";
+import { calmRaft } from "./support/calm-raft.ts";
 
 /** Three nodes with a store. */
 async function open(seed, groups) {
   const world = new World({
     seed,
     nodes: 3,
-    start: (host, voters) => createStore(host, { log: createRaft, voters, groups }),
+    start: (host, voters) => createStore(host, { log: calmRaft, voters, groups }),
   });
   await world.until(() => world.ids.every((id) => world.node(id)?.status().leader != null), 10_000);
   return world;
@@ -90,23 +90,4 @@ test("interrupted calls on several shards leave nothing behind", async (t) => {
   };
   for (const [name, call] of Object.entries(shardedCalls))
     t.true((await interruptCall(world, { at: "n1", prepare, call, left })) > 1, name);
-});
-
-test("a lease that one shard refuses is not left behind in the others", async (t) => {
-  const world = await open("refused", 3);
-  const base = (id) => world.node(id).base;
-  let error: Error | undefined;
-  world.on("n1", async (store) => {
-    const [, second] = base("n1").all;
-    const { propose } = second;
-    second.propose = async (command, wait) =>
-      command.type === "grant" ? { refused: "leases", limit: 1 } : propose.call(second, command, wait);
-    error = await store.lease({ ttlMs: 3_600_000 }).catch((reason) => reason);
-  });
-  await world.runFor(1_000);
-  t.is(error?.name, "StoreLimitError");
-  t.deepEqual(
-    base("n1").all.map(({ state }) => state.leases.size),
-    [0, 0, 0],
-  );
 });

@@ -166,7 +166,7 @@ export class StoreModel {
     /** Which shard has owned the keys from each bound on, in which revisions. */
     this.owners = new Map(bounds.map((bound) => [bound, [{ shard: 0, since: 0, until: never }]]));
     this.shards = Array.from({ length: shards ?? 1 }, (_, id) => ({
-      ...{ id, isSharded: id > 0, revision: 1, compacted: 1, written: 0, reach: 0, forgotAt: 0 },
+      ...{ id, isSharded: id > 0, revision: 1, compacted: 1, written: 0, reach: 0 },
       /** The revisions that can still be read. */
       history: [],
       atCompacted: [],
@@ -539,7 +539,7 @@ export class StoreModel {
       shard.migration.entries.map(({ key }) => deletion(key, 0)),
       true,
     );
-    Object.assign(shard, { migration: undefined, forgotAt: shard.revision });
+    shard.migration = undefined;
   }
 
   // Comparison
@@ -632,11 +632,6 @@ export class StoreModel {
     const refusal =
       (revision > 0 && this.unreadable(shard, revision)) ||
       (!this.ownsAll(shard, transaction, at) && { refused: "elsewhere" });
-    // A known fault: if keys have returned to a shard, it may show those that were deleted elsewhere, up to the revision at
-    // which it had discarded its own copies.
-    const hasReturned = (owners) =>
-      owners.filter((one) => one.shard === shard.id && one.since <= at).length > 1;
-    if (!refusal && at < shard.forgotAt && [...this.owners.values()].some(hasReturned)) return;
     deepStrictEqual(
       machine.query({ ...transaction, revision }),
       refusal || { ...done, ...this.execute(this.plan(transaction, at), at) },

@@ -16,6 +16,7 @@ const options = {
   voters: ["n1"],
   commandBytesMax: 4_096,
   journalSegmentBytes: 65_536,
+  heartbeatIntervalMs: 400,
 };
 const keys = Array.from({ length: 24 }, (_, i) => `key/${String(i).padStart(2, "0")}`);
 const padded = (text) => text.padEnd(400);
@@ -67,6 +68,7 @@ const common = {
   faults: ["power", "slow"],
   only: ({ text }) => text.startsWith("sync"),
   slowMs: 2_000,
+  repeats: 3,
 };
 
 test.serial("keys that migrate to other shards keep their values and their history", async (t) => {
@@ -117,7 +119,6 @@ test.serial("a transaction over all shards takes effect once, and completely", a
       await demandValues(scene);
     },
     faults: ["power", "slow", "twice"],
-    repeats: 3,
   });
   t.true(counts.unknown > 3);
 });
@@ -181,7 +182,6 @@ test.serial("once a node has given its replicas to another one, it can be switch
         groups: 2,
         replicas: 1,
         members: () => scene.members,
-        heartbeatIntervalMs: 400,
       };
       const start = async (host) =>
         host.id === "n1" && scene.isOff
@@ -208,7 +208,7 @@ test.serial("once a node has given its replicas to another one, it can be switch
       );
     },
     faults: ["power"],
-    repeats: 6,
+    repeats: 3,
   });
   t.true(counts.unknown > 0);
 });

@@ -1,11 +1,11 @@
 // Readers stop at every point, and resume on another member from what they were told.
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { openStore } from "../src/node/open.ts";
+import { calmRaft } from "./support/calm-raft.ts";
 import { run } from "./support/run.ts";
 
 /** So small that a few keys are spread over the groups. */
@@ -20,7 +20,7 @@ async function storeWithHistory(groups) {
     seed: groups,
     nodes: ids.length,
     start: (host, voters) =>
-      openStore(host, createRaft, { group: "store", groups, voters }, (group) => new Machine(limits, group)),
+      openStore(host, calmRaft, { group: "store", groups, voters }, (group) => new Machine(limits, group)),
   });
   await world.until(() => ids.every((id) => world.node(id)?.status().leader != null), 10_000);
   const history = [];

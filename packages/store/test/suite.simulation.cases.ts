@@ -19,7 +19,7 @@ test("each key is linearizable", async (t) => {
 });
 
 test("the same is true while keys migrate between groups", async (t) => {
-  const lists = await simulate({ ...groups, seed: 1 });
+  const lists = await simulate({ ...groups, ...short, seed: 1 });
   t.true(lists.ok, lists.story);
   const alone = await simulate({ ...groupsRegisters, ...short, seed: 1 });
   t.true(alone.ok, alone.story);

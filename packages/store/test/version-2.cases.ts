@@ -5,6 +5,7 @@ import test from "ava";
 import { allKeys } from "../src/core/key-range.ts";
 import { leaseFields, leaseOf } from "../src/core/lease-id.ts";
 import { Machine } from "../src/core/machine.ts";
+import { RangeCounts } from "../src/core/range-counts.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 
@@ -83,6 +84,15 @@ for (const [kind, open] of Object.entries(kinds)) {
     t.is(run(machine, { type: "revoke", lease: 7 }).revision, 101);
   });
 }
+
+test("the counts of abandoned listings are forgotten, the oldest first", (t) => {
+  const counts = new RangeCounts();
+  for (let revision = 1; revision <= 257; revision++) counts.remember(allKeys, revision, revision);
+  t.deepEqual(
+    [1, 2, 2, 257].map((revision) => counts.take(allKeys, revision)),
+    [undefined, 2, undefined, 257],
+  );
+});
 
 test("only commands that earlier releases would apply differently need version 2", (t) => {
   const grant = { type: "grant", ttlMs: 1_000 };

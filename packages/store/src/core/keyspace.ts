@@ -72,7 +72,7 @@ export interface VersionStore {
   /** The latest versions of a key and all keys after it, in order. */
   from(key: Bytes): Iterable<Version>;
   /** The number of keys in a range at a revision, without reading each key. */
-  count?(range: KeyRange, revision: number): number;
+  count(range: KeyRange, revision: number): number;
   /** Adds a new version. `previous` is the key's latest version so far. */
   push(change: KeyValue, previous: Version | null): Version;
   /** Discards all versions of the key, and adds this version. */
@@ -86,11 +86,16 @@ export interface VersionStore {
   forget(): RevisionChanges;
   /** The first stored revision after the given one. */
   after(revision: number): RevisionChanges | undefined;
+  /** Whether a stored revision only migrated keys. */
+  isQuiet(revision: number): boolean;
   /** All stored revisions, the latest first. */
   latest(): Iterable<RevisionChanges>;
   /** Returns the keys at revision `compacted`, and all later changes. */
   snapshot(compacted: number): Omit<KeyspaceSnapshot, "compacted">;
 }
+
+/** For how long the shard kept a key that it owned at a revision: the last revision, or Infinity. 0 if it did not own the key. */
+type OwnedUntil = (key: Bytes, revision: number) => number;
 
 /** A revision from a snapshot. */
 interface Redone {
@@ -115,6 +120,7 @@ export const groupsMax = 64;
 export class Keyspace {
   readonly #limits: HistoryLimits;
   readonly #versions: VersionStore;
+  readonly #ownedUntil: OwnedUntil;
   #counts: Counts = {
     revision: firstRevision,
     compacted: firstRevision,
@@ -145,8 +151,9 @@ export class Keyspace {
   /** @deprecated Use `firstStepTo`. */
   readonly restOnTheWayTo: Keyspace["firstStepTo"] = this.firstStepTo;
 
-  constructor(limits: HistoryLimits, versions: VersionStore) {
+  constructor(limits: HistoryLimits, versions: VersionStore, ownedUntil: OwnedUntil = () => 0) {
     this.#limits = limits;
+    this.#ownedUntil = ownedUntil;
     this.#versions = versions;
   }
 
@@ -205,7 +212,27 @@ export class Keyspace {
 
   /** The key's entry at a revision. By default, includes the changes of the current command. */
   get(key: Bytes, revision: number = Number.POSITIVE_INFINITY): KeyValue | undefined {
-    return at(this.#versions.get(key), revision);
+    return this.#at(this.#versions.get(key), revision);
+  }
+
+  #at(newest: Version | undefined, revision: number): KeyValue | undefined {
+    let version: Version | null | undefined = newest;
+    let next: Version | undefined;
+    while (version && version.revision > revision) {
+      next = version;
+      version = version.previous;
+    }
+    if (!version || version.version === 0) return undefined;
+    return next && this.#endsEarlierCopy(next, revision) ? undefined : version;
+  }
+
+  /**
+   * A shard deletes its copies of migrated keys at its own next revision, which may be later than the revision at which the range
+   * has returned. If such a deletion comes before the range leaves again, the copy is from before the return.
+   */
+  #endsEarlierCopy(next: Version, readAt: number): boolean {
+    if (this.#turn === undefined || next.version > 0 || next.revision > this.revision) return false;
+    return this.#versions.isQuiet(next.revision) && next.revision <= this.#ownedUntil(next.key, readAt);
   }
 
   *in(range: KeyRange, revision: number = Number.POSITIVE_INFINITY): Iterable<KeyValue> {
@@ -216,7 +243,7 @@ export class Keyspace {
     }
     for (const version of this.#versions.from(range.from)) {
       if (!contains(range, version.key)) return;
-      const found = at(version, revision);
+      const found = this.#at(version, revision);
       if (found) yield found;
     }
   }
@@ -234,17 +261,10 @@ export class Keyspace {
   countedPage(range: KeyRange, limit: number, revision: number): Page {
     const { entries, more } = this.page(range, limit, revision);
     if (!more) return { entries, more, count: entries.length };
-    const count = this.#rangeCounts.take(range, revision) ?? this.#count(range, revision);
+    const count = this.#rangeCounts.take(range, revision) ?? this.#versions.count(range, revision);
     const last = entries.at(-1);
     if (last) this.#rangeCounts.remember({ from: `${last.key}\0`, to: range.to }, revision, count - limit);
     return { entries, more, count };
-  }
-
-  #count(range: KeyRange, revision: number): number {
-    if (this.#versions.count) return this.#versions.count(range, revision);
-    let count = 0;
-    for (const _ of this.in(range, revision)) count++;
-    return count;
   }
 
   /** Sets a key, and returns its previous entry. */
@@ -372,12 +392,6 @@ export class Keyspace {
     this.#counts.digest = digest;
     this.#record(revision, isQuiet);
   }
-}
-
-function at(newest: Version | undefined, revision: number): KeyValue | undefined {
-  let version: Version | null | undefined = newest;
-  while (version && version.revision > revision) version = version.previous;
-  return version && version.version > 0 ? version : undefined;
 }
 
 /** Copies an entry without its previous versions, which must not be referenced outside the keyspace. */

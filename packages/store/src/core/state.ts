@@ -80,7 +80,10 @@ export class State implements ShardSummary {
   ) {
     this.limits = limits;
     this.leases = leases;
-    this.keyspace = new Keyspace(limits.history, versions);
+    this.keyspace = new Keyspace(limits.history, versions, (key, revision) => {
+      const held = this.owned.find(key, revision);
+      return held ? (held.until ?? Number.POSITIVE_INFINITY) : 0;
+    });
     this.shard = shard;
     this.owned = new OwnedRanges(shard === 0 ? [{ ...allKeys, since: 0, until: null }] : []);
     if (shard > 0) this.enableSharding();

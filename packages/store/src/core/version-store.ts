@@ -137,6 +137,10 @@ export class MemoryVersionStore implements VersionStore {
     return this.#history[low];
   }
 
+  isQuiet(revision: number): boolean {
+    return this.after(revision - 1)!.isQuiet;
+  }
+
   *latest(): Iterable<RevisionChanges> {
     for (let i = this.#history.length - 1; i >= this.#forgotten; i--) yield this.#history[i]!;
   }

@@ -26,7 +26,7 @@ export class ReplicaPlacement {
   #changedAt = 0;
   #placement: readonly (readonly string[])[] | undefined;
   /** For each shard, the next member to be removed (`what`), and when its removal was decided. */
-  readonly #notices: Map<Changeable, { readonly what: string; readonly at: number }> = new Map();
+  readonly #notices: WeakMap<Changeable, { readonly what: string; readonly at: number }> = new WeakMap();
   /** For each shard, the log index of the latest membership change that the removed nodes have learned of. */
   readonly #notified: Map<ShardReplica, number> = new Map();
   #isMoving = false;
@@ -42,7 +42,12 @@ export class ReplicaPlacement {
     this.#host = host;
     this.#replicas = replicas;
     this.#names = names;
-    this.#plan = plan;
+    // A plan with no replicas would make a leader remove every member.
+    this.#plan = plan?.replicas === 0 ? undefined : plan;
+    if (plan && !this.#plan)
+      host.warn?.(
+        `This node moves no replicas of ${names[0]}, because it has no initial voters: set the option replicas.`,
+      );
     this.#update();
   }
 

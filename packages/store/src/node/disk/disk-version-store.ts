@@ -210,6 +210,10 @@ export class DiskVersionStore implements VersionStore {
     return { revision: row.revision, changes, isQuiet: row.isQuiet };
   }
 
+  isQuiet(revision: number): boolean {
+    return this.#rows.revision(revision).isQuiet;
+  }
+
   *latest(): Iterable<RevisionChanges> {
     for (let revision = this.#newest; revision >= (this.oldest ?? Number.POSITIVE_INFINITY); ) {
       const row = this.#rows.revision(revision);

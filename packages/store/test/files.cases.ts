@@ -1,0 +1,313 @@
+// The files of a state on disk: the order of their steps, their rows, and the time while they are replaced.
+import fs, { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { basename, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { isDeepStrictEqual } from "node:util";
+import { gunzipSync } from "node:zlib";
+import test from "ava";
+import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
+import { compact } from "../src/core/codec.ts";
+import { allKeys, oneKey } from "../src/core/key-range.ts";
+import { Machine } from "../src/core/machine.ts";
+import { headOf } from "../src/core/snapshot.ts";
+import { stateLimits } from "../src/core/state.ts";
+import { KeyIndex, keyIndexSchema } from "../src/node/disk/key-index.ts";
+import { Parts } from "../src/node/disk/parts.ts";
+import { SqliteFile } from "../src/node/disk/sqlite-file.ts";
+import { DiskMachine } from "../src/node/disk-machine.ts";
+import { Group } from "../src/node/group.ts";
+import { folderFor } from "./support/folder.ts";
+import { change } from "./support/varied.ts";
+
+const put = (key, value = "", lease = 0) => change({ type: "put", key, value, lease });
+const at = { index: 1, time: 0 };
+const corrupt = { name: "StoreCorruptError" };
+
+/** Opens a state, and stores these commands. `machine.reported` has the damage that it has found. */
+async function opened(path, ...commands) {
+  const machine = Object.assign(new DiskMachine(path, stateLimits, 0), { reported: [] });
+  machine.records = await machine.open((error) => machine.reported.push(error));
+  for (const command of commands) machine.apply(command, at);
+  if (commands.length > 0) machine.store(new Map());
+  return machine;
+}
+
+function runSql(path, sql) {
+  const database = new DatabaseSync(path);
+  database.exec(sql);
+  database.close();
+}
+
+/** Records the steps that change or sync the files of a folder, until the end of the test, which must be serial. */
+function traceFiles(t, folder) {
+  const [steps, paths] = [[], new Map()];
+  const nameOf = (path) => (path === folder ? "folder" : basename(path));
+  const [before, { fsync }] = [{ ...fs.promises }, fs];
+  const traced =
+    (name, isStep = () => true) =>
+    (path, ...rest) => {
+      if (isStep(path)) steps.push(`${name} ${nameOf(path)}`);
+      return before[name](path, ...rest);
+    };
+  Object.assign(fs.promises, {
+    rm: traced("rm", existsSync),
+    rename: traced("rename"),
+    writeFile: traced("writeFile"),
+    open: (path, ...rest) => before.open(path, ...rest).then((file) => paths.set(file.fd, path) && file),
+  });
+  fs.fsync = (fd, done) => setImmediate(() => steps.push(`sync ${nameOf(paths.get(fd))}`) && done());
+  syncBuiltinESMExports();
+  t.teardown(() => {
+    const { rm, rename, writeFile, open } = before;
+    Object.assign(fs.promises, { rm, rename, writeFile, open });
+    fs.fsync = fsync;
+    syncBuiltinESMExports();
+  });
+  return steps;
+}
+
+test.serial(
+  "each step on the files is durable before the step that relies on it, and before the call ends",
+  async (t) => {
+    const folder = await folderFor(t);
+    const [path, steps] = [join(folder, "state"), traceFiles(t, folder)];
+    const stepsOf = (call) => call.then(() => steps.splice(0).join(", "));
+    writeFileSync(`${path}.new`, "half of a file");
+    const machine = await opened(path, put("a", "old"));
+    t.is(await stepsOf(machine.sync()), "rm state.new, sync folder, sync state-wal");
+    const memory = new Machine(stateLimits, 0);
+    memory.apply(put("a", "new"), at);
+    // A snapshot that is being read keeps the write-ahead log of the old file.
+    machine.snapshot();
+    t.regex(
+      await stepsOf(machine.restore(memory.snapshot(), new Map())),
+      /^sync state\.new, rm state-wal, (rm state-shm, )?sync folder, rename state\.new, sync folder$/,
+    );
+    t.is(machine.state.keyspace.get("a").value, "new");
+    t.is(await stepsOf(machine.clear()), "rename state, sync folder, sync folder");
+    t.is(await stepsOf(machine.clear()), "rm state.old, rename state, sync folder, sync folder");
+    const destroyLog = () => machine.close().then(() => steps.push("destroy log"));
+    t.is(
+      await stepsOf(machine.destroy(destroyLog)),
+      "writeFile state.leaving, sync folder, destroy log, rm state, rm state.old, sync folder, rm state.leaving",
+    );
+    // After a crash, a log that finds itself behind its state has lost its files.
+    for (const isRepairing of [false, true]) {
+      for (const ending of ["", ".old", ".leaving"]) writeFileSync(path + ending, "");
+      const log = { status: () => ({ isRepairing }), [Symbol.asyncDispose]: () => steps.push("close log") };
+      t.is(
+        await stepsOf(machine.openWith(async () => log)),
+        `${isRepairing ? "close log, rm state, rm state.old, sync folder" : "rm state.old"}, rm state.leaving`,
+      );
+    }
+  },
+);
+
+test("each part of the state is stored even if nothing else has changed, and so are the records", async (t) => {
+  const path = join(await folderFor(t), "state");
+  const memory = new Machine(stateLimits, 0);
+  const piece = { type: "take", keys: oneKey("b"), from: 2, until: 130, entries: [] };
+  const records = new Map();
+  for (const [i, command] of [
+    { ...put("a"), version: 2 },
+    { type: "limit", bytesMax: 9_000 },
+    { type: "keep", kept: "users" },
+    { type: "advance", revision: 9 },
+    { type: "give", keys: oneKey("b"), to: 1, pieceBytes: 999 },
+    { type: "forget", until: 64 },
+    piece,
+    put("a"),
+    { type: "compact", revision: 2 },
+    { type: "compact", revision: 50 },
+    { type: "compact", revision: 192 },
+  ].entries()) {
+    // The first write after the start stores all parts.
+    const disk = await opened(path, { type: "tick" });
+    for (const machine of [disk, memory]) machine.apply(command, { index: 1, time: i });
+    const changes = new Map([
+      [`größe ${i}`, Uint8Array.of(i)],
+      [`größe ${i - 2}`, null],
+    ]);
+    for (const [name, value] of changes) value ? records.set(name, value) : records.delete(name);
+    disk.store(changes);
+    await disk.close();
+    const again = await opened(path);
+    const seen = ({ state }) => [
+      headOf(state),
+      state.revision,
+      state.keyspace.atCompacted.map(({ key }) => key),
+    ];
+    t.deepEqual(
+      [seen(again), Object.fromEntries(again.records)],
+      [seen(memory), Object.fromEntries(records)],
+      command.type,
+    );
+    await again.close();
+  }
+});
+
+test("a row that is missing, outdated, misplaced or from another file is found before it causes a wrong result", async (t) => {
+  const folder = await folderFor(t);
+  const [good, other, older, path] = ["good", "other", "older", "state"].map((name) => join(folder, name));
+  const grant = { type: "grant", ttlMs: 100, lease: 7 };
+  const commands = [
+    grant,
+    put("a", "1"),
+    put("b", "1", 7),
+    { type: "compact", revision: 3 },
+    put("a", "2"),
+    put("a", "3"),
+    put("c"),
+  ];
+  for (const file of [good, other]) await (await opened(file, ...commands)).close();
+  copyFileSync(good, older);
+  await (await opened(good, { type: "keep", kept: "" }, { ...grant, lease: 8 })).close();
+  const from = (file, table, where) =>
+    `ATTACH '${file}' AS x; REPLACE INTO ${table} SELECT * FROM x.${table} WHERE ${where}`;
+  const uses = {
+    open: () => {},
+    verify: (machine) => [...machine.verify()],
+    snapshot: (machine) => [...machine.snapshot()],
+    watch: ({ state }) => [3, 4, 5].map((revision) => state.keyspace.changesAfter(revision)),
+    compact: (machine) => machine.apply({ type: "compact", revision: 6 }, at),
+  };
+  for (const [sql, finders] of [
+    ["DELETE FROM parts WHERE name = CAST('l7' AS BLOB)", "open"],
+    ["UPDATE parts SET value = x'00' WHERE name = CAST('l7' AS BLOB)", "open"],
+    ["UPDATE parts SET name = CAST('l9' AS BLOB) WHERE name = CAST('l7' AS BLOB)", "open"],
+    [from(older, "parts", "name = CAST('h' AS BLOB)"), "open"],
+    [from(older, "parts", "name = x'00'"), "open"],
+    ["DELETE FROM changes WHERE number = 2", "verify snapshot"],
+    ["DELETE FROM changes WHERE number = 1", "verify snapshot watch compact"],
+    [from(other, "changes", "number = 2"), "verify snapshot"],
+    [
+      "UPDATE changes SET record = (SELECT record FROM changes WHERE number = 3) WHERE number = 4",
+      "verify snapshot watch",
+    ],
+    ["DELETE FROM revisions WHERE number = 5", "verify snapshot watch compact"],
+    ["DELETE FROM revisions WHERE number = 6", "verify snapshot watch"],
+  ])
+    for (const name of finders.split(" ")) {
+      copyFileSync(good, path);
+      runSql(path, sql);
+      if (name === "open") await t.throwsAsync(opened(path), corrupt, sql);
+      else {
+        const machine = await opened(path);
+        const error = t.throws(() => uses[name](machine), corrupt, `${name}: ${sql}`);
+        t.throws(() => machine.store(new Map()), { is: error });
+        t.deepEqual(machine.reported, [error]);
+        await machine.close();
+      }
+    }
+});
+
+test("a file of a later format is refused, and so is one of the first format that contradicts itself", async (t) => {
+  const folder = await folderFor(t);
+  const path = join(folder, "state");
+  await (await opened(path)).close();
+  const file = await SqliteFile.open(path);
+  const [parts, roots] = [new Parts(file), compact()];
+  parts.seal(roots.encode({ ...roots.decode(parts.open()), format: 3 }));
+  file.close();
+  await t.throwsAsync(opened(path), { name: "NewerDataError" });
+  for (const sql of ["UPDATE versions SET value = NULL", "UPDATE rest SET value = x'ff'"]) {
+    for (const end of ["", "-wal"])
+      writeFileSync(
+        path + end,
+        gunzipSync(readFileSync(new URL(`stored/525b9260.sqlite${end}.gz`, import.meta.url))),
+      );
+    runSql(path, sql);
+    await t.throwsAsync(opened(path), corrupt, sql);
+    t.deepEqual([existsSync(path), existsSync(`${path}.new`)], [true, false]);
+  }
+});
+
+test.skipIf(process.platform === "win32")(
+  "a file that is deleted while the node runs is not reported as synced",
+  async (t) => {
+    const folder = await folderFor(t);
+    for (const [i, ending] of ["", "-wal"].entries()) {
+      const machine = await opened(join(folder, `${i}`), put("a"));
+      rmSync(machine.path + ending);
+      await t.throwsAsync(machine.sync(), corrupt);
+      t.is(machine.reported.length, 1);
+      await machine.close();
+    }
+  },
+);
+
+test("a full disk is no damage", async (t) => {
+  const file = await SqliteFile.open(join(await folderFor(t), "state"));
+  file.exec("CREATE TABLE rows (value BLOB); PRAGMA max_page_count = 3");
+  t.throws(() => file.run("INSERT INTO rows VALUES (?)", new Uint8Array(99_000)), {
+    message: /disk is full/,
+  });
+  t.false(file.isDamaged);
+  t.throws(() => file.all("SELECT * FROM missing"), corrupt);
+  file.close();
+});
+
+test("while a damaged state is rebuilt, its revision does not go back, and its readers wait", async (t) => {
+  const path = join(await folderFor(t), "state");
+  const commands = [put("a", "1"), put("a", "2"), put("a", "3")];
+  const machine = await opened(path, ...commands);
+  const [barriers, revisions] = [[], []];
+  const log = { status: () => ({}), barrier: () => new Promise((resolve) => barriers.push(resolve)) };
+  const group = new Group({ clock: new ManualClock() }, { machine, log }, () =>
+    revisions.push(group.revision),
+  );
+  const position = group.follow(allKeys, 2);
+  machine.suspend();
+  t.is(position.next(), undefined);
+  await machine.clear();
+  const read = group.inspect(({ keyspace }) => keyspace.get("a").value);
+  for (const command of commands) {
+    t.deepEqual([position.next(), group.revision, revisions], [undefined, 4, []]);
+    barriers.shift()();
+    await tick();
+    machine.apply(command, at);
+  }
+  barriers.shift()();
+  t.deepEqual([await read, position.next().revision, revisions], ["3", 3, [4]]);
+  // A snapshot replaces the file under a reader.
+  const { state } = machine;
+  machine.store(new Map());
+  await machine.restore([...machine.snapshot()], new Map());
+  t.deepEqual(revisions, [4, 4]);
+  t.throws(() => state.keyspace.get("a"), { name: "StoppedError" });
+  await machine.close();
+
+  // A state that the log rejects at the start may be another store's.
+  const rejected = await opened(path);
+  rejected.suspend();
+  t.is(rejected.state.revision, 1);
+  await rejected.clear();
+  rejected.apply(commands[0], at);
+  t.is(rejected.state.keyspace.get("a").value, "1");
+  await rejected.close();
+});
+
+test("an index that is larger than its cache keeps all keys through one large transaction", async (t) => {
+  const file = await SqliteFile.open(join(await folderFor(t), "state"));
+  file.exec(`PRAGMA synchronous = OFF; ${keyIndexSchema} BEGIN`);
+  const [index, model] = [new KeyIndex(file, undefined), new Map()];
+  const keyOf = (i) => `${(i * 7_919) % 3_000}`.padEnd(1_200);
+  for (let i = 0; i < 4_000; i++) {
+    const key = keyOf(i);
+    if (model.has(key) && i % 2) model.delete(key) && index.delete(key);
+    else model.set(key, i + 1) && index.set(key, i + 1, 0);
+  }
+  t.true(
+    file.get("SELECT count(*) AS count FROM nodes").count > 512,
+    "the index has written nodes by itself",
+  );
+  const wanted = [...model.keys()].sort().map((key) => model.get(key));
+  for (const read of [index, new KeyIndex(file, index.flush())]) {
+    const numbers = [];
+    for (let page = { next: "" }; page.next !== null; numbers.push(...page.numbers))
+      page = read.page(page.next);
+    t.true(isDeepStrictEqual(numbers, wanted));
+  }
+  file.close();
+});
