@@ -2,6 +2,7 @@
 import { equal, ok } from "node:assert/strict";
 import test from "ava";
 import { sleep } from "../../simulation/test/services.ts";
+import { Clusters } from "../src/node/clusters.ts";
 import { open } from "./outside.ts";
 
 const route = {
@@ -109,6 +110,39 @@ test.serial(
       ["paris", "mail@tokyo", "mail@tokyo"],
     ])
       t.is(await bodies(id, name), body);
+  },
+);
+
+test.serial(
+  "a cluster takes no invalid messages, and none while their dead letters have no room",
+  async (t) => {
+    const world = await open({ paris: {}, berlin: { cluster: "berlin" } });
+    const clusters = { berlin: { nodes: ["berlin"] } };
+    const sender = await world.call(
+      "paris",
+      ({ host }) => new Clusters(host, {}, { cluster: null, clusters }),
+    );
+    const valid = { number: 1, hops: 0, put: { body: Uint8Array.of(0) } };
+    const send = (changes) =>
+      world.call("paris", () =>
+        sender
+          .forward("berlin", { queue: "mail@berlin", origin: "paris", messages: [valid], ...changes })
+          .catch(({ remoteMessage }) => remoteMessage),
+      );
+    for (const messages of [
+      {},
+      Array(1_001).fill(valid),
+      ...[{ number: "1" }, { hops: null }, { put: { body: "" } }].map((part) => [
+        valid,
+        { ...valid, ...part },
+      ]),
+    ])
+      t.regex(await send({ messages }), /no valid messages/);
+    t.regex(await send({ origin: 5 }), /name must be/);
+    t.is(await send(), 1);
+    await world.call("berlin", ({ queues }) => queues.open("mail.dead"));
+    world.node("berlin").machine.state.queues.get("mail.dead").bytes = 2 ** 28;
+    t.regex(await send({ messages: [{ ...valid, number: 2 }] }), /dead-letter queue of mail/);
   },
 );
 

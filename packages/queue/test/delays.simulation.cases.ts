@@ -14,7 +14,8 @@ async function began(versions = {}) {
     nodes: 3,
     async start(host) {
       const machine = Object.assign(new Machine(), { version: versions[host.id] ?? 3 });
-      const queues = await openQueues(host, { log: createRaft, voters }, machine);
+      const log = (on, options) => createRaft(on, { ...options, heartbeatIntervalMs: 300 });
+      const queues = await openQueues(host, { log, voters }, machine);
       const receive = ({ body }) => {
         got[body] = Math.round(world.now / 1_000);
       };

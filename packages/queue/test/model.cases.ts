@@ -2,6 +2,7 @@ import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
+import { isSameFlow } from "../src/core/shapes.ts";
 import { NamedQueue } from "../src/node/named-queue.ts";
 import { drawCommand, drawSettings } from "./draws.ts";
 import { QueuesModel, situations } from "./model.ts";
@@ -206,4 +207,42 @@ test.serial("the suspects of a lost process are delivered at the rate of their q
   t.deepEqual([scene.taken(), scene.machine.state.nextDue], [[], 1_000]);
   scene.pass(1);
   t.deepEqual(scene.taken(), [`a>${session}`]);
+});
+
+test.serial(
+  "limited queues that open together deliver in the order of their names, also after a rate was lowered",
+  (t) => {
+    const scene = new Scene({ rateMax: 3, rateWindowMs: 100 });
+    scene.open("p", { rateMax: 1, rateWindowMs: 120 });
+    const session = scene.session("x");
+    for (const [i, queue] of ["q", "p"].entries()) scene.consume(session, 9, queue, i + 1);
+    for (const text of ["p1", "p2"]) scene.put(text, {}, "p");
+    for (const text of ["q1", "q2", "q3", "q4"]) {
+      scene.put(text);
+      scene.pass(10);
+    }
+    scene.taken();
+    scene.open("q", { rateMax: 1 });
+    scene.pass(79);
+    t.deepEqual(scene.taken(), []);
+    scene.pass(1);
+    t.deepEqual(scene.taken(), [`p2>${session}`, `q4>${session}`]);
+  },
+);
+
+test.serial("a flow without a stored shape is recognized by its messages, even if a child has died", (t) => {
+  const scene = new Scene({ attemptsMax: 1 });
+  const flowOf = (...parents) =>
+    [undefined, ...parents].map((parent) => ({ queue: "q", parent, body: Buffer.from("x") }));
+  scene.do({ type: "put-flows", version: 3, flows: [flowOf(0, 0)], at: 1 });
+  scene.consume(scene.session("x"), 1);
+  scene.end("x", "refused");
+  const { state } = scene.machine;
+  state.shapesAfter = state.lastId;
+  const elsewhere = flowOf(0, 0).with(1, { queue: "other", parent: 0 });
+  const flows = [flowOf(0, 0), flowOf(0, 1), flowOf(0, 0, 0), elsewhere];
+  t.deepEqual(
+    flows.map((flow) => isSameFlow(state, flow, 1)),
+    [true, false, false, false],
+  );
 });

@@ -98,10 +98,16 @@ export class QueuesModel {
   /** Applies a command after the state machine has, and compares them. */
   follow(machine, command, result, { at: { time, index }, emitted }) {
     Object.assign(this, { time, index, wall: command.at ?? 0, events: { overdue: [], died: [] } });
-    const [deliveries, overdue, died] = ["delivered", "overdue", "died"].map((kind) =>
+    const [reported, overdue, died] = ["delivered", "overdue", "died"].map((kind) =>
       emitted.flatMap((event) => event[kind] ?? []),
     );
-    // A suspect may be delivered to a session that ends later in the same command.
+    const deliveries = machine.state.delivered.map(({ id, session, consumer, attempt }) => ({
+      id,
+      session,
+      consumer,
+      attempt,
+    }));
+    // A suspect may be delivered to a session that ends later in the same command. No node is told of such a delivery.
     this.deliverUpTo = (id) => {
       const early = deliveries.splice(0, deliveries.findLastIndex(({ session }) => session === id) + 1);
       for (const delivery of early) this.deliver(delivery, machine);
@@ -129,6 +135,7 @@ export class QueuesModel {
     this.expireLate(machine);
     this.tellParents();
     for (const delivery of deliveries) this.deliver(delivery, machine);
+    deepStrictEqual(reported, deliveries, "the deliveries that nodes are told of");
     if (expected.isNew) {
       delete expected.isNew;
       const { session, consumer, mayWait } = command;

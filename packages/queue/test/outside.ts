@@ -1,6 +1,7 @@
 import { World } from "@coterie/simulation";
 import { OutsideLog, started } from "../../simulation/test/services.ts";
-import { createQueues } from "../src/index.ts";
+import { Machine } from "../src/core/machine.ts";
+import { openQueues } from "../src/node/queues.ts";
 
 /** `clusters` has the options of each node. Nodes with the same `cluster` share a log. */
 export async function open(clusters, program = () => {}) {
@@ -11,8 +12,13 @@ export async function open(clusters, program = () => {}) {
     async start(host, voters) {
       const own = clusters[host.id];
       const log = logs.get(own.cluster).on(host);
-      const queues = await createQueues(host, { log, voters, leaseMs: 2_000, timeoutMs: 1_500, ...own });
-      const node = { host, queues };
+      const machine = new Machine();
+      const queues = await openQueues(
+        host,
+        { log, voters, leaseMs: 2_000, timeoutMs: 1_500, ...own },
+        machine,
+      );
+      const node = { host, queues, machine };
       program(node);
       return node;
     },

@@ -1,6 +1,8 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./batchers.cases.ts";
+import "./calls.cases.ts";
 import "./clusters.cases.ts";
+import "./consumers.cases.ts";
 import "./inbox.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";
@@ -10,3 +12,4 @@ import "./real.cases.ts";
 import "./reason.cases.ts";
 import "./stored.cases.ts";
 import "./subjects.cases.ts";
+import "./watchdog.cases.ts";

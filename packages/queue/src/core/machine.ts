@@ -90,6 +90,8 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   #report(deliveries: readonly Message[]): void {
     for (const message of deliveries) {
       if (message.turn <= this.#reported) continue;
+      // A suspect may be delivered to a session that ends later in the same command.
+      if (!this.state.sessions.has(message.session)) continue;
       this.#reported = message.turn;
       this.onDelivered(message);
     }
