@@ -27,7 +27,8 @@ function whole(name: string, value: number, max: number = Number.MAX_SAFE_INTEGE
 }
 
 function wholes(name: string, values: readonly number[]): number[] {
-  const countMax = limits.requestsMax + limits.cachesMax;
+  // A renewal also lists the requests that wait on the client, because its session has too many.
+  const countMax = 10 * limits.manyRequestsMax;
   if (!Array.isArray(values) || values.length > countMax)
     throw new OptionError(`${name} must be a list of at most ${countMax} numbers.`);
   return values.map((value) => whole(name, value));
@@ -121,7 +122,8 @@ export function validCommand(sent: Order, client: string): Order {
     const { name, mayWait, places = 1, delayMs = 0 } = sent;
     checkLock(name, () => {}, { holders: places, delayMs });
     const request = { session: whole("session", sent.session), request: whole("request", sent.request) };
-    return { type: "acquire", name, mayWait: mayWait === true, places, delayMs, ...request };
+    const many = sent.isOneOfMany === true && { isOneOfMany: sent.isOneOfMany };
+    return { type: "acquire", name, mayWait: mayWait === true, places, delayMs, ...request, ...many };
   }
   return rebuild("command", sent, commands);
 }

@@ -47,6 +47,8 @@ export class Locker {
   /** When any request of this node was last granted. */
   #grantedAt = Number.NEGATIVE_INFINITY;
   #last = 0;
+  /** Why no more locks will be granted. */
+  #failure: Error | undefined;
 
   constructor(
     log: CoordinationLog,
@@ -75,6 +77,7 @@ export class Locker {
   async acquire(name: string, options: LockOptions): Promise<HeldLock> {
     const { signal, timeoutMs = this.#lockTimeoutMs, holders = 1, delayMs = 0 } = options;
     signal?.throwIfAborted();
+    if (this.#failure) throw this.#failure;
     const number = this.newNumber();
     const mayWait = timeoutMs > 0;
     const places = Math.min(holders, Number.MAX_SAFE_INTEGER);
@@ -121,7 +124,8 @@ export class Locker {
       result = await this.#log.propose({ ...command, isOneOfMany: true }, wait);
     // The request is sent again after the next renewal.
     if (isFull(result) && mayWait) throw new FullError("this node has too many requests for locks");
-    if ("token" in result) this.#onToken(number, result.token);
+    // The answer may arrive after the session has ended.
+    if ("token" in result) this.onGrant({ session, request: number, token: result.token });
     else if ("heldBy" in result) {
       request.holder = result.heldBy;
       if (!mayWait) this.#tokens.refuse(number, new LockBusyError(name, result.heldBy));
@@ -168,6 +172,7 @@ export class Locker {
 
   /** Ends all waits, and aborts all work that needs a lock. */
   stop(error: Error): void {
+    this.#failure = error;
     this.#tokens.refuseAll(() => error);
     for (const { lost } of this.#held.values()) withoutContext(() => lost.abort(error));
   }
