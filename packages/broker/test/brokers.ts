@@ -6,6 +6,10 @@ import { createRaft } from "@coterie/raft";
 import { type ChannelModel, type ConfirmChannel, connect } from "amqplib";
 import { type Broker, type BrokerOptions, createBroker } from "../src/index.ts";
 
+/** A journal's segment is filled with zeros at each start, which would take longer than most tests. */
+export const smallRaft: BrokerOptions["log"] = (host, options) =>
+  createRaft(host, { ...options, journalSegmentBytes: 262_144, commandBytesMax: 1_100_000 });
+
 /** The nodes of a broker in this process, on loopback, each with its own folder. */
 export class Brokers implements AsyncDisposable {
   readonly nodes: Broker[] = [];
@@ -38,7 +42,7 @@ export class Brokers implements AsyncDisposable {
     for (const host of this.#hosts)
       for (const other of this.#hosts)
         if (other !== host) host.transport.connect(other.id, other.transport.address);
-    const options = { log: createRaft, voters: this.#ids, port: 0, ...this.#options };
+    const options = { log: smallRaft, voters: this.#ids, port: 0, ...this.#options };
     const started = await Promise.all(this.#hosts.map((host) => createBroker(host, options)));
     this.nodes.splice(0, this.nodes.length, ...started);
   }
@@ -62,7 +66,7 @@ export class Brokers implements AsyncDisposable {
       other.transport.connect(id, host.transport.address);
     }
     this.nodes[index] = await createBroker(host, {
-      log: createRaft,
+      log: smallRaft,
       voters: this.#ids,
       port: 0,
       ...this.#options,

@@ -155,3 +155,20 @@ test("a stopping node tells its clients, closes those that do not answer, and le
   t.deepEqual([world.events - events, world.failures], [0, []]);
   t.notRegex(Object.keys(host.metrics()).join(), /broker/);
 });
+
+test("a full disk blocks publishers, until the node finds by itself that there is room again", async (t) => {
+  const world = await startBrokers(1);
+  const client = await VirtualClient.open(world);
+  const platter = world.platter("n1");
+  const { overflow } = world.node("n1").machine.state;
+  platter.full = true;
+  world.on("n1", () => overflow.write(Buffer.alloc(100_000)));
+  await world.runFor(300);
+  platter.full = false;
+  t.true(world.node("n1").isFull);
+  await world.runFor(1_500);
+  t.deepEqual(
+    [world.node("n1").isFull, await client.send(publish("x")), bodiesIn(world)],
+    [false, [], ["x"]],
+  );
+});

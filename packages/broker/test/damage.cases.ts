@@ -1,17 +1,16 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createRaft } from "@coterie/raft";
 import test from "ava";
 import type { OpenLog } from "../src/options.ts";
-import { Brokers, Client } from "./brokers.ts";
+import { Brokers, Client, smallRaft } from "./brokers.ts";
 
 const texts = Array.from({ length: 6 }, (_, i) => `${i}`.padEnd(70_000, "."));
 const compacting: OpenLog = (host, options) =>
-  createRaft(host, { ...options, snapshotEntries: 5, trailingEntries: 0 });
+  smallRaft(host, { ...options, snapshotEntries: 5, trailingEntries: 0 });
 
 for (const [count, log, source] of [
-  [1, createRaft, "its log"],
+  [1, smallRaft, "its log"],
   [3, compacting, "another member's snapshot"],
 ] as const)
   test(`a node with a flipped bit in its messages rebuilds them from ${source}`, async (t) => {
@@ -34,3 +33,20 @@ for (const [count, log, source] of [
     for (const text of texts) t.true((await client.take("q")) === text);
     t.is(await client.take("q"), undefined);
   });
+
+test("a listing that meets a damaged message fails, and starts the repair", async (t) => {
+  await using brokers = await Brokers.start(1);
+  const [node] = brokers.nodes;
+  await using client = await Client.connect(node!.address);
+  await client.channel.assertQueue("q");
+  for (const text of texts) await client.put("q", text);
+  await node.machine.sync();
+  const reports: string[] = [];
+  brokers.hostOf(0).health!.watch((text) => reports.push(text));
+  await using file = await open(join(brokers.folderOf(0), "broker/waiting"), "r+");
+  await file.write("/", 5_000);
+  t.throws(() => node!.messages("q"), { code: "BROKER_CORRUPT" });
+  while (!reports.some((text) => text.includes("its log"))) await sleep(20);
+  await using again = await Client.connect(node!.address);
+  t.is((await again.channel.checkQueue("q")).messageCount, node!.messages("q").length);
+});

@@ -4,11 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost } from "@coterie/host";
 import test, { type ExecutionContext } from "ava";
-import type { Server } from "../src/node/server.ts";
 import { parseFlags } from "../src/run/flags.ts";
 import { configuredUsers, usersOfFile, warnOfGuest } from "../src/run/users.ts";
 import { Client } from "./brokers.ts";
-import { startApi } from "./management-api.ts";
+import { startApi, startHeldApi } from "./management-api.ts";
 
 const vhost = "/";
 
@@ -48,7 +47,7 @@ test.serial("imported queues and exchanges are durable unless they say otherwise
 });
 
 test.serial("an import warns of what does not become what the file says", async (t) => {
-  const { api, warnings } = await startApi(t);
+  const { api, warnings } = await startHeldApi(t);
   await api.expect(t, [201, "PUT queues/%2F/old", {}], [201, "PUT exchanges/%2F/old", {}]);
   const queues = [
     { name: "old", vhost },
@@ -73,7 +72,7 @@ test.serial("an import warns of what does not become what the file says", async 
 });
 
 test.serial("users of an old export keep their passwords and their role", async (t) => {
-  const { api } = await startApi(t);
+  const { api } = await startHeldApi(t);
   const hash = Buffer.concat([Buffer.from("salt"), createHash("md5").update("saltsecret").digest()]);
   const users = [{ name: "ada", password_hash: hash.toString("base64"), administrator: "true" }];
   await api.expect(t, [204, "POST definitions", { rabbit_version: "3.5.7", users }]);
@@ -81,7 +80,7 @@ test.serial("users of an old export keep their passwords and their role", async 
 });
 
 test.serial("deeply nested values are refused, and stored ones can be listed and deleted", async (t) => {
-  const { api, brokers } = await startApi(t);
+  const { api, node } = await startHeldApi(t);
   const nested = (depth: number): string => `${"[".repeat(depth)}${"]".repeat(depth)}`;
   const policy = (depth: number): string => `{"pattern":"","definition":{"ha-params":${nested(depth)}}}`;
   await api.expect(
@@ -91,7 +90,7 @@ test.serial("deeply nested values are refused, and stored ones can be listed and
     [400, "PUT policies/%2F/p", policy(4_250)],
     [400, "PUT global-parameters/p", `{"value":${nested(4_250)}}`],
   );
-  const { policies } = (brokers.nodes[0] as Server).machine.state.access;
+  const { policies } = node.state.access;
   policies.put({ ...policies.all()[0]!, definition: JSON.parse(policy(4_250)).definition });
   await api.expect(t, [200, "GET policies"], [200, "GET definitions"], [204, "DELETE policies/%2F/p"]);
 });
@@ -118,7 +117,7 @@ test.serial(
     t.deepEqual([await old(), await old(definitions)], [["guest"], ["guest"]]);
     t.deepEqual(await bare({ queues: [] }), ["guest"]);
 
-    const { admin } = (await startApi(t)).brokers.nodes[0] as Server;
+    const { admin } = (await startHeldApi(t)).node.server;
     const warnings: string[] = [];
     warnOfGuest(admin, (text) => warnings.push(text));
     await admin.deleteUser("guest");

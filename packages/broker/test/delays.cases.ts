@@ -140,3 +140,33 @@ test("new rules set the timers as a restored member would", async (t) => {
   await restart();
   t.is(harness.machine.state.nextDue, 100);
 });
+
+test("a delayed message keeps its priority and expiry, is routed by its headers, and ends with its exchange", (t) => {
+  const byHeader = { queue: "work", exchange: "later", key: "", nowait: true, arguments: table({ a: 1 }) };
+  const sending = (body, ms, a, more) =>
+    publish("later", "", body, { headers: table({ "x-delay": ms, a }), ...more });
+  const { harness, bodiesAt } = begin([
+    operation(at, "queue.delete", { queue: "work" }),
+    queue("work", { "x-max-priority": 1 }),
+    delayed("headers"),
+    operation(at, "queue.bind", byHeader),
+    sending("low", 10, 1),
+    sending("high", 10, 1, { priority: 1, expiration: "5" }),
+    sending("other", 10, 2),
+    sending("lost", 20, 1),
+  ]);
+  t.deepEqual([bodiesAt(10), bodiesAt(14), bodiesAt(15)], ["high low", "high low", "low"]);
+  harness.apply([operation(at, "exchange.delete", { exchange: "later" })]);
+  t.deepEqual([bodiesAt(20), harness.machine.state.delayed.size], ["low", 0]);
+});
+
+test("a dead letter is routed at once if there is no room to delay it", (t) => {
+  const { harness, bodiesAt } = begin([
+    delayed(),
+    bind("work"),
+    queue("wait", { ...toWork, "x-dead-letter-exchange": "later" }),
+  ]);
+  harness.machine.state.delayed.bytes = delayedBytesMax;
+  harness.apply([retry(0, { headers: table({ "x-delay": 30 }) })]);
+  t.is(bodiesAt(0), "0");
+});

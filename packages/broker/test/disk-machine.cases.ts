@@ -2,7 +2,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHost } from "@coterie/host";
-import { createRaft } from "@coterie/raft";
 import { type Disk, DiskFullError, memoryDisk } from "@coterie/storage";
 import test from "ava";
 import { admit } from "../src/node/connection.ts";
@@ -12,7 +11,7 @@ import { DiskOverflow } from "../src/node/disk-overflow.ts";
 import { Server } from "../src/node/server.ts";
 import { TemporaryOverflow } from "../src/node/temporary-overflow.ts";
 import { settingsOf } from "../src/options.ts";
-import { Client } from "./brokers.ts";
+import { Client, smallRaft } from "./brokers.ts";
 import { declare, Harness, operation } from "./harness.ts";
 
 const at = [1, 1] as const;
@@ -102,19 +101,11 @@ test("space on the disk is freed and reused", async (t) => {
 });
 
 test("on a full disk messages are still delivered, and saved once there is space", async (t) => {
-  const disk = memoryDisk();
-  let bytesMax = 20_000;
-  const open = disk.open.bind(disk);
-  disk.open = async (path, options) => {
-    const file = await open(path, options);
-    const write = file.write.bind(file);
-    file.write = async (position, chunks) => {
-      if (position + chunks.reduce((sum, { length }) => sum + length, 0) > bytesMax)
-        throw new DiskFullError();
-      return write(position, chunks);
-    };
-    return file;
-  };
+  let isFull = true;
+  const disk = beforeWrites(
+    memoryDisk(),
+    (path) => isFull && path !== "broker/trial" && Promise.reject(new DiskFullError()),
+  );
   const first = await Member.start(disk);
   first.put("a");
   await first.overflow.written();
@@ -125,7 +116,7 @@ test("on a full disk messages are still delivered, and saved once there is space
   await first.overflow.written();
   await first.overflow.retry();
   t.true(first.overflow.isFull);
-  bytesMax = 1_000_000;
+  isFull = false;
   await first.overflow.retry();
   t.false(first.overflow.isFull);
   t.true(await first.machine.sync());
@@ -223,7 +214,7 @@ test("a disk without correct synchronous reads is not used", async (t) => {
 test("a folder whose messages are in snapshots opens completely, and stores them outside of the log from then on", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "coterie-broker-"));
   const log: Parameters<typeof createBroker>[1]["log"] = (host, options) =>
-    createRaft(host, { ...options, snapshotEntries: 5, trailingEntries: 0 });
+    smallRaft(host, { ...options, snapshotEntries: 5, trailingEntries: 0 });
   const options = { log, voters: ["a"], port: 0 };
   const texts = Array.from({ length: 20 }, (_, i) => `${i}`);
   for (const isOld of [true, false, false]) {
@@ -242,4 +233,111 @@ test("a folder whose messages are in snapshots opens completely, and stores them
     }
   }
   await rm(directory, { recursive: true });
+});
+
+/** Calls `before` ahead of each write to the disk. */
+function beforeWrites(disk, before) {
+  const open = disk.open.bind(disk);
+  disk.open = async (path, options) => {
+    const file = await open(path, options);
+    const write = file.write.bind(file);
+    return Object.assign(file, {
+      write: async (...args) => Promise.resolve(before(path)).then(() => write(...args)),
+    });
+  };
+  return disk;
+}
+
+test("entries and a snapshot wait while more than 64 MiB are being written", async (t) => {
+  let gate = Promise.withResolvers();
+  const member = await Member.start(
+    beforeWrites(memoryDisk(), (path) => path === "broker/waiting" && gate.promise),
+  );
+  const steps = [];
+  const chunks = async function* () {
+    yield* new Harness().machine.snapshot();
+    steps.push("done");
+  };
+  for (const call of [
+    () => member.machine.store(new Map()),
+    () => member.machine.restore(chunks(), new Map()),
+  ]) {
+    gate = Promise.withResolvers();
+    member.put("a");
+    member.overflow.bytesInFlight += 2 ** 26;
+    const done = Promise.resolve(call()).then(() => steps.push("done"));
+    await new Promise(setImmediate);
+    t.deepEqual(steps.splice(0), []);
+    gate.resolve();
+    await done;
+    steps.length = 0;
+  }
+});
+
+test("a snapshot or a checkpoint that the disk has not taken is no success", async (t) => {
+  for (const [error, path] of [
+    [new DiskFullError(), /waiting/],
+    [new DiskFullError(), /checkpoints/],
+    [new Error("the disk has failed"), /waiting/],
+    [new Error("the disk has failed"), /checkpoints/],
+  ]) {
+    const [member, other] = [
+      await Member.start(beforeWrites(memoryDisk(), (one) => path.test(one) && Promise.reject(error))),
+      await Member.start(memoryDisk()),
+    ];
+    other.put("a");
+    await t.throwsAsync(member.machine.restore(snapshotOf(other), new Map()), {
+      message: /disk (is full|has failed)/,
+    });
+    t.not(await member.machine.sync().catch(() => false), true);
+  }
+});
+
+test("a checkpoint has the records as of its start, without deleted or replaced ones", async (t) => {
+  const disk = memoryDisk();
+  const { machine } = await Member.start(disk);
+  const record = (name, value = Uint8Array.of(1)) => new Map([[name, value]]);
+  for (const changes of [record("a"), record("b"), record("a", null)]) machine.store(changes);
+  const saving = machine.sync();
+  machine.store(record("c"));
+  await machine.close();
+  t.deepEqual([(await Member.start(disk)).records, await saving], [record("b"), true]);
+  await machine.restore(ReadableStream.from([...machine.snapshot()]), record("d"));
+  t.deepEqual((await Member.start(disk)).records, record("d"));
+});
+
+test("a check of the disk skips segments that were reused meanwhile, and saves no checkpoint in the middle of an entry", async (t) => {
+  const disk = memoryDisk();
+  const member = await Member.start(disk);
+  member.put("a");
+  await member.overflow.written();
+  const checking = member.machine.verify()[Symbol.asyncIterator]();
+  await checking.next();
+  member.take();
+  member.put("b");
+  await member.overflow.written();
+  await t.notThrowsAsync(Array.fromAsync(checking));
+  await member.keep(1);
+  const names = await disk.list("broker/checkpoints");
+  await flipBit(disk, `broker/checkpoints/${names[0]}`, 200);
+  member.put("c");
+  await verifiedBytes(member);
+  t.deepEqual(await disk.list("broker/checkpoints"), names);
+});
+
+test("the temporary file keeps a segment until its last reference is released, and then uses its pages again", async (t) => {
+  await using overflow = new TemporaryOverflow(tmpdir());
+  const contents = [65_537, 65_536, 1, 70_000, 5].map((length, i) => Buffer.alloc(length, i + 1));
+  const segments = contents.slice(0, 2).map((bytes) => overflow.write(bytes));
+  overflow.retain(segments[0]);
+  overflow.release(segments[0]);
+  segments.push(overflow.write(contents[2]));
+  t.true(contents[0].equals(overflow.read(segments[0])));
+  overflow.release(segments[0]);
+  segments.push(...contents.slice(3).map((bytes) => overflow.write(bytes)));
+  t.deepEqual(
+    segments.map(({ page }) => page),
+    [0, 2, 3, 0, 4],
+  );
+  for (const i of [1, 2, 3, 4]) t.true(contents[i].equals(overflow.read(segments[i])));
 });

@@ -1,6 +1,6 @@
 // RabbitMQ 4.2 passes these tests too: set RABBITMQ_API to its address, such as http://127.0.0.1:15672.
 import test, { type ExecutionContext } from "ava";
-import { Api, startApi } from "./management-api.ts";
+import { Api, startHeldApi } from "./management-api.ts";
 
 const everything = { configure: ".*", write: ".*", read: ".*" };
 const message = { properties: {}, routing_key: "k", payload: "hi", payload_encoding: "string" };
@@ -9,7 +9,7 @@ const getting = (ackmode: string, count = 9) => ({ count, ackmode, encoding: "au
 /** Returns an API that has the empty vhost `test`. */
 async function start(t: ExecutionContext): Promise<Api> {
   const { RABBITMQ_API: url } = process.env;
-  const api = url === undefined ? (await startApi(t)).api : new Api(url);
+  const api = url === undefined ? (await startHeldApi(t)).api : new Api(url);
   await api.expect(t, [201, "PUT vhosts/test"]);
   t.teardown(async () => {
     await api.call("DELETE vhosts/test");

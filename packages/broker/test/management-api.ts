@@ -2,6 +2,7 @@ import { request } from "node:http";
 import type { ExecutionContext } from "ava";
 import { type BrokerOptions, serveManagement } from "../src/index.ts";
 import { Brokers } from "./brokers.ts";
+import { HeldNode } from "./held-node.ts";
 
 /** Calls the HTTP API as one user. It sends paths as they are, which `fetch` does not. */
 export class Api {
@@ -70,4 +71,17 @@ export async function startApi(t: ExecutionContext, count = 1, options: Partial<
   });
   const apis = served.map(({ url }) => new Api(url));
   return { brokers, apis, api: apis[0]!, warnings };
+}
+
+/** Serves the API of a node whose log and clock are in the hands of the test, until the end of the test. */
+export async function startHeldApi(t: ExecutionContext, options: Partial<BrokerOptions> = {}) {
+  const node = await HeldNode.start(options, { isQuick: true });
+  Object.defineProperty(node.server, "address", { value: "127.0.0.1:5672" });
+  const warnings: string[] = [];
+  const served = await serveManagement(node.server, {
+    port: 0,
+    onWarning: (text) => void warnings.push(text),
+  });
+  t.teardown(() => served[Symbol.asyncDispose]());
+  return { node, served, api: new Api(served.url), warnings };
 }

@@ -1,14 +1,15 @@
 import { spawn } from "node:child_process";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import test from "ava";
 import { Rates, sampleMs } from "../src/management/rates.ts";
-import type { Server } from "../src/node/server.ts";
 import { Client } from "./brokers.ts";
-import { Api, startApi } from "./management-api.ts";
+import { Api, startApi, startHeldApi } from "./management-api.ts";
 
 const exportFile = join(import.meta.dirname, "stored/rabbitmq-4.2.5-definitions.json");
 const message = { properties: {}, routing_key: "q", payload: "hi", payload_encoding: "string" };
@@ -46,7 +47,7 @@ test.serial("an export of RabbitMQ is imported, and what is not supported is nam
   await client.channel.bindQueue("mine", "orders", "#");
   const exported = await api.get("definitions");
   t.deepEqual([exported.queues.length, exported.bindings.length], [3, 2]);
-  const { api: other } = await startApi(t);
+  const { api: other } = await startHeldApi(t);
   await other.expect(t, [204, "POST definitions", exported], [204, "POST definitions", exported]);
   t.deepEqual(await other.get("definitions"), exported);
   await other.expect(t, [204, "POST definitions/%2F", await api.get("definitions/shop")]);
@@ -54,7 +55,7 @@ test.serial("an export of RabbitMQ is imported, and what is not supported is nam
 });
 
 test.serial("an import names its invalid items, and takes the others", async (t) => {
-  const { api } = await startApi(t);
+  const { api } = await startHeldApi(t);
   const queues = [
     { name: "lost", vhost: "none" },
     { name: "q", vhost: "/" },
@@ -66,7 +67,7 @@ test.serial("an import names its invalid items, and takes the others", async (t)
 });
 
 test.serial("other web sites cannot use the API, and bad input is refused", async (t) => {
-  const { api } = await startApi(t, 1, { messageBytesMax: 1_024 });
+  const { api } = await startHeldApi(t, { messageBytesMax: 1_024 });
   const statusWith = async (headers: object) => (await api.call("PUT queues/%2F/q", {}, headers)).status;
   t.is(await statusWith({ origin: "http://elsewhere.example" }), 403);
   t.is(await statusWith({ "sec-fetch-site": "same-site" }), 403);
@@ -82,6 +83,13 @@ test.serial("other web sites cannot use the API, and bad input is refused", asyn
     [413, "PUT queues/%2F/big", `{${" ".repeat(131_071)}}`],
     [201, "PUT queues/%2F/big", `{${" ".repeat(131_070)}}`],
     [400, "GET queues/%ff"],
+    [404, "GET nothing"],
+    [400, "PUT queues/%2F/list", [1]],
+    [400, "PUT queues/%2F//", {}],
+    [400, "PUT queues/%2F/long", { arguments: { a: "x".repeat(32_768) } }],
+    [400, "PUT users/ada", { tags: [1] }],
+    [400, "PUT vhost-limits/%2F/max-queues", { value: 1 }],
+    [400, "POST queues/%2F/q/get", { count: 1, ackmode: "ack", encoding: "auto" }],
     [400, `PUT queues/%2F/${"q".repeat(256)}`, {}],
     [400, "PUT queues/%2F/deep", { arguments: { nested } }],
     [400, "PUT queues/%2F/wide", { arguments: { ["k".repeat(256)]: 1 } }],
@@ -140,9 +148,9 @@ test.serial(
 );
 
 test.serial("a rate is the change per second in the last interval", async (t) => {
-  const { api, brokers } = await startApi(t);
+  const { api, node } = await startHeldApi(t);
   await api.expect(t, [201, "PUT queues/%2F/q", {}], [200, publish, message]);
-  const { machine } = brokers.nodes[0] as Server;
+  const { machine } = node.server;
   let now = 0;
   let wake = () => {};
   const clock = {
@@ -170,6 +178,8 @@ test.serial("a rate is the change per second in the last interval", async (t) =>
     { publish_details: { avg_rate: 0, avg: 3 } },
     "the history is one minute long",
   );
+  await api.expect(t, [201, "PUT queues/%2F/new", {}], [200, publish, { ...message, routing_key: "new" }]);
+  t.like(sample(), { publish: 4, publish_details: { rate: 0 } }, "a queue's first sample is no change");
 });
 
 test.serial("the command line imports definitions at the start, and reads users from a file", async (t) => {
@@ -194,3 +204,27 @@ test.serial("the command line imports definitions at the start, and reads users 
   t.deepEqual(await once(child, "exit"), [0, null]);
   t.regex((await errors).join(""), /parameter 'move' in vhost 'shop' was skipped/);
 });
+
+test.serial(
+  "with tls, the API needs HTTPS and the client's certificate, and tells when its own expires",
+  async (t) => {
+    const pem = (name: string) => readFile(new URL(`certificates/${name}.pem`, import.meta.url));
+    const [ca, cert, key, ada, adaKey] = await Promise.all(
+      ["ca", "localhost", "localhost-key", "ada", "ada-key"].map(pem),
+    );
+    const { api, node } = await startHeldApi(t, { tls: { cert, key, clientCa: ca } });
+    const statusOf = (path: string, own: object) =>
+      new Promise((resolve) =>
+        get(
+          `${api.url}health/checks/${path}`,
+          { ca, auth: "guest:guest", agent: false, ...own },
+          (response) => resolve(response.resume().statusCode),
+        ).on("error", () => resolve("refused")),
+      );
+    node.now = Date.parse(new X509Certificate(cert).validTo) - 10 * 86_400_000;
+    const own = { cert: ada, key: adaKey };
+    t.is(await statusOf("alarms", {}), "refused");
+    t.is(await statusOf("certificate-expiration/1/weeks", own), 200);
+    t.is(await statusOf("certificate-expiration/2/weeks", own), 503);
+  },
+);

@@ -4,3 +4,4 @@ import "./flags.cases.ts";
 import "./management.cases.ts";
 import "./lost-disk.cases.ts";
 import "./management-api.cases.ts";
+import "./management-routes.cases.ts";

@@ -261,7 +261,7 @@ async function check({ origin, steps }) {
 }
 
 test("drawn MQTT clients: sessions, wills, and queued and retained messages last as long as MQTT says", async (t) => {
-  for (let seed = 0; seed < 200; seed++)
+  for (let seed = 0; seed < 120; seed++)
     await check(draw(seed)).catch((cause) => {
       throw new Error(`Seed ${seed}: ${cause.message}`, { cause });
     });

@@ -84,7 +84,10 @@ test("the wills of a lost node's clients are published", (t) => {
 
 test("retained messages are limited, and expired ones make room", (t) => {
   const broker = start();
-  const half = "x".repeat(retainedBytesMax / 2);
+  // Other topics have taken the rest.
+  const others = retainedBytesMax - 2_000;
+  broker.machine.state.mqtt.retainedBytes = others;
+  const half = "x".repeat(1_000);
   broker.at(0, [retain("a", half, { expiration: "1000" })]);
   t.deepEqual(broker.apply([retain("a", half, { expiration: "1000" })]), []);
   t.regex(broker.apply([retain("b", half)]).join(), /channel.close.*retained messages can take at most/);
@@ -94,7 +97,7 @@ test("retained messages are limited, and expired ones make room", (t) => {
   t.is(broker.machine.state.vhost("/").queues.get("all").size, 0);
   t.deepEqual(broker.apply([retain("b", half)]), []);
   broker.apply([retain("b", "")]);
-  t.is(broker.machine.state.mqtt.retainedBytes, 0);
+  t.is(broker.machine.state.mqtt.retainedBytes, others);
 });
 
 test("a snapshot has the retained messages as of its start, with their expiry and their size", async (t) => {

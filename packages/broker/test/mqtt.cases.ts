@@ -99,67 +99,6 @@ test.serial("sessions, their messages and retained messages survive a restart", 
   t.like(await clean.next(), { topic: "a/b", retain: true, qos: 0 });
 });
 
-test.serial("subscription options decide which messages a client gets", async (t) => {
-  await using broker = await start();
-  using publisher = await broker.connect("publisher");
-  for (const [topic, text] of Object.entries({ r: "0", "r/1": "1", "r/2": "2", rx: "x", $s: "$" }))
-    await publisher.publish(topic, text, { retain: true });
-  await publisher.publish("r/2", "", { retain: true });
-  using client = await broker.connect("client");
-  await client.subscribe("r/#", { rh: 1 });
-  t.deepEqual([await client.message(), await client.message()], ["r 0", "r/1 1"]);
-  await client.subscribe("r/#", { rh: 1, nl: true, rap: true });
-  t.like(await client.subscribe("#", { rh: 2, nl: true }), { cmd: "suback" });
-  t.like(await client.publish("r/own", "own"), { cmd: "puback" });
-  await publisher.publish("$s", "hidden");
-  await publisher.publish("r/3", "3", { retain: true, properties: { topicAlias: 1 } });
-  t.like(await client.next(), { topic: "r/3", retain: true });
-  await publisher.publish("", "4", { properties: { topicAlias: 1 } });
-  t.is(await client.message(), "r/3 4");
-});
-
-test.serial("a will follows a lost connection, but not DISCONNECT", async (t) => {
-  await using broker = await start();
-  using watcher = await broker.connect("watcher");
-  await watcher.subscribe("gone");
-  const connect = (id, more = {}) => broker.connect(id, { will: { topic: "gone", payload: id }, ...more });
-  await (await connect("polite")).disconnect();
-  await (await connect("asking")).disconnect({ reasonCode: 4 });
-  t.is(await watcher.message(), "gone asking");
-  (await connect("broken")).socket.destroy();
-  t.is(await watcher.message(), "gone broken");
-  using silent = await connect("silent", { keepalive: 1 });
-  t.like(await silent.next(), { cmd: "disconnect", reasonCode: 0x8d });
-  t.is(await watcher.message(), "gone silent");
-});
-
-test.serial("a client gets no more and no larger messages than it accepts", async (t) => {
-  await using broker = await start();
-  using client = await broker.connect("client", {
-    properties: { receiveMaximum: 2, maximumPacketSize: 100 },
-  });
-  await client.subscribe("t");
-  using publisher = await broker.connect("publisher");
-  for (const text of ["x".repeat(95), "1", "2", "3"]) await publisher.publish("t", text);
-  const [first, second] = [await client.next(), await client.next()];
-  t.deepEqual([first.payload, second.payload].map(String), ["1", "2"]);
-  t.like(await client.subscribe("other"), { cmd: "suback" });
-  client.send({ cmd: "puback", messageId: first.messageId, reasonCode: 0 });
-  t.is(await client.message(), "t 3");
-});
-
-test.serial("messages wait in the queue while a subscriber does not read", async (t) => {
-  await using broker = await start();
-  using client = await broker.connect("client");
-  await client.subscribe("t", { qos: 0 });
-  client.socket.pause();
-  using publisher = await broker.connect("publisher");
-  for (let i = 0; i < 24; i++) await publisher.publish("t", Buffer.alloc(1_048_576, i));
-  t.true(broker.node.queues()[0].messages > 0);
-  client.socket.resume();
-  for (let i = 0; i < 24; i++) t.is((await client.next()).payload[0], i);
-});
-
 test.serial("the broker names the reason for a refusal", async (t) => {
   await using broker = await start(1, { messageBytesMax: 1_024 });
   for (const [more, expected] of [
@@ -191,19 +130,6 @@ test.serial("the broker names the reason for a refusal", async (t) => {
   using client = await broker.connect("x".repeat(233));
   for (const filter of ["a/#/b", "a+", "*", "a.*"])
     t.like(await client.subscribe(filter), { granted: [0x8f] });
-});
-
-test.serial("packets that a client sends with CONNECT count, even if it leaves at once", async (t) => {
-  await using broker = await start();
-  using watcher = await broker.connect("watcher");
-  await watcher.subscribe("t");
-  using hasty = new MqttClient(broker.node.mqttAddress, 4);
-  const packets = [
-    { cmd: "connect", clientId: "hasty" },
-    { cmd: "publish", topic: "t", payload: "1" },
-  ];
-  hasty.socket.end(Buffer.concat(packets.map((packet) => generate(packet))));
-  t.is(await watcher.message(), "t 1");
 });
 
 test.serial("a large message that is sent before CONNACK arrives, but only after a login", async (t) => {

@@ -52,7 +52,27 @@ test("policies and arguments have RabbitMQ's precedence, in new queues too", (t)
     [{ "x-dead-letter-exchange": "a" }, { "dead-letter-exchange": "b" }, { deadLetterExchange: "a" }],
     [{ ...quorum, "x-delivery-limit": -1 }, { "delivery-limit": 2 }, { deliveryLimit: 2 }],
     [{ ...quorum, "x-delivery-limit": 3 }, { "delivery-limit": -1 }, { deliveryLimit: 3 }],
-    [{}, { "delivery-limit": 2 }, { deliveryLimit: Infinity }],
+    [{}, { "delivery-limit": 2, "max-length": 1 }, { deliveryLimit: Infinity, lengthMax: Infinity }],
+    [quorum, { "max-age": "1s", "max-length": 1 }, { lengthMax: Infinity }],
+    [stream, { "max-length": 1, "max-length-bytes": 1 }, { bytesMax: Infinity }],
+    [
+      {},
+      { "max-length": 0, "message-ttl": 0, "max-length-bytes": 0 },
+      { lengthMax: 0, ttlMs: 0, bytesMax: 0 },
+    ],
+    [
+      { "x-expires": 5, "x-max-length-bytes": 3 },
+      { expires: 7, "max-length-bytes": 4 },
+      { expiresMs: 5, bytesMax: 3 },
+    ],
+    [
+      { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "" },
+      { "dead-letter-exchange": "b", "dead-letter-routing-key": "b" },
+      { deadLetterExchange: "", deadLetterKey: "" },
+    ],
+    ...Object.entries({ "2h": 7_200, "1D": 86_400, "1M": 2_592_000, "1Y": 31_536_000 }).map(
+      ([age, seconds]) => [stream, { "max-age": age }, { ageMsMax: seconds * 1_000 }],
+    ),
     [
       { ...stream, "x-max-age": "1s", "x-max-length-bytes": 1 },
       { "max-age": "1m", "max-length-bytes": 2 },
@@ -107,5 +127,29 @@ test("a vhost's default queue type applies to new durable queues", (t) => {
   t.deepEqual(
     ["old", "new", "own"].map((queue) => client.queue(queue).settings.type),
     ["classic", "quorum", "classic"],
+  );
+});
+
+test("a change of another setting does not prolong the life of an unused queue", (t) => {
+  const client = new TestChannel();
+  client.declare("q", { "x-expires": 1_000 });
+  client.wait(999);
+  setPolicy(client, { "max-length": 1 });
+  client.wait(1);
+  t.is(client.queue("q"), undefined);
+});
+
+test("a restored member, and a vhost that is used for the first time, have the alternate exchanges of their policies", async (t) => {
+  const client = new TestChannel();
+  const { machine } = client.harness;
+  client.exchange("q", "direct");
+  setPolicy(client, { "alternate-exchange": "other" });
+  const [policy] = machine.state.access.policies.all();
+  machine.state.access.policies.put({ ...policy, vhost: "v", pattern: "" });
+  await machine.restore(ReadableStream.from([...machine.snapshot()]));
+  const alternateOf = (vhost, name) => machine.state.vhost(vhost).exchanges.get(name).alternate;
+  t.deepEqual(
+    [alternateOf("/", "q"), alternateOf("v", "amq.topic"), alternateOf("v", "")],
+    ["other", "other", undefined],
   );
 });

@@ -1,3 +1,4 @@
+import { deepEqual } from "node:assert/strict";
 import { type Random, seededRandom } from "@coterie/host";
 import { type Disk, memoryDisk } from "@coterie/storage";
 import test from "ava";
@@ -8,7 +9,7 @@ import { applyPolicies } from "../src/core/queue-policies.ts";
 import { latestRules } from "../src/core/rules.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";
-import { declare, empty, memoryOverflow, operation, RecordedOutput, subscribe } from "./harness.ts";
+import { declare, empty, memoryOverflow, operation, RecordedOutput, stateOf, subscribe } from "./harness.ts";
 
 const queues = ["p", "q", "r", "s"] as const;
 const pick = <Item>(random: Random, items: readonly Item[]): Item =>
@@ -216,6 +217,8 @@ test("members that were restored from a snapshot or restarted send clients the s
           yield* snapshot;
         })(),
       );
+      const state = stateOf(member);
+      for (const machine of [restored, again]) deepEqual(stateOf(machine), state);
     }
     t.deepEqual(second.lines, first.lines, `seed ${seed}`);
     t.deepEqual(third.lines, first.lines, `seed ${seed}`);

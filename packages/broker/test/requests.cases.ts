@@ -141,6 +141,13 @@ const answers = [
   [[], on("channel.flow", { active: false }), "NOT_IMPLEMENTED - active=false"],
   [[], on("channel.open", {}), "CHANNEL_ERROR - second 'channel.open' seen"],
   [[], on("tx.select", {}), "PRECONDITION_FAILED - cannot switch from confirm to tx mode"],
+  [[], on("access.request", { realm: "" }), "access.request-ok"],
+  [[], on("mqtt.retain", { key: "k" }), /^COMMAND_INVALID - mqtt.retain needs an MQTT session/],
+  [
+    [operation([1, 2], "channel.open", {}), operation([1, 2], "tx.select", {})],
+    operation([1, 2], "confirm.select", {}),
+    "PRECONDITION_FAILED - cannot switch from tx to confirm mode",
+  ],
   [[], on("tx.commit", {}), "PRECONDITION_FAILED - channel is not transactional"],
   [[], on("basic.get-empty", {}), "COMMAND_INVALID - basic.get-empty is not a request that clients can send"],
   [[q], on("queue.move", { queue: "q", target: "q" }), /cannot be moved to the same queue/],

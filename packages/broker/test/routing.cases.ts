@@ -1,4 +1,5 @@
 import test from "ava";
+import { mayCrossLink } from "../src/core/federation.ts";
 import { packMessages, unpackMessages } from "../src/core/message.ts";
 import { TestChannel, table } from "./channel.ts";
 import { Harness } from "./harness.ts";
@@ -182,4 +183,26 @@ test("an exclusive queue may be declared again with another durability, but only
   client.declare("q", {}, { exclusive: true });
   t.is(client.declare("q", {}, { exclusive: true, durable: false }), undefined);
   t.is(client.declare("q"), 405);
+});
+
+test("a moved message keeps its priority and its own expiry, and a waiting consumer gets it", (t) => {
+  const client = new TestChannel();
+  for (const queue of ["from", "to", "last"]) client.declare(queue, { "x-max-priority": 1 });
+  client.put("to", "low");
+  client.publish("", "from", "high", { priority: 1, expiration: "10" });
+  client.wait(5);
+  client.call("queue.move", { queue: "from", target: "to" });
+  client.wait(9);
+  t.deepEqual(client.bodies("to"), ["high", "low"]);
+  client.wait(1);
+  client.consume("last");
+  client.call("queue.move", { queue: "to", target: "last" });
+  t.deepEqual([client.texts(), client.harness.machine.state.nextDue], [["low"], Infinity]);
+});
+
+test("a federation link gets a message that comes from another vhost of its own cluster", (t) => {
+  const link = table({ "x-downstream-name": "there", "x-downstream-vhost": "/" });
+  t.true(
+    mayCrossLink(link, table({ "x-received-from": [table({ "cluster-name": "there", vhost: "other" })] })),
+  );
 });

@@ -2,11 +2,10 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createRaft } from "@coterie/raft";
 import { connect as connectByAmqp, credentials } from "amqplib";
 import test from "ava";
 import type { BrokerOptions } from "../src/index.ts";
-import { Brokers, Client } from "./brokers.ts";
+import { Brokers, Client, smallRaft } from "./brokers.ts";
 import type { Harness } from "./harness.ts";
 
 test.serial(
@@ -82,7 +81,7 @@ test.serial("the latest rules take effect once every node knows them", async (t)
   const log: BrokerOptions["log"] = (host, options) => {
     // The version that the first release reports.
     if (host.id === "c" && !isUpgraded) Object.assign(options.stateMachine, { version: 0 });
-    return createRaft(host, options);
+    return smallRaft(host, options);
   };
   await using brokers = await Brokers.start(3, { log });
   const rules = (): readonly number[] =>

@@ -7,3 +7,6 @@ import "./page.cases.ts";
 import "./server.cases.ts";
 import "./types.cases.ts";
 import "./panels.cases.ts";
+import "./admin.cases.ts";
+import "./amqp1-management.cases.ts";
+import "./mqtt.cases.ts";

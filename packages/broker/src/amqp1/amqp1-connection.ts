@@ -174,7 +174,10 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
     // rhea emits end events immediately, but other events at the end of the turn. End events are deferred to keep the order.
     const end = (name: string, act: (context: EventContext) => void): void =>
       on(name, (context) => queueMicrotask(() => act(context)));
-    end("connection_close", () => this.#leave());
+    end("connection_close", () => {
+      this.#leave();
+      this.#waitForEnd();
+    });
     for (const name of ["error", "protocol_error", "connection_error", "disconnected"])
       on(name, () => this.destroy());
     on("receiver_open", ({ receiver }) => {
@@ -327,6 +330,11 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   #end({ text }: { readonly text: string }): void {
     this.#phase = "closed";
     this.#amqp.close({ condition: "amqp:connection:forced", description: text });
+    this.#waitForEnd();
+  }
+
+  #waitForEnd(): void {
+    if (this.#socket.destroyed) return;
     const { clock } = this.#server;
     this.#cancel();
     this.#cancel = clock.wake(clock.now() + handshakeMs, () => this.destroy());

@@ -70,6 +70,8 @@ class Connection implements ClientConnection {
   #cancel: Cancel;
   /** Whether the client was sent `connection.close`. */
   #isRefused = false;
+  /** Whether the time in which the client must close its socket is running. */
+  #isEnding = false;
   /** Whether reading is paused. */
   #isHeld = false;
 
@@ -319,11 +321,13 @@ class Connection implements ClientConnection {
     this.#output.method(0, "connection.close-ok", {});
     this.#output.flush();
     this.#socket.end();
+    this.#waitForEnd();
   }
 
   /** Closes the connection with an error. `failed` is the id of the method that has caused it. */
   refuse({ code, message: text }: AmqpError, failed = 0): void {
-    if (this.#phase === "closing") return;
+    // The log may never confirm an end that is under way, because a new incarnation drops the waiting requests.
+    if (this.#phase === "closing") return this.#waitForEnd();
     if (this.#phase === "greeting") return this.destroy();
     this.#leave();
     this.#isRefused = true;
@@ -337,6 +341,8 @@ class Connection implements ClientConnection {
   }
 
   #waitForEnd(): void {
+    if (this.#isEnding || this.#socket.destroyed) return;
+    this.#isEnding = true;
     const { clock } = this.#server;
     this.#cancel();
     this.#cancel = clock.wake(clock.now() + handshakeMs, () => this.destroy());
@@ -347,7 +353,7 @@ class Connection implements ClientConnection {
   send<Name extends MethodName>(channel: number, name: Name, args: Arguments<Name>, content?: Content): void {
     if (name === "channel.open-ok" && this.#earlyOpens.take(channel)) return;
     if (name === "channel.close-ok") this.#closes.take(channel);
-    if (name === "connection.open-ok") this.#enter();
+    if (name === "connection.open-ok" && this.#phase === "entering") this.#enter();
     if (name === "connection.close-ok") {
       if (!this.#isRefused) this.#end();
       return;

@@ -36,7 +36,9 @@ export class FrameWriter {
     args: Arguments<Name>,
     content?: Content,
   ): void {
-    if (this.#confirmed.size > 0) this.#writeConfirms(channel);
+    // A client ignores the confirms that follow the end of its connection.
+    if (channel === 0) this.#writeAllConfirms();
+    else if (this.#confirmed.size > 0) this.#writeConfirms(channel);
     this.#frame(frameType.method, channel, () => writeMethod(this.#writer, name, args));
     if (content !== undefined) this.#content(channel, name, content);
     if (name === "basic.deliver") this.#cost += costOf(content!);
@@ -80,6 +82,10 @@ export class FrameWriter {
     this.#scheduleFlush();
   }
 
+  #writeAllConfirms(): void {
+    for (const channel of [...this.#confirmed.keys()]) this.#writeConfirms(channel);
+  }
+
   #writeConfirms(channel: number): void {
     const confirmed = this.#confirmed.get(channel);
     if (confirmed === undefined) return;
@@ -94,7 +100,7 @@ export class FrameWriter {
   }
 
   flush(): void {
-    for (const channel of [...this.#confirmed.keys()]) this.#writeConfirms(channel);
+    this.#writeAllConfirms();
     this.#isScheduled = false;
     const cost = this.#cost;
     this.#cost = 0;

@@ -1,3 +1,0 @@
-import "./queue-policies.cases.ts";
-import "./routing.cases.ts";
-import "./streams.cases.ts";
