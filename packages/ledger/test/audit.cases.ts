@@ -2,22 +2,28 @@ import { spawnSync } from "node:child_process";
 import { cp, mkdtemp, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createHost } from "@coterie/host";
+import { createHost, systemClock } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
+import { fileDisk } from "@coterie/storage";
 import test, { type ExecutionContext } from "ava";
 import { readBundle, writeBundle } from "../src/core/bundle.ts";
 import { leafHash } from "../src/core/hashes.ts";
 import {
   auditLedger,
   createKey,
-  createLedger,
   createSharedLedger,
   type Finding,
   type Ledger,
   verifierOf,
 } from "../src/index.ts";
+import { openLedger } from "../src/node/open-ledger.ts";
+import { key, name, signer } from "./memory-ledger.ts";
 
-const name = "example.com/audit";
+/** Like `createLedger`, with smaller journal segments, which an audit reads completely. */
+function openIn(folder: string, publishMs = 1_000): Promise<Ledger> {
+  const settings = { name, publishMs, segmentBytes: 2 ** 19, witnesses: [], witnessMs: 1_000, sync: true };
+  return openLedger({ disk: fileDisk(folder), clock: systemClock(), signer, settings });
+}
 const entriesOf = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, i) => `entry ${from + i}`);
 
@@ -37,7 +43,8 @@ class Scene {
     const folder = await mkdtemp(join(tmpdir(), "coterie-ledger-audit-"));
     t.teardown(() => rm(folder, { recursive: true, force: true }));
     const receipts: string[] = [];
-    await using ledger = await createLedger(folder, { name });
+    await writeFile(join(folder, "key"), key);
+    await using ledger = await openIn(folder);
     for (const size of [300, 700]) {
       await ledger.appendAll(entriesOf(ledger.size, size));
       receipts.push(await ledger.receipt(0));
@@ -65,13 +72,13 @@ class Scene {
   }
 
   open(): Promise<Ledger> {
-    return createLedger(this.folder, { name });
+    return openIn(this.folder);
   }
 }
 
 const forged = Buffer.from("forged");
 
-test("29. an unchanged ledger has no findings, whether it is running or not", async (t) => {
+test("an unchanged ledger has no findings, whether it is running or not", async (t) => {
   const scene = await Scene.make(t);
   t.deepEqual(await auditLedger(scene.folder, { receipts: scene.receipts }), { size: 700, findings: [] });
   await using ledger = await scene.open();
@@ -90,9 +97,9 @@ test("29. an unchanged ledger has no findings, whether it is running or not", as
   );
 });
 
-test("29. there are no findings while a ledger grows and publishes continuously", async (t) => {
+test("there are no findings while a ledger grows and publishes continuously", async (t) => {
   const scene = await Scene.make(t);
-  await using ledger = await createLedger(scene.folder, { name, publishMs: 0 });
+  await using ledger = await openIn(scene.folder, 0);
   let audits = 0;
   const growing = (async () => {
     while (audits < 5) {
@@ -108,7 +115,7 @@ test("29. there are no findings while a ledger grows and publishes continuously"
   await growing;
 });
 
-test("29. an edited entry is reported", async (t) => {
+test("an edited entry is reported", async (t) => {
   const scene = await Scene.make(t);
   await scene.edit("tile/entries/001", (entries) => entries.with(44, forged));
   t.deepEqual(await scene.texts(), ["entry 300 was edited (tile/entries/001)"]);
@@ -130,7 +137,7 @@ test("a ledger builds no proof from a damaged tile, and does not copy a damaged 
   await t.throwsAsync(scene.open(), { code: "LEDGER_DAMAGED", message: /tile\/entries\/002.p\/188/ });
 });
 
-test("29. deleted and inserted entries are reported", async (t) => {
+test("deleted and inserted entries are reported", async (t) => {
   const scene = await Scene.make(t);
   await scene.edit("tile/entries/000", (entries) => entries.toSpliced(10, 3));
   await scene.edit("tile/entries/001", (entries) => entries.toSpliced(4, 0, forged));
@@ -142,7 +149,7 @@ test("29. deleted and inserted entries are reported", async (t) => {
   t.deepEqual((await scene.findings())[0], { what: "deleted", first: 0, last: 255 });
 });
 
-test("29. swapped entries are reported", async (t) => {
+test("swapped entries are reported", async (t) => {
   const scene = await Scene.make(t);
   await scene.edit("tile/entries/000", (entries) => entries.with(3, entries[7]!).with(7, entries[3]!));
   t.deepEqual(await scene.texts(), [
@@ -151,7 +158,7 @@ test("29. swapped entries are reported", async (t) => {
   ]);
 });
 
-test("29. swapped files are reported", async (t) => {
+test("swapped files are reported", async (t) => {
   const scene = await Scene.make(t);
   await rename(scene.path("tile/entries/000"), scene.path("spare"));
   await rename(scene.path("tile/entries/001"), scene.path("tile/entries/000"));
@@ -162,7 +169,7 @@ test("29. swapped files are reported", async (t) => {
   ]);
 });
 
-test("29. an entry that was edited together with its hash contradicts the hashes of the level above", async (t) => {
+test("an entry that was edited together with its hash contradicts the hashes of the level above", async (t) => {
   const scene = await Scene.make(t);
   await scene.edit("tile/entries/001", (entries) => entries.with(44, forged));
   const tile = await readFile(scene.path("tile/0/001"));
@@ -171,13 +178,12 @@ test("29. an entry that was edited together with its hash contradicts the hashes
   t.deepEqual(await scene.findings(), [{ what: "rewritten", first: 256, last: 511 }]);
 });
 
-test("29. an older receipt reveals a log that was cut off and signed again", async (t) => {
+test("an older receipt reveals a log that was cut off and signed again", async (t) => {
   const scene = await Scene.make(t);
   // With the key, a shorter and consistent log can be created.
-  const key = await readFile(join(scene.folder, "key"), "utf8");
-  await rm(scene.folder, { recursive: true });
+  for (const part of ["public", "journal"]) await rm(join(scene.folder, part), { recursive: true });
   {
-    await using ledger = await createLedger(scene.folder, { name, key: key.trim() });
+    await using ledger = await scene.open();
     await ledger.appendAll(entriesOf(0, 500));
   }
   const { log, receipts } = scene;
@@ -188,12 +194,11 @@ test("29. an older receipt reveals a log that was cut off and signed again", asy
   ]);
 });
 
-test("29. older receipts reveal a rewritten history, and where the changes begin", async (t) => {
+test("older receipts reveal a rewritten history, and where the changes begin", async (t) => {
   const scene = await Scene.make(t);
-  const key = await readFile(join(scene.folder, "key"), "utf8");
-  await rm(scene.folder, { recursive: true });
+  for (const part of ["public", "journal"]) await rm(join(scene.folder, part), { recursive: true });
   {
-    await using ledger = await createLedger(scene.folder, { name, key: key.trim() });
+    await using ledger = await scene.open();
     await ledger.appendAll(entriesOf(0, 800).with(400, "forged"));
   }
   const { findings } = await auditLedger(scene.folder, { log: scene.log, receipts: scene.receipts });
@@ -203,7 +208,7 @@ test("29. older receipts reveal a rewritten history, and where the changes begin
   );
 });
 
-test("29. missing and damaged files are reported, and the ledger does not open", async (t) => {
+test("missing and damaged files are reported, and the ledger does not open", async (t) => {
   const scene = await Scene.make(t);
   await truncate(scene.path("tile/0/002.p/188"), 100);
   t.deepEqual(await scene.texts(), ["tile/0/002.p/188 is missing or damaged"]);
@@ -218,10 +223,8 @@ test("29. missing and damaged files are reported, and the ledger does not open",
   await t.throwsAsync(scene.open(), { code: "LEDGER_DAMAGED" });
 });
 
-test("31. a folder with fewer entries than were signed does not open", async (t) => {
+test("a folder with fewer entries than were signed does not open", async (t) => {
   const scene = await Scene.make(t);
-  const old = join(scene.folder, "old");
-  await cp(join(scene.folder, "journal"), old, { recursive: true });
   await rm(join(scene.folder, "journal"), { recursive: true });
   await t.throwsAsync(scene.open(), { code: "LEDGER_DAMAGED" });
   t.deepEqual(await scene.texts(), ["journal is missing or damaged"]);
@@ -256,7 +259,6 @@ test("an audit uses the given key, and rejects receipts of other logs", async (t
 test("a shared ledger's folder has no journal and passes an audit", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "coterie-ledger-shared-"));
   t.teardown(() => rm(directory, { recursive: true, force: true }));
-  const key = createKey(name);
   {
     await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
     await using ledger = await createSharedLedger(host, { log: createRaft, voters: ["a"], key });
@@ -287,5 +289,6 @@ test("the command reports findings, verifies receipts, and exits with 1 on findi
     status: 1,
     stdout: "entry 0 was edited (tile/entries/000)\n1 finding in 700 entries\n",
   });
-  t.is(run("verify", receipt, receipt, "--log", scene.log).status, 1);
+  const witness = verifierOf(createKey("witness.example", "cosignature"));
+  t.is(run("verify", receipt, entry, "--log", scene.log, "--witness", witness).status, 1);
 });

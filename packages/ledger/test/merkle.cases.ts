@@ -77,6 +77,17 @@ test("invalid sizes and indexes are rejected", (t) => {
     () => tree.root(-1),
   ])
     t.throws(ask, { instanceOf: RangeError });
+  for (const [from, to] of [
+    [0, 0],
+    [0, 5],
+    [5, 4],
+    [-1, -1],
+    [2 ** 53, 2 ** 53],
+  ])
+    t.false(verifyConsistency({ from, to, hashes: [] }, tree.root(), tree.root()), `${from} to ${to}`);
+  // A hash with more bytes would be read only in part.
+  const longer = tree.inclusion(4).hashes.map((hash) => Buffer.concat([hash, Buffer.of(0)]));
+  t.false(verifyInclusion({ index: 4, size: 5, hashes: longer }, leafHash(entryOf(4)), tree.root()));
   t.false(verifyInclusion({ index: 5, size: 5, hashes: [] }, tree.root(), tree.root()));
   t.false(verifyInclusion({ index: 2 ** 60, size: 2 ** 61, hashes: [] }, tree.root(), tree.root()));
 });

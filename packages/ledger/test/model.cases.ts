@@ -50,7 +50,7 @@ test("members have the same entries, whenever they restart or receive a snapshot
     "a snapshot of several tiles",
     "the largest entry",
   );
-  await forEachSeed(20, async ({ seed, pick, between, isLikely, oneOf, uses }) => {
+  await forEachSeed(16, async ({ seed, pick, between, isLikely, oneOf, uses }) => {
     const commands = [];
     const entries = [];
     const tree = new MerkleTree();

@@ -1,41 +1,13 @@
 // Entries and calls that arrive while the ledger writes its files or waits for a witness.
-import { memoryDisk } from "@coterie/storage";
 import test from "ava";
-import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
-import { readSigner } from "../src/core/keys.ts";
-import { createKey, verifierOf, verifyReceipt } from "../src/index.ts";
+import { tick } from "../../queue/test/manual-clock.ts";
+import { verifyReceipt } from "../src/index.ts";
 import { LruCache } from "../src/node/lru-cache.ts";
-import { openLedger } from "../src/node/open-ledger.ts";
+import { log, open, publishMs, texts } from "./memory-ledger.ts";
 
-const name = "example.com/audit";
-const key = createKey(name);
-const [signer, log] = [readSigner(key), verifierOf(key)];
-const publishMs = 100;
-
-/** A ledger whose disk calls `scene.onStep` before each step that changes a folder or opens a file. */
-async function open(disk = memoryDisk(), about = {}) {
-  const scene = { disk, clock: new ManualClock(), onStep() {} };
-  const slow = new Proxy(disk, {
-    get(_, method) {
-      if (!["open", "rename", "syncFolder", "remove"].includes(method))
-        return disk[method]?.bind?.(disk) ?? disk[method];
-      return async (...values) => {
-        if (values[0].startsWith("public")) await scene.onStep(method);
-        return disk[method](...values);
-      };
-    },
-  });
-  const settings = { name, publishMs, segmentBytes: 2 ** 14, witnesses: [], witnessMs: 1_000, sync: true };
-  const ledger = await openLedger({
-    disk: slow,
-    clock: scene.clock,
-    signer,
-    settings: { ...settings, ...about },
-  });
-  return Object.assign(scene, { ledger });
-}
-
-const texts = (first, count) => Array.from({ length: count }, (_, i) => `${first + i}`.padEnd(60));
+/** The steps that open a public file or change a public folder. */
+const isPublic = (method, path) =>
+  ["open", "rename", "syncFolder", "remove"].includes(method) && path.startsWith("public");
 
 /** What the application does after it has added entries during a publication. */
 const meanwhile = {
@@ -66,7 +38,7 @@ for (const [title, act] of Object.entries(meanwhile))
       await ledger.appendAll(texts(0, before));
       const gate = Promise.withResolvers();
       let steps = 0;
-      scene.onStep = () => (++steps === held ? gate.promise : undefined);
+      scene.onStep = (...step) => (isPublic(...step) && ++steps === held ? gate.promise : undefined);
       await clock.pass(publishMs);
       if (steps < held) return t.true(held > 6);
       await ledger.appendAll(texts(before, size - before));
@@ -92,7 +64,7 @@ test("a publication trims no entry from the journal that has arrived since its s
   const scene = await open();
   await scene.ledger.appendAll(texts(0, 10));
   const gate = Promise.withResolvers();
-  scene.onStep = () => gate.promise;
+  scene.onStep = (...step) => isPublic(...step) && gate.promise;
   const published = scene.ledger.publish();
   await scene.ledger.appendAll(texts(10, 600));
   gate.resolve();
@@ -107,8 +79,9 @@ test("a publication that finds the disk full is repeated without further calls",
     const { ledger, clock } = scene;
     await ledger.appendAll(texts(0, 3));
     let steps = 0;
-    scene.onStep = () => {
-      if (++steps === failing) throw Object.assign(new Error("full"), { code: "DISK_FULL" });
+    scene.onStep = (...step) => {
+      if (isPublic(...step) && ++steps === failing)
+        throw Object.assign(new Error("full"), { code: "DISK_FULL" });
     };
     await clock.pass(3 * publishMs);
     t.is(ledger.metrics().published, 3);

@@ -1,4 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./audit.cases.ts";
+import "./damage.cases.ts";
+import "./failures.cases.ts";
 import "./formats.cases.ts";
 import "./key-change.cases.ts";
 import "./ledger.cases.ts";

@@ -102,3 +102,26 @@ test("the checkpoint of each receipt has its partial tiles until the tile is ful
 test("an ArrayBuffer of another realm is an entry of bytes", (t) => {
   t.deepEqual([...entryBytes(runInNewContext("Uint8Array.of(1, 2).buffer"))], [1, 2]);
 });
+
+test("keys of the wrong kind, number or log are refused, and a lost key is not replaced", async (t) => {
+  const folder = await folderFor(t);
+  const [key, ...earlier] = Array.from({ length: 6 }, () => createKey(name));
+  const log = verifierOf(key);
+  for (const call of [
+    () => createLedger("", { name }),
+    () => createLedger(folder, { name, key: createKey(name, "cosignature") }),
+    () => createLedger(folder, { name, key, previousKeys: earlier }),
+    () => createWitness(folder, { key, logs: [log] }),
+    () => createKey(name, "constructor"),
+    () => verifyReceipt("", "", { log, previousKeys: log }),
+    () => verifyReceipt("", "", { log, previousKeys: [verifierOf(createKey("other"))] }),
+  ])
+    await t.throwsAsync(async () => call(), { code: "LEDGER_OPTION" }, `${call}`);
+  {
+    const previousKeys = [key, ...earlier.slice(1), earlier[1]];
+    await using ledger = await createLedger(folder, { name, key, previousKeys });
+    t.is(ledger.checkpoint().split("\u2014").length - 1, 5, "each key signs once");
+  }
+  await t.throwsAsync(createLedger(folder, { name }), { code: "LEDGER_DAMAGED", message: /key is missing/ });
+  t.false(existsSync(join(folder, "key")));
+});

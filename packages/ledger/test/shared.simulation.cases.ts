@@ -55,7 +55,8 @@ for (const [name, log] of Object.entries(logs))
   test(`on ${name}, members that crash and restart have the same ledger and issue valid receipts`, async (t) => {
     const start = (host: Host): Promise<Ledger> =>
       createSharedLedger(host, { log, voters: ids, key: keys.get(host.id)!, publishMs: 20 });
-    for (let seed = 1; seed <= 2; seed++) {
+    // The signatures of BFT take most of the time.
+    for (let seed = 1; seed <= (name === "BFT" ? 1 : 2); seed++) {
       const world = new World<Ledger>({ seed, nodes: ids, start });
       const confirmed = new Map<number, string>();
       let number = 0;

@@ -1,4 +1,4 @@
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -169,6 +169,17 @@ test("of contradictory checkpoints that arrive together, a witness signs one, an
     t.true(
       (await again.latest(origin))!.includes(Buffer.from(leafHash(Buffer.from(text))).toString("base64")),
     );
+});
+
+test("a witness that cannot read or store its checkpoint signs nothing, and works again once it can", async (t) => {
+  const folder = await folderFor(t);
+  await using witness = await witnessIn(folder, createKey("witness.example", "cosignature"));
+  const body = checkpointText({ origin: name, size: 1, root: leafHash(Buffer.from("a")) });
+  const request = witnessRequestText({ old: 0, hashes: [], checkpoint: signNote(body, readSigner(key)) });
+  await writeFile(join(folder, "signed"), "not a folder");
+  await t.throwsAsync(witness.addCheckpoint(request));
+  await rm(join(folder, "signed"));
+  t.like(await witness.addCheckpoint(request), { status: 200 });
 });
 
 test("a receipt has all witnesses, even if its entry arrives while they sign an earlier checkpoint", async (t) => {

@@ -2,3 +2,4 @@
 import "./crash.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./shared.simulation.cases.ts";
+import "./operations-faults.simulation.cases.ts";

@@ -14,6 +14,8 @@ export interface JournalLimits {
 interface Append {
   readonly bundle: Uint8Array;
   readonly count: number;
+  /** Whether the entries follow those of the previous append in the same call. */
+  readonly isContinued: boolean;
   readonly resolve: (first: number) => void;
   readonly reject: (error: Error) => void;
 }
@@ -55,7 +57,7 @@ export class JournalWriter implements Writer {
         `${this.pendingBytes} bytes are waiting to be written, and ${bytes} more would exceed pendingBytesMax. Await earlier appends.`,
       );
     const parts = splitAt(entries, this.#recordBytesMax - indexBytes);
-    const durable = parts.map((part) => this.#add(part));
+    const durable = parts.map((part, i) => this.#add(part, i > 0));
     this.#running ??= this.#run();
     const [first] = await Promise.all(durable);
     return first!;
@@ -74,12 +76,12 @@ export class JournalWriter implements Writer {
     await this.#journal[Symbol.asyncDispose]();
   }
 
-  #add(entries: readonly Uint8Array[]): Promise<number> {
+  #add(entries: readonly Uint8Array[], isContinued: boolean): Promise<number> {
     // Copies the entries, because the caller may reuse its buffers.
     const bundle = writeBundle(entries);
     this.pendingBytes += bundle.length;
     return new Promise((resolve, reject) => {
-      this.#queue.push({ bundle, count: entries.length, resolve, reject });
+      this.#queue.push({ bundle, count: entries.length, isContinued, resolve, reject });
     });
   }
 
@@ -92,6 +94,8 @@ export class JournalWriter implements Writer {
         await this.waitForRoom();
         await this.#commit(appends);
       } catch (error) {
+        // The later entries of a call must not be added without the earlier ones.
+        while (this.#queue[0]?.isContinued) appends.push(this.#queue.shift()!);
         for (const { reject } of appends) reject(error as Error);
         if ((error as { code?: unknown }).code === "JOURNAL_FAILED") this.onFailure(error as Error);
       }
