@@ -245,3 +245,26 @@ test("frames from unknown nodes and from the process itself are ignored", (t) =>
   core.receive("p0", { number: 1, arrived: 0, taken: 0, kind }, 0);
   t.truthy(core.look({ context: "", source: null, tag: null }));
 });
+
+test("long messages with the same number from two senders are assembled apart", (t) => {
+  const processes = new Processes(3);
+  const texts = ["a", "b"].map((letter) => letter.repeat(300_000));
+  // The second piece of the first sender is late.
+  processes.route = (from, _, { kind }) => [from === 0 && kind?.value?.offset > 0 ? 50 : 1];
+  for (const [rank, text] of texts.entries()) processes.send(rank, 2, text);
+  const numbers = [0, 1].map((source) => processes.receive(2, { source }));
+  processes.run(1_000);
+  t.deepEqual(
+    numbers.map((number, i) => processes.textOf(2, number) === texts[i]),
+    [true, true],
+  );
+});
+
+test("an empty message that finds the receiver's buffer full arrives too", (t) => {
+  const processes = new Processes(2, { waitingBytesMax: 150 });
+  const sent = ["x".repeat(100), ""].map((text) => processes.send(0, 1, text));
+  t.false(processes.members[0].sent.has(sent[1]));
+  const [, empty] = sent.map(() => processes.receive(1));
+  processes.run(100);
+  t.deepEqual([processes.textOf(1, empty), [...processes.members[0].sent]], ["", sent]);
+});

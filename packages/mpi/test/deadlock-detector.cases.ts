@@ -1,4 +1,5 @@
 import test from "ava";
+import { DeadlockDetector } from "../src/core/deadlock-detector.ts";
 import { Processes } from "./processes.ts";
 
 const whyOf = (processes) => processes.members.map(({ stuck }) => stuck.map(({ why }) => why));
@@ -145,4 +146,40 @@ test("an operation that its caller has given up is not part of a deadlock", (t) 
   processes.wait(1, 1, [0]);
   processes.run(10_000);
   t.deepEqual(whyOf(processes), [[], []]);
+});
+
+test("a report of a deadlock and a reply to an earlier inquiry are ignored once they are outdated", (t) => {
+  const [said, found] = [[], []];
+  const options = {
+    rank: 0,
+    afterMs: 10,
+    silenceMs: 99,
+    isBusy: () => false,
+    found: (stuck) => found.push(stuck),
+  };
+  const detector = new DeadlockDetector({ ...options, say: (_, kind) => said.push(kind.value) });
+  const awaited = { ranks: [1], what: () => "" };
+  for (const change of [() => detector.begin(2, awaited, 0), () => detector.end(2)]) {
+    detector.begin(1, awaited, 0);
+    detector.onInquiry(1, 1);
+    change();
+    detector.onStuck({ activity: said.pop().activity, who: ["1 waits", "0 waits"] });
+  }
+  detector.advance(10);
+  const reply = (inquiry) => detector.onWaits(1, { inquiry, activity: 1, ranks: [0], what: "" });
+  const [first] = said;
+  for (let i = 0; i < 2; i++) reply(first);
+  t.deepEqual(found, []);
+  reply(said.at(-1));
+  t.like(found, [{ operations: [1] }]);
+});
+
+test("an operation that waits for a process that has ended and for a silent one fails after silenceMs", (t) => {
+  const processes = new Processes(3);
+  processes.members[2].core.leave();
+  processes.drain(2);
+  processes.route = (from) => (from === 1 ? [] : [1]);
+  processes.wait(0, 1, [1, 2]);
+  processes.run(8_000);
+  t.deepEqual(whyOf(processes)[0], ["0 waits for 1 or 2 (for 1), which does not answer"]);
 });

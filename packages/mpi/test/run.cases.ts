@@ -1,10 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdtemp, readlink, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
+import { launch } from "../src/run/launch.ts";
 
 const main = resolve(import.meta.dirname, "../src/run/main.ts");
 const words = resolve(import.meta.dirname, "../examples/words.ts");
@@ -35,15 +38,13 @@ test("processes count the words of a folder together", async (t) => {
 });
 
 test("when one process fails, the other one is killed, and its exit code is returned", async (t) => {
-  const folder = await mkdtemp(join(import.meta.dirname, "fails-"));
+  const folder = await mkdtemp(join(tmpdir(), "coterie-fails-"));
   try {
-    const file = join(folder, "fails.ts");
-    const program = `import { world } from "@coterie/mpi";
-      const comm = await world({ deadlockAfterMs: Infinity });
-      if (comm.rank === 1) process.exit(7);
-      await comm.recv({ source: 1 });`;
+    const file = join(folder, "fails.cjs");
+    const program = `if (process.env.COTERIE_MPI_RANK === "1") process.exit(Number(process.argv[3]));
+      setInterval(() => {}, 1000);`;
     await writeFile(file, program);
-    const { code, errors } = await mpirun("-n", "2", file);
+    const { code, errors } = await mpirun("-n", "2", file, "-n", "7");
     t.is(code, 7);
     t.regex(errors, /rank 1 has ended with exit code 7/);
   } finally {
@@ -112,3 +113,27 @@ test("invalid arguments print the usage", async (t) => {
   t.is(code, 2);
   t.regex(errors, /-n with 1 to 1024 processes/);
 });
+
+test.skipIf(process.platform === "win32")(
+  "an abort ends all processes, also one that ignores SIGTERM, and their folder is removed",
+  async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), "coterie-launch-"));
+    t.teardown(() => rm(folder, { recursive: true }));
+    const [file, note] = [join(folder, "program.cjs"), join(folder, "ready")];
+    await writeFile(
+      file,
+      `setInterval(() => {}, 1000);
+    if (process.env.COTERIE_MPI_RANK === "1") {
+      process.on("SIGTERM", () => {});
+      require("node:fs").symlinkSync(process.env.COTERIE_MPI_PATH, process.argv[2]);
+    }`,
+    );
+    const controller = new AbortController();
+    const code = launch({ size: 2, file, args: [note] }, controller.signal, () =>
+      t.fail("an abort is no failure"),
+    );
+    while (!(await readlink(note).catch(() => ""))) await sleep(20);
+    controller.abort();
+    t.deepEqual([await code, existsSync(dirname(await readlink(note)))], [143, false]);
+  },
+);
