@@ -163,10 +163,11 @@ function internalMethods(
       run && { ...summaryOf(name, run), result: withResult ? run.result : undefined },
     _startChild: async (object, parent: Address, { value }: Outcome) =>
       void (await start(object, workflow, value, parent)),
-    async _cancelChild(object) {
-      // A cancellation can overtake the start. The child then exists as cancelled, and the start does nothing.
+    async _cancelChild(object, parent?: Address) {
+      // A cancellation can overtake the start. The child then exists as cancelled, tells its parent so, and the start does
+      // nothing. Earlier releases do not name the parent.
       const isNew = object.state.run === null;
-      if (isNew) create(object, workflow, undefined);
+      if (isNew) create(object, workflow, undefined, parent);
       await cancel(object, workflow, "The parent no longer waits for this run.", isNew);
     },
     async _report(object, address: Address, outcome: Outcome) {

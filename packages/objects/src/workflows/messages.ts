@@ -105,9 +105,10 @@ export class Messages {
           calls.call(parent!.type, parent!.id, "_report", [parent, { value, error }], { signal }),
       ];
     const id = keyOf(this.#run.key, notice.step);
+    const address = addressOf(this.#object, notice.step);
     return [
       `cancel its child "${id}" of ${notice.type}`,
-      (signal, calls) => callChild(calls, notice.type, id, "_cancelChild", [], signal),
+      (signal, calls) => callChild(calls, notice.type, id, "_cancelChild", [address], signal),
     ];
   }
 

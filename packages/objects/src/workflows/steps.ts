@@ -1,7 +1,7 @@
 import { TimeoutError } from "@coterie/host";
 import { runtimeOf } from "../core/runtime.ts";
 import { Attempts } from "./attempts.ts";
-import { EventTimeoutError } from "./errors.ts";
+import { EventTimeoutError, WorkflowCancelledError } from "./errors.ts";
 import type { Command } from "./execution.ts";
 import type { Jobs } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
@@ -87,7 +87,7 @@ export class Steps {
           error: { ...infoOf(new EventTimeoutError(`No event "${name}" came in time.`)), stack: undefined },
         };
       const error = new TimeoutError(`The ${step.kind} has not ended within ${command.waitMs} ms.`);
-      this.stop(step, error);
+      this.stop(step, new WorkflowCancelledError(error.message));
       return { error: infoOf(error) };
     };
     return { step, at: until, take };
@@ -157,7 +157,8 @@ export class Steps {
   /** Like `askToStop`, but only cleanup steps wait. */
   stop(step: OpenStep, reason: Error): void {
     if (step.kind === "child" || step.kind === "task") this.messages.cancel(step);
-    if (step.isSent && step.report === undefined && !step.isStopping) {
+    const mayRun = step.isSent || this.messages.isInDoubt(step);
+    if (mayRun && step.report === undefined && !step.isStopping) {
       const earlier = this.#run.stopping?.slice(1 - stoppingMax) ?? [];
       this.#run.stopping = [...earlier, { number: step.number, until: this.now + stopMs }];
     }
