@@ -109,8 +109,8 @@ export const planted: readonly PlantedBug[] = [
     "step-result-not-recorded",
     "The history has the end of a step, but not its result.",
     "workflows/advance.ts",
-    "const turn = { cause, at: now,",
-    "const turn = { cause: { ...cause, value: undefined }, at: now,",
+    "        cause,\n        at: now,",
+    "        cause: { ...cause, value: undefined },\n        at: now,",
   ),
   bug(
     "step-not-resumed",

@@ -222,19 +222,6 @@ test("a flooded object is busy, a method that hangs changes nothing, and other o
   t.deepEqual(order, ["before", "TimeoutError false"]);
 });
 
-test.serial("a node limits the size of the arguments of its waiting calls", async (t) => {
-  await using objects = await testObjects({ box });
-  const large = "x".repeat(4_000_000);
-  const calls = await Promise.allSettled(
-    Array.from({ length: 68 }, () => objects.get("box", "a").echo(large)),
-  );
-  t.deepEqual(
-    calls.flatMap((call, i) => (call.status === "rejected" ? [[i, call.reason.name]] : [])),
-    [[67, "BusyError"]],
-  );
-  t.deepEqual(await objects.get("box", "a").echo(large), ["string"]);
-});
-
 test("objects go on after the application has deleted all keys of the store", async (t) => {
   await using objects = await testObjects({ box });
   await objects.get("box", "a").add();

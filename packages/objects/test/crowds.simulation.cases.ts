@@ -1,11 +1,9 @@
 // The parts around the objects, with more work than fits into one page or batch, on a store whose calls overlap with changes.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { BusyError } from "@coterie/host";
-import { World } from "@coterie/simulation";
-import { createStore, StoreLimitError } from "@coterie/store";
+import { StoreLimitError } from "@coterie/store";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
-import { OutsideLog, sleep } from "../../simulation/test/services.ts";
 import { Calls } from "../src/client/calls.ts";
 import { Draft } from "../src/core/draft.ts";
 import { ObjectKeys } from "../src/core/keys.ts";
@@ -18,30 +16,7 @@ import { sweepLeftovers } from "../src/node/leftovers.ts";
 import { StrandedAlarms } from "../src/node/stranded.ts";
 import { limitedWarnings } from "../src/node/warnings.ts";
 import { defineWorkflow, listRuns, resultOf } from "../src/workflows/index.ts";
-
-const upTo = (count, first = 0) => Array.from({ length: count }, (_, i) => first + i);
-
-/** Runs `act` in virtual time. `replaced` returns the store with some other methods. */
-async function onStore(seed, act) {
-  const log = new OutsideLog();
-  const start = async (host, voters) => {
-    const store = await createStore(host, { log: log.on(host), voters });
-    const random = host.random.fork("test");
-    const below = (bound) => Math.floor(random.float() * bound);
-    const own = (value) => (typeof value === "function" ? value.bind(store) : value);
-    return {
-      host,
-      store,
-      below,
-      pick: (...choices) => choices[below(choices.length)],
-      pause: (ms) => sleep(host, ms),
-      replaced: (methods) => new Proxy(store, { get: (_, name) => methods[name] ?? own(store[name]) }),
-    };
-  };
-  log.world = new World({ seed: `${process.env.FC_SEED ?? 1}/${seed}`, nodes: 1, start });
-  await log.world.call("n1", act);
-  deepEqual(log.world.failures, []);
-}
+import { onStore, upTo } from "./support/store.ts";
 
 test("crowds: each subscriber gets all broadcasts in order, at any pace, and without a later one", async (t) => {
   const situations = new Situations("a broadcast during a reading", "a failed reading", "a failed watch");

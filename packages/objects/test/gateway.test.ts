@@ -8,6 +8,7 @@ import { testObjects } from "../src/testing.ts";
 import "./restore.cases.ts";
 import { client, definitions, rawPage, served, until } from "./support/gateway.ts";
 import "./page-values.cases.ts";
+import "./pages.cases.ts";
 
 async function started(t: ExecutionContext, options = {}) {
   const objects = await testObjects(definitions, options);
@@ -310,4 +311,19 @@ test.serial("the pause between attempts to connect stops growing at three second
   client(t, server.url);
   await until(() => pauses.length >= 15);
   t.true(Math.max(...pauses) <= 3_000);
+});
+
+test("a page connects again after a message that it cannot read, and a client that is closed opens nothing", async (t) => {
+  const server = await served(t, (await started(t)).objects, {
+    onError: () => Promise.reject(new Error("A mistake in onError.")),
+  });
+  const pages = client(t, server.url);
+  const page = pages.open("counter", "a");
+  await t.throwsAsync(page.call("fail", { isPublic: false }), { code: "internal" });
+  // A text frame with the content "{".
+  for (const socket of server.sockets) socket.write(Uint8Array.of(0x81, 1, 0x7b));
+  await until(() => server.sockets.size === 2 && server.gateway.metrics().connections === 1);
+  t.is(await page.call("add", 1), 1);
+  pages.close();
+  t.throws(() => pages.open("counter", "a"), { code: "closed" });
 });

@@ -187,7 +187,7 @@ test("mistakes: transfers that wait for each other create no money", async (t) =
     t.regex(String(errors.find(Boolean)), /wait for each other/);
     failures.add(errors.filter(Boolean).length);
   }
-  t.deepEqual(failures, new Set([1, 2]));
+  t.deepEqual([...failures].sort(), [1, 2]);
 });
 
 test("mistakes: a method that fails withdraws its calls, and its error tells of those that have returned", async (t) => {

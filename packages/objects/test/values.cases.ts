@@ -177,8 +177,8 @@ test("the stored text of each kind of value stays readable", (t) => {
   t.throws(() => decode('~{"~RegExp":"a"}'), { code: "OBJECTS_VALUE", message: /Update/ });
 });
 
-test("bytes take a third more room, and a huge sparse array is refused", (t) => {
+test("bytes take a third more room, and an array with too many values is refused", (t) => {
   const bytes = Uint8Array.from({ length: 90_000 }, (_, at) => at);
   t.true(Buffer.from(bytes).equals(decode(encode(bytes, "It", 120_100)) as Uint8Array));
-  t.throws(() => encode(new Array(1e9), "It"), { code: "OBJECTS_LIMIT" });
+  t.throws(() => encode(new Array(4_194_304).fill(0).fill(1n, 0, 1), "It"), { code: "OBJECTS_LIMIT" });
 });

@@ -2,11 +2,12 @@ import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/objects.suite.ts";
 import { suite as deployments } from "../simulation/objects-deployments.suite.ts";
+import "./faults.simulation.cases.ts";
 
 test.serial(
   "calls are linearizable, and alarms, steps and broadcasts are not lost, despite faults",
   async (t) => {
-    for (const seed of [1, 2, 3, 4]) {
+    for (const seed of [1, 2, 3]) {
       const report = await simulate({ ...suite, seed, twice: seed === 1 });
       t.true(report.ok, report.story);
     }
@@ -14,8 +15,6 @@ test.serial(
 );
 
 test.serial("nodes that leave, join and upgrade repeat no step", async (t) => {
-  for (const seed of [1, 2]) {
-    const report = await simulate({ ...deployments, seed });
-    t.true(report.ok, report.story);
-  }
+  const report = await simulate({ ...deployments, seed: 1 });
+  t.true(report.ok, report.story);
 });

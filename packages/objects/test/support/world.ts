@@ -1,7 +1,7 @@
 import { type Host, withHost } from "@coterie/host";
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { createStore } from "@coterie/store";
+import { OutsideLog } from "../../../simulation/test/services.ts";
 import { createObjects, type Definitions, type Objects, type ObjectsOptions } from "../../src/index.ts";
 
 export const sleep = ({ clock }: Host, ms: number) =>
@@ -19,18 +19,19 @@ interface Setup {
   readonly later?: readonly string[];
 }
 
-/** Nodes in virtual time. n1 is the only voter, so the store outlasts the other nodes. It has objects only if `define` says so. */
+/** Nodes in virtual time. The store's log is outside the world, so it outlasts them. A node has the types that `define` returns. */
 export async function cluster(
   define: (host: Host) => Definitions,
   { options, nodes = 3, later = [] }: Setup = {},
 ) {
   const warnings: string[] = [];
+  const log = new OutsideLog();
   const world = new World<Node>({
     seed: 1,
     nodes,
     async start(own) {
       const host = withHost(own, { warn: (text) => void warnings.push(text) });
-      const store = await createStore(host, { log: createRaft, voters: ["n1"], votes: host.id === "n1" });
+      const store = await createStore(host, { log: log.on(own), voters: ["n1"] });
       const node: Node = {
         objects: undefined,
         async open() {
@@ -41,6 +42,7 @@ export async function cluster(
       return node;
     },
   });
+  log.world = world;
   /** Begins something on a node. Returns a function that runs the world until that has ended. */
   const begin = <Result>(id: string, act: (objects: Objects, node: Node) => Promise<Result>) => {
     let ending: { value: Result } | { error: unknown } | undefined;
