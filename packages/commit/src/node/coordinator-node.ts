@@ -317,7 +317,7 @@ export class CoordinatorNode implements Coordinator {
       } catch (error) {
         refusal = { reason: isConflict(error) ? "conflict" : "refused", error };
       }
-      participants.committedAlone(name, transaction, refusal === undefined);
+      participants.committedAlone(name, transaction, refusal === undefined, this.#host.clock.now());
     } else refusal = { reason: "refused", error: new EndedError(transaction, name) };
     coordinator.decidedAlone(transaction, refusal);
     this.#driver.touch();

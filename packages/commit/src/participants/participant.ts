@@ -58,6 +58,6 @@ export interface Participant<Session = unknown> extends Target<Session> {
   commit(transaction: TransactionId): Promise<void>;
   /** Discards the changes. May be called at any time before `commit`, even for an unknown transaction. */
   abort(transaction: TransactionId): Promise<void>;
-  /** Optional, for one-phase commit: commits without a separate vote. Must reject only if nothing was changed. */
+  /** Optional, for one-phase commit: commits without a separate vote. Must reject only if nothing was changed; `abort` follows. */
   commitAlone?(transaction: TransactionId): Promise<void>;
 }

@@ -218,7 +218,7 @@ export class CoreNetwork {
     const isOpen = participants.commitAlone("store", transaction, operations);
     if (isOpen) {
       this.states.get(id).set(transaction, "committed");
-      participants.committedAlone("store", transaction, true);
+      participants.committedAlone("store", transaction, true, this.now);
     }
     coordinator.decidedAlone(transaction, isOpen ? undefined : { reason: "refused", error: undefined });
   }

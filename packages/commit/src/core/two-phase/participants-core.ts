@@ -144,9 +144,12 @@ export class ParticipantsCore {
     return true;
   }
 
-  committedAlone(name: string, transaction: TransactionId, committed: boolean): void {
+  /** A participant that has failed to commit may also have failed to clean up, so it is told to abort until it succeeds. */
+  committedAlone(name: string, transaction: TransactionId, committed: boolean, now: number): void {
     const branch = this.#branchOf(name, transaction);
-    if (branch !== undefined) this.#end(branch, committed ? "committed" : "aborted");
+    if (branch === undefined) return;
+    if (committed) this.#end(branch, "committed");
+    else this.#abort(branch, now);
   }
 
   // --- Messages ------------------------------------------------------------------------------------------------------
