@@ -41,3 +41,19 @@ test("a coordinator reports each phase of a transaction", (t) => {
   core.coordinator.decided(id, 2);
   t.deepEqual(steps, ["working", "voting", "deciding", "committing"]);
 });
+
+test("an acceptor whose coordinators never report an end discards old decisions, but nothing that is undecided", (t) => {
+  const core = node("x", { termination: "paxos", acceptors, membershipsMax: 6 });
+  const answersTo = (serial, number) => {
+    core.drain();
+    core.receive("y", message(idOf(serial), { $case: "elect", value: { number, members: acceptors } }), 0);
+    return sent(core.drain()).map(({ kind }) => kind.$case);
+  };
+  answersTo(0, 9);
+  for (let serial = 1; serial <= 12; serial++)
+    core.receive("a", message(idOf(serial), { $case: "outcome", value: true }), 0);
+  t.deepEqual(
+    [0, 1, 12].map((serial) => answersTo(serial, 3)),
+    [["standing"], [], ["outcome"]],
+  );
+});

@@ -38,7 +38,7 @@ export const planted = [
     file: "src/core/two-phase/participants-core.ts",
     find: 'if (value || known === "aborting"',
     replace: 'if (value || known === "prepared" || known === "aborting"',
-    test: "test/crash-points.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "forgets-decisions",
@@ -46,7 +46,7 @@ export const planted = [
     file: "src/node/open.ts",
     find: "undelivered: [...log.commits.values()]",
     replace: "undelivered: []",
-    test: "test/crash-points.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "promises-before-durable",
@@ -54,7 +54,7 @@ export const planted = [
     file: "src/participants/key-values/store.ts",
     find: "await this.#journal?.prepare(id, transaction);",
     replace: "void this.#journal?.prepare(id, transaction).catch(() => {});",
-    test: "test/crash-points.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "confirms-before-durable",
@@ -62,7 +62,7 @@ export const planted = [
     file: "src/participants/key-values/store.ts",
     find: "await this.#journal?.commit(id);",
     replace: "void this.#journal?.commit(id).catch(() => {});",
-    test: "test/crash-points.simulation.test.ts",
+    test: "test/nodes.simulation.test.ts",
   },
   {
     name: "no-locks-after-a-restart",

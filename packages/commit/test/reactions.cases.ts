@@ -180,3 +180,53 @@ test("a member follows the leader with the highest number, and stores that befor
   t.deepEqual(attempted.records[0].kind.value.standing, { elected: 4, attempt: 4, commit: true });
   t.deepEqual(show(attempted.whenDurable), ["c attempted 4"]);
 });
+
+/** Node b, whose participant has one operation of a transaction and, unless `works`, has voted for it. */
+function taking(id, { works = false, ...options } = {}) {
+  const core = node("b", options);
+  core.participants.work("store", id, 1_000, 0);
+  const prepare = { operations: 1, incarnation: 1, participants: [site("b"), site("c")], members: [] };
+  if (!works) core.receive("a", message(id, { $case: "prepare", value: prepare }), 0);
+  core.participants.prepared("store", id, "yes", 0);
+  core.drain();
+  return core;
+}
+
+test("a participant commits alone only with all its operations, and takes no operation after its vote", (t) => {
+  const id = idOf("log");
+  const [working, voted] = [taking(id, { works: true }), taking(id)];
+  t.deepEqual(
+    [
+      working.participants.commitAlone("store", id, 2),
+      voted.participants.commitAlone("store", id, 1),
+      voted.participants.work("store", id, 1_000, 1),
+    ],
+    [false, false, false],
+  );
+  t.deepEqual(
+    [working, voted].map(({ participants }) => [...participants.unprepared()].length),
+    [1, 0],
+  );
+  t.true(working.participants.commitAlone("store", id, 1));
+  working.advance(60_000);
+  t.deepEqual(working.drain(), []);
+});
+
+test("a later search does not disturb a transaction that is under way, and an operator's decision is repeated after a failure", (t) => {
+  const id = idOf("log");
+  const core = taking(id, { shared: new Set(["store"]) });
+  core.participants.force("store", id, false);
+  core.drain();
+  core.participants.recovered("store", [{ transaction: id, participants: [] }], 1);
+  t.deepEqual(core.drain(), []);
+  core.advance(100);
+  t.deepEqual(tasks(core.drain()), ["abort"]);
+});
+
+test("a coordinator takes no operation after the work, and does not answer for another node's transaction", (t) => {
+  const { core, id } = committing();
+  t.false(core.coordinator.enlist(id, site("d")));
+  core.coordinator.commit(id, 3);
+  core.receive("b", message(id.replace("a:", "z:"), { $case: "yes", value: true }), 3);
+  t.deepEqual(core.drain(), []);
+});

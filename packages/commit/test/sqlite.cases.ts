@@ -7,6 +7,7 @@ import test, { type ExecutionContext } from "ava";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { sqlite } from "../src/index.ts";
 import { diskHost } from "./support/disk-host.ts";
+import { stateOf } from "./support/virtual-time.ts";
 
 const id = (serial: number): string => transactionId({ node: "a", log: "log", startedAt: 1_000, serial });
 
@@ -370,4 +371,88 @@ test("a database file with its journal in memory causes a warning", async (t) =>
   await (await open(t, "")).participant.recover(host);
   await (await whileRead(t, "PRAGMA journal_mode = MEMORY")).participant.recover(host);
   t.regex(warnings.join("\n"), /^A crash can corrupt shop.*$/);
+});
+
+test("after a restart, a participant has its own prepared transaction, with its lock and the other participants", async (t) => {
+  const { database, participant, query, rows } = await open(t, "CREATE TABLE x (id INTEGER PRIMARY KEY)");
+  const others = [{ node: "b", name: "stock" }];
+  await query(2, "INSERT INTO x VALUES (2)");
+  await participant.prepare(id(2), others);
+  const [after, neighbour] = ["shop", "other"].map((name) => sqlite({ name, database }));
+  t.deepEqual(
+    [await after!.recover(diskHost()), await neighbour!.recover(diskHost())],
+    [[{ transaction: id(2), participants: others }], []],
+  );
+  await neighbour!.commit(id(2));
+  const older = after!.perform(id(1), { text: "SELECT id FROM x" });
+  t.deepEqual([await stateOf(older), rows("SELECT id FROM x")], ["waits", []]);
+  await after!.commit(id(2));
+  t.like(await older, { rowCount: 1 });
+});
+
+test("rows without a whole primary key are rejected, also in tables that were added before or during a transaction", async (t) => {
+  const { database, participant, query } = await open(t, "CREATE TABLE pair (a, b, PRIMARY KEY (a, b))");
+  await query(1, "INSERT INTO pair VALUES (1, 1)");
+  await participant.prepare(id(1), []);
+  database.exec("CREATE TABLE during (x); INSERT INTO during VALUES (1)");
+  await participant.commit(id(1));
+  const wrong = [
+    "UPDATE during SET x = 2",
+    "INSERT INTO pair VALUES (2, NULL)",
+    "UPDATE pair SET a = NULL",
+    "INSERT INTO later VALUES (1)",
+  ];
+  for (const [i, text] of wrong.entries()) {
+    if (text.includes("later")) database.exec("CREATE TABLE later (x)");
+    await t.throwsAsync(query(2 + i, text), { message: /without a primary key/ }, text);
+    await participant.abort(id(2 + i));
+  }
+});
+
+test("a transaction that loses its lock while it waits for another connection is not prepared or committed", async (t) => {
+  const { database, participant, query, rows, read, reader } = await whileRead(
+    t,
+    "CREATE TABLE x (id INTEGER PRIMARY KEY); INSERT INTO x VALUES (1), (2); PRAGMA busy_timeout = 10000",
+  );
+  await query(9, "INSERT INTO x VALUES (9)");
+  const stop = read();
+  const committing = t.throwsAsync(participant.commitAlone!(id(9)), { name: "ConflictError" });
+  await query(8, "INSERT INTO x VALUES (8)");
+  stop();
+  await committing;
+  // The other connection writes as soon as the recorded transaction is rolled back.
+  const { exec } = DatabaseSync.prototype;
+  database.exec = (sql) => {
+    exec.call(database, sql);
+    if (sql !== "ROLLBACK") return;
+    database.exec = exec;
+    reader.exec("BEGIN IMMEDIATE");
+  };
+  const preparing = t.throwsAsync(participant.prepare(id(8), []));
+  const oldest = query(7, "INSERT INTO x VALUES (7)");
+  reader.exec("COMMIT");
+  await Promise.all([preparing, oldest]);
+  await participant.commitAlone!(id(7));
+  t.deepEqual([rows("SELECT id FROM x"), rows("SELECT id FROM coterie_promises")], [[[1], [2], [7]], []]);
+});
+
+test("a transaction whose begin has failed begins with its next query", async (t) => {
+  const { participant, query, rows, reader } = await whileRead(t, "CREATE TABLE x (id INTEGER PRIMARY KEY)");
+  reader.exec("BEGIN IMMEDIATE");
+  await t.throwsAsync(query(1, "SELECT 1"), { message: /locked/ });
+  reader.exec("COMMIT");
+  await query(1, "INSERT INTO x VALUES (1)");
+  await participant.commitAlone!(id(1));
+  t.deepEqual(rows("SELECT id FROM x"), [[1]]);
+});
+
+test("a commit whose row breaks a constraint changes nothing, and succeeds once the program has made room", async (t) => {
+  const { participant, query, rows } = await open(t, "CREATE TABLE x (id INTEGER PRIMARY KEY, n UNIQUE)");
+  await query(1, "INSERT INTO x VALUES (1, 1), (2, 2)");
+  await participant.prepare(id(1), []);
+  rows("INSERT INTO x VALUES (3, 2)");
+  await t.throwsAsync(participant.commit(id(1)), { message: /breaks a constraint/ });
+  t.deepEqual(rows("DELETE FROM x RETURNING id"), [[3]]);
+  await participant.commit(id(1));
+  t.deepEqual(rows("SELECT id FROM x ORDER BY id"), [[1], [2]]);
 });

@@ -1,41 +1,10 @@
 import test from "ava";
 import { transactionId } from "../src/core/transaction-id.ts";
-import { keyValues, openKeyValues } from "../src/index.ts";
-import { diskHost } from "./support/disk-host.ts";
+import { keyValues } from "../src/index.ts";
 
 const id = (serial: number): string => transactionId({ node: "a", log: "log", startedAt: 1_000, serial });
 const put = (value: unknown, key = "x") => ({ op: "put", key, value });
 const get = { op: "get", key: "x" };
-
-test("the locks of a prepared transaction are restored after a crash", async (t) => {
-  const host = diskHost();
-  const before = await openKeyValues(host, { name: "store" });
-  await before.perform(id(1), put("one"));
-  await before.prepare(id(1), []);
-  const after = await openKeyValues(host, { name: "store" });
-  const seen = after.perform(id(2), get);
-  // An unlocked key can be read at once, by which time the first read would have returned too.
-  await after.perform(id(3), { op: "get", key: "free" });
-  await after.commit(id(1));
-  t.is(await seen, "one");
-});
-
-test("journal compaction keeps all data and prepared transactions", async (t) => {
-  const host = diskHost();
-  const store = await openKeyValues(host, { name: "store", transactionBytesMax: 100 });
-  await store.perform(id(0), put("waits", "promised"));
-  await store.prepare(id(0), []);
-  for (let i = 1; i <= 3_000; i++) {
-    await store.perform(id(i), put(i, `key ${i % 10}`));
-    await store.commitAlone!(id(i));
-  }
-  const again = await openKeyValues(host, { name: "store", transactionBytesMax: 100 });
-  t.is(again.size, 10);
-  t.is(again.peek("key 0"), 3_000);
-  t.deepEqual(await again.recover(host), [{ transaction: id(0), participants: [] }]);
-  await again.commit(id(0));
-  t.is(again.peek("promised"), "waits");
-});
 
 test("an older transaction takes a lock from a younger one, unless that is prepared", async (t) => {
   const store = keyValues({ name: "store" });
