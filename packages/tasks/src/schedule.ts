@@ -15,9 +15,9 @@ export function schedule(
   pattern: string,
   timeZone: string | undefined,
   act: (at: Date) => void,
+  jumps: ClockJumps = new ClockJumps(clock),
 ): Cancel {
   const times = new CronTimes(pattern, timeZone);
-  const jumps = new ClockJumps(clock);
   let cancel: Cancel = () => {};
   let last: number | undefined;
   const wake = (at: number, next: () => void): void => {

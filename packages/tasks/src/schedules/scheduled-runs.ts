@@ -7,7 +7,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { ChangeWaiter } from "@coterie/service-kit";
+import { ChangeWaiter, ClockJumps } from "@coterie/service-kit";
 import type { ChosenSchedule } from "../options.ts";
 import { CronTimes, schedule } from "../schedule.ts";
 import type { TaskMessage } from "../stored-tasks.ts";
@@ -47,6 +47,7 @@ export class ScheduledRuns {
   readonly identity: string;
   readonly #parts: ScheduleParts;
   readonly #declaredAt: number;
+  readonly #jumps: ClockJumps;
   readonly #cancel: Cancel;
   readonly #stopping: AbortController = new AbortController();
   /** The earliest run that has not been added. With `catchUp`: the time from which the records must be checked. */
@@ -66,7 +67,8 @@ export class ScheduledRuns {
     this.identity = fingerprintOf(id === undefined ? [name, pattern, input, timeZone, key] : [name, id]);
     this.#declaredAt = parts.clock.wall();
     this.#reached = this.#declaredAt;
-    this.#cancel = schedule(parts.clock, pattern, timeZone, (at) => this.#onDue(at.getTime()));
+    this.#jumps = new ClockJumps(parts.clock);
+    this.#cancel = schedule(parts.clock, pattern, timeZone, (at) => this.#onDue(at.getTime()), this.#jumps);
     if (catchUp !== "none") this.#onDue(this.#declaredAt);
     if (this.times.after(this.#declaredAt) === undefined)
       this.#warn("has no further run: its last year is over.");
@@ -97,7 +99,7 @@ export class ScheduledRuns {
         const doneUntil = await (catchUp === "none" ? this.#addIfRecent(this.#due) : this.#catchUp(catchUp));
         this.#reached = doneUntil;
         const next = this.times.after(doneUntil);
-        this.#due = next !== undefined && next <= clock.wall() ? next : undefined;
+        this.#due = next !== undefined && next <= this.#wall() ? next : undefined;
       } catch (error) {
         if (error instanceof StoppedError) this.stop();
         else if (!(hasWarned || error instanceof TimeoutError || error instanceof BusyError)) {
@@ -111,14 +113,20 @@ export class ScheduledRuns {
     this.#due = undefined;
   }
 
+  /** The clock may jump while a run is being added. Throws while that jump is in doubt, so that the run is tried again later. */
+  #wall(): number {
+    if (this.#jumps.isInDoubt()) throw new TimeoutError("The clock has jumped.");
+    return this.#parts.clock.wall();
+  }
+
   /** Skips runs whose ids the queue may have forgotten: other processes may have added them. Returns the time reached. */
   async #addIfRecent(at: number): Promise<number> {
-    const { clock, queues } = this.#parts;
+    const { queues } = this.#parts;
     const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
     const id = await this.#idOf(at);
-    if (clock.wall() - at > lateMsMin) {
+    if (this.#wall() - at > lateMsMin) {
       const { rememberMs } = await queue.options({ consistency: "stale" });
-      const oldest = clock.wall() - Math.max(lateMsMin, rememberMs / 2);
+      const oldest = this.#wall() - Math.max(lateMsMin, rememberMs / 2);
       if (at < oldest) {
         this.#warn(
           `has skipped its runs from ${iso(at)} to ${iso(oldest)} in this process. The process had no majority, was suspended, or its clock was set forward. ${lostAdvice}`,
@@ -132,11 +140,11 @@ export class ScheduledRuns {
 
   /** Adds the runs since the last recorded run of any process. Returns the time reached. */
   async #catchUp(catchUp: keyof typeof catchUpMax): Promise<number> {
-    const { clock, queues, records } = this.#parts;
+    const { queues, records } = this.#parts;
     const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
     const record = await records.lastRunOf(this.identity);
     let last = await this.#catchUpFrom(record);
-    const now = clock.wall();
+    const now = this.#wall();
     const isGap = now - (this.times.after(last) ?? now) > gapMs;
     const steadySince = isGap ? now : (record?.steadySince ?? last);
     const runs = this.times.between(last, now, catchUpMax[catchUp]);
