@@ -93,7 +93,8 @@ test("replies for an earlier process of the node are ignored, and errors of list
 });
 
 test("a task whose output cannot be sent is done once, and its caller gets an error", async (t) => {
-  const { world, ask } = await start();
+  // Only a real log limits the size of a command.
+  const { world, ask } = await start({}, 2);
   class Receipt {}
   const outputs = [
     () => "x".repeat(2_000_000),

@@ -1,33 +1,15 @@
 // More tasks than a page or a warning holds, and reports that arrive while an earlier one is on its way.
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { createQueues } from "@coterie/queue";
-import { World } from "@coterie/simulation";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
-import { OutsideLog, sleep, started } from "../../simulation/test/services.ts";
+import { sleep } from "../../simulation/test/services.ts";
 import { addedTasksOf, flowsOf } from "../src/flows.ts";
-import { createTasks } from "../src/index.ts";
 import { ProgressReports } from "../src/progress.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
 import { UnservedTasks } from "../src/unserved.ts";
-
-/** Runs `program` on one node, whose log is outside the world. */
-async function run(program) {
-  const log = new OutsideLog();
-  log.world = new World({
-    seed: "batches",
-    nodes: 1,
-    async start(host, voters) {
-      Object.assign(host, { warn() {} });
-      const queues = await createQueues(host, { log: log.on(host), voters });
-      return { host, queues, tasks: createTasks(host, queues) };
-    },
-  });
-  await started(log.world);
-  return log.world.call("n1", program);
-}
+import { run } from "./outside-world.ts";
 
 test("all failed tasks of a name are retried, even behind a whole page of another name", async (t) => {
   const seen = await run(async ({ host, tasks, queues }) => {

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./alone.cases.ts";
+import "./assigner.cases.ts";
 import "./assignment.cases.ts";
 import "./attempts.cases.ts";
 import "./balancer.cases.ts";
@@ -14,3 +15,5 @@ import "./limits.cases.ts";
 import "./operations.cases.ts";
 import "./policies.cases.ts";
 import "./schedule.cases.ts";
+import "./steps.cases.ts";
+import "./stored.cases.ts";

@@ -39,7 +39,8 @@ test("each task is listed in its state only, and a name without a queue has no t
   const { ids, call, counts } = await withAllStates();
   for (const state of states) {
     const { tasks } = await call("list", "job", { state });
-    t.deepEqual(tasks, [await call("inspect", ids[state])]);
+    t.deepEqual(tasks, [{ ...(await call("inspect", ids[state])), dueInMs: tasks[0].dueInMs }]);
+    t.is(tasks[0].dueInMs > 599_000, state === "delayed");
     t.like(tasks[0], { id: ids[state], name: "job", state });
     t.deepEqual(await call("list", "none", { state }), { tasks: [], next: undefined });
   }
