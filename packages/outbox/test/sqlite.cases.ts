@@ -178,3 +178,20 @@ test.serial("SQLite: a relay reports a transaction that stays open", async (t) =
   file.other.exec("CREATE TABLE orders (id)");
   t.notThrows(() => outbox.add(file.own, "mail", 1));
 });
+
+test.serial(
+  "SQLite: a call that waits for a lock does not join a transaction that begins in the meantime",
+  async (t) => {
+    const file = shared(t, "WAL");
+    const outbox = await file.open();
+    outbox.put(file.own, "mail", 1);
+    file.run("UPDATE coterie_outbox SET failed_at = 1");
+    file.other.exec("BEGIN IMMEDIATE");
+    const discarded = outbox.discard(1);
+    file.other.exec("COMMIT");
+    file.run("BEGIN");
+    await setTimeout(30);
+    file.run("ROLLBACK");
+    t.deepEqual([await discarded, await outbox.failed()], [true, []]);
+  },
+);
