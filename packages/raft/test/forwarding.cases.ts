@@ -138,3 +138,50 @@ test("the answer to a repeated request says nothing about commands that were sen
   cores.settle();
   t.deepEqual(commands(cores.get("a")).sort(), ["1", "2", "3"]);
 });
+
+/** The leader a. `forward` gives it one command of b, and returns whether it was appended. */
+function leaderOfForwarder() {
+  const cores = new Cores(["a", "b", "c"], { marksFolder: true });
+  for (const id of ["a", "b", "c"]) cores.remember(id, [1]);
+  cores.settle();
+  const a = cores.elect("a");
+  const tell = ($case, value, newborn) =>
+    cores.receive({ from: "b", to: "a", message: { term: a.is.term, newborn, body: { $case, value } } });
+  const forward = (sender, sequence, newborn) => {
+    const before = a.is.log.lastIndex;
+    tell("proposeRequest", { ...sender, sequence, proposals: [{ id: 1, data: Uint8Array.of(1) }] }, newborn);
+    return a.is.log.lastIndex > before;
+  };
+  return { cores, tell, forward };
+}
+
+test("a follower of an earlier release numbers its commands for each start, each disk and each term", (t) => {
+  const { cores, tell, forward } = leaderOfForwarder();
+  const [second, third] = [{ epoch: 2 }, { epoch: 3 }];
+  t.deepEqual([forward(second, 1), forward(second, 1), forward(second, 2)], [true, false, true]);
+  t.deepEqual([forward(third, 1), forward(second, 3), forward(second, 2)], [true, false, false]);
+  t.deepEqual([forward(third, 1), forward(third, 2)], [false, true]);
+  for (const mark of [11, 12]) {
+    tell("greeting", { mark }, true);
+    t.true(forward({ epoch: 1 }, 1, true));
+    tell("greeting", { mark }, true);
+    t.false(forward({ epoch: 1 }, 1, true));
+    // A late greeting of the lost disk.
+    for (const late of [10, mark]) tell("greeting", { mark: late }, true);
+    t.false(forward({ epoch: 1 }, 1, true));
+    tell("heartbeatResponse", { round: 0 }, false);
+    tell("greeting", { mark }, false);
+    t.false(forward({ epoch: 1 }, 1, false));
+  }
+  cores.drop();
+  // The leader steps down, because it has heard no follower for long, and is elected again.
+  for (let i = 0; i < 2; i++) cores.elect("a");
+  t.true(forward({ epoch: 1 }, 1));
+});
+
+test("a leader recognizes repeated commands of a follower's latest 64 processes", (t) => {
+  const { forward } = leaderOfForwarder();
+  const again = (process) => forward({ epoch: 1, process }, 1);
+  for (let process = 1; process <= 65; process++) t.true(again(process));
+  t.deepEqual([again(65), again(64), again(2), again(1)], [false, false, false, true]);
+});

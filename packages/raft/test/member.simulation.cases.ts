@@ -214,6 +214,23 @@ test("a commit quorum that the responding voters cannot reach is refused, and th
   t.true(await ask("n1", (member) => member.propose({ key: "k", value: 1 })));
 });
 
+test("a voter with most of the weight decides alone, until a change gives the weight to another one", async (t) => {
+  const { world, ask } = await led({ weights: [{ n1: 3, n2: 1, n3: 1 }] });
+  const write = (id) => ask(id, (member) => member.propose({ key: "k", value: 1 }, { timeoutMs: 4_000 }));
+  const mend = world.partition(["n1"], ["n2", "n3"]);
+  t.true(await write("n1"));
+  const shift = (member) => member.changeMembers({ voters: three, weights: [{ n1: 1, n2: 1, n3: 3 }] });
+  await t.throwsAsync(write("n2"), { name: "TimeoutError" });
+  await t.throwsAsync(ask("n1", shift), { message: /n2, n3 answered before/ });
+  mend();
+  await ask("n1", shift);
+  await ask("n1", (member) => member.addLearner("n4"));
+  await ask("n3", (member) => member.barrier());
+  for (const id of three) world.crash(id);
+  world.start("n3");
+  t.true(await write("n3"));
+});
+
 test("a member suggests the address of each other member, and an invalid one hides none of the others", async (t) => {
   const { world, ask, cause } = await led();
   const [unreachable, members] = await ask("n2", (member) =>

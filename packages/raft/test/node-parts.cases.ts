@@ -30,8 +30,9 @@ function leader(voters = named("abc")) {
   };
   const core = {
     ...{ inspection, probe() {}, lag: () => state.lag },
-    reach: () => ({ ...state, answer: [], silent: [] }),
+    reach: (checked) => ({ ...Object.assign(state, { checked }), answer: [], silent: [] }),
     changeMembers(wanted) {
+      if (inspection.role !== "leader") return "not-leader";
       if (wanted.expect !== undefined && wanted.expect !== inspection.members.index) return "changed";
       changes.push(wanted);
       return append({ ...wanted, outgoing: state.outgoing });
@@ -139,6 +140,86 @@ test("members keep the address, priority, role and weight that a change does not
   await Promise.all([membership.become(wanted, { force: true }), commit()]);
   t.deepEqual(changes[0].voters.slice(1, 3), [voters[1], { ...voters[2], address: "moved", priority: 0 }]);
   t.deepEqual([changes[0].voters[3].address, connected], ["tcp://l", ["c"]]);
+});
+
+test("a call that names the wrong kind of member, or invalid values, changes nothing", async (t) => {
+  const voters = [..."abc"];
+  for (const [call, refusal] of [
+    [(membership) => membership.addLearner("b", "", {}), "is-voter"],
+    [(membership) => membership.addWitness("b", "", {}), "is-voter"],
+    [(membership) => membership.promote("b", {}), "no-learner"],
+    [(membership) => membership.replace("l", "n", "", {}), "no-voter"],
+    [(membership) => membership.replace("x", "x", "", {}), "no-voter"],
+    [(membership) => membership.remove("b", { signal: AbortSignal.abort() }), "AbortError"],
+    [(membership) => membership.promote("l", { signal: AbortSignal.abort() }), "AbortError"],
+    [(membership) => membership.remove("b", { timeoutMs: Number.NaN }), "OptionError"],
+    [(membership) => membership.become({ voters, weights: [{ a: -1 }] }, {}), "OptionError"],
+    [(membership) => membership.become({ voters, priorities: { a: 0.5 } }, {}), "OptionError"],
+    [(membership) => membership.become({ voters, commitQuorum: 1.5 }, {}), "OptionError"],
+    [(membership) => membership.become({ voters, learners: ["a b"] }, {}), "OptionError"],
+    [(membership) => membership.become({ voters, expect: 3 }, {}), "changed"],
+  ]) {
+    const { clock, changes, membership } = leader();
+    const outcome = outcomeOf(call(membership));
+    await clock.pass(0);
+    t.deepEqual([outcome.error?.reason ?? outcome.is, changes], [refusal, []], String(call));
+  }
+});
+
+test("a change carries new weights and a new address, and is checked with the commit quorum that it keeps", async (t) => {
+  const { clock, inspection, state, changes, connected, membership, commit } = leader();
+  const weights = [{ a: 2 }, { b: 0, c: 1 }];
+  await Promise.all([membership.become({ voters: [..."abc"], weights }, { force: true }), commit()]);
+  t.deepEqual(
+    changes[0].voters.map(({ set, weight }) => `${set} ${weight}`),
+    ["0 2", "1 0", "1 1"],
+  );
+  const replaced = outcomeOf(membership.replace("c", "c", "moved", {}));
+  for (let i = 0; i < 3; i++) await clock.pass(0).then(commit);
+  t.like(changes.at(-1).voters.at(-1), { id: "c", address: "moved", set: 1, weight: 1 });
+  t.deepEqual([replaced.is, connected], ["done", ["c"]]);
+  for (const [commitQuorum, checked] of [
+    [undefined, 3],
+    [2, 2],
+    ["majority", undefined],
+  ]) {
+    inspection.members = new Members(9, {
+      voters: named("abc"),
+      outgoing: [],
+      learners: [],
+      commitQuorum: 3,
+    });
+    outcomeOf(membership.become({ voters: [..."abcd"], commitQuorum }, {}));
+    t.is(state.checked.commitQuorum, checked);
+  }
+});
+
+test("a wait for answers or for a learner ends at once with the leadership or the signal", async (t) => {
+  for (const waiting of [{ isEnough: false }, { lag: 65 }])
+    for (const ending of ["NotLeaderError", "AbortError"]) {
+      const { clock, inspection, state, changes, membership } = leader();
+      const stop = new AbortController();
+      Object.assign(state, waiting);
+      const outcome = outcomeOf(membership.promote("l", { signal: stop.signal }));
+      await clock.pass(25);
+      if (ending === "AbortError") stop.abort();
+      else inspection.role = "follower";
+      await clock.pass(ending === "AbortError" ? 0 : 10);
+      t.deepEqual([outcome.is, changes, clock.wakes.size], [ending, [], 0]);
+    }
+});
+
+test("a change is not complete when an earlier configuration is applied", async (t) => {
+  const { clock, inspection, membership, commit } = leader();
+  const data = Configuration.encode(inspection.members.configuration).finish();
+  const outcome = outcomeOf(membership.remove("b", {}));
+  await clock.pass(0);
+  membership.applied({ index: 4, kind: EntryKind.CONFIGURATION, data });
+  membership.applied({ index: 5, kind: EntryKind.NOOP, data: new Uint8Array() });
+  await clock.pass(0);
+  t.is(outcome.is, "pending");
+  await commit();
+  t.is(outcome.is, "done");
 });
 
 test("a transfer ends only with a leader of a later term, or with the failure of its own successor", async (t) => {
@@ -256,4 +337,13 @@ test("only a leader reports a committed removal, and only a current report count
     t.regex(notice.text, /the leader b reports/);
     t.deepEqual([hear("c", kind), notice.text], ["received", undefined]);
   }
+});
+
+test("the notice explains only timeouts, and keeps what they say about the command", (t) => {
+  const notice = new RemovalNotice("g", () => leader().inspection);
+  overheard(notice)("b", "greetingAnswer", { mark: 0, membersIndex: 4 });
+  const explained = (error) => t.throws(() => notice.explain(error), { is: error }).message;
+  t.regex(explained(new errors.TimeoutError("A write", 1, null, true)), /removed.*may still be committed/);
+  t.regex(explained(new errors.TimeoutError("A read", 1, null, false)), /removed.*has timed out\.$/);
+  t.is(explained(new Error("Other.")), "Other.");
 });

@@ -25,5 +25,6 @@ import "./recovered-members.cases.ts";
 import "./search.cases.ts";
 import "./snapshots.cases.ts";
 import "./staleness.cases.ts";
+import "./stored-identity.cases.ts";
 import "./transfers.cases.ts";
 import "./wire.cases.ts";
