@@ -56,6 +56,9 @@ class Run {
           voters: this.#lists.get(host.id)!,
           electionTimeoutMs,
           heartbeatIntervalMs: 40,
+          // Each start reads a whole segment.
+          journalSegmentBytes: 131_072,
+          commandBytesMax: 16_384,
         };
         const member = await openConsensus(host, this.recorder.protocol, {
           ...options,

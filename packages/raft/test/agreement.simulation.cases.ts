@@ -2,6 +2,7 @@ import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, DivergedError, MembersBehindError, type Raft } from "../src/index.ts";
+import { smallJournal } from "./small-journal.ts";
 
 type Command = { readonly add: number } | { readonly multiply: number };
 type Member = Raft<Command, number, null, number>;
@@ -27,7 +28,13 @@ function group(machineOf: (id: string) => ReturnType<typeof sums>): World<Member
     seed: 1,
     nodes: 3,
     start: (host, voters) =>
-      createRaft(host, { group: "sums", voters, stateMachine: machineOf(host.id), digestEntries: 8 }),
+      createRaft(host, {
+        ...smallJournal,
+        group: "sums",
+        voters,
+        stateMachine: machineOf(host.id),
+        digestEntries: 8,
+      }),
   });
 }
 

@@ -5,6 +5,7 @@ import type { Host } from "@coterie/host";
 import { json, type StateMachine } from "@coterie/state-machine";
 import { createRaft, type Raft } from "../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
+import { smallJournal } from "./small-journal.ts";
 
 export interface Add {
   readonly add: number;
@@ -62,6 +63,7 @@ export class Group implements AsyncDisposable {
     this.hosts.set(id, host);
     try {
       const options = {
+        ...smallJournal,
         group: "counter",
         voters,
         stateMachine: new Counter(),

@@ -9,6 +9,7 @@ import { type ByteCodec, json, type StateMachine } from "@coterie/state-machine"
 import test from "ava";
 import { createRaft, type Raft } from "../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
+import { smallJournal } from "./small-journal.ts";
 
 const blockBytes = 65_536;
 const blocks = 64;
@@ -64,6 +65,7 @@ test("a follower that was down receives a snapshot of 4 MiB and restarts from it
       hosts.get(peer)?.transport.connect(id, host.transport.address);
     }
     const member = await createRaft<number, number, null, string>(host, {
+      ...smallJournal,
       group: "blocks",
       voters,
       stateMachine: new Blocks(),

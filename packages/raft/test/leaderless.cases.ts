@@ -5,6 +5,7 @@ import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft } from "../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
+import { smallJournal } from "./small-journal.ts";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state, by: number) => (state.total += by) });
 
@@ -12,7 +13,7 @@ test("a member without a leader reports which members it does not hear", async (
   const directory = await mkdtemp(join(tmpdir(), "coterie-leaderless-"));
   try {
     await using host = await hostOnLoopback("a", directory);
-    const options = { group: "lonely", voters: ["a", "b", "c"], stateMachine: counting };
+    const options = { ...smallJournal, group: "lonely", voters: ["a", "b", "c"], stateMachine: counting };
     await using _ = await createRaft(host, { ...options, electionTimeoutMs: 100, heartbeatIntervalMs: 20 });
     const message = new Promise<string>((resolve) =>
       process.on("warning", (warning) => {

@@ -9,6 +9,7 @@ import * as errors from "../src/errors.ts";
 import { Message } from "../src/gen/raft.ts";
 import { openConsensus, openConsensusGroups } from "../src/leader.ts";
 import { ConsensusChecks } from "../src/node/consensus-options.ts";
+import { smallJournal } from "./small-journal.ts";
 
 const three = ["n1", "n2", "n3"];
 
@@ -56,7 +57,12 @@ function worldOf(open) {
 async function led(options = {}) {
   const world = worldOf((host, protocol) => {
     const first = host.id === "n4" ? { voters: [] } : { voters: three, ...options };
-    return openConsensus(host, protocol, { group: "g", stateMachine: new Registers(), ...first });
+    return openConsensus(host, protocol, {
+      ...smallJournal,
+      group: "g",
+      stateMachine: new Registers(),
+      ...first,
+    });
   });
   const ask = (id, act) => world.call(id, (node) => act(node.member, node));
   await world.until(() => three.every((id) => world.node(id)?.member.inspect().isUnconfirmed === false), 900);
@@ -279,7 +285,7 @@ test("each group gets the settings of its host, and keeps its own options", asyn
     [{ quiesceAfterMs: 5, announcesCommits: true }, 5, true],
   ]) {
     const world = worldOf((host, protocol) =>
-      openConsensusGroups(host, protocol, { ...timing, ...given, commandBytesMax: 100 }),
+      openConsensusGroups(host, protocol, { ...smallJournal, ...timing, ...given, commandBytesMax: 100 }),
     );
     const own = { leaseReads: false, messageBytesMax: 999, logCacheBytes: undefined, heartbeatIntervalMs: 1 };
     const open = ({ member }) => member.open("g", { voters: ["n1"], stateMachine: new Registers(), ...own });
@@ -315,7 +321,7 @@ test("large commands of many groups are not joined into one message, in either d
       };
       return channel;
     };
-    const groups = await openConsensusGroups(host, protocol);
+    const groups = await openConsensusGroups(host, protocol, { journalSegmentBytes: 2 ** 21 });
     const options = () => ({ voters: ["n1", "n2"], priorities: { n1: 1 }, stateMachine: new Registers() });
     return host.id <= "n2" && Promise.all([..."abcdef"].map((name) => groups.open(name, options())));
   });

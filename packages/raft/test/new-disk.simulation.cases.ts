@@ -3,6 +3,7 @@ import { World } from "@coterie/simulation";
 import test from "ava";
 import type { RegistersMember as Member } from "../src/contract/calls.ts";
 import { createRaft } from "../src/index.ts";
+import { smallJournal } from "./small-journal.ts";
 
 /** Three members without faults, in virtual time. */
 class Group {
@@ -16,7 +17,7 @@ class Group {
       nodes: (first?.length ?? 2) + more,
       start: async (host, all) => {
         const voters = first === undefined ? all : first.includes(host.id) ? first : [];
-        const options = { group: "registers", voters, stateMachine: new Registers() };
+        const options = { ...smallJournal, group: "registers", voters, stateMachine: new Registers() };
         const member = await createRaft<Command, boolean, string, number | null>(host, options);
         member.on("lost-disk", ({ member: by }) => this.told.push(`${host.id}: ${by}`));
         return member;

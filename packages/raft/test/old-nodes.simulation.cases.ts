@@ -3,6 +3,7 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, type Raft, recoverQuorum } from "../src/index.ts";
+import { smallJournal } from "./small-journal.ts";
 
 type Member = Raft<Command, boolean, string, number | null>;
 
@@ -26,7 +27,14 @@ class Members {
         const { version } = this;
         const versionOf = ({ value }: Command): number => (value < 0 ? version : 1);
         const stateMachine = Object.assign(new Registers(), { version, versionOf });
-        return createRaft(host, { group: "g", voters, stateMachine, snapshotEntries, trailingEntries: 0 });
+        return createRaft(host, {
+          ...smallJournal,
+          group: "g",
+          voters,
+          stateMachine,
+          snapshotEntries,
+          trailingEntries: 0,
+        });
       },
     });
   }

@@ -6,6 +6,7 @@ import { RegistersOnDisk } from "../simulation/registers-on-disk.ts";
 import type { RegistersMember as Member } from "../src/contract/calls.ts";
 import { small } from "../src/contract/consensus-suites.ts";
 import { createRaft, recoverQuorum } from "../src/index.ts";
+import { smallJournal } from "./small-journal.ts";
 
 /** Counts the work that a member repeats after a start. */
 class Counted extends RegistersOnDisk {
@@ -41,7 +42,7 @@ class Scene {
         await this.before(host);
         const stateMachine = this.machineOf(host);
         this.machines.set(host.id, stateMachine);
-        const options = { group: this.group, voters, stateMachine, ...small };
+        const options = { ...smallJournal, group: this.group, voters, stateMachine, ...small };
         return createRaft<Command, boolean, string, number | null>(host, options);
       },
     });

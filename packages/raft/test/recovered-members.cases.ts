@@ -28,7 +28,13 @@ function recordsOf(group, configuration, term) {
   ].map((record) => JournalRecord.encode({ record }).finish());
 }
 
-const where = (group) => ({ folder: `raft/${group}/journal`, identity: `raft/${group}`, replay() {} });
+const where = (group) => ({
+  folder: `raft/${group}/journal`,
+  identity: `raft/${group}`,
+  segmentBytes: 65_536,
+  recordBytesMax: 4_096,
+  replay() {},
+});
 
 async function ownJournal(configuration, term = 3) {
   const disk = memoryDisk();

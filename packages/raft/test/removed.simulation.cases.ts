@@ -3,6 +3,7 @@ import { World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, createRaftGroups } from "../src/index.ts";
+import { smallJournal } from "./small-journal.ts";
 
 const counting = stateMachine({ initial: { total: 0 }, apply: (state, by) => (state.total += by) });
 
@@ -22,8 +23,8 @@ for (const isShared of [false, true])
     const start = async (plain, voters) => {
       const host = withHost(plain, { warn: (text) => warnings.push(text) });
       const options = { voters, stateMachine: counting };
-      if (isShared) return (await createRaftGroups(host)).open("g", options);
-      return createRaft(host, { ...options, group: "g" });
+      if (isShared) return (await createRaftGroups(host, smallJournal)).open("g", options);
+      return createRaft(host, { ...smallJournal, ...options, group: "g" });
     };
     const world = new World({ seed: 1, nodes: 3, start });
     const add = (member) => member.propose(1, { timeoutMs: 11_000 });

@@ -3,6 +3,7 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaft, type Raft } from "../src/index.ts";
+import { smallJournal } from "./small-journal.ts";
 
 type Member = Raft<Command, boolean, string, number | null>;
 
@@ -19,7 +20,12 @@ class Room {
 
   async open(): Promise<this> {
     const stateMachine = new Registers();
-    this.member = await createRaft(this.#host, { group: "registers", voters: this.#voters, stateMachine });
+    this.member = await createRaft(this.#host, {
+      ...smallJournal,
+      group: "registers",
+      voters: this.#voters,
+      stateMachine,
+    });
     return this;
   }
 

@@ -4,6 +4,7 @@ import { World } from "@coterie/simulation";
 import test from "ava";
 import type { RegistersMember as Member } from "../src/contract/calls.ts";
 import { createRaft } from "../src/index.ts";
+import { smallJournal } from "./small-journal.ts";
 
 /** Members without faults, in virtual time. */
 class Group {
@@ -15,6 +16,7 @@ class Group {
       nodes,
       start: (host, voters) =>
         createRaft<Command, boolean, string, number | null>(wrap(host), {
+          ...smallJournal,
           group: "registers",
           voters,
           stateMachine: new Registers(),

@@ -7,6 +7,7 @@ import { json, type StateMachine, stateMachine } from "@coterie/state-machine";
 import test, { type ExecutionContext } from "ava";
 import { createRaft, createRaftGroups, type Raft, StateMachineError, StoppedError } from "../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
+import { smallJournal } from "./small-journal.ts";
 
 interface Say {
   readonly text: string;
@@ -48,7 +49,7 @@ test.serial(
   "a state machine that throws stops only its group, and the error names the group and the entry",
   async (t) => {
     const host = await hostOf(t);
-    await using groups = await createRaftGroups(host);
+    await using groups = await createRaftGroups(host, smallJournal);
     const open = (name: string) => groups.open(name, { voters: ["a"], stateMachine: lengths });
     const [one, other, third] = await Promise.all(["one", "other", "third"].map(open));
     t.is(await one!.propose({ text: "four" }), 4);
@@ -82,7 +83,12 @@ test.serial("a command that stopped a group is applied once the state machine is
     live: (raft: Raft<Say, number, null, number>) => Promise<unknown>,
   ) {
     await using host = await hostOnLoopback("a", folder);
-    await using raft = await createRaft(host, { group: "g", voters: ["a"], stateMachine: machine });
+    await using raft = await createRaft(host, {
+      ...smallJournal,
+      group: "g",
+      voters: ["a"],
+      stateMachine: machine,
+    });
     await live(raft);
   }
   const failure = (raft: Raft<Say, number, null, number>) =>
@@ -146,6 +152,7 @@ test.serial("an error while taking a snapshot stops the group, too", async (t) =
     }
   }
   await using raft = await createRaft(host, {
+    ...smallJournal,
     group: "g",
     voters: ["a"],
     stateMachine: new NoSnapshot(),

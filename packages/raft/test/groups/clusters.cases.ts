@@ -7,6 +7,7 @@ import { stateMachine } from "@coterie/state-machine";
 import { jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
 import { createRaft, createRaftGroups, GroupStateError, type RaftGroups } from "../../src/index.ts";
+import { smallJournal } from "../small-journal.ts";
 
 const totals = stateMachine({
   initial: { total: 0 },
@@ -39,7 +40,7 @@ async function startCluster(directory: string, ids: readonly string[]): Promise<
         directory: join(directory, id),
         transport: { onRefused: (peer) => refused.push(peer) },
       });
-      return { host, groups: await createRaftGroups(host), refused };
+      return { host, groups: await createRaftGroups(host, smallJournal), refused };
     }),
   );
   for (const { host } of nodes)
@@ -81,14 +82,14 @@ test("a group that createRaft has stored is refused by createRaftGroups instead 
     const options = { voters: ["a"], stateMachine: totals };
     await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
     {
-      await using alone = await createRaft(host, { ...options, group: "totals" });
+      await using alone = await createRaft(host, { ...smallJournal, ...options, group: "totals" });
       await alone.propose({ add: 5 });
     }
-    await using groups = await createRaftGroups(host);
+    await using groups = await createRaftGroups(host, smallJournal);
     const error = await t.throwsAsync(groups.open("totals", options), { instanceOf: GroupStateError });
     t.regex(error.message, /Open it with createRaft/);
     await using another = await groups.open("others", options);
     t.is(await another.propose({ add: 1 }), 1);
-    await using again = await createRaft(host, { ...options, group: "totals" });
+    await using again = await createRaft(host, { ...smallJournal, ...options, group: "totals" });
     t.is(await again.propose({ add: 1 }), 6);
   }));

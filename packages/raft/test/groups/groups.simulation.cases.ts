@@ -12,6 +12,7 @@ import {
   type RaftGroupsOptions,
   StoppedError,
 } from "../../src/index.ts";
+import { smallJournal } from "../small-journal.ts";
 
 type Member = Raft<Command, boolean, string, number | null>;
 
@@ -58,6 +59,7 @@ function start(
       const room = new Room(
         await createRaftGroups(host, {
           ...timing,
+          ...smallJournal,
           commandBytesMax: 2_000,
           onUnknownGroup: (group) => void unknown.push(group),
           ...options,
@@ -167,15 +169,11 @@ test("any member wakes a quiet group, to write and to read", async (t) => {
 const busy = { delay: { minMs: 15, meanMs: 5 } };
 const many = Array.from({ length: 60 }, (_, i) => `g${i}`);
 
-test("leaders are spread over the hosts from the first election on", async (t) => {
-  const world = start(21, many, {}, busy);
+test("leaders are spread from the first election on, and a failed host's groups elect others without waking the rest", async (t) => {
+  const world = start(22, many, {}, busy);
   // One election timeout until the first member campaigns, and at most half a timeout for the election.
   t.true(await world.until(() => leading(world).reduce((sum, led) => sum + led, 0) === many.length, 750));
   for (const led of leading(world)) t.true(led > many.length / 6, `${leading(world)}`);
-});
-
-test("two election timeouts after a host has failed, all its groups have a leader, and no other group was woken", async (t) => {
-  const world = start(22, many, {}, busy);
   t.true(await world.until(() => rooms(world).length === 3 && quiet(world), 10_000));
   const [, led] = leading(world) as [number, number, number];
   const before = rooms(world).map(({ groups }) => groups.metrics().messages_sent_total!);

@@ -13,6 +13,7 @@ import {
   recoverGroups,
   recoverQuorum,
 } from "../../src/index.ts";
+import { smallJournal } from "../small-journal.ts";
 
 type Member = Raft<Command, boolean, string, number | null>;
 
@@ -30,7 +31,11 @@ class Hosts {
       nodes: 3,
       start: async (host, voters) => {
         await this.before(host);
-        const groups = await createRaftGroups(host, { electionTimeoutMs: 500, heartbeatIntervalMs: 50 });
+        const groups = await createRaftGroups(host, {
+          ...smallJournal,
+          electionTimeoutMs: 500,
+          heartbeatIntervalMs: 50,
+        });
         const members = new Map<string, Member>();
         const open = async (group: string, first: { voters: readonly string[]; witness?: string }) => {
           const options = {

@@ -2,13 +2,14 @@ import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createRaftGroups } from "../../src/index.ts";
+import { smallJournal } from "../small-journal.ts";
 
 test("in a group that has become quiet, a learner replaces a voter at once", async (t) => {
   const world = new World({
     seed: 1,
     nodes: 4,
     start: async (host) => {
-      const groups = await createRaftGroups(host);
+      const groups = await createRaftGroups(host, smallJournal);
       const voters = host.id === "n4" ? [] : ["n1", "n2", "n3"];
       return groups.open("g", { voters, stateMachine: new Registers() });
     },
