@@ -5,6 +5,7 @@ import { runLifetime } from "../simulation/lifetime.ts";
 import { addressOf, began, founders, greeting, Nodes } from "./nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
 import "./backup.cases.ts";
+import "./closing.cases.ts";
 import "./cluster-node.cases.ts";
 import "./damage.cases.ts";
 import "./damaged-logs.cases.ts";

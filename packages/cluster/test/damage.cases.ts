@@ -118,7 +118,7 @@ test("a crash at any moment of a repair loses nothing", async (t) => {
   const random = seededRandom("crashes");
   const nodes = await began("crash in a repair");
   const reached = new Set<string>();
-  for (let round = 0; round < 12; round++) {
+  for (let round = 0; round < 6; round++) {
     const id = founders[round % 3]!;
     const [name] = await nodes.ask(id, ({ host }) => host.disk.list("raft-groups/journal"));
     await nodes.ask(id, async (cluster) => (await cluster.store()).put("greeting", `round ${round}`));

@@ -1,6 +1,16 @@
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { openCluster } from "../src/index.ts";
 
@@ -76,4 +86,47 @@ test("the only node does not take a folder that has vanished for a new one", asy
   }
   rmSync(join(options.directory, "raft-groups/journal"), { recursive: true });
   await t.throwsAsync(openCluster(options), { code: "JOURNAL_CORRUPT", message: /raft-groups.journal/ });
+});
+
+test("a node repairs its journal, its store and its documents from another node, which it can then replace", async (t) => {
+  t.timeout(120_000);
+  const [root, lines] = [folder(t), [] as string[]];
+  const at = (id: string) => ({
+    ...{ id, directory: join(root, id), store: { folder: join(root, id, "store") } },
+    log: (line: string) => lines.push(line),
+  });
+  await using first = await openCluster(at("a"));
+  const options = { ...at("b"), seeds: [first.host.transport.address] };
+  const files = (pattern: RegExp) =>
+    readdirSync(options.directory, { recursive: true, encoding: "utf8" })
+      .filter((name) => pattern.test(name))
+      .map((name) => join(options.directory, name));
+  const journal = /^raft-groups.*\.journal$/;
+  let older = Buffer.alloc(0);
+  const damages = [
+    [/store\.sqlite/, () => truncateSync(files(/^store.*\.sqlite$/)[0]!, 5_000)],
+    [/crdt-sync/, () => rmSync(files(/^crdt-sync.journal.*\.journal$/).sort()[0]!)],
+    [/a good copy of all groups/, () => writeFileSync(files(journal).sort()[0]!, older)],
+  ] as const;
+  let second = await openCluster(options);
+  t.teardown(() => second.close());
+  for (const [round, [repair, damage]] of damages.entries()) {
+    const { store, documents } = await second.services(["store", "documents"]);
+    if (round === 2) older = readFileSync(files(journal).sort()[0]!);
+    await store.put(`${round}`, "kept");
+    await documents.use("notes", (text) => "insert" in text && text.insert(0, `${round}`));
+    await documents.synchronize();
+    await second.close();
+    damage();
+    lines.length = 0;
+    second = await openCluster(options);
+    await second.ready({ timeoutMs: 60_000 });
+    while (!repair.test(lines.join())) await sleep(50);
+  }
+  await first.leave();
+  const { store, documents } = await second.services(["store", "documents"]);
+  t.deepEqual(
+    [(await store.range({ prefix: "" })).entries.length, await documents.use("notes", String)],
+    [3, "210"],
+  );
 });

@@ -82,3 +82,15 @@ test("new groups elect the first founder without waiting for an election timeout
   const { groups } = nodes.world.node("b").status();
   t.deepEqual([groups.cluster.leader, groups.store.leader], ["a", "a"]);
 });
+
+test("a single founder that another cluster has admitted begins no cluster, and restores no backup", async (t) => {
+  for (const hasBackup of [false, true]) {
+    const nodes = new Nodes("admitted", ["a"]);
+    const restore = hasBackup ? () => t.fail("The backup is read.") : undefined;
+    const prepare = (host) => Object.assign(host, { beginCluster: async () => false });
+    await nodes.start("a", { founders: ["a"], restore, prepare });
+    await nodes.world.runFor(11_000);
+    t.deepEqual([nodes.world.node("a"), nodes.world.failures], [undefined, []]);
+    t.regex(nodes.warnings.join(), hasBackup ? /It is not a founder/ : /Most of the voters must be up/);
+  }
+});

@@ -30,6 +30,8 @@ test("the history id survives a restart, and changes with each restore of a back
   const ids = [await idOf(cluster)];
   await writeFile(at("backup"), cluster.backup());
   await cluster.close();
+  // The node is a majority, so there is nothing to recover.
+  await recoverCluster({ directory: at("first"), acceptLoss: true });
   t.is(await idAfterStart("first"), ids[0]!);
   for (const name of ["1", "2"]) {
     ids.push(await idAfterStart(`restored ${name}`, { restore: at("backup") }));

@@ -31,6 +31,7 @@ export class Nodes {
           return file;
         };
         const settings = this.settings.get(host.id);
+        settings.prepare?.(host);
         const membership = createMembership(host, { seeds: settings.seeds ?? [] });
         const cluster = await startCluster(host, membership, settings);
         cluster.on("decision", ({ group, change, error }) =>
@@ -97,3 +98,11 @@ export async function hold(cluster, name) {
     coordination.withLock(name, work).catch(() => {});
   });
 }
+
+export const sleep = ({ host: { clock } }, ms) =>
+  new Promise((resolve) => clock.wake(clock.now() + ms, resolve));
+export const codeOf = (call) =>
+  call.then(
+    () => "done",
+    ({ code }) => code,
+  );

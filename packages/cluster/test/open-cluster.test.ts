@@ -161,6 +161,11 @@ test("a node whose voters are lost for good goes on alone after a recovery", asy
     await second.ready();
     await t.throwsAsync(recoverCluster({ directory, acceptLoss: true }), { name: "FolderInUseError" });
   }
+  const plan = await recoverCluster({ directory });
+  t.deepEqual(
+    [...plan.lost.values()].map(({ done }) => done),
+    [false, false],
+  );
   const { lost } = await recoverCluster({ directory, acceptLoss: true });
   t.deepEqual([...lost.keys()].sort(), ["cluster", "store"]);
   await using cluster = await openCluster({ directory, log: () => {} });

@@ -1,13 +1,7 @@
 import test from "ava";
-import { addressOf, began, founders, greeting, hold, Nodes } from "./nodes.ts";
+import { addressOf, began, codeOf, founders, greeting, Nodes, sleep } from "./nodes.ts";
 
 const joining = { founders: [], seeds: founders.map(addressOf) };
-const sleep = ({ host: { clock } }, ms) => new Promise((resolve) => clock.wake(clock.now() + ms, resolve));
-const codeOf = (call) =>
-  call.then(
-    () => "done",
-    ({ code }) => code,
-  );
 
 test("a node with an empty disk is ready only once the next node may be stopped", async (t) => {
   const nodes = await began("rolling");
@@ -106,53 +100,6 @@ test("a worker on a follower gets a job without waiting for a heartbeat", async 
   t.true(took < 100, `${took} ms of virtual time`);
 });
 
-for (const kind of ["task", "message"])
-  test(`closing ends within its limit, and another node gets the ${kind} that was in progress at once`, async (t) => {
-    const nodes = await began("closing");
-    const seen = [];
-    const work = async (cluster, handle) => {
-      if (kind === "task") await (await cluster.tasks()).work("long", handle);
-      else (await (await cluster.queues()).open("long")).notify(handle);
-    };
-    await nodes.ask("a", async (cluster) => {
-      await work(cluster, ({ signal }) => {
-        signal.addEventListener("abort", () => seen.push("aborted"));
-        return sleep(cluster, 600_000);
-      });
-      if (kind === "task") await (await cluster.tasks()).add("long", null);
-      else await (await (await cluster.queues()).open("long")).put(null);
-      await sleep(cluster, 500);
-    });
-    await nodes.ask("b", (cluster) => work(cluster, () => void seen.push("done")));
-    const from = nodes.world.now;
-    await nodes.ask("a", (cluster) => cluster.close({ timeoutMs: 4_000 }));
-    const took = nodes.world.now - from;
-    t.true(took <= 4_000 && took >= 2_000, `${took} ms of virtual time`);
-    await nodes.world.runFor(500);
-    t.deepEqual(seen, ["aborted", "done"]);
-    t.is(await nodes.ask("a", (cluster) => codeOf(cluster.store())), "COTERIE_STOPPED");
-  });
-
-test("without a majority, open services are still returned, ready fails, and closing ends within its limit", async (t) => {
-  const nodes = await began("alone");
-  await nodes.ask("a", async (cluster) => {
-    await Promise.all([cluster.store(), (await cluster.tasks()).work("x", () => {})]);
-    await hold(cluster, "held");
-  });
-  for (const id of ["b", "c"]) nodes.world.crash(id);
-  await nodes.world.runFor(2_000);
-  const stale = async (cluster) => (await cluster.store()).get("greeting", { consistency: "stale" });
-  t.is((await nodes.ask("a", stale)).value, "hello");
-  await t.throwsAsync(
-    nodes.ask("a", (cluster) => cluster.ready({ timeoutMs: 500 })),
-    { name: "TimeoutError" },
-  );
-  const from = nodes.world.now;
-  await nodes.ask("a", (cluster) => cluster.close({ timeoutMs: 3_000 }));
-  t.true(nodes.world.now - from <= 3_000, `${nodes.world.now - from}`);
-  t.deepEqual(nodes.world.failures, []);
-});
-
 test("documents survive when the only node that had them is replaced", async (t) => {
   const nodes = new Nodes("documents", ["a", "b"]);
   await nodes.start("a", { founders: ["a"] });
@@ -186,26 +133,4 @@ test("an operator's first command of a newer version works while a member is dow
   nodes.world.crash("c");
   await t.notThrowsAsync(nodes.ask("a", async (cluster) => (await cluster.tasks()).work("mail", () => {})));
   await t.notThrowsAsync(nodes.ask("b", async (cluster) => (await cluster.tasks()).pause("mail")));
-});
-
-test("a node with many changed documents closes within its limit, and keeps them all", async (t) => {
-  const nodes = new Nodes("many documents", ["a"]);
-  await nodes.start("a", { founders: ["a"] });
-  await nodes.up("a");
-  const names = Array.from({ length: 600 }, (_, i) => `note-${i}`);
-  await nodes.ask("a", async (cluster) => {
-    const documents = await cluster.documents();
-    await Promise.all(names.map((name) => documents.use(name, (text) => text.insert(0, name))));
-    await sleep(cluster, 500);
-    await cluster.close({ timeoutMs: 1_000 });
-  });
-  t.deepEqual(nodes.warnings, []);
-  nodes.world.crash("a");
-  await nodes.start("a");
-  await nodes.up("a");
-  const read = async (cluster) => {
-    const documents = await cluster.documents();
-    return Promise.all(names.map((name) => documents.use(name, String)));
-  };
-  t.deepEqual(await nodes.ask("a", read), names);
 });

@@ -1,5 +1,6 @@
 // Parts of a node with fakes around them, so that something can change at each point where they wait.
 import { deepEqual, ok } from "node:assert/strict";
+import { StoppedError } from "@coterie/host";
 import test from "ava";
 import { TestClock } from "../../service-kit/test/clock.ts";
 import { readBackup, writeBackup } from "../src/backup/backup-file.ts";
@@ -9,7 +10,9 @@ import { Deadline } from "../src/node/deadline.ts";
 import { DecisionLog } from "../src/node/decision-log.ts";
 import { collectReports } from "../src/node/leaders.ts";
 import { ProblemWatch } from "../src/node/problems.ts";
-import { SeedSearch } from "../src/node/seed-search.ts";
+import { prometheusText } from "../src/node/prometheus.ts";
+import { addressesOfSeeds, SeedSearch } from "../src/node/seed-search.ts";
+import { outcomeOf } from "./fakes.ts";
 
 const upTo = (count) => Array.from({ length: count }, (_, i) => i);
 const bytesOf = async (chunks) => Buffer.concat(await Array.fromAsync(chunks));
@@ -100,6 +103,70 @@ test("parts: a backup is of one term and has all services, whatever happens at a
       if (copies > services.length) repeated++;
     }
   t.true(repeated > 10);
+});
+
+test("parts: a backup that is aborted, abandoned or stopped ends at once, and releases every copy", async (t) => {
+  for (const [ending, wanted] of [
+    ["abort", "AbortError"],
+    ["break", "done"],
+    ["stop", "StoppedError"],
+    ["close", "StoppedError"],
+  ]) {
+    const [clock, stop, open] = [new TestClock(), new AbortController(), new Set()];
+    const group = { barrier: async () => {}, status: () => ({ leader: "a" }) };
+    const groups = new Map(["store", "queues"].map((name) => [name, group]));
+    const call = async (_, method) => {
+      if (open.size > 0 && ending === "stop") throw new StoppedError();
+      if (open.size > 0 && ending === "close") throw new Error("No answer.");
+      return method === confirmLeader ? [1, 1] : { store: {}, queues: {} };
+    };
+    const copyAt = async () => {
+      const chunks = async function* () {
+        yield Buffer.from("sessions");
+        // A state machine on disk begins to read here, and cleans up when its reader ends.
+        try {
+          yield* [Buffer.from("first"), Buffer.from("second")];
+        } finally {
+          open.delete(copy);
+        }
+      };
+      const copy = { chunks: chunks() };
+      open.add(copy);
+      return copy;
+    };
+    const demandOpen = () => {
+      if (ending === "close") throw new StoppedError();
+    };
+    const raft = { pause: () => ({ copyAt, [Symbol.dispose]() {} }) };
+    const parts = { clock, groups, raft, demandOpen, rpc: { call }, catchUp: async () => [...groups.keys()] };
+    const read = async () => {
+      for await (const chunk of takeBackup(parts, new Deadline(clock, {}, 10_000), stop.signal)) {
+        if (!chunk.includes("first")) continue;
+        if (ending === "break") break;
+        stop.abort();
+      }
+    };
+    const outcome = outcomeOf(read());
+    await clock.pass(0);
+    t.deepEqual([outcome.is, open.size, clock.alarms], [wanted, 0, 0], ending);
+  }
+});
+
+test("parts: seeds that cannot be read list no address, and fixed seeds are no list", async (t) => {
+  const fixed = ["tcp://127.0.0.1:1"];
+  t.deepEqual(await addressesOfSeeds(fixed), { fixed, listed: undefined });
+  t.deepEqual(await addressesOfSeeds([...fixed, `file:${import.meta.filename}.absent`]), {
+    fixed,
+    listed: [],
+  });
+});
+
+test("parts: Prometheus gets infinite values and unknown metrics in its own notation", (t) => {
+  const text = prometheusText({ a_total: 1 / 0, b: -1 / 0, raft_store_c: Number.NaN }, ["store"]);
+  t.deepEqual(text.match(/^(# TYPE )?coterie.*/gm), [
+    ...["# TYPE coterie_a_total counter", "coterie_a_total +Inf", "# TYPE coterie_b gauge", "coterie_b -Inf"],
+    ...["# TYPE coterie_raft_c gauge", 'coterie_raft_c{group="store"} NaN'],
+  ]);
 });
 
 test("parts: a node keeps the latest hundred decisions, also if its log throws", (t) => {
