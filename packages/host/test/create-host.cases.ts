@@ -150,3 +150,34 @@ test("if the epochs of a folder are used up, the error says what to do", (t) =>
       message: /add it again with an empty folder/,
     });
   }));
+
+test("the background check repairs the identity of a running node, and the metrics tell", (t) =>
+  folder(async (directory) => {
+    await using host = await createHost({ id: "a", listen, directory });
+    await rm(join(directory, "host/identity"));
+    await host.health!.verify();
+    t.true((await readdir(join(directory, "host"))).includes("identity"));
+    const unmeasure = host.measure!("own", () => ({ count: 3 }));
+    t.like(host.metrics!(), { health_damage_found: 1, own_count: 3 });
+    unmeasure();
+    t.is(host.metrics!().own_count, undefined);
+  }));
+
+test("only a folder that a node has used is adopted, and folders of earlier versions stay one cluster", (t) =>
+  folder(async (root) => {
+    await mkdir(join(root, "empty/host"), { recursive: true });
+    t.is(await folderOwner(join(root, "absent")), undefined);
+    await t.throwsAsync(adoptFolder(join(root, "empty")), { name: "HostOptionError" });
+    const marks: string[] = [];
+    for (const [id, cluster] of Object.entries({ a: "shop", b: "shop", c: "blog" })) {
+      const directory = join(root, id);
+      const file = await openAtomicFile(fileDisk(directory), "host/identity");
+      await file.replace(new TextEncoder().encode(JSON.stringify({ cluster, id, epoch: 3 })));
+      await adoptFolder(directory, { cluster: "staging" });
+      await using host = await createHost({ id, listen, directory, cluster: "staging", undecided: true });
+      t.deepEqual([host.epoch, host.foundCluster!([id, "x"])], [1_004, false]);
+      marks.push(host.founderMarks!().join());
+      await t.throwsAsync(adoptFolder(directory), { instanceOf: FolderInUseError });
+    }
+    t.true(marks[0] === marks[1] && marks[0] !== marks[2]);
+  }));
