@@ -14,22 +14,23 @@ import {
 
 const host: SyncHost = { clock: systemClock(), random: { float: () => Math.random() } };
 
-/** Two connected transports with the default message size. */
+/** Two connected transports whose messages and outboxes have room for only a few parts of the default size. */
 function pair(): readonly [Transport, Transport] {
   const network = memoryNetwork();
-  const [a, b] = [network.transport("a"), network.transport("b")];
+  const limits = { recordBytesMax: 1 << 17, outboxBytesMax: 1 << 18 };
+  const [a, b] = [network.transport("a", limits), network.transport("b", limits)];
   a.connect("b", b.address);
   b.connect("a", a.address);
   return [a, b];
 }
 
-test("a text of 17 MiB, longer than a message, reaches an empty replica", async (t) => {
+test("a text that is longer than a message and than the outbox reaches an empty replica", async (t) => {
   await using resources = new AsyncDisposableStack();
   const [a, b] = pair();
   resources.use(a);
   resources.use(b);
   const [full, empty] = [createText({ replica: "full" }), createText({ replica: "empty" })];
-  const length = 17 << 20;
+  const length = 1 << 20;
   full.insert(0, "0123456789abcdef".repeat(length / 16));
   full.takeUpdate();
   const arrived = new Promise<void>((resolve) => {
@@ -52,14 +53,14 @@ test("a text of 17 MiB, longer than a message, reaches an empty replica", async 
   t.is(a.metrics().droppedOversized, 0);
 });
 
-test("a state of 17 MiB is synchronised by deltas over the same channel", async (t) => {
+test("a long state is synchronised by deltas over the same channel", async (t) => {
   await using resources = new AsyncDisposableStack();
   const [a, b] = pair();
   resources.use(a);
   resources.use(b);
   const set = gSet(text);
   const [full, empty] = [0, 1].map(() => createDeltaSync(set, { incarnation: 1 }));
-  for (let n = 0; n < 17; n++) full!.change((state) => set.add(state, `${n} ${"x".repeat(1 << 20)}`));
+  for (let n = 0; n < 17; n++) full!.change((state) => set.add(state, `${n} ${"x".repeat(1 << 16)}`));
   const ends = [a, b].map((transport) =>
     // A long timeout, because each message is sent only once here.
     resources.use(

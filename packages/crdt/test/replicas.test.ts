@@ -7,3 +7,6 @@ import "./since.cases.ts";
 import "./sync.cases.ts";
 import "./anti-entropy-messages.cases.ts";
 import "./undo-options.cases.ts";
+import "./epochs.cases.ts";
+import "./undo-conflicts.cases.ts";
+import "./views.cases.ts";

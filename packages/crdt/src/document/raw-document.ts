@@ -6,7 +6,7 @@ import { type Compression, inflate, sealBody } from "../sequence/body.ts";
 import { covers, type Version } from "../sequence/version.ts";
 import { ownUpdate, type Replica } from "./exchange.ts";
 import { isDiscarded } from "./history.ts";
-import { COMPRESSED, type DOCUMENT } from "./stored-document.ts";
+import { COMPRESSED, type DOCUMENT, inflated, isStored } from "./stored-document.ts";
 import type { UPDATE } from "./update-format.ts";
 
 /** The format of documents and updates that contain unknown parts as they were received. */
@@ -15,6 +15,7 @@ const RAW_BYTES_MAX = 1 << 26;
 
 interface WritingReplica extends Replica {
   readonly replica: string;
+  readonly options: { readonly compression?: Compression | undefined };
 }
 
 /** A document and all later updates, in an order in which the updates can be applied. */
@@ -58,7 +59,8 @@ export class RawDocument implements RawData {
     const { epoch } = this.#replica;
     const applied = apply();
     if (applied > 0 || this.#replica.epoch !== epoch) {
-      this.#add(update);
+      // The replicas that get these bytes may not have the compression.
+      this.#add(isStored(update) ? inflated(update, this.#replica.options.compression) : update);
       this.#lastRawVersion = this.#seenOfOthers();
       this.#watch();
     }

@@ -150,13 +150,13 @@ export function siblingsLeaf<T>(codec: Codec<T>): Leaf<SiblingsView<T>, readonly
     restore: (view, values) => values.length > 0 && view.values.length === 0 && view.set(values[0]!),
     view(cell: Cell<State>): SiblingsWriter<T> {
       const values = (): T[] => type.values(cell.state);
-      // If there were several previous values, undo restores the first one, unless another replica has written since.
+      // If there were several previous values, undo restores the first one, unless another replica has written or cleared since.
       const set = (value: T): void => {
         const before = values();
         cell.change(
           (state) => type.set(state, cell.replica, value),
           () => {
-            if (!isOwn(cell.state.store, cell.replica)) return;
+            if (cell.state.store.length === 0 || !isOwn(cell.state.store, cell.replica)) return;
             if (before.length > 0) set(before[0]!);
             else clear();
           },

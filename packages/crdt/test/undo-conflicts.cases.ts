@@ -1,0 +1,118 @@
+// Undo after other replicas have changed, cleared or undone the same thing.
+import test from "ava";
+import { createDocument, createText, schema } from "../src/index.ts";
+
+function team(type, count = 2) {
+  const all = ["a", "b", "c"].slice(0, count).map((replica) => createDocument(type, { replica }));
+  const send = (from, to) => all[to].apply(all[from].updateSince(all[to].version()));
+  const meet = () => {
+    for (const from of all.keys()) for (const to of all.keys()) if (from !== to) send(from, to);
+  };
+  return { all, roots: all.map(({ root }) => root), undos: all.map((one) => one.trackUndo()), send, meet };
+}
+
+/** All orders of these steps. A writer's undo comes after its write. */
+function orders(writes, undos = []) {
+  if (writes.length + undos.length === 0) return [[]];
+  const without = (list, who) => list.filter((other) => other !== who);
+  return [
+    ...writes
+      .slice(0, 1)
+      .flatMap((who) => orders(writes.slice(1), [...undos, who]).map((rest) => [[who, "set"], ...rest])),
+    ...undos.flatMap((who) => orders(writes, without(undos, who)).map((rest) => [[who, "undo"], ...rest])),
+  ];
+}
+
+test("three writers undo their writes to a register in any order, and the last write that is left wins", (t) => {
+  for (const order of [...orders([0, 1, 2]), ...orders([2, 1, 0])]) {
+    const { roots, undos, meet } = team(schema.lwwRegister(), 3);
+    let left = [];
+    for (const [who, what] of order) {
+      if (what === "set") roots[who].set(who);
+      else undos[who].undo();
+      left = what === "set" ? [...left, who] : left.filter((other) => other !== who);
+      meet();
+      t.deepEqual(
+        roots.map(({ value }) => value),
+        roots.map(() => left.at(-1)),
+        order.join(" "),
+      );
+    }
+  }
+});
+
+for (const kind of ["lwwRegister", "mvRegister"])
+  test(`undo in a ${kind} leaves what another replica has written or cleared since`, (t) => {
+    for (const [own, other, wanted] of [
+      [(view) => view.set(2), (view) => view.clear(), []],
+      [(view) => view.set(2), (view) => view.set(3), [3]],
+      [(view) => view.clear(), (view) => view.set(3), [3]],
+      [(view) => view.clear(), () => {}, [1]],
+      [(view) => view.set(2), () => {}, [1]],
+    ]) {
+      const { all, roots, undos, meet } = team(schema[kind]());
+      roots[0].set(1);
+      own(roots[0]);
+      meet();
+      other(roots[1]);
+      meet();
+      undos[0].undo();
+      meet();
+      t.deepEqual(
+        all.map((one) => [one.value() ?? []].flat()),
+        [wanted, wanted],
+        `${own} ${other}`,
+      );
+    }
+  });
+
+test("undoing the assignment of several values restores all earlier ones, unless another replica has written since", (t) => {
+  const { all, roots, undos, meet } = team(schema.mvRegister());
+  for (const values of [
+    [1, 2],
+    [3, 4],
+  ])
+    all[0].assign(values);
+  undos[0].undo();
+  t.deepEqual(all[0].value(), [1, 2]);
+  undos[0].redo();
+  meet();
+  roots[1].set(5);
+  meet();
+  undos[0].undo();
+  t.deepEqual(all[0].value(), [5]);
+});
+
+test("a restored tree makes no cycle with a move of another replica", (t) => {
+  const { all, roots, undos, meet } = team(schema.record(schema.movableTree()));
+  const tree = (at) => roots[at].at("tree");
+  tree(0).move("parent", "");
+  tree(0).move("child", "parent");
+  meet();
+  roots[0].delete("tree");
+  tree(1).move("child", "");
+  tree(1).move("parent", "child");
+  meet();
+  undos[0].undo();
+  meet();
+  t.deepEqual(
+    [all[0].value(), tree(0).parentOf("parent"), tree(0).parentOf("child")],
+    [all[1].value(), "child", ""],
+  );
+});
+
+test("emoji stay whole when a removal is undone around another replica's text", (t) => {
+  for (const at of [2, 4]) {
+    const [ann, bob] = ["ann", "bob"].map((replica) => createText({ replica }));
+    ann.insert(0, "😀😁😂");
+    bob.apply(ann.takeUpdate());
+    const undo = ann.trackUndo();
+    ann.remove(0, 6);
+    bob.insert(at, "-");
+    const wanted = String(bob);
+    ann.apply(bob.takeUpdate());
+    undo.undo();
+    bob.apply(ann.updateSince(bob.version()));
+    t.deepEqual([String(ann), String(bob)], [wanted, wanted]);
+  }
+});
