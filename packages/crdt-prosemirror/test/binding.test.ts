@@ -10,6 +10,7 @@ import "./merge.cases.ts";
 import "./partial.cases.ts";
 import "./presence.cases.ts";
 import "./random.cases.ts";
+import "./reading.cases.ts";
 import "./removed.cases.ts";
 import "./tables.cases.ts";
 import "./undo.cases.ts";

@@ -429,3 +429,32 @@ test("no element, attribute or style that could run code is exported", (t) => {
     t.regex(`${html} ${losses}`, /^(a|<p( style="")?>a<\/p>) unsafe \S+$/, JSON.stringify(spec));
   }
 });
+
+test("an exclamation mark before a link, a leading empty line of code and a wide cell return unchanged", (t) => {
+  const cell = (type, attrs) => schema.node(type, attrs, schema.node("paragraph", null, schema.text("x")));
+  const row = (...cells) => schema.node("table_row", null, cells);
+  const document = schema.node("doc", null, [
+    schema.node("paragraph", null, [
+      schema.text("Look!"),
+      schema.text("here", [schema.mark("link", { href: "/a" })]),
+    ]),
+    schema.node("code_block", null, schema.text("\nsecond line")),
+    schema.node("table", null, [
+      row(cell("table_header", { colspan: 2 })),
+      row(cell("table_cell"), cell("table_cell")),
+    ]),
+  ]);
+  t.deepEqual(fromMarkdown(schema, toMarkdown(schema, document, strict), strict).toJSON(), document.toJSON());
+  t.deepEqual(fromHtml(schema, toHtml(schema, document, strict), strict).toJSON(), document.toJSON());
+});
+
+test("an import keeps captions and the text of images, and rejects elements that are nested too deeply", (t) => {
+  const plain = new Schema({ nodes: schema.spec.nodes.remove("image") });
+  const html =
+    '<p><img src="a.png" alt="A cat"></p><table><caption>Prices</caption><tr><td>1</td></tr></table>';
+  t.is(
+    String(lossesOf((options) => fromHtml(plain, html, options))[0]),
+    'doc(paragraph("A cat"), paragraph("Prices"), table(table_row(table_cell(paragraph("1")))))',
+  );
+  t.throws(() => fromHtml(schema, "<div>".repeat(201)), { message: /nested too deeply/ });
+});

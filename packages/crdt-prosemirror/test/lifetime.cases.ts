@@ -2,8 +2,7 @@
 import { createRichText } from "@coterie/crdt";
 import test from "ava";
 import { Plugin } from "prosemirror-state";
-import { Blocks } from "../src/blocks.ts";
-import { append, documentOf, marksFor, replicated, undo, undoDepth } from "../src/index.ts";
+import { append, marksFor, replicated, undo, undoDepth } from "../src/index.ts";
 import { commands, schema } from "./editor.ts";
 import { after, documentWith, linesIn, team } from "./team.ts";
 
@@ -112,51 +111,3 @@ for (const [name, [act, isShown]] of Object.entries(duringComposition))
     await new Promise((resolve) => setTimeout(resolve, 60));
     t.true(ann.state.doc.eq(bob.state.doc));
   });
-
-test("blocks that are read after any changes equal those that are read for the first time", (t) => {
-  let state = 1;
-  const below = (bound) => {
-    state = (state * 48_271) % 2_147_483_647;
-    return state % bound;
-  };
-  for (let round = 0; round < 20; round++) {
-    const text = createRichText({ replica: "a" });
-    const blocks = new Blocks(text, "paragraph");
-    text.onChange((event) => blocks.applyChange(round % 4 === 0 ? { steps: event.steps } : event));
-    for (let step = 0; step < 25; step++) {
-      text.transact(() => {
-        for (let count = 1 + below(2); count > 0; count--) {
-          const at = below(text.length + 1);
-          const length = Math.min(below(3), text.length - at);
-          if (below(4) === 0) text.format(at, length, { strong: below(2) === 0 || null });
-          else text.remove(at, length) ?? text.insert(at, ["a", "\n", "b\nc", "\n\n", ""][below(5)]);
-        }
-      });
-      if (below(3) > 0)
-        t.is(JSON.stringify(blocks.read()), JSON.stringify(new Blocks(text, "paragraph").read()));
-    }
-  }
-});
-
-test("content that the schema rejects is left out of a document, and the text around it stays", (t) => {
-  const text = createRichText({ replica: "a", marks: marksFor(schema) });
-  for (const [insert, attributes] of [
-    ["a", { link: { title: "without an address" } }],
-    ["\ufffc", { _node: { type: "image" } }],
-    ["\ufffc", { _node: { type: "paragraph" } }],
-    ["b", { _node: { type: "hard_break" } }],
-    ["\n", { _block: { type: "image" } }],
-    ["c", { strong: true }],
-    ["\ufffc", { _node: { type: "hard_break" } }],
-    ["\n", { _block: { type: "code_block", in: [{ type: "heading", id: "1" }] } }],
-    ["d", {}],
-    [
-      "\n",
-      { _block: { type: "heading", marks: [{ type: "unknown" }], in: [{ type: "constructor", id: "2" }] } },
-    ],
-  ])
-    text.insert(text.length, insert, attributes);
-  const document = documentOf(schema, text);
-  document.check();
-  t.is(String(document), 'doc(paragraph("ab"), paragraph, code_block("c"), paragraph("d"))');
-});
