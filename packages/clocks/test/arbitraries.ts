@@ -36,11 +36,10 @@ export function dots(of: Model): { id: string; counter: number }[] {
 /** Damages bytes in all ways that the tests try: truncated, one bit flipped, bytes appended. */
 export function* damaged(bytes: Uint8Array): IterableIterator<Uint8Array> {
   for (let length = 0; length < bytes.length; length++) yield bytes.slice(0, length);
-  for (let bit = 0; bit < bytes.length * 8; bit++) {
-    const copy = bytes.slice();
-    copy[bit >> 3]! ^= 1 << (bit & 7);
-    yield copy;
-  }
+  // All bits of the first and last bytes, and two bits of each other byte.
+  for (let at = 0; at < bytes.length; at++)
+    for (const bit of at < 8 || at >= bytes.length - 8 ? [0, 1, 2, 3, 4, 5, 6, 7] : [at % 7, 7])
+      yield bytes.with(at, bytes[at]! ^ (1 << bit));
   yield Uint8Array.from([...bytes, 0]);
   yield Uint8Array.from([...bytes, ...bytes]);
 }

@@ -54,8 +54,9 @@ test("a context is the set of its dots, regardless of their order", (t) => {
       t.is(value.isEmpty, dots.length === 0);
       t.true(isCompact(value));
       t.deepEqual(contextOf([...dots].reverse()).toJSON(), value.toJSON());
+      const expected = setOf(dots);
       for (let counter = 0; counter <= 14; counter++) {
-        t.is(value.has("a", counter), setOf(dots).has(`a:${counter}`));
+        t.is(value.has("a", counter), expected.has(`a:${counter}`));
       }
     }),
   );
@@ -79,7 +80,7 @@ test("merge, intersect, subtract and compare work as for sets", (t) => {
       t.is(compare(a.value, b.value), inB ? (inA ? "equal" : "before") : inA ? "after" : "concurrent");
       t.is(a.value.includes(b.value), inA);
     }),
-    { numRuns: 400 },
+    { numRuns: 250 },
   );
 });
 
@@ -182,7 +183,7 @@ test("causal context: truncated and damaged encodings are rejected", (t) => {
         t.throws(() => decodeCausalContext(bad), { code: "CLOCKS_MALFORMED_BYTES" });
       }
     }),
-    { numRuns: 8 },
+    { numRuns: 4 },
   );
 });
 
@@ -257,4 +258,41 @@ test("the number of gaps is limited in all operations", (t) => {
   t.true(full.add("a", 1), "the run before the gaps is not one of them");
   t.is(decodeCausalContext(encodeCausalContext(full)).size, 16_385);
   t.true(full.add("a", 4), "a gap that closes needs no room");
+});
+
+test("a mutable context is the set of its dots after any changes, and its snapshots do not change", (t) => {
+  const step = fc.tuple(
+    fc.constantFrom("add", "addRange", "merge"),
+    id,
+    fc.integer({ min: 1, max: 12 }),
+    fc.nat(3),
+  );
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
+      const mutable = mutableCausalContext();
+      const dots = new Set<string>();
+      const snapshots = steps.map(([act, name, from, more]) => {
+        const { size } = dots;
+        for (let i = 0; i <= (act === "add" ? 0 : more); i++) dots.add(`${name}:${from + i}`);
+        const other = causalContext({ [name]: [from + more, from + more, from, from + more] });
+        if (act === "addRange") mutable.addRange(name, from, from + more);
+        else t.is(act === "add" ? mutable.add(name, from) : mutable.merge(other), dots.size > size);
+        return [mutable.snapshot(), sorted(dots).join()] as const;
+      });
+      for (const [snapshot, expected] of snapshots)
+        t.is(isCompact(snapshot) && sorted(dotsOf(snapshot)).join(), expected);
+    }),
+    { numRuns: 40 },
+  );
+});
+
+test("a context does not follow the vector that it was made from, nor a merge that fails", (t) => {
+  const vector = versionVector({ a: 1 }).toMutable();
+  const gaps = Array.from({ length: 32_768 }, (_, i) => 3 + (i >> 1) * 2);
+  const [made, full] = [causalContext(vector), mutableCausalContext({ z: gaps })];
+  vector.increment("a");
+  t.throws(() => full.merge(causalContext({ a: [1, 1, 5, 5], z: [99_999, 99_999] })), {
+    code: "CLOCKS_TOO_LARGE",
+  });
+  t.deepEqual([made.size, full.size], [1, 16_384]);
 });

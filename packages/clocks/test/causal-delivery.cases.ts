@@ -184,3 +184,33 @@ test("with heldMax 0 no message waits, and messages in order are delivered", (t)
     [first, second],
   );
 });
+
+test("a message that still waits after a snapshot is delivered once, and the snapshot's owner is not changed", (t) => {
+  const [a, b] = ["a", "b"].map((id) => createCausalDelivery<string>(id));
+  const ofA = ["a1", "a2", "a3"].map((payload) => a!.broadcast(payload));
+  for (const message of ofA) b!.receive(message);
+  const delivered = versionVector({ x: 4 }).toMutable();
+  const c = createCausalDelivery<string>("c", { delivered });
+  for (const message of [b!.broadcast("b1"), ofA[2]!]) c.receive(message);
+  t.deepEqual([c.skipTo(versionVector({ a: 1 })), c.held], [[], 2]);
+  t.is(
+    c
+      .receive(ofA[1]!)
+      .map(({ payload }) => payload)
+      .join(),
+    "a2,a3,b1",
+  );
+  t.deepEqual([c.held, JSON.stringify(c.delivered), delivered.size], [0, '{"a":3,"b":1,"x":4}', 1]);
+});
+
+test("messages are not confused if the id and number of one read like those of another", (t) => {
+  const delivery = createCausalDelivery<string>("me");
+  for (const [from, counter] of [
+    ["1", 12],
+    ["11", 2],
+    ["21", 1],
+    ["1", 21],
+  ] as const)
+    delivery.receive({ from, stamp: versionVector({ [from]: counter, cause: 1 }), payload: "" });
+  t.is(delivery.held, 4);
+});

@@ -262,3 +262,15 @@ test("dotted version vector: invalid arguments cause typed errors", (t) => {
   ]);
   t.throws(() => full.update("a", "x"), { code: "CLOCKS_COUNTER_OVERFLOW" });
 });
+
+test("a set is sorted by id, keeps its own copy of the values, and encodes values of any length", (t) => {
+  const values = ["x".repeat(70_000), "", "y".repeat(1_500)];
+  const set = dottedVersionVectorSet([
+    { id: "b", counter: 2 ** 40, values },
+    { id: "a", counter: 1, values: ["z"] },
+  ]);
+  const expected = ["z", ...values.splice(0)];
+  const bytes = encode(set);
+  encode(empty.update("other", "value"));
+  t.deepEqual([decode(bytes).values(), decode(bytes).join().get("b")], [expected, 2 ** 40]);
+});

@@ -222,3 +222,14 @@ test("hybrid clock: invalid arguments cause typed errors", (t) => {
     });
   }
 });
+
+test("a stamp is decoded from the middle of a buffer, and a ceiling is ahead of a clock that is ahead", (t) => {
+  const last = hybridStamp(5_000, 7);
+  t.deepEqual(decodeHybridStamp(Uint8Array.of(9, ...last.toBytes(), 9).subarray(1, 9)), last);
+  const clock = createHybridClock(new Machine(1_000), { last });
+  t.deepEqual(
+    [0, 0.5].map((forMs) => clock.ceilingAfter(forMs)),
+    [hybridStamp(5_000, 65_535), hybridStamp(5_001, 65_535)],
+  );
+  t.is(clock.ceilingAfter(Number.POSITIVE_INFINITY).wallMs, 2 ** 48 - 1);
+});

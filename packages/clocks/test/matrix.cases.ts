@@ -159,3 +159,10 @@ test("matrix clock: invalid arguments cause typed errors", (t) => {
     t.throws(() => matrixStamp(bad as never), { code: "CLOCKS_INVALID_ARGUMENT" });
   }
 });
+
+test("the events of a sender that is no member are learned, and survive an encoding", (t) => {
+  const [a, gone] = [createMatrixClock("a", ["a", "b"]), createMatrixClock("gone", ["gone", "a"])];
+  a.receive(gone.send());
+  const stamp = decodeMatrixStamp(encodeMatrixStamp(a.stamp()));
+  t.is(JSON.stringify(stamp), '{"owner":"a","rows":{"a":{"a":1,"gone":1},"b":{}}}');
+});

@@ -107,3 +107,27 @@ test("a tracker can continue from persisted stable events", (t) => {
   for (const member of members) tracker.observe(member, versionVector({ a: 4 }));
   t.true(tracker.isStable("a", 4));
 });
+
+test("the stable events follow the definition while members join, join again and leave", (t) => {
+  const step = fc.record({
+    act: fc.constantFrom("observe", "observe", "join", "leave", "ask"),
+    member: fc.constantFrom(...members, "d"),
+    vector,
+  });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+      const tracker = createStabilityTracker(members);
+      const seen = new Map(members.map((member) => [member, versionVector()]));
+      for (const { act, member, vector } of steps) {
+        const stable = meetOfAll([...seen.values()]);
+        if (act === "ask") t.is(compare(tracker.stable(), stable), "equal");
+        else if (act === "leave") member === "a" || t.is(tracker.leave(member), seen.delete(member));
+        else if (act === "join" || seen.has(member)) {
+          tracker[act](member, vector);
+          seen.set(member, (seen.get(member) ?? stable).merge(vector));
+        }
+      }
+      t.is(compare(tracker.stable(), meetOfAll([...seen.values()])), "equal");
+    }),
+  );
+});

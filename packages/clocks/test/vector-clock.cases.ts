@@ -143,3 +143,10 @@ test("keepHighest keeps the entries with the highest rank, with ties broken by i
     vector,
   );
 });
+
+test("a clock continues after a counter beyond 32 bits, and does not change the vector that it began with", (t) => {
+  for (const counter of [2 ** 31, 2 ** 32 + 5]) {
+    const from = versionVector({ p: counter }).toMutable();
+    t.deepEqual([createVectorClock("p", from).send().get("p"), from.get("p")], [counter + 1, counter]);
+  }
+});

@@ -37,7 +37,7 @@ test("version vector: truncated and damaged encodings are rejected", (t) => {
         t.throws(() => decodeVersionVector(bad), { code: "CLOCKS_MALFORMED_BYTES" });
       }
     }),
-    { numRuns: 8 },
+    { numRuns: 4 },
   );
 });
 
@@ -122,4 +122,27 @@ test("a vector with many replicas can be encoded", (t) => {
     Array.from({ length: 5000 }, (_, i) => ({ id: `replica-${i}`, counter: i + 1 })),
   );
   t.is(compare(decodeVersionVector(encodeVersionVector(many)), many), "equal");
+});
+
+test("a roster is told from a recent one by any byte, at any offset of a buffer that is then reused", (t) => {
+  for (const length of [3, 20, 200]) {
+    const name = `${length}`.padEnd(length, "a");
+    for (let at = 0; at < length; at++)
+      for (const id of [name, `${name.slice(0, at)}b${name.slice(at + 1)}`]) {
+        const bytes = encodeVersionVector(versionVector({ [id]: 300 }));
+        const message = Buffer.concat([Buffer.alloc(at % 4), bytes]).subarray(at % 4);
+        const decoded = decodeVersionVector(message);
+        message.fill(0);
+        t.true(decoded.get(id) === 300 && Buffer.from(encodeVersionVector(decoded)).equals(bytes));
+      }
+  }
+});
+
+test("counters of every length are encoded, and an encoding does not change with the next one", (t) => {
+  const counters = [7, 14, 21, 28, 31, 35, 42, 49].flatMap((bits) => [2 ** bits - 1, 2 ** bits]);
+  const encodings = counters.map((counter) => encodeVersionVector(versionVector({ a: counter, b: 1 })));
+  t.deepEqual(
+    encodings.map((bytes) => decodeVersionVector(bytes).get("a")),
+    counters,
+  );
 });

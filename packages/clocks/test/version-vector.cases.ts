@@ -205,3 +205,26 @@ test("the number of replicas in a vector is limited, but exceeds the visitors of
   t.is(versionVector(many).size, 65_537);
   t.throws(() => new Roster(new Array(8_388_609)), { code: "CLOCKS_TOO_LARGE" });
 });
+
+test("vectors of every size keep their own counters, whichever change follows a snapshot", (t) => {
+  const changes = [
+    (vector) => vector.increment("r0"),
+    (vector) => vector.observe("r0", 999),
+    (vector) => vector.merge(vector.snapshot().increment("r0")),
+    (vector) => vector.merge(versionVector({ r0: 999 })),
+  ];
+  const kept = [1, 8, 9, 100, 128, 129].flatMap((size) =>
+    changes.map((change, round) => {
+      const entries = Array.from({ length: size }, (_, i) => ({ id: `r${i}`, counter: 1 + i + round }));
+      const first = versionVector(entries);
+      const mutable = first.toMutable();
+      change(mutable);
+      const [second, json] = [mutable.snapshot(), JSON.stringify(mutable)];
+      mutable.observe("r0", 1_000);
+      t.true(second.dominates(first));
+      return () =>
+        entries.every(({ id, counter }) => first.get(id) === counter) && JSON.stringify(second) === json;
+    }),
+  );
+  t.true(kept.every((isUnchanged) => isUnchanged()));
+});

@@ -68,7 +68,7 @@ test("ring: the standard deviation of shares is about 1 / sqrt(2 virtualNodes) o
   for (const virtualNodes of [64, 256]) {
     let squares = 0;
     for (let seed = 0; seed < 4; seed++) {
-      const ring = new HashRing(nodeIds(NODES), { seed, virtualNodes });
+      const ring = new HashRing(nodeIds(NODES), { seed, virtualNodes, arcs: 65_536 });
       for (const share of shares(ring).values()) squares += (share * NODES - 1) ** 2;
     }
     const deviation = Math.sqrt(squares / 4 / NODES);
@@ -132,7 +132,7 @@ for (const { name, make, weighted } of subjects) {
 
 test("ring: similar node ids balance as well as others", (t) => {
   for (const prefix of ["10.0.0.", "server-00000000", "a".repeat(64)]) {
-    const share = shares(new HashRing(nodeIds(64, prefix), { virtualNodes: 256 }));
+    const share = shares(new HashRing(nodeIds(64, prefix), { virtualNodes: 256, arcs: 131_072 }));
     t.true(Math.max(...share.values()) * 64 < 1.2);
     t.true(Math.min(...share.values()) * 64 > 0.8);
   }

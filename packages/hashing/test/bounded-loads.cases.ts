@@ -151,3 +151,43 @@ test("invalid input throws typed errors and changes nothing", (t) => {
   t.is(bounded.owner("k"), "b");
   t.deepEqual(bounded.moves(), [{ key: "k", from: "a", to: "b" }]);
 });
+
+test("moves() lists each key once, from where it was at the last call, however much has happened since", (t) => {
+  const placement = new Rendezvous(nodeIds(3));
+  const bounded = new BoundedLoads(placement, { epsilon: 0.1 });
+  const known = new Map(Array.from({ length: 60 }, (_, key) => [key, bounded.assign(key)]));
+  const changes = [
+    () => placement.add("guest"),
+    () => placement.remove("node-0"),
+    () => placement.remove("guest"),
+    () => placement.remove("node-1") ?? placement.add({ id: "node-1", weight: 0.2 }),
+    () => placement.add("node-0"),
+  ];
+  for (const [i, change] of changes.entries()) {
+    change();
+    assertBounded(t, bounded, placement);
+    for (let key = i; key < 60; key += 11) known.delete(key) && bounded.release(key);
+  }
+  const expected = [...known].map(([key, from]) => ({ key, from, to: bounded.owner(key) }));
+  const moved = expected.filter(({ from, to }) => from !== to);
+  t.deepEqual(
+    bounded.moves().sort((a, b) => a.key - b.key),
+    moved,
+  );
+  t.deepEqual([moved.length > 5, bounded.bound("guest")], [true, 0]);
+});
+
+test("a node above its bound first gives up the keys of other owners", (t) => {
+  const placement = new Rendezvous(nodeIds(4));
+  const bounded = new BoundedLoads(placement, { epsilon: 0.01 });
+  const keys = Array.from({ length: 200 }, (_, key) => key);
+  for (const key of keys) bounded.assign(key);
+  let guests = 0;
+  while (keys.length > 20) {
+    bounded.release(keys.shift()!);
+    for (const { key, from } of bounded.moves())
+      if (placement.owner(key) !== from) guests++;
+      else t.false(keys.some((other) => bounded.owner(other) === from && placement.owner(other) !== from));
+  }
+  t.true(guests > 0);
+});

@@ -85,7 +85,8 @@ testEach(
           t.is(placement.fingerprint(), fresh.fingerprint());
         },
       ),
-      { numRuns: 5 },
+      // history.cases.ts makes many more changes, with small tables.
+      { numRuns: 1 },
     );
     return undefined;
   },
@@ -298,4 +299,12 @@ test("errors have the name of their class and a stable code", (t) => {
   t.is(error.code, "HASHING_DUPLICATE_NODE");
   t.is(error.id, "a");
   t.true(new CapacityError("full") instanceof HashingError);
+});
+
+testEach("the fingerprint depends on each node's weight and zone", (t, { make, weighted }) => {
+  const variants = [{}, { zone: "x" }, { zone: "y" }, ...(weighted ? [{ weight: 2 }] : [])];
+  t.is(
+    new Set(variants.map((more) => make([{ id: "a", ...more }, "b"]).fingerprint())).size,
+    variants.length,
+  );
 });

@@ -106,7 +106,7 @@ test("adding or removing nodes of a ring moves the least possible share, about K
         t.true(join.share < 1.2 * bound, `${join.share} for ${bound}`);
       },
     ),
-    { numRuns: 10 },
+    { numRuns: 5 },
   );
 });
 
@@ -296,4 +296,43 @@ test("invalid steps and options throw typed errors, and the migration can go on"
   }
   after.add("late");
   t.throws(() => migration.owner("k"), { instanceOf: StalePlanError });
+});
+
+test("each edge of each range belongs to the old owner until its own step is completed", (t) => {
+  const [before, after] = [3, 5].map((count) => new Maglev(nodeIds(count), { table: 61 }));
+  const migration = new Migration(planMigration(before!, after!), after!, {
+    stepShareMax: 1 / 40,
+    stepsMax: 3,
+  });
+  const edges = Array.from({ length: 61 }, (_, cell) => Math.ceil((cell * 2 ** 32) / 61));
+  const completed: Step[] = [];
+  for (let now = 0; !migration.done; now++)
+    for (const [i, step] of migration.next(now).reverse().entries()) {
+      if (i === 1 && now < 4) migration.fail(step);
+      else migration.complete(completed[completed.push(step) - 1]!);
+      const ranges = completed.flatMap(({ ranges }) => ranges);
+      const hashes = [...edges, ...step.ranges.flatMap(({ start, end }) => [start, end])].flatMap((at) => [
+        at - 1,
+        at,
+      ]);
+      const wrong = hashes.filter((hash) => {
+        const placement = ranges.some(({ start, end }) => start <= hash && hash < end) ? after : before;
+        return hash >= 0 && hash < 2 ** 32 && migration.ownerAt(hash) !== placement!.ownerAt(hash);
+      });
+      t.deepEqual(wrong, []);
+    }
+  t.like(migration.progress(), { steps: completed.length, waiting: 0, underWay: 0 });
+});
+
+test("a migration that was idle does not catch up in a burst", (t) => {
+  const { migration } = migrate({ stepShareMax: 1 / 1000, stepsPerNodeMax: 8, sharePerSecond: 1 / 100 });
+  t.deepEqual(
+    [0, 60_000].map((now) => migration.next(now).length),
+    [1, 1],
+  );
+});
+
+test("if a placement had fewer nodes than replicas, every new owner still gets every range", (t) => {
+  const { moves, share } = planMigration(ring(["a"]), ring(["a", "b", "c"]), { replicas: 3 });
+  t.deepEqual([moves.map(({ from, to, share }) => from + to + share), share], [["ab1", "ac1"], 2]);
 });

@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./bounded-loads.cases.ts";
 import "./hash.cases.ts";
+import "./history.cases.ts";
 import "./migration.cases.ts";
 import "./picture.cases.ts";
