@@ -1,10 +1,53 @@
 import { seededRandom } from "@coterie/host";
-import { memoryDisk } from "@coterie/storage";
+import { FileNotFoundError } from "@coterie/storage";
 import { HandClock, idle } from "../../node-kit/test/hand-clock.ts";
+import { areZeros, SparseBytes } from "../../simulation/src/disk/bytes.ts";
+
+/** A disk in memory that does not store zeros, because a journal begins with 16 MiB of them. */
+function sparseDisk() {
+  const files = new Map();
+  const nothing = async () => {};
+  return {
+    async open(path, { create = false } = {}) {
+      if (create && !files.has(path)) files.set(path, new SparseBytes());
+      const bytes = files.get(path);
+      if (bytes === undefined) throw new FileNotFoundError(`${path} does not exist`);
+      return {
+        path,
+        size: async () => bytes.length,
+        read: async (position, length) => bytes.read(position, length),
+        async write(position, chunks) {
+          let at = position;
+          for (const chunk of chunks) {
+            if (areZeros(chunk)) bytes.clear(at, chunk.length);
+            else bytes.write(at, chunk);
+            at += chunk.length;
+          }
+        },
+        truncate: async (length) => bytes.truncate(length),
+        sync: nothing,
+        close: nothing,
+        [Symbol.asyncDispose]: nothing,
+      };
+    },
+    list: async (folder) =>
+      [...files.keys()]
+        .filter((path) => path.startsWith(`${folder}/`))
+        .map((path) => path.slice(folder.length + 1))
+        .sort(),
+    async rename(from, to) {
+      files.set(to, files.get(from));
+      files.delete(from);
+    },
+    remove: async (path) => void files.delete(path),
+    createFolder: nothing,
+    syncFolder: nothing,
+  };
+}
 
 /** A disk in memory that awaits `before(step)` before each step, so that a test can delay it or let it fail. */
 function steeredDisk() {
-  const disk = { inner: memoryDisk(), before() {} };
+  const disk = { inner: sparseDisk(), before() {} };
   const steered = (object) =>
     new Proxy(object, {
       get: (_, step) =>
