@@ -67,7 +67,7 @@ test("the memo rejects exactly the entries that an existing entry covers", (t) =
 test("the memo tells apart configurations whose fingerprints collide", (t) => {
   const timeline = overlapping(40, 0);
   const memo = new Memo(timeline);
-  for (const operations of [[1], [2], [1, 35], [1, 39], [0, 1], []]) {
+  for (const operations of [[1], [2], [1, 35], [1, 39], [0, 1], [0, 2], [0, 3], []]) {
     const configuration = new Configuration(timeline);
     for (const operation of operations) configuration.add(operation);
     configuration.fingerprint = 7;

@@ -38,7 +38,8 @@ test("distinct writes: zones, search and trying every order give the same verdic
       const searched = checkLinearizable(history, searchedRegister);
       const expected = isLinearizable(history, register) ? "linearizable" : "illegal";
       seen[expected]++;
-      t.deepEqual([report.verdict, searched.verdict], [expected, expected]);
+      t.is(report.verdict, expected);
+      t.is(searched.verdict, expected);
       const part = report.parts[0]!;
       if (expected === "linearizable")
         t.true(isLinearization(history, part.operations, part.order, register));

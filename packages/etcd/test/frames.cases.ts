@@ -189,6 +189,8 @@ test("headers of any length and byte are read as written, up to the limit", (t) 
     [0],
     [0, 1, 0x61, 2, 0x62],
     [0x3f, 128, 128, 128, 128, 0],
+    // Huffman's code with padding of zeros, with too much padding, and with the end of a string.
+    ...[[0x18], [0x1f, 0xff], [0xff, 0xff, 0xff, 0xff]].map((text) => [0x01, 0x80 + text.length, ...text]),
   ];
   for (const bytes of invalid) t.throws(() => read(bytes), { instanceOf: RangeError });
 });

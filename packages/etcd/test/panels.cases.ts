@@ -8,6 +8,8 @@ import { createStore } from "@coterie/store";
 import test from "ava";
 import { serveEtcd } from "../src/index.ts";
 import { etcdPanels } from "../src/panels.ts";
+import { Cluster } from "./cluster.ts";
+import { calls } from "./requests.ts";
 
 test.serial("the console shows keys, leases and members, deletes at a revision, and revokes", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "coterie-etcd-"));
@@ -38,3 +40,34 @@ test.serial("the console shows keys, leases and members, deletes at a revision, 
   await run(1, String(lease.id));
   t.deepEqual((await store.range({})).entries, []);
 });
+
+test.serial(
+  "the console pages through any keys, deletes all or none, and revokes exactly the lease that it names",
+  async (t) => {
+    const { backend, call } = await new Cluster().server("a");
+    const ids = ["9223372036854775806", "9223372036854775807"];
+    for (const ID of ids) await call(...calls.grant({ ID, TTL: 60 }), {});
+    const names = ["a", "a\0", "\xff", "\xff\xfe"];
+    for (const [i, key] of names.entries())
+      await call(...calls.put({ type: "put", key, lease: ids[i % 2] }), {});
+    const [keys, leases] = etcdPanels(backend.store);
+    const list = async () => {
+      const revisions = new Map();
+      for (let after = ""; after !== undefined; ) {
+        const { rows, next } = await keys.rows({ search: "", after, limit: 1 });
+        for (const { id, revision } of rows) revisions.set(id, revision);
+        after = next;
+      }
+      return revisions;
+    };
+    const revisions = await list();
+    t.deepEqual([...revisions.keys()], names);
+    revisions.delete("a\0");
+    await t.throwsAsync(keys.actions[0].run(names, undefined, { revisions }), {
+      message: /Nothing was deleted/,
+    });
+    await keys.actions[0].run(["\xff"], undefined, { revisions });
+    t.is(await leases.actions[0].run([ids[1], "5"]), "1 lease was revoked.");
+    t.deepEqual([...(await list()).keys()], ["a"]);
+  },
+);

@@ -1,4 +1,5 @@
 import test from "ava";
+import { addressesOf, changedServers, readEnsemble, votersOf, writeEnsemble } from "../src/core/ensemble.ts";
 import { readZooCfg } from "../src/run/configuration.ts";
 import { usersOf } from "../src/run/jaas.ts";
 
@@ -81,4 +82,47 @@ test("the users are those of the section Server in a JAAS file", (t) => {
 test("errors name the invalid line", (t) => {
   t.throws(() => readZooCfg("tickTime=soon"), { message: /tickTime must be a whole number/ });
   t.throws(() => readZooCfg("server.1=here"), { message: /server\.1 must be host:port/ });
+});
+
+test("the list of servers: joining, leaving, and a whole new one", (t) => {
+  const ensemble = readEnsemble(
+    "server.1=a:1:2:participant;0.0.0.0:3\nserver.10=[::1]:1:2:observer;b:3\nversion=1f",
+  );
+  t.is(ensemble.version, 31);
+  t.is(
+    writeEnsemble(ensemble),
+    "server.1=a:1:2:participant;0.0.0.0:3\nserver.10=[::1]:1:2:observer;b:3\nversion=1f",
+  );
+  t.deepEqual(votersOf(ensemble.servers), ["1"]);
+  t.deepEqual(addressesOf(ensemble.servers), { 1: "tcp://a:1", 10: "tcp://[::1]:1" });
+  t.deepEqual(
+    addressesOf(
+      new Map([
+        ["1", "0.0.0.0:1:2"],
+        ["2", "[::]:1:2"],
+      ]),
+    ),
+    { 1: "tcp://127.0.0.1:1", 2: "tcp://[::1]:1" },
+  );
+  const unsorted = new Map([
+    ["10", "a"],
+    ["9", "b"],
+    ["2", "c"],
+  ]);
+  t.is(writeEnsemble({ servers: unsorted, version: 0 }), "server.2=c\nserver.9=b\nserver.10=a\nversion=0");
+  const none = { joining: "", leaving: "", members: "" };
+  const change = (more) => [...changedServers(ensemble.servers, { ...none, ...more }).keys()].join();
+  t.is(change({}), "1,10");
+  t.is(change({ joining: "server.2=c:1:2;3, server.3=d:1:2:observer;e:3", leaving: "10" }), "1,2,3");
+  t.is(change({ members: "server.2=c:1:2;3\nserver.3=c:1:2;3" }), "2,3");
+  for (const joining of [
+    "x",
+    "server.x=a:1:2;3",
+    "server.2=a:1:2",
+    "server.2=a:1;3",
+    "server.2=a:1:2:boss;3",
+    "1 server.2=a:1:2;3",
+  ])
+    t.throws(() => change({ joining }), { message: /-8/ }, joining);
+  t.throws(() => change({ leaving: "1, 10" }), { message: /-8/ }, "there must be a voter");
 });

@@ -2,11 +2,9 @@ import { deepEqual, equal } from "node:assert/strict";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import { values } from "@coterie/state-machine";
 import test from "ava";
-import { allows, normalizedAcl, Perms, superUser } from "../src/core/acl.ts";
+import { superUser } from "../src/core/acl.ts";
 import { code, op } from "../src/core/codes.ts";
-import { addressesOf, changedServers, readEnsemble, votersOf, writeEnsemble } from "../src/core/ensemble.ts";
 import { errorCodeOf, ZooKeeperMachine } from "../src/core/machine.ts";
-import { checkPath } from "../src/core/paths.ts";
 import { writeSnapshot } from "../src/core/snapshot.ts";
 import { forgesReconfiguration } from "../src/core/writes.ts";
 import { writeStat } from "../src/core/znode.ts";
@@ -322,75 +320,6 @@ test("each change is reported with the nodes that it concerns, and failed ones a
   ]);
 });
 
-const proved = [client, ann, { scheme: "sasl", id: "bob" }];
-
-for (const [scheme, id, expected] of [
-  ["world", "anyone", "all"],
-  ["world", "someone", "invalid"],
-  ["digest", "ann:hash", "all"],
-  ["digest", "ann:other", "none"],
-  ["digest", "ann", "invalid"],
-  ["ip", "127.0.0.1", "all"],
-  ["ip", "127.0.0.2", "none"],
-  ["ip", "127.0.0.2/8", "all"],
-  ["ip", "126.0.0.1/8", "none"],
-  ["ip", "127.0.0.0/32", "none"],
-  ["ip", "0.0.0.0/0", "all"],
-  ["ip", "::1", "none"],
-  ["ip", "127.0.0.1/33", "invalid"],
-  ["ip", "127.0.0.1/x", "invalid"],
-  ["ip", "127.0.0.256", "invalid"],
-  ["ip", "127.0.1", "invalid"],
-  ["sasl", "bob", "all"],
-  ["sasl", "", "invalid"],
-  ["x509", "bob", "none"],
-  ["unknown", "x", "invalid"],
-])
-  test(`an ACL with ${scheme}:${id}: ${expected}`, (t) => {
-    const acl = [{ perms: Perms.write, scheme, id }];
-    if (expected === "invalid") return void t.throws(() => normalizedAcl(acl, proved), { message: /-114/ });
-    t.deepEqual(normalizedAcl([...acl, ...acl], proved), acl);
-    t.is(allows(acl, Perms.write, proved), expected === "all");
-    t.false(allows(acl, Perms.read, proved));
-    t.true(allows(acl, Perms.read, [superUser]));
-  });
-
-test("an ACL needs every entry to be valid, and keeps entries that differ", (t) => {
-  const entry = (perms, scheme, id) => ({ perms, scheme, id });
-  const all = [
-    entry(1, "digest", "a:b"),
-    entry(2, "digest", "a:b"),
-    entry(1, "digest", "a:c"),
-    entry(1, "sasl", "a:b"),
-  ];
-  t.deepEqual(normalizedAcl(all, proved), all);
-  t.deepEqual(normalizedAcl([entry(1, "auth", "")], proved), [
-    entry(1, "digest", "ann:hash"),
-    entry(1, "sasl", "bob"),
-  ]);
-  for (const acl of [[], [...all, entry(1, "unknown", "")], [entry(1, "auth", "")]])
-    t.throws(() => normalizedAcl(acl, [client]), { message: /-114/ });
-});
-
-test("paths", (t) => {
-  for (const path of ["/", "/a", "/a/.b", "/a/b..", "/...", "/ä ö"]) t.notThrows(() => checkPath(path), path);
-  for (const path of [
-    "",
-    "a",
-    "/a/",
-    "//a",
-    "/a//b",
-    "/.",
-    "/..",
-    "/a/.",
-    "/a/../b",
-    "/a\u0000",
-    "/\u007f",
-    "/\uf8ff",
-  ])
-    t.throws(() => checkPath(path), { message: /-8/ }, path);
-});
-
 test("a restored server deletes empty containers in the same order as the others", async (t) => {
   const containers = ["/z", "/a"].flatMap((parent) => [
     creating(parent),
@@ -525,49 +454,6 @@ test("a record that ends too early is refused, and changes nothing", (t) => {
     }
   }
   t.deepEqual(contents(server)[1], before);
-});
-
-test("the list of servers: joining, leaving, and a whole new one", (t) => {
-  const ensemble = readEnsemble(
-    "server.1=a:1:2:participant;0.0.0.0:3\nserver.10=[::1]:1:2:observer;b:3\nversion=1f",
-  );
-  t.is(ensemble.version, 31);
-  t.is(
-    writeEnsemble(ensemble),
-    "server.1=a:1:2:participant;0.0.0.0:3\nserver.10=[::1]:1:2:observer;b:3\nversion=1f",
-  );
-  t.deepEqual(votersOf(ensemble.servers), ["1"]);
-  t.deepEqual(addressesOf(ensemble.servers), { 1: "tcp://a:1", 10: "tcp://[::1]:1" });
-  t.deepEqual(
-    addressesOf(
-      new Map([
-        ["1", "0.0.0.0:1:2"],
-        ["2", "[::]:1:2"],
-      ]),
-    ),
-    { 1: "tcp://127.0.0.1:1", 2: "tcp://[::1]:1" },
-  );
-  const unsorted = new Map([
-    ["10", "a"],
-    ["9", "b"],
-    ["2", "c"],
-  ]);
-  t.is(writeEnsemble({ servers: unsorted, version: 0 }), "server.2=c\nserver.9=b\nserver.10=a\nversion=0");
-  const none = { joining: "", leaving: "", members: "" };
-  const change = (more) => [...changedServers(ensemble.servers, { ...none, ...more }).keys()].join();
-  t.is(change({}), "1,10");
-  t.is(change({ joining: "server.2=c:1:2;3, server.3=d:1:2:observer;e:3", leaving: "10" }), "1,2,3");
-  t.is(change({ members: "server.2=c:1:2;3\nserver.3=c:1:2;3" }), "2,3");
-  for (const joining of [
-    "x",
-    "server.x=a:1:2;3",
-    "server.2=a:1:2",
-    "server.2=a:1;3",
-    "server.2=a:1:2:boss;3",
-    "1 server.2=a:1:2;3",
-  ])
-    t.throws(() => change({ joining }), { message: /-8/ }, joining);
-  t.throws(() => change({ leaving: "1, 10" }), { message: /-8/ }, "there must be a voter");
 });
 
 test("a snapshot of a later release, or a part of one, is not opened", async (t) => {

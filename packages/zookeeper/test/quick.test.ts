@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./acl.cases.ts";
 import "./configuration.cases.ts";
 import "./connections.cases.ts";
 import "./digest-md5.cases.ts";

@@ -170,3 +170,22 @@ test("a snapshot of several records has every node as of its start, in whatever 
     t.notThrows(() => deepEqual(contents(other), before));
   }
 });
+
+test("a client that leaves while its replies are held back has no later request carried out", async (t) => {
+  const held = await HeldServer.start();
+  const client = await held.connect();
+  await client.call(op.create, creating("/a", "x".repeat(1_000_000)));
+  const listeners = () => client.socket.listenerCount("drain") + client.socket.listenerCount("close");
+  const usual = listeners();
+  for (const leaves of [false, true]) {
+    client.isStalled = true;
+    for (let i = 0; i < 6; i++) client.send(op.getData, reading("/a"));
+    client.send(op.create, creating(`/${leaves}`));
+    await held.settle();
+    t.true(listeners() > usual);
+    if (leaves) client.socket.destroy();
+    else client.catchUp();
+    await held.settle();
+    t.deepEqual([held.server.tree.nodes.has(`/${leaves}`), listeners()], [!leaves, usual]);
+  }
+});
