@@ -156,7 +156,7 @@ function leaderOfForwarder() {
 }
 
 test("a follower of an earlier release numbers its commands for each start, each disk and each term", (t) => {
-  const { cores, tell, forward } = leaderOfForwarder();
+  const { tell, forward } = leaderOfForwarder();
   const [second, third] = [{ epoch: 2 }, { epoch: 3 }];
   t.deepEqual([forward(second, 1), forward(second, 1), forward(second, 2)], [true, false, true]);
   t.deepEqual([forward(third, 1), forward(second, 3), forward(second, 2)], [true, false, false]);
@@ -173,10 +173,17 @@ test("a follower of an earlier release numbers its commands for each start, each
     tell("greeting", { mark }, false);
     t.false(forward({ epoch: 1 }, 1, false));
   }
-  cores.drop();
-  // The leader steps down, because it has heard no follower for long, and is elected again.
-  for (let i = 0; i < 2; i++) cores.elect("a");
-  t.true(forward({ epoch: 1 }, 1));
+});
+
+test("a leader that is elected again expects each follower to number its commands from 1", (t) => {
+  for (const sender of [{ epoch: 1 }, { epoch: 1, process: 5 }]) {
+    const { cores, forward } = leaderOfForwarder();
+    t.true(forward(sender, 1));
+    cores.drop();
+    // The leader first steps down, because it has heard no follower for long.
+    for (let i = 0; i < 2; i++) cores.elect("a");
+    t.true(forward(sender, 1));
+  }
 });
 
 test("a leader recognizes repeated commands of a follower's latest 64 processes", (t) => {
