@@ -9,6 +9,7 @@ import "./folders.cases.ts";
 import "./forwarding.cases.ts";
 import "./golden.cases.ts";
 import "./guards.cases.ts";
+import "./late-messages.cases.ts";
 import "./leaderless-warning.cases.ts";
 import "./lease.cases.ts";
 import "./lost-and-hidden.cases.ts";
