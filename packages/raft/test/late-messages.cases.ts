@@ -167,7 +167,7 @@ test("the log's time goes on from the last entry under each new leader", (t) => 
 });
 
 test("a leader does not hand over to a preferred member until it has left a joint configuration", (t) => {
-  const cores = led();
+  const cores = led({ firstMembers: "a, b, c" });
   const a = cores.get("a");
   const wanted = {
     voters: [...voters("a", "c"), { id: "b", address: "", priority: 1 }],
@@ -179,6 +179,7 @@ test("a leader does not hand over to a preferred member until it has left a join
   a.core.leaveJoint(cores.now);
   t.is(cores.run(2_000).leader.id, "b");
   t.like(a.is.members, { isJoint: false, commitQuorum: 3, learners: ["d"] });
+  t.is(a.is.members.configuration.firstMembers, "a, b, c");
 });
 
 test("a follower of a quiet group learns of the commit that its read waits for, without a heartbeat", (t) => {
@@ -192,4 +193,73 @@ test("a follower of a quiet group learns of the commit that its read waits for, 
   cores.drop((envelope) => isAppend(envelope) && envelope.message.body.value.entries.length === 0);
   cores.settle();
   t.is(cores.get("b").is.commitIndex, 2);
+});
+
+test("a restored member that compares logs enters a term after those that the others have reported", (t) => {
+  const cores = new RunningCores(["a", "b"], { marksFolder: true }).start();
+  cores.restore("b", cores.backup("b"));
+  const { at: restored } = cores.get("b").core.s.identity.copies.restored;
+  const report = { mark: markOf(cores, "b"), stranger: false, restored, lastIndex: 1, lastTerm: 1 };
+  tell(cores, "a", "b", "greetingAnswer", report, { term: 7 });
+  t.like(cores.get("b").is, { term: 8, isRestoring: false });
+});
+
+test("a member that was restored to its first term honors the lease of a leader that it has forgotten", (t) => {
+  const cores = new RunningCores(["a", "b", "c"], { marksFolder: true }).run(50);
+  const backup = cores.backup("b");
+  cores.start().restore("b", backup);
+  const request = { preVote: false, transfer: false, lastLogIndex: 1, lastLogTerm: 1 };
+  tell(cores, "c", "b", "voteRequest", request, { term: 2 });
+  t.is(cores.get("b").is.term, 0);
+});
+
+test("a restored member tells its leader at once that it is confirmed", (t) => {
+  const cores = led();
+  cores.restore("b", cores.backup("b"));
+  const { at: restored } = cores.get("b").core.s.identity.copies.restored;
+  tell(cores, "a", "b", "heartbeat", { leaderCommit: 1, round: 50 });
+  tell(cores, "a", "b", "greetingAnswer", {
+    mark: markOf(cores, "b"),
+    stranger: false,
+    restored,
+    caughtUp: true,
+  });
+  t.like(cores.network, [{ to: "a", message: { newborn: undefined, body: { $case: "heartbeatResponse" } } }]);
+});
+
+test("a vote does not carry over to the later term of an entry that was stored without that term", (t) => {
+  const cores = led();
+  t.is(cores.get("b").is.vote, "a");
+  cores.get("b").journal.push({ record: { $case: "entry", value: entry(2, 3) } });
+  cores.restart("b");
+  t.like(cores.get("b").is, { term: 3, vote: null });
+});
+
+test("a leader that leads again returns no stamp of its earlier term, and counts only its new entries as uncommitted", (t) => {
+  const cores = led().run(500);
+  const { s } = cores.get("a").core;
+  t.truthy(s.freshness.for("b").freshStamp);
+  cores.down = new Set(["b", "c"]);
+  cores.put("a", "never committed in its own term").run(3_000);
+  cores.down.clear();
+  cores.filter = (envelope) => (envelope.message.body.$case === "heartbeatResponse" ? undefined : envelope);
+  for (const id of ["b", "c"]) cores.get(id).core.forgetLeader(cores.now);
+  cores.get("a").core.campaign(cores.now);
+  cores.drain("a");
+  cores.settle((envelope) => cores.filter(envelope) !== undefined);
+  t.like(s, { role: "leader", commit: 3, uncommittedBytes: 0 });
+  t.deepEqual(s.freshness.for("b"), {});
+});
+
+test("a slice that was applied before a snapshot arrived does not end the wait for that snapshot", (t) => {
+  const cores = led();
+  const b = cores.get("b");
+  const { applied } = b.core;
+  b.core.applied = () => {};
+  cores.takeSnapshot("a");
+  tell(cores, "a", "b", "appendRequest", append([entry(2, 1)], 2));
+  b.core.install("a", { ...cores.get("a").snapshot, index: 5 }, cores.now);
+  applied.call(b.core, 2);
+  tell(cores, "a", "b", "appendRequest", { ...append([entry(6, 1)], 6), prevLogIndex: 5 });
+  t.deepEqual([b.is.commitIndex, b.applied.at(-1).index], [6, 2]);
 });
