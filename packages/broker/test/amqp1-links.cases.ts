@@ -189,11 +189,14 @@ test("exchanges are read by key and written by subject, and a plain name keeps t
   const dynamic = await node.run(client.open_receiver({ source: { dynamic: true } }));
   const targets = ["/exchanges/amq.topic", "/exchanges/amq.topic/b", dynamic.source.address, "short"];
   const senders = await node.run(targets.map((target) => client.open_sender({ target, snd_settle_mode: 1 })));
-  // More than a publisher's credit, which settled messages must give back too.
-  for (let i = 0; i < 210; i++) senders[3].send({ body: "" });
+  // More than a session's window, which settled messages must give back too.
+  for (let i = 1; i <= 2_060; i++) {
+    senders[3].send({ body: "" });
+    if (i % 100 === 0) await node.settle();
+  }
   for (const [i, sender] of senders.slice(0, 3).entries()) sender.send({ subject: "a.b", body: i });
   await node.settle();
-  t.deepEqual([bodies.sort(), conditions, node.queue("short").published], [[0, 0, 1, 2], [], 210]);
+  t.deepEqual([bodies.sort(), conditions, node.queue("short").published], [[0, 0, 1, 2], [], 2_060]);
   for (const link of [...receivers, dynamic]) link.close();
   await node.settle();
   t.deepEqual(
@@ -287,4 +290,17 @@ test("a frame may have the agreed size and no more, wherever the bytes are cut",
       for (let at = 0; at < bytes.length; at += cut) guard.input(bytes.subarray(at, at + cut));
       t.is(isOpen, isValid, `${last} in pieces of ${cut}`);
     }
+});
+
+test("a receiver that settles second gets each outcome confirmed, and a direct reply without credit is dropped", async (t) => {
+  const { node, client, bodies } = await connect();
+  const source = { dynamic: true, capabilities: ["rabbitmq:volatile-queue"] };
+  const replies = client.open_receiver({ source, credit_window: 0, snd_settle_mode: 1 });
+  const second = await node.run(client.open_receiver({ source: "q", rcv_settle_mode: 1 }));
+  second.on("settled", () => bodies.push("settled"));
+  const senders = await node.run(["q", replies.source.address].map((target) => client.open_sender(target)));
+  for (const [i, sender] of senders.entries()) await node.run(sender.send({ body: `early ${i}` }));
+  await node.run(replies.add_credit(1));
+  await node.run(senders[1].send({ body: "reply" }));
+  t.deepEqual(bodies, ["early 0", "settled", "reply"]);
 });

@@ -2,11 +2,13 @@ import { createHash } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createHost } from "@coterie/host";
+import { createHost, TimeoutError } from "@coterie/host";
 import test, { type ExecutionContext } from "ava";
+import { loadDefinitions, readDefinitions } from "../src/run/definitions.ts";
 import { parseFlags } from "../src/run/flags.ts";
 import { configuredUsers, usersOfFile, warnOfGuest } from "../src/run/users.ts";
 import { Client } from "./brokers.ts";
+import { HeldNode } from "./held-node.ts";
 import { startApi, startHeldApi } from "./management-api.ts";
 
 const vhost = "/";
@@ -147,3 +149,28 @@ test("a file of users names each line that is probably not meant as it is read",
   }
   t.throws(() => read("bob:x\nada\n"), { message: /^Line 2 .* must be NAME:PASSWORD/ });
 });
+
+test.serial(
+  "the import at the start waits for a majority and for an upgrade, but not for a valid file",
+  async (t) => {
+    const { error } = console;
+    const notices: string[] = [];
+    console.error = (text) => notices.push(text);
+    t.teardown(() => Object.assign(console, { error }));
+    const barrier = async () => notices.length > 0 || Promise.reject(new TimeoutError("no majority"));
+    const node = await HeldNode.start({}, { isUpgraded: false, barrier });
+    const loading = loadDefinitions(node.server, {
+      vhosts: [{ name: "v" }],
+      queues: [{ vhost: "v", name: "q" }],
+    });
+    await node.settle();
+    await node.wait(10_000);
+    node.isUpgraded = true;
+    await node.wait(250);
+    t.deepEqual([await loading, notices.length, node.queue().vhost], [[], 2, "v"]);
+    await t.throwsAsync(node.run(loadDefinitions(node.server, { queues: [{ vhost: "none", name: "q" }] })));
+    const { message } = await t.throwsAsync(readDefinitions(import.meta.filename));
+    t.regex(message, /is not JSON/);
+    t.notRegex(message, /import /, "the text may hold passwords");
+  },
+);

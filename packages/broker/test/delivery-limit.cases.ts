@@ -114,6 +114,15 @@ test("log entries of an earlier release are applied by its rules", (t) => {
   t.is(sizes(harness), "0,1");
 });
 
+test("by the rules of an earlier release, basic.recover does not count towards the limit", (t) => {
+  const harness = begin(0);
+  for (const [life, way] of ["recover", "recover", "nack", "nack"].entries()) {
+    take(harness, life + 1, true);
+    ways[`basic.${way}`]!(harness, life + 1);
+  }
+  t.is(sizes(harness), "1,0");
+});
+
 test("a full queue dead-letters rejected publishes only with reject-publish-dlx", (t) => {
   const harness = begin();
   const publish = (key: string): Operation =>

@@ -299,3 +299,18 @@ test("only clients that know them get notices of a cancelled consumer and of blo
     t.is(await client.ask([1, "queue.delete", { queue: "q", nowait: true }]), expected);
   }
 });
+
+test("the answer to an opening does not overtake the answer to the second of two closings", async (t) => {
+  const node = await HeldNode.start();
+  const client = await node.amqp();
+  for (const requests of [[close], [open, close]]) {
+    for (const request of requests) client.send(...request);
+    await node.pass(0);
+  }
+  const { apply, resolve } = node.proposals.shift();
+  resolve(apply());
+  client.send(...open);
+  await node.pass(0);
+  t.like(client.heard, { length: 1 });
+  t.is(await client.ask(), "channel.close-ok,channel.open-ok,channel.close-ok,channel.open-ok");
+});

@@ -5,6 +5,7 @@ import { clientRoutes } from "../src/management/clients.ts";
 import { clusterRoutes } from "../src/management/cluster.ts";
 import { exchangeRoutes } from "../src/management/exchanges.ts";
 import { healthRoutes } from "../src/management/health.ts";
+import { importDefinitions } from "../src/management/import.ts";
 import { messageRoutes } from "../src/management/messages.ts";
 import { parameterRoutes } from "../src/management/parameters.ts";
 import { policyRoutes } from "../src/management/policies.ts";
@@ -14,7 +15,7 @@ import { userRoutes } from "../src/management/users.ts";
 import { vhostRoutes } from "../src/management/vhosts.ts";
 import { table } from "./channel.ts";
 import { declare, subscribe } from "./harness.ts";
-import { handshake } from "./held-node.ts";
+import { HeldNode, handshake } from "./held-node.ts";
 import { startHeldApi } from "./management-api.ts";
 
 const everything = { configure: ".*", write: ".*", read: ".*" };
@@ -415,4 +416,13 @@ test("a change with an unknown outcome gets the status 503, also in an import, a
   }
   await served[Symbol.asyncDispose]();
   t.is(node.timers.size, 1);
+});
+
+test("during an upgrade, an import is to be tried again, and is not called invalid", async (t) => {
+  const node = await HeldNode.start({}, { isUpgraded: false });
+  const importing = t.throwsAsync(
+    importDefinitions({ server: node.server, wait: {} }, { vhosts: [{ name: "v" }] }),
+  );
+  await node.pass(10_000);
+  t.like(await importing, { reason: "upgrading" });
 });

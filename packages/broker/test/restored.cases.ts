@@ -1,4 +1,5 @@
 // A restored member has every field of the state, and work that is too much for one entry goes on in the next.
+import { values } from "@coterie/state-machine";
 import test from "ava";
 import { leaseMs } from "../src/core/machine.ts";
 import { TestChannel, table } from "./channel.ts";
@@ -104,4 +105,12 @@ test("more delayed messages and sessions than one entry handles are all handled,
   );
   client.wait(1);
   t.deepEqual([client.bodies("q"), client.bodies("wills")], [numbers, numbers]);
+});
+
+test("a snapshot of a later format is refused", async (t) => {
+  const header = values().encode({ format: 2, time: 0, wall: 0 });
+  const chunks = [Buffer.of(0, 0, 0, header.length), header];
+  await t.throwsAsync(new Harness().machine.restore(ReadableStream.from(chunks)), {
+    message: /has format 2/,
+  });
 });

@@ -2,11 +2,13 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { memoryDisk } from "@coterie/storage";
 import { connect as connectByAmqp, credentials } from "amqplib";
 import test from "ava";
-import type { BrokerOptions } from "../src/index.ts";
+import { type BrokerOptions, createBroker } from "../src/index.ts";
 import { Brokers, Client, smallRaft } from "./brokers.ts";
 import type { Harness } from "./harness.ts";
+import { MqttClient } from "./mqtt-client.ts";
 
 test.serial(
   "after a restart durable queues are complete, and unacknowledged messages are delivered again",
@@ -178,5 +180,27 @@ test.serial(
     const node = brokers.nodes[2]!;
     while (node.messages("q").length === 0) await sleep(20);
     t.like(node.metrics(), { messages: 1, delayed: 1 });
+  },
+);
+
+test.serial(
+  "a node whose port is in use stops its log, and MQTT clients count towards connectionsMax",
+  async (t) => {
+    await using brokers = await Brokers.start(1, { connectionsMax: 1, mqtt: { port: 0 } });
+    const [{ address, mqttAddress }] = brokers.nodes;
+    using _ = await MqttClient.connect(mqttAddress, "first");
+    using excess = await MqttClient.connect(mqttAddress, "second");
+    t.like(excess.connack, { cmd: "closed" });
+    let closed = 0;
+    const log = async (_, { stateMachine }) => {
+      await stateMachine.open();
+      const propose = async (entry) => stateMachine.apply(entry, { index: 1, time: 0 });
+      return { propose, status: () => ({ leader: "a" }), [Symbol.asyncDispose]: async () => closed++ };
+    };
+    const { clock, random, failed } = brokers.hostOf(0);
+    const host = { id: "a", epoch: 1, clock, random, failed, disk: memoryDisk() };
+    const options = { log, voters: ["a"], port: Number(address.split(":")[1]) };
+    await t.throwsAsync(createBroker(host, options), { code: "EADDRINUSE" });
+    t.is(closed, 1);
   },
 );

@@ -431,3 +431,32 @@ test("a move of any number of messages keeps their order, and stops at the limit
   const bodies = ["limited", "all"].flatMap((queue) => node.server.messages(queue, { limit: 2_000 }));
   t.is(bodies.map(({ body }) => Buffer.from(body)).join(), range(2_000).join());
 });
+
+test("a full node reads on from consumers of every protocol, and a publisher waits while the log is still behind", async (t) => {
+  const node = await HeldNode.start({ bytesMax: 1_024 });
+  const [amqp, mqtt, { client, socket }] = [await node.amqp(), await node.mqtt("m"), await node.amqp1(rhea)];
+  const request = (size) =>
+    node.server.request([
+      ["basic.publish", to("none"), { properties: Buffer.alloc(2), body: Buffer.alloc(size) }],
+    ]);
+  await amqp.ask([1, "basic.publish", to("q"), Buffer.alloc(2_000)]);
+  await node.wait(250);
+  await amqp.ask([1, "basic.publish", to("none"), Buffer.alloc(0)]);
+  await mqtt.ask(mqttFilter("t"));
+  await node.run(client.open_receiver("other"));
+  t.deepEqual(
+    [amqp.socket, mqtt.socket, socket].map((one) => one.isPaused()),
+    [true, false, false],
+  );
+  await node.run(node.server.purge("q"));
+  for (const size of [0, 0, 11 * mebibyte, 11 * mebibyte, 11 * mebibyte]) {
+    void request(size);
+    await node.pass(0);
+  }
+  // These bytes were read before the pause.
+  amqp.socket.emit("data", amqp.encode(1, "tx.select"));
+  await node.pass(250);
+  t.true(amqp.socket.isPaused());
+  await node.settle();
+  t.false(amqp.socket.isPaused());
+});

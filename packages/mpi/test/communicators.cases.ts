@@ -1,5 +1,5 @@
 // Groups made by `split`, operations that overlap, the limits of arguments, and the end of a process.
-import { deepEqual } from "node:assert/strict";
+import { isDeepStrictEqual } from "node:util";
 import test from "ava";
 import { results, run } from "../simulation/program.ts";
 import { max, min, sum } from "../src/index.ts";
@@ -79,7 +79,7 @@ test("data keeps its type, and may be changed once its send is complete", async 
     }
     return received;
   });
-  for (const end of ends) t.notThrows(() => deepEqual(end, [...values(), ...values()]));
+  for (const end of ends) t.true(isDeepStrictEqual(end, [...values(), ...values()]));
 });
 
 test("tags, ranks, buffers and receives can be used up to their limits, and no further", async (t) => {

@@ -1,9 +1,10 @@
 // The stream of frames between two processes on one machine, with a socket and shared memory that the test controls.
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { equal, ok } from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../log-engine/test/draws.ts";
@@ -131,7 +132,7 @@ test("frames arrive complete and in order, however they are cut, and whenever me
       );
     }
     equal(arrived.length, sent.length);
-    for (const [i, one] of sent.entries()) deepEqual(arrived[i], one);
+    for (const [i, one] of sent.entries()) ok(isDeepStrictEqual(arrived[i], one), `frame ${i}`);
   });
   t.deepEqual([situations.missed, await readdir(folder)], [[], []]);
 });
