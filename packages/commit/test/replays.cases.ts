@@ -7,9 +7,10 @@ import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../log-engine/test/draws.ts";
 import { ConflictError } from "../src/index.ts";
+import { ReplayedWork } from "../src/node/replayed-work.ts";
 import { Retries } from "../src/node/retries.ts";
 import { RunningTransaction } from "../src/node/running-transaction.ts";
-import { id, VirtualTime } from "./support/virtual-time.ts";
+import { id, tick, VirtualTime } from "./support/virtual-time.ts";
 
 const target = { name: "store", session: (perform) => perform };
 const conflict = (name = "store") => ({
@@ -33,11 +34,11 @@ test("a work function that is called once commits only in an attempt with exactl
     const attempt = async (work) => {
       const done = [];
       const number = attempts.push(done);
-      if (isLikely(0.2)) version++;
+      if (isLikely(0.4)) version++;
       const running = new RunningTransaction(id(number), async (_, operation) => {
         const entry = [operation, operation % 2 ? version : 0];
         done.push(entry);
-        await clock.sleep(between(0, 3));
+        await clock.sleep(pick([0, 1, 3, 6]));
         situations.reach("a result of an earlier attempt comes late", attempts.length > number);
         if (isLikely(0.15)) throw new ConflictError("store");
         if (isLikely(0.97)) return entry[1];
@@ -173,4 +174,20 @@ test("transactions that keep conflicting at a participant take turns, and no tur
   retries.stop();
   equal(clock.alarms.size, 0);
   t.deepEqual([await stopped, starts.stopped], ["aborted", undefined]);
+});
+
+test("a result or an error that comes from an earlier attempt does not reach the work function", async (t) => {
+  for (const end of ["resolve", "reject"]) {
+    const answers = [];
+    const attempt = (serial) =>
+      new RunningTransaction(id(serial), () => answers[answers.push(Promise.withResolvers()) - 1].promise);
+    const replayed = new ReplayedWork((tx) => Promise.all([0, 1].map(tx.on(target))));
+    const first = replayed.run(attempt(1));
+    answers[1].reject(new ConflictError("store"));
+    await t.throwsAsync(first);
+    const second = replayed.run(attempt(2));
+    answers[0][end]("old");
+    for (const index of [2, 3]) await tick().then(() => answers[index].resolve("new"));
+    t.deepEqual(await second, ["new", "new"]);
+  }
 });

@@ -5,6 +5,7 @@ import { collectionSizes, World } from "@coterie/simulation";
 import test from "ava";
 import { sleep, started } from "../../simulation/test/services.ts";
 import { ConflictError, createCoordinator, LostError, via } from "../src/index.ts";
+import { CoordinatorLog } from "../src/node/coordinator-log.ts";
 
 const session = (perform) => perform;
 const at = (node, name = "a") => ({ node, name, session });
@@ -322,5 +323,21 @@ test("a coordinator can be created after its disk has failed at the first try", 
       coordinator.transaction(() => 7),
     ),
     { result: 7 },
+  );
+});
+
+test("after a restart, an acceptor takes no part in transactions that are older than its stored horizon", async (t) => {
+  const { world, restart } = await cluster(2, { termination: "paxos", acceptors: ["n2"] });
+  await world.call("n2", async ({ coordinator, host }) => {
+    await coordinator[Symbol.asyncDispose]();
+    await using log = await CoordinatorLog.open(host, 1);
+    await log.append([{ kind: { $case: "horizon", value: Math.floor(host.clock.wall()) + 1_000 } }]);
+  });
+  await restart("n2");
+  const statusOf = ({ coordinator }) =>
+    coordinator.transaction(using(at("n2")), { timeoutMs: 2_000 }).then(({ status }) => status);
+  t.deepEqual(
+    [await world.call("n1", statusOf), await world.call("n1", statusOf)],
+    ["in-doubt", "committed"],
   );
 });

@@ -431,8 +431,7 @@ test("a transaction that loses its lock while it waits for another connection is
   const preparing = t.throwsAsync(participant.prepare(id(8), []));
   const oldest = query(7, "INSERT INTO x VALUES (7)");
   reader.exec("COMMIT");
-  await Promise.all([preparing, oldest]);
-  await participant.commitAlone!(id(7));
+  await Promise.all([preparing, oldest.then(() => participant.commitAlone!(id(7)))]);
   t.deepEqual([rows("SELECT id FROM x"), rows("SELECT id FROM coterie_promises")], [[[1], [2], [7]], []]);
 });
 
