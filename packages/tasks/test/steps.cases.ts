@@ -392,3 +392,20 @@ for (const catchUp of ["none", "all"])
         t.deepEqual([(await tasks.counts("job")).waiting, others], [3, []], `${step}`);
       });
   });
+
+test("closing gives up an output that cannot be sent after five seconds", (t) =>
+  run(async ({ tasks, once, pause, host }) => {
+    let isBusy = true;
+    const refuse = () => once(/"put".*replies/, (real) => (isBusy ? refuse() && busy() : real()));
+    refuse();
+    await tasks.work("job", () => 1);
+    const call = nameOf(tasks.run("job", 1, { onProgress() {} }));
+    await pause(100);
+    const began = host.clock.now();
+    await tasks.drain();
+    t.true(host.clock.now() - began < 5_500);
+    isBusy = false;
+    await tasks.add("replies.other", 1);
+    await tasks.close();
+    t.is(await call, "StoppedError true");
+  }));
