@@ -327,3 +327,13 @@ test("a page connects again after a message that it cannot read, and a client th
   pages.close();
   t.throws(() => pages.open("counter", "a"), { code: "closed" });
 });
+
+test("a gateway whose host fails sends its pages to the next gateway", async (t) => {
+  const [failing, healthy] = [await started(t), await started(t)];
+  const [first, second] = [await served(t, failing.objects), await served(t, healthy.objects)];
+  client(t, [first.url, second.url]);
+  await until(() => first.gateway.metrics().connections === 1);
+  failing.objects.host.fail(new Error("The disk is full."));
+  await until(() => second.gateway.metrics().connections === 1 && first.gateway.metrics().connections === 0);
+  t.true(failing.objects.stopped.aborted);
+});

@@ -201,3 +201,11 @@ onPage(
     t.deepEqual([object.status, await patient], ["closed", "limit false"]);
   },
 );
+
+onPage("10,000 calls may wait for a connection, and no more", async (t, { session, open }) => {
+  session.limits = undefined;
+  const object = await open({}, false);
+  for (let i = 0; i < 10_000; i++) session.calls.add(object, {}, {}).catch(() => {});
+  t.is(await endOf(object.call("add")), "busy false");
+  session.calls.rejectAll(object, { code: "closed" });
+});

@@ -16,3 +16,4 @@ import "./attempts.simulation.cases.ts";
 import "./placement.simulation.cases.ts";
 import "./channels.simulation.cases.ts";
 import "./runs.simulation.cases.ts";
+import "./removals.simulation.cases.ts";

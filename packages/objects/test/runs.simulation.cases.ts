@@ -440,3 +440,22 @@ test("runs: a result that is too large fails the run, and a wait that is cancell
       t.deepEqual([await result(), await children()], ["WorkflowFailedError", []]);
     },
   ));
+
+test("runs: reports of tasks are never given up, and a task waits while its node is not connected to tasks", (t) =>
+  withRuns({ flow: (run) => run.task("pay") }, async (scene) => {
+    const { objects, call, pause, result, log } = scene;
+    const tasks = {
+      addFlow: () => t.fail(),
+      configure: async (_, options) => log.push(Math.min(options.attemptsMax, options.lostAttemptsMax)),
+      work: async () => ({ [Symbol.asyncDispose]: async () => log.push("closed") }),
+    };
+    const [first, second] = [await connectTasks(objects, tasks), await connectTasks(objects, { ...tasks })];
+    await second[Symbol.asyncDispose]();
+    await call("start");
+    await pause(100);
+    const queue = await queueOf(scene);
+    await first[Symbol.asyncDispose]();
+    await pause(3_000);
+    await queue.report(0, { isDone: true, output: 7 });
+    t.deepEqual([await result(), log], [7, [1e6, 1e6, "closed", "closed"]]);
+  }));
