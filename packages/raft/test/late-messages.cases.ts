@@ -1,34 +1,8 @@
 // Messages that arrive in a state that lasts only for a moment, or that belong to an earlier term, disk or restore.
-import { Configuration, EntryKind } from "@coterie/log-engine";
 import test from "ava";
 import { Proposals } from "../src/core/pending-proposals.ts";
 import { RunningCores, voters } from "./running-cores.ts";
-
-/** a leads term 1, and all members have committed its first entry. */
-const led = (options = {}) => new RunningCores(["a", "b", "c"], { marksFolder: true, ...options }).start();
-
-/** Gives a member one message, and returns the messages that it sends, by kind. */
-function tell(cores, from, to, $case, value, more = {}) {
-  cores.drop();
-  cores.receive({ from, to, message: { term: 1, body: { $case, value }, ...more } });
-  return Object.fromEntries(cores.network.map(({ message: { body } }) => [body.$case, body.value]));
-}
-
-const entry = (index, term, more = {}) => ({
-  ...{ index, term, kind: EntryKind.NOOP, time: 0, origin: "", id: 0, data: new Uint8Array(), ...more },
-});
-const configuration = (index, voting, learning) => {
-  const members = { voters: voters(...voting), outgoing: [], learners: voters(...learning) };
-  return entry(index, 1, { kind: EntryKind.CONFIGURATION, data: Configuration.encode(members).finish() });
-};
-const append = (entries, leaderCommit = 1) => ({
-  prevLogIndex: 1,
-  prevLogTerm: 1,
-  entries,
-  leaderCommit,
-  round: 0,
-});
-const markOf = (cores, id) => cores.get(id).core.s.identity.mark;
+import { append, configuration, entry, led, markOf, tell } from "./single-messages.ts";
 
 /** Begins a read. Returns a function that tells whether it is confirmed. */
 function read(cores, id) {

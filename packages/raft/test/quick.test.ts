@@ -14,6 +14,7 @@ import "./leaderless-warning.cases.ts";
 import "./lease.cases.ts";
 import "./lost-and-hidden.cases.ts";
 import "./members.cases.ts";
+import "./mistaken-identity.cases.ts";
 import "./node-parts.cases.ts";
 import "./paper.cases.ts";
 import "./planted.cases.ts";
