@@ -79,6 +79,23 @@ for (const kind of Object.keys(kinds)) {
       t.deepEqual([clock.wakes.size, host.b.channels.size], [0, 0]);
     });
 
+  test(`${kind}: a call that is aborted or times out is forgotten at once, although no node answers`, async (t) => {
+    const { hosts, clock, a } = await open(kind, "abc");
+    hosts.loses = () => true;
+    const stop = new AbortController();
+    const calls = [{ signal: stop.signal }, { timeoutMs: 50 }].flatMap((wait) =>
+      [a.get("k", wait), a.put("k", 1, wait)].map(outcomeOf),
+    );
+    await clock.pass(10);
+    t.is(a.metrics().calls, 4);
+    stop.abort();
+    await clock.pass(10);
+    t.is(a.metrics().calls, 2);
+    await clock.pass(50);
+    t.is(a.metrics().calls, 0);
+    t.false(calls.some(({ is }) => is === "pending" || is === "done"));
+  });
+
   test(`${kind}: leave waits for the other nodes, also for two callers, but not on the only node`, async (t) => {
     const { hosts, clock, finish, a, b } = await open(kind, "abc", { copies: 1 });
     for (let i = 0; i < 12; i++) await finish(a.put(`${i}`, i));
@@ -238,4 +255,23 @@ test("kademlia: an invalid address does not stop a node, and a node that is gone
     "disconnect c",
   ]);
   t.is(a.metrics().contacts, 0);
+});
+
+test("each later write of a merged value follows the last deletion, so that no older value returns", async (t) => {
+  const merge = (one, other) => [...new Set([...one, ...other])].sort();
+  const { hosts, clock, finish, a } = await open("members", "abc", { merge, repairIntervalMs: 600_000 });
+  const without = (id) => {
+    hosts.loses = ({ from, to }) => from === id || to === id;
+  };
+  await finish(a.put("k", ["deleted"]));
+  await clock.pass(10);
+  without("c");
+  await finish(a.delete("k"));
+  await finish(a.put("k", ["first"]));
+  await finish(a.put("k", ["second"]));
+  const writes = hosts.sent.filter(({ message }) => message.kind.$case === "write");
+  const [deletion] = writes.flatMap(({ message }) => message.kind.value.entries).filter((one) => one.deleted);
+  t.deepEqual(writes.at(-1).message.kind.value.entries[0].after, deletion.stamp);
+  without("b");
+  t.deepEqual((await finish(a.get("k"))).value, ["first", "second"]);
 });

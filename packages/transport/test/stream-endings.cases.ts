@@ -79,6 +79,23 @@ test("a source that ends because the reader has stopped does not count as comple
   t.true(signal.aborted, "the source learns that a complete stream is over");
 });
 
+test("a source is not asked for more if the reader has stopped while it fetched a piece", async (t) => {
+  const { network, reader, writer } = open();
+  const slow = Promise.withResolvers();
+  let asked = 0;
+  writer.offer("slow", async function* () {
+    for (; asked < 20; asked++) yield asked === 1 ? await slow.promise : Uint8Array.of(asked);
+  });
+  const stream = reader.fetch("w", "slow");
+  await Promise.all([stream.next(), network.calm()]);
+  await stream.return();
+  await network.calm();
+  slow.resolve(Uint8Array.of(1));
+  await network.calm();
+  t.is(asked, 1);
+  t.false(network.sent.some(({ message }) => message.kind === StreamKind.END));
+});
+
 test("closing fails a waiting reader and later ones", async (t) => {
   const { clock, reader, read } = open();
   const waiting = read(reader.fetch("w", "x"));

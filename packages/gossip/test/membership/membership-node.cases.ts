@@ -162,11 +162,13 @@ test("events and metadata leave at once, and up to their limits", async (t) => {
   await clock.pass(20_000);
   const heard = [];
   for (const member of [a, b])
-    member.on("event", ({ from, payload }) => heard.push(`${from} ${payload.length}`));
-  a.broadcast("é", new Uint8Array(510));
+    member.on("event", ({ from, payload }) => heard.push(`${from} ${payload.length} ${payload[0]}`));
+  const reused = Buffer.alloc(510, 1);
+  a.broadcast("é", reused);
+  reused.fill(2);
   t.throws(() => a.broadcast("é", new Uint8Array(511)), { code: "GOSSIP_OPTION" });
   await clock.pass(1);
-  t.deepEqual(heard, ["a 510", "a 510"]);
+  t.deepEqual(heard, ["a 510 1", "a 510 1"]);
   await clock.pass(3_000);
   a.update({ zone: "new" });
   await clock.pass(1);

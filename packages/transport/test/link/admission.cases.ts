@@ -7,7 +7,7 @@ import { outcomeOf } from "../../../node-kit/test/hand-clock.ts";
 import { LinkKind } from "../../src/gen/link.ts";
 import { linkFrame, question, readLinkFrame } from "../../src/wire/link-frame.ts";
 import { Challenges } from "../../src/wire-v1/challenges.ts";
-import { beginsWithHello, newNonce, routingIdOf } from "../../src/wire-v1/routing-id.ts";
+import { beginsWithHello, newNonce, parseIdentity, routingIdOf } from "../../src/wire-v1/routing-id.ts";
 import { createHello } from "../../src/zmq/hello.ts";
 import { Proofs } from "../../src/zmq/proof.ts";
 import { textFrame } from "../support/frames.ts";
@@ -162,6 +162,38 @@ test("a second process waits for as long as the first is alive, however idle, an
   t.deepEqual(b.heard, []);
   await sockets.pass(4_500);
   t.deepEqual(b.heard, ["a second"]);
+});
+
+test("a process keeps its id while any one of its connections is alive", async (t) => {
+  for (const closed of [0, 1]) {
+    const sockets = new HandSockets();
+    const [a, b] = await sockets.pair();
+    a.bulk.send("b", "on both lanes");
+    await sockets.calm();
+    a.wires()[closed].cut();
+    const { routingId, hello } = helloOf("a");
+    t.deepEqual(kindsOf(await sockets.dial(b.address, routingId).say(...hello)), [LinkKind.REFUSAL]);
+  }
+});
+
+test("a peer of the first release keeps its id against a process with the same epoch", async (t) => {
+  const sockets = new HandSockets();
+  const b = sockets.node("b");
+  await sockets.dial(b.address, oldRoute("a", 1)).say(record("first"));
+  const { routingId, hello } = helloOf("a");
+  t.deepEqual(kindsOf(await sockets.dial(b.address, routingId).say(...hello)), [LinkKind.REFUSAL]);
+});
+
+test("a challenge for a connection that has ended is not answered", async (t) => {
+  const sockets = new HandSockets();
+  const [a] = await sockets.pair({ security: securityOf("a") }, { security: securityOf("b") });
+  const [ended] = a.wires();
+  ended.cut();
+  await sockets.pass(1_000);
+  const { nonce } = parseIdentity(ended.route);
+  const challenge = linkFrame({ kind: LinkKind.CHALLENGE, nonce, token: "t".repeat(22) });
+  await sockets.dial(a.address, `cb#1>a@${addressOf("b")}`).say(challenge);
+  t.is(a.metrics().strangeChallenges, 1);
 });
 
 test("a process that restarts is admitted at once, without a warning", async (t) => {
