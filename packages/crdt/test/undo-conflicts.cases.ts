@@ -41,6 +41,29 @@ test("three writers undo their writes to a register in any order, and the last w
   }
 });
 
+test("no undone value returns to a register if no replica writes between the undos", (t) => {
+  const writers = [0, 1, 0, 2, 1];
+  for (const order of new Set(
+    orders([], writers.keys().toArray()).map((all) => all.map(([at]) => writers[at]).join("")),
+  )) {
+    const { roots, undos, meet } = team(schema.lwwRegister(), 3);
+    const left = [...writers.entries()];
+    for (const [value, who] of left) {
+      roots[who].set(value);
+      meet();
+    }
+    for (const who of [...order].map(Number)) {
+      undos[who].undo();
+      left.splice(
+        left.findLastIndex(([, writer]) => writer === who),
+        1,
+      );
+      meet();
+      t.is(roots[0].value, left.at(-1)?.[0], order);
+    }
+  }
+});
+
 for (const kind of ["lwwRegister", "mvRegister"])
   test(`undo in a ${kind} leaves what another replica has written or cleared since`, (t) => {
     for (const [own, other, wanted] of [
