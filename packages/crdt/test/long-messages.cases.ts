@@ -64,6 +64,28 @@ test("messages of any length arrive completely and once over a channel that lose
   );
 });
 
+test("a message of the largest size arrives with tiny parts or limits, or is refused if it can never fit", async (t) => {
+  for (const [options, arrives] of [
+    [{ partBytes: 1, messageBytesMax: 2 }, true],
+    [{ partBytes: 10, messageBytesMax: 1_000 }, true],
+    [{ partBytes: 100, messageBytesMax: 150 }, true],
+    [{ partBytes: 100, messageBytesMax: 150, heldBytesMax: 918 }, true],
+    [{ partBytes: 100, messageBytesMax: 150, heldBytesMax: 917 }, false],
+  ]) {
+    const world = worldOf(1, {}, options);
+    await world.runFor(1);
+    const message = bytesOf(options.messageBytesMax);
+    world.on("a", ({ messages }) => messages.send("b", message));
+    await world.runFor(5_000);
+    const { sending, longRefused } = world.node("a")!.messages.metrics();
+    t.deepEqual(
+      [world.node("b")!.received, sending, longRefused],
+      arrives ? [[message], 0, 0] : [[], 0, 1],
+      JSON.stringify(options),
+    );
+  }
+});
+
 test("on a reliable channel each part is sent once", async (t) => {
   const world = worldOf(1, {});
   await world.runFor(1);
@@ -188,13 +210,15 @@ test("announced lengths take no memory; received parts are limited and eventuall
   const { messages, hearFrame, pass, received } = alone({ ...small, heldBytesMax });
   const held = (): number => messages.metrics().heldBytes!;
   hearFrame(part(0, 99_999, 1, 31));
-  t.true(held() < 1_000);
-  hearFrame(part(0, 99_999, 1, 32));
-  hearFrame(part(0, 99_999, 1, 90_000));
-  t.true(held() < 1_000, "beyond the window nothing is kept");
+  t.is(held(), 0, "this message can never fit");
+  hearFrame(part(0, 70, 1, 31));
+  t.is(held(), 513);
+  hearFrame(part(0, 70, 1, 32));
+  hearFrame(part(0, 70, 1, 69));
+  t.is(held(), 513, "beyond the window nothing is kept");
   // Many peers send one-byte parts of ever new long messages, in and out of order.
   for (let n = 0; n < 2_000; n++) {
-    hearFrame(part(n % 9, 90_000, 1 + (n % 3) * 2_000, n % 32), `peer ${n % 50}`);
+    hearFrame(part(n % 9, n % 3 === 0 ? 70 : 9_600, 1 + (n % 3) * 149, n % 32), `peer ${n % 50}`);
     t.true(held() <= heldBytesMax);
   }
   t.true(held() > 0);

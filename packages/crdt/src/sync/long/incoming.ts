@@ -3,6 +3,11 @@ import { type Have, type Part, partsOf, type TransferId, WINDOW } from "./frames
 /** Approximate memory overhead per part. Without it, many tiny parts could take far more memory than their bytes. */
 export const overheadBytes = 256;
 
+/** The memory needed to receive a whole message of `length` bytes in parts of `size` bytes. */
+export function neededBytes(length: number, size: number): number {
+  return length + (partsOf(length, size) + 1) * overheadBytes;
+}
+
 /** A long message of which only some parts have arrived. Memory is used only for these parts. */
 export class Incoming {
   readonly id: TransferId;

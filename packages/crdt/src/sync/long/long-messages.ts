@@ -10,7 +10,7 @@ import {
   sameId,
   type TransferId,
 } from "./frames.ts";
-import { Incoming, overheadBytes } from "./incoming.ts";
+import { Incoming, neededBytes, overheadBytes } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
 
 const OPTIONS = [
@@ -31,7 +31,10 @@ export interface LongMessagesOptions {
   readonly partBytes?: number;
   /** Longer messages are neither sent nor received. Default 67,108,864 bytes. */
   readonly messageBytesMax?: number;
-  /** Maximum memory for incomplete messages from all peers, in bytes. Default twice `messageBytesMax`. */
+  /**
+   * Maximum memory for incomplete messages from all peers, in bytes. Each part counts 256 bytes more than its size. A message
+   * that can never fit is refused. Default: enough for two messages of `messageBytesMax` in parts of `partBytes`.
+   */
   readonly heldBytesMax?: number;
   /** Maximum number of long messages being sent at the same time, with at most one to each peer. Default 16. */
   readonly sendingMax?: number;
@@ -108,20 +111,22 @@ class Long implements LongMessages {
   constructor(host: SyncHost, channel: BytesChannel, options: LongMessagesOptions) {
     checkOptions(options, OPTIONS);
     const { messageBytesMax = 1 << 26 } = options;
-    this.#options = {
+    const given = {
       partBytes: options.partBytes ?? 1 << 16,
       messageBytesMax,
-      heldBytesMax: options.heldBytesMax ?? 2 * messageBytesMax,
+      heldBytesMax: options.heldBytesMax ?? Number.POSITIVE_INFINITY,
       sendingMax: options.sendingMax ?? 16,
       retryMs: options.retryMs ?? 200,
       silenceMs: options.silenceMs ?? 10_000,
       accept: options.accept ?? (() => true),
     };
-    for (const [name, value] of Object.entries(this.#options))
+    for (const [name, value] of Object.entries(given))
       if (typeof value !== "function" && !(typeof value === "number" && value >= 1))
         throw new InvalidArgumentError(`${name} must be a number of at least 1, not ${describe(value)}.`);
-    if (!Number.isSafeInteger(this.#options.partBytes))
-      throw new InvalidArgumentError(`partBytes must be a whole number, not ${this.#options.partBytes}.`);
+    if (!Number.isSafeInteger(given.partBytes))
+      throw new InvalidArgumentError(`partBytes must be a whole number, not ${given.partBytes}.`);
+    const heldBytesMax = options.heldBytesMax ?? 2 * neededBytes(messageBytesMax, given.partBytes);
+    this.#options = { ...given, heldBytesMax };
     this.#clock = host.clock;
     this.#channel = channel;
     // A random incarnation, because parts sent before a restart may still arrive.
@@ -225,7 +230,7 @@ class Long implements LongMessages {
       this.#write(from, { kind: "have", id: part.id, base: Math.ceil(part.length / part.size), mask: 0 });
       return;
     }
-    if (part.length > messageBytesMax) {
+    if (part.length > messageBytesMax || neededBytes(part.length, part.size) > heldBytesMax) {
       this.#write(from, { kind: "refused", id: part.id });
       return;
     }
