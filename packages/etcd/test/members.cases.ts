@@ -11,8 +11,15 @@ class Consensus {
   addresses = [];
   isBusy = false;
   isReady = true;
+  membersIndex = 0;
 
-  status = () => ({ leader: this.leader, voters: this.voters, learners: this.learners, term: 3 });
+  status = () => {
+    const { leader, voters, learners, membersIndex } = this;
+    return { leader, voters, learners, membersIndex, commitIndex: 0, term: 3 };
+  };
+  barrier = async () => {
+    throw new Error("timed out");
+  };
   addLearner = async (id, address) => {
     if (this.isBusy) throw new Error("another change is in progress");
     this.learners = [...this.learners, id];
@@ -200,7 +207,12 @@ test("a change waits for a leader, and the next leader completes it despite fail
   for (const period of [3, 4, 5, 7]) {
     const { cluster, consensus, all, call, settle, list } = await start(["a", "b"]);
     consensus.leader = "elsewhere";
-    t.like((await call(...requests.add)).member, { ID, name: "", isLearner: false });
+    t.is(await call(...requests.add), "request timed out");
+    const { members } = await call("Cluster/MemberList");
+    t.like(
+      members.find((one) => one.ID === ID),
+      { name: "", isLearner: false },
+    );
     t.is(await call(...requests.add), "Peer URLs already exists");
     await all[1].server.backend.catchUp();
     await settle();
@@ -215,6 +227,21 @@ test("a change waits for a leader, and the next leader completes it despite fail
     await cluster.run(20);
     t.deepEqual([roleOf(consensus), consensus.addresses.length], ["voter", 1]);
     t.is(all[1].server.backend.shared.members.get(added).wanted, undefined);
+  }
+});
+
+test("a removal that is not committed in time fails, and continues", async (t) => {
+  for (const id of ["a", "b"]) {
+    const { consensus, call, settle } = await start(["a", "b", "c"]);
+    const remove = () => call("Cluster/MemberRemove", { ID: memberIdOf(id) });
+    consensus.leader = "elsewhere";
+    t.is(await remove(), "request timed out", id);
+    const { voters } = consensus;
+    Object.assign(consensus, { voters: voters.filter((other) => other !== id), membersIndex: 1_000 });
+    t.is(await remove(), "request timed out", `the removal of ${id} is only appended`);
+    Object.assign(consensus, { voters, membersIndex: 0, leader: "a" });
+    await settle();
+    t.false(consensus.voters.includes(id));
   }
 });
 

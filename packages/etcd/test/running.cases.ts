@@ -65,6 +65,30 @@ test.serial("a cluster on all interfaces grows as kubeadm grows it, and its memb
     });
 });
 
+test.serial("a follower and a leader confirm their own removal", async (t) => {
+  const { start } = await servers(t);
+  const urls = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
+  const all = await Promise.all(
+    urls.map((url, at) =>
+      start(
+        `m${at}`,
+        `--insecure --listen-peer-urls=${url} --initial-advertise-peer-urls=${url} --election-timeout=500
+         --heartbeat-interval=50 --initial-cluster=${urls.map((one, n) => `m${n}=${one}`)}`,
+      ),
+    ),
+  );
+  for (const leads of [false, true]) {
+    for (const one of all) await until(() => one.put("a", "leader"));
+    const statuses = await Promise.all(all.map((one) => one.call("Maintenance/Status")));
+    const at = statuses.findIndex(({ header, leader }) => (header.memberId === leader) === leads);
+    const [leaving] = all.splice(at, 1);
+    const { members } = await leaving.call("Cluster/MemberRemove", { ID: statuses[at].header.memberId });
+    t.is(members.length, all.length);
+    await leaving.stop();
+  }
+  await until(() => all[0].put("the last", "member"));
+});
+
 test.serial("a single server in a container announces a usable URL, and admits no members", async (t) => {
   const { folder, start } = await servers(t);
   const server = await start(

@@ -210,16 +210,33 @@ export class Members implements Disposable {
     return found;
   }
 
+  /** Stores a request. Returns whether the change was completed in time. */
   async #change(
     id: string,
     change: Partial<MemberRecord>,
-    isDone: () => boolean,
+    isDone: () => boolean | Promise<boolean>,
     waitMs: number = changeMs,
-  ): Promise<void> {
+  ): Promise<boolean> {
     if (!this.#consensus) throw errors.fixedMembers();
     await this.#write(id, change);
     const { clock } = this.#backend.host;
-    for (const until = clock.now() + waitMs; !isDone() && clock.now() < until; ) await this.#pause();
+    for (const until = clock.now() + waitMs; !(await isDone()); await this.#pause())
+      if (clock.now() >= until) return false;
+    return true;
+  }
+
+  /** Whether this member knows that a removal is committed. */
+  async #isRemoved(id: string): Promise<boolean> {
+    if (id !== this.#backend.host.id) return !this.ids.includes(id) && !this.#backend.shared.members.has(id);
+    // A removed member receives no more entries, so it never sees the end of the request.
+    const consensus = this.#consensus!;
+    const { membersIndex, commitIndex } = consensus.status();
+    if (!this.ids.includes(id) && membersIndex <= commitIndex) return true;
+    // A follower does not even receive its removal. Only the errors of its calls contain the leader's notice.
+    return consensus.barrier({ timeoutMs: reconcileMs }).then(
+      () => false,
+      (error: Error) => error.message.includes("reports that it was removed"),
+    );
   }
 
   /** Adds the calls of etcd's service Cluster, and the call that transfers the leadership. */
@@ -241,7 +258,9 @@ export class Members implements Disposable {
       const id = nodeIdOf(peerURLs[0]!);
       if (this.ids.includes(id)) throw errors.peerUrlExists();
       const wanted = isLearner ? "learner" : "voter";
-      await this.#change(id, { peerUrls: peerURLs, wanted, isLearner }, () => this.ids.includes(id));
+      const isAdded = (): boolean => this.ids.includes(id);
+      if (!(await this.#change(id, { peerUrls: peerURLs, wanted, isLearner }, isAdded)))
+        throw errors.timedOut();
       const { header, members } = this.#list();
       return { header, member: members.find((one) => one.ID === memberIdOf(id)), members };
     });
@@ -249,9 +268,10 @@ export class Members implements Disposable {
       await this.#requireRoot(caller);
       const id = this.#find(ID);
       this.#checkRemoval(id);
-      const isGone = (): boolean => !this.ids.includes(id) && !this.#backend.shared.members.has(id);
-      await this.#change(id, { wanted: "gone" }, isGone);
-      return this.#list();
+      // After a success, the operator stops the member. So it must no longer count towards the majority.
+      if (!(await this.#change(id, { wanted: "gone" }, () => this.#isRemoved(id)))) throw errors.timedOut();
+      const { header, members } = this.#list();
+      return { header, members: members.filter((one) => one.ID !== memberIdOf(id)) };
     });
     calls.unary("Cluster/MemberPromote", MemberRequest, MemberListResponse, async ({ ID }, caller) => {
       await this.#requireRoot(caller);
@@ -259,8 +279,7 @@ export class Members implements Disposable {
       if (!this.#current.learners.includes(id)) throw errors.memberNotLearner();
       const before = this.#backend.shared.members.get(id)?.wanted;
       const isVoter = (): boolean => this.#current.voters.includes(id);
-      await this.#change(id, { wanted: "voter" }, isVoter, promoteMs);
-      if (isVoter()) return this.#list();
+      if (await this.#change(id, { wanted: "voter" }, isVoter, promoteMs)) return this.#list();
       // A promotion that has failed must not happen later.
       if (before !== "voter") await this.#endRequest(id, "voter");
       throw errors.learnerNotReady();
