@@ -114,6 +114,20 @@ test("owners copy what each lacks, in several messages and at the given rate, an
   t.deepEqual([node.round(), node.asked], [10_000, []], "the same owners need no comparison");
 });
 
+test("ranges that did not fit into an answer are compared next, each for its own arc", (t) => {
+  const a = member(many("a", 300));
+  const compare = ({ ranges }) => a.compare({ ranges: ranges.slice(0, 1) });
+  const node = new Node(member([], 0), { a: { compare, read: (keys) => a.read(keys) } }, "sa");
+  const half = 2 ** (identifierBits - 1);
+  const arcs = [
+    { ...node.arc, upTo: half },
+    { ...node.arc, after: half },
+  ];
+  node.rebalancer.change({ ...node.placement("sa"), arcs }, 0);
+  node.round();
+  t.deepEqual([node.replica.store.size, node.replica.complete.covers(0, 0)], [300, true]);
+});
+
 test("a round with a silent or full owner is repeated after growing pauses, until that owner has the values", (t) => {
   for (const isFull of [false, true]) {
     const peers = { a: member(), b: member([], 5, {}, { bytesMax: isFull ? 99 : 100 }) };
