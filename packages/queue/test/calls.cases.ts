@@ -183,6 +183,13 @@ test.serial(
   },
 );
 
+test("a put uses room that has come while its refusal was on the way", async (t) => {
+  const { queue, until, log } = await laggingNodes({ bytesMax: 400 });
+  await until(queue.put("x"));
+  log.after = ({ type }) => type === "put" && log.entries.length === 3 && queue.purge();
+  t.is(await until(queue.put("y")), 2);
+});
+
 test("puts keep their order while the group is asked for its version, and it is asked again only later", async (t) => {
   const { queue, until, log, clock, sent, state } = await laggingNodes();
   log.before = ({ type }) => type === "upgrade" && never();

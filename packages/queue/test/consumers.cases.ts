@@ -128,14 +128,31 @@ test("a delivery during a lapsed lease waits for the next renewal, and counts on
 
 test("a member that catches up by a snapshot learns which of its messages were taken back", async (t) => {
   const { a, b, queue, until, clock } = await laggingNodes({ holdMsMax: 500, backoffMs: 60_000 });
-  await until(queue.putAll(["early", "late"]));
+  await until(queue.putAll(["done", "early", "late"]));
+  const done = await until(b.existing("q").get());
+  await until(done.acknowledge());
   const early = await until(b.existing("q").get());
   await clock.pass(300);
   const late = await until(b.existing("q").get());
   b.log.isHeld = true;
   await clock.pass(300);
   await b.log.machine.restore(a.log.machine.snapshot());
-  t.deepEqual([early.signal.aborted, late.signal.aborted, b.metrics().heldHere], [true, false, 1]);
+  t.deepEqual(
+    [...[done, early, late].map(({ signal }) => signal.aborted), b.metrics().heldHere],
+    [false, true, false, 1],
+  );
+});
+
+test("the end of one attempt does not affect another attempt of the same message", async (t) => {
+  const { b, queue, until, clock } = await laggingNodes({ holdMsMax: 500, backoffMs: 0 });
+  await until(queue.put("x"));
+  const first = await until(queue.get());
+  await until(first.requeue());
+  const overdue = await until(b.existing("q").get());
+  await clock.pass(600);
+  const current = await until(b.existing("q").get());
+  t.is(await endOf(overdue.acknowledge()), "DeliveryLostError");
+  t.deepEqual([first.signal.aborted, current.signal.aborted, b.metrics().heldHere], [false, false, 1]);
 });
 
 test("an acknowledgement fails if the time limit has ended its delivery on the way, even if the message is gone", async (t) => {

@@ -167,6 +167,18 @@ test("replicas stay while the nodes keep changing, while there are too few, and 
   }
 });
 
+test("a member that is added again gets the same time to finish its calls", async (t) => {
+  const clock = new ManualClock();
+  const shard = new Members(clock, ["a"]);
+  const plan = { replicas: 1, members: () => candidates(["a"]) };
+  new ReplicaPlacement({ id: "a", clock }, [shard.on("a")], ["store"], plan);
+  for (const membersIndex of [5, 9]) {
+    Object.assign(shard, { voters: ["a", "b"], membersIndex, changedAt: clock.now() });
+    await clock.pass(8_000);
+    t.deepEqual([shard.faults, shard.voters], [[], ["a"]]);
+  }
+});
+
 test("a closed node begins no change of its next shard", async (t) => {
   const clock = new ManualClock();
   const shards = [0, 1].map(() => new Members(clock, ["a"]));

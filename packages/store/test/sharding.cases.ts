@@ -342,3 +342,44 @@ test("the revision of a quiet watch follows the store once its shard is far behi
   }
   t.deepEqual(revisions, [64, 200_000]);
 });
+
+test("a watch waits for a replica that has not seen the migrations of its keys yet", async (t) => {
+  const { stores, logs, until, clock } = laggingStores({ nodes: 2, shards: 3 });
+  const [[writer, reader], behind] = [stores, logs[1].members.get("n1")];
+  behind.isHeld = true;
+  const from = await until(writer.put("a", "0"));
+  for (const shard of [0, 1]) {
+    await until(writer.base.migrate(shard, oneKey("a"), shard + 1));
+    await until(writer.put("a", `${shard + 1}`));
+  }
+  const watch = reader.watch("a", { from });
+  const changes = Promise.all([1, 2, 3].map(async () => (await watch.next()).value.entry.value));
+  await clock.pass(100);
+  behind.isHeld = false;
+  behind.learn();
+  t.deepEqual(await until(changes), ["0", "1", "2"]);
+});
+
+test("a watch returns a later change even if that gets a lower revision than the watch's node has seen", async (t) => {
+  const { stores, logs, until } = await split({ nodes: 2 });
+  logs[1].members.get("n1").isHeld = true;
+  await until(stores[0].base.all[1].propose({ type: "advance", revision: 9_000 }));
+  const watch = stores[0].watch({});
+  const revision = await until(stores[1].put("a", ""));
+  t.deepEqual([revision < 9_000, (await until(watch.next())).value.revision], [true, revision]);
+});
+
+test("a change that is compacted while a watch waits for another shard is not returned without its previous entry", async (t) => {
+  const { store, logs, until, clock } = await split();
+  await until(store.put("a", "old"));
+  const revision = await until(store.put("a", "new"));
+  const watch = store.watch({}, { from: revision });
+  const member = logs[1].members.get("n0");
+  member.isHeld = true;
+  const ending = watch.next().catch(({ name }) => name);
+  await until(store.base.all[0].propose({ type: "compact", revision }));
+  member.isHeld = false;
+  member.learn();
+  await clock.pass(0);
+  t.is(await ending, "CompactedError");
+});
