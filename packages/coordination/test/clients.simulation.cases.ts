@@ -64,6 +64,15 @@ test("a write waits for a client's cache only for a round trip, and a client's w
       t.like(await world.call(reader, () => cache.read(`/${reader}`)), { content });
     }
   }
+  const { events } = world;
+  await world.runFor(1_000);
+  t.true(world.events - events < 200, "the client is told of each change once");
+  // Any change of rights may affect what the client has cached.
+  world.pause("n2");
+  t.is(
+    await world.call("n1", ({ rights }) => endOf(rights.set("/n1", {}, { timeoutMs: 100 }))),
+    "TimeoutError",
+  );
 });
 
 test("a client's read is sent only after the watches before it know their first revision", async (t) => {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
+import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { type Coordination, createCoordination } from "../src/index.ts";
 
 const ids = ["n1", "n2", "n3"];
@@ -29,7 +29,7 @@ export class Group {
       nodes: 4,
       start: (host) =>
         createCoordination(host, {
-          log: createRaft,
+          log: calmRaft,
           voters,
           votes: voters.includes(host.id),
           rights,

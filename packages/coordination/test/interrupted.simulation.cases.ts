@@ -1,6 +1,6 @@
-import { createRaft } from "@coterie/raft";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
+import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { createCoordination } from "../src/index.ts";
 
 /** Three members, and `n4`, which has no vote. */
@@ -11,7 +11,7 @@ async function open(seed) {
     nodes: 4,
     start: (host) =>
       createCoordination(host, {
-        log: createRaft,
+        log: calmRaft,
         voters,
         votes: voters.includes(host.id),
         leaseMs: 3_000,

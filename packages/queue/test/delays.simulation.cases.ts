@@ -1,8 +1,8 @@
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Machine } from "../src/core/machine.ts";
 import { openQueues } from "../src/node/queues.ts";
+import { calmRaft } from "./calm-raft.ts";
 
 const voters = ["n1", "n2", "n3"];
 
@@ -14,8 +14,7 @@ async function began(versions = {}) {
     nodes: 3,
     async start(host) {
       const machine = Object.assign(new Machine(), { version: versions[host.id] ?? 3 });
-      const log = (on, options) => createRaft(on, { ...options, heartbeatIntervalMs: 300 });
-      const queues = await openQueues(host, { log, voters }, machine);
+      const queues = await openQueues(host, { log: calmRaft, voters }, machine);
       const receive = ({ body }) => {
         got[body] = Math.round(world.now / 1_000);
       };

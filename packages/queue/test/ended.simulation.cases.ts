@@ -1,4 +1,3 @@
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { values } from "@coterie/state-machine";
 import test from "ava";
@@ -7,6 +6,7 @@ import { Machine } from "../src/core/machine.ts";
 import { isSameFlow } from "../src/core/shapes.ts";
 import { openQueues } from "../src/node/queues.ts";
 import { encodeError } from "../src/node/stored-error.ts";
+import { calmRaft } from "./calm-raft.ts";
 
 /** Node `a` runs this release, and node `b` has the given version. */
 async function start(version = 4) {
@@ -17,7 +17,7 @@ async function start(version = 4) {
     nodes,
     start: (host) => {
       const own = host.id === "a" ? machine : Object.assign(new Machine(), { version });
-      return openQueues(host, { log: createRaft, voters: nodes }, own);
+      return openQueues(host, { log: calmRaft, voters: nodes }, own);
     },
   });
   await world.runFor(3_000);

@@ -1,7 +1,7 @@
-import { createRaft } from "@coterie/raft";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
 import { createQueues } from "../src/index.ts";
+import { calmRaft } from "./calm-raft.ts";
 
 /** Three nodes with a queue. */
 async function open(seed) {
@@ -9,7 +9,7 @@ async function open(seed) {
     seed,
     nodes: 3,
     start: async (host, voters) => {
-      const queues = await createQueues(host, { log: createRaft, voters, leaseMs: 3_000 });
+      const queues = await createQueues(host, { log: calmRaft, voters, leaseMs: 3_000 });
       const full = await queues.open("full", { bytesMax: 400 });
       await queues.open("other", { subjects: ["s"] });
       return { queues, queue: await queues.open("q"), full };

@@ -1,6 +1,5 @@
 import { inspect } from "node:util";
 import type { Clock, NodeId } from "@coterie/host";
-import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import {
@@ -13,6 +12,7 @@ import {
   QueueInUseError,
   type Queues,
 } from "../src/index.ts";
+import { calmRaft } from "./calm-raft.ts";
 
 const ids = ["n1", "n2", "n3"];
 
@@ -35,7 +35,7 @@ class Group {
         this.#clocks.set(host.id, host.clock);
         if (warn) Object.assign(host, { warn });
         const votes = ids.includes(host.id);
-        return createQueues(host, { log: createRaft, voters: ids, votes, leaseMs: 3_000 });
+        return createQueues(host, { log: calmRaft, voters: ids, votes, leaseMs: 3_000 });
       },
     });
   }

@@ -159,6 +159,18 @@ test("watches of different keys share no wrong changes, and a reader that is abo
   await t.throwsAsync(watches[0].next(), { name: "AbortError" });
 });
 
+test("a call for the next change does not overtake one that is waiting", async (t) => {
+  const { store, until } = laggingStores();
+  const watch = store.watch({});
+  const [first, second] = [watch.next(), watch.next()];
+  const third = first.then(() => watch.next());
+  await until(store.txn({ do: puts(3) }));
+  t.deepEqual(
+    (await Promise.all([first, second, third])).map(({ value }) => value.key),
+    ["0", "1", "2"],
+  );
+});
+
 test("a lease is lost a tenth before its end, counted from its last request that has succeeded", async (t) => {
   const [fail, lost] = [
     () => Promise.reject(new TimeoutError("late")),

@@ -137,7 +137,10 @@ test.runIf(existsSync("/proc/self/fd"))(
     for (let i = 0; i < 20; i++) for (const _ of disk.snapshot()) break;
     // SQLite keeps a file descriptor for the next connection.
     t.true(openFiles(folder).length <= before + 1);
+    // Nor does one that is never read.
+    disk.snapshot();
     await disk.close();
+    t.deepEqual(openFiles(folder), []);
   },
 );
 

@@ -1,6 +1,7 @@
 import type { Raft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { type StateLimits, stateLimits } from "../src/core/state.ts";
 import {
@@ -14,7 +15,6 @@ import {
 import { openStore } from "../src/node/open.ts";
 import type { Shards } from "../src/node/shards.ts";
 import type { StoreNode } from "../src/node/store-node.ts";
-import { calmRaft } from "./support/calm-raft.ts";
 import { run } from "./support/run.ts";
 
 /** So small that a hundred keys are spread. */

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { createStore } from "../src/index.ts";
-import { calmRaft } from "./support/calm-raft.ts";
 import { run } from "./support/run.ts";
 
 test("a store grows from one first voter to three replicas, and nodes without a vote follow it to other nodes", async (t) => {

@@ -1,7 +1,7 @@
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
+import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { createStore } from "../src/index.ts";
-import { calmRaft } from "./support/calm-raft.ts";
 
 /** Three nodes with a store. */
 async function open(seed, groups) {

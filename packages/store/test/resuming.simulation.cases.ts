@@ -2,10 +2,10 @@
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Situations } from "../../../tools/ci/situations.ts";
+import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { openStore } from "../src/node/open.ts";
-import { calmRaft } from "./support/calm-raft.ts";
 import { run } from "./support/run.ts";
 
 /** So small that a few keys are spread over the groups. */

@@ -383,3 +383,20 @@ test("a change that is compacted while a watch waits for another shard is not re
   await clock.pass(0);
   t.is(await ending, "CompactedError");
 });
+
+test("a node that starts during a migration completes it without another command", async (t) => {
+  const stored = [{ type: "give", keys: oneKey("a"), to: 1, pieceBytes }];
+  const { store, until } = laggingStores({ shards: 2, stored });
+  t.is(await until(store.get("a")), null);
+});
+
+test("a node that is behind compacts up to a revision that another node has made", async (t) => {
+  const { stores, logs, until, clock } = await split({ nodes: 2 });
+  const behind = logs[1].members.get("n1");
+  behind.isHeld = true;
+  const compacted = stores[1].compact(await until(stores[0].put("x", "")));
+  await clock.pass(10);
+  behind.isHeld = false;
+  behind.learn();
+  await t.notThrowsAsync(until(compacted));
+});

@@ -7,8 +7,17 @@ import { Group } from "../../src/node/group.ts";
 import { Shards } from "../../src/node/shards.ts";
 import { StoreNode } from "../../src/node/store-node.ts";
 
-/** Nodes of a store without a network. Each has a replica of every shard. Without `shards`, the store is not sharded. */
-export function laggingStores({ nodes = 1, shards, limits = {}, commandBytesMax = 2 ** 20 } = {}) {
+/**
+ * Nodes of a store without a network. Each has a replica of every shard. Without `shards`, the store is not sharded. The first
+ * shard starts with the commands `stored` applied.
+ */
+export function laggingStores({
+  nodes = 1,
+  shards,
+  limits = {},
+  commandBytesMax = 2 ** 20,
+  stored = [],
+} = {}) {
   const clock = new ManualClock();
   const logs = Array.from({ length: shards ?? 1 }, () => new LaggingLog());
   const hosts = Array.from({ length: nodes }, (_, i) => ({
@@ -20,6 +29,7 @@ export function laggingStores({ nodes = 1, shards, limits = {}, commandBytesMax 
     const feed = new ChangeFeed(clock);
     const all = logs.map((log, i) => {
       const machine = new Machine({ ...stateLimits, ...limits }, shards && i);
+      if (i === 0) for (const command of stored) machine.apply(command, { index: 0, time: 0 });
       const replica = { host, name: `${i}`, voters: [], timeoutMs: 10_000 };
       return { replica, opened: { machine, log: log.open(host, machine) } };
     });
