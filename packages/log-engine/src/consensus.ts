@@ -94,6 +94,8 @@ export interface ConsensusStatus extends LogStatus {
   readonly lostDiskSeenBy?: readonly NodeId[];
   /** True while this member is not part of any quorum, because its folder was restored from a copy. */
   readonly isRestoring?: boolean;
+  /** True if a leader has reported that this node is not a member. A removed follower learns of its removal only in this way. */
+  readonly isRemoved?: boolean;
   /** The log index of the current configuration. Every membership change has a new index. */
   readonly membersIndex: number;
 }

@@ -2,7 +2,7 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import type { RegistersMember as Member } from "../src/contract/calls.ts";
-import { createRaft } from "../src/index.ts";
+import { createRaft, createRaftGroups } from "../src/index.ts";
 import { smallJournal } from "./small-journal.ts";
 
 /** Three members without faults, in virtual time. */
@@ -94,6 +94,27 @@ test("a voter that lost its disk neither votes nor counts until it is replaced b
   const last = await group.lead();
   t.is(await group.ask(world.node(last)!.read("acknowledged")), 1, "its vote counts again");
 });
+
+for (const isShared of [false, true])
+  test(`a voter that one process destroys and creates again has lost its disk, shared journal: ${isShared}`, async (t) => {
+    const start = async (host, voters) => {
+      const groups = isShared ? await createRaftGroups(host, smallJournal) : undefined;
+      const open = async () => {
+        const options = { voters, stateMachine: new Registers() };
+        node.member = await (groups?.open("g", options) ??
+          createRaft(host, { ...smallJournal, ...options, group: "g" }));
+        node.member.on("lost-disk", () => {});
+      };
+      const node = { member: undefined, open };
+      await open();
+      return node;
+    };
+    const world = new World({ seed: 4, nodes: 3, start });
+    await world.runFor(3_000);
+    await world.call("n3", ({ member, open }) => member.destroy().then(open));
+    await world.runFor(1_000);
+    t.deepEqual(world.node("n3").member.status().lostDiskSeenBy?.toSorted(), ["n1", "n2"]);
+  });
 
 test("two of three first members can begin without the third", async (t) => {
   const group = new Group();

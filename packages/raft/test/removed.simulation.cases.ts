@@ -34,6 +34,11 @@ for (const isShared of [false, true])
     const { leader } = world.node("n1").status();
     t.is(await ask(world, leader, (member) => member.remove("n3")), undefined);
     world.start("n3");
+    await world.runFor(3_000);
+    t.deepEqual(
+      world.ids.map((id) => world.node(id).status().isRemoved),
+      [undefined, undefined, true],
+    );
     const told = new RegExp(
       `^n3 is not a member of group "g": the leader ${leader} reports that it was removed`,
     );

@@ -232,11 +232,9 @@ export class Members implements Disposable {
     const consensus = this.#consensus!;
     const { membersIndex, commitIndex } = consensus.status();
     if (!this.ids.includes(id) && membersIndex <= commitIndex) return true;
-    // A follower does not even receive its removal. Only the errors of its calls contain the leader's notice.
-    return consensus.barrier({ timeoutMs: reconcileMs }).then(
-      () => false,
-      (error: Error) => error.message.includes("reports that it was removed"),
-    );
+    // A follower does not even receive its removal. The leader reports it in reply to any request.
+    await consensus.barrier({ timeoutMs: reconcileMs }).catch(() => {});
+    return consensus.status().isRemoved === true;
   }
 
   /** Adds the calls of etcd's service Cluster, and the call that transfers the leadership. */

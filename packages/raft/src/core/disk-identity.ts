@@ -127,8 +127,13 @@ export class DiskIdentity {
 }
 
 /** The identity for a folder that has no stored identity. A folder from an earlier version counts as confirmed. */
-export function newIdentity(random: Random, hasLived: boolean, restoredAt: number): KnownIdentity {
-  const draws = random.fork("birth");
+export function newIdentity(
+  random: Random,
+  hasLived: boolean,
+  { epoch, restoredAt = 0 }: Pick<LeaderOptions, "epoch" | "restoredAt">,
+): KnownIdentity {
+  // A member that is destroyed and created again by one process gets the same `random`, but it needs another mark.
+  const draws = random.fork(`birth/${epoch}`);
   const mark = 1 + draws.uint32() + 2 ** 32 * draws.between(0, 2 ** 20 - 1);
   // If the folder has no data for this group, the restore cannot have removed any.
   const copies = { confirmed: hasLived ? 0 : restoredAt, isCompared: false };

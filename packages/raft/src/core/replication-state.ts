@@ -242,7 +242,7 @@ export abstract class ReplicationState {
     // A snapshot alone gives a term too, but a member whose journal is gone has forgotten its votes and acknowledgements.
     const hasLived = term > 0 && recovered.state !== null;
     this.identity = options.marksFolder
-      ? new DiskIdentity(born ?? newIdentity(random, hasLived, options.restoredAt ?? 0), now, options, random)
+      ? new DiskIdentity(born ?? newIdentity(random, hasLived, options), now, options, random)
       : null;
     this.loyalUntil =
       term > 0 || this.identity?.copies?.restored

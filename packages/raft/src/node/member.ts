@@ -248,6 +248,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       commitQuorum: members.commitQuorum ?? majority(members.voters.length),
       ...(strangerTo.length > 0 ? { lostDiskSeenBy: strangerTo } : {}),
       ...(isRestoring ? { isRestoring } : {}),
+      ...(this.#removal.isRemoved ? { isRemoved: true } : {}),
       membersIndex: members.index,
     };
   }

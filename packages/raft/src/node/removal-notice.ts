@@ -50,6 +50,11 @@ export class RemovalNotice {
     if (membersIndex >= this.#inspect().members.index) this.#from = from;
   }
 
+  /** Whether a leader has told this node that it is not a member. */
+  get isRemoved(): boolean {
+    return this.#from !== undefined;
+  }
+
   /** What has happened and what to do; undefined unless this node was told that it is not a member. */
   get text(): string | undefined {
     if (this.#from === undefined) return undefined;
