@@ -5,6 +5,7 @@ import { World } from "@coterie/simulation";
 import test from "ava";
 import { calmRaft } from "../../queue/test/calm-raft.ts";
 import { createStore } from "../src/index.ts";
+import { noteLeftShard } from "../src/node/left-shards.ts";
 import { run } from "./support/run.ts";
 
 test("a store grows from one first voter to three replicas, and nodes without a vote follow it to other nodes", async (t) => {
@@ -37,4 +38,39 @@ test("a store grows from one first voter to three replicas, and nodes without a 
     t.is((await run(world, (store) => store.get("key"), id)).value, "kept");
   }
   t.deepEqual(world.failures, []);
+});
+
+// A first voter that has deleted its replica looks like a new node. With the first voters, it would begin a second store.
+test("a first voter that has left a shard does not begin it again", async (t) => {
+  let members = ["n1"];
+  const options = {
+    log: calmRaft,
+    voters: ["n1"],
+    replicas: 1,
+    members: () => members.map((id) => ({ id })),
+  };
+  const world = new World({ seed: 3, nodes: 2, start: (host) => createStore(host, options) });
+  const holders = () => world.ids.filter((id) => world.node(id).metrics().store_groups_held === 1);
+  await world.runFor(1_000);
+  await run(world, (store) => store.put("key", "kept"));
+  for (const id of ["n2", "n1"]) {
+    members = [id];
+    await world.runFor(15_000);
+    world.crash("n1");
+    world.start("n1");
+    await world.runFor(3_000);
+    t.deepEqual([holders(), (await run(world, (store) => store.get("key")))?.value], [[id], "kept"]);
+  }
+  t.deepEqual(world.failures, []);
+});
+
+test("a first voter with an empty log starts after a crash between its note of leaving and the deletion", async (t) => {
+  const start = (host) => createStore(host, { log: calmRaft, voters: ["n1", "n2"], groups: 2 });
+  const world = new World({ seed: 3, nodes: 1, start: async (host) => ({ host, store: await start(host) }) });
+  await world.runFor(1_000);
+  await world.call("n1", ({ host }) => noteLeftShard(host, "store-1"));
+  world.crash("n1");
+  world.start("n1");
+  await world.runFor(1_000);
+  t.deepEqual([world.failures, world.node("n1").store.metrics().store_groups_held], [[], 2]);
 });

@@ -11,6 +11,7 @@ import type { Store } from "../store.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { DiskMachine } from "./disk-machine.ts";
 import { Group, type GroupParts } from "./group.ts";
+import { hasLeftShard } from "./left-shards.ts";
 import { type OpenedShard, Shards } from "./shards.ts";
 import { StoreNode } from "./store-node.ts";
 
@@ -120,11 +121,24 @@ export async function openStore(
     // A node that is not an initial member of a shard may join later. Such a node opens the shard without voters.
     if (!members && voters.includes(host.id) && !first.includes(host.id))
       return { replica, opened: undefined };
-    const joining = first.includes(host.id) ? own : { ...own, voters: [] };
-    const open = (): Promise<GroupParts> =>
+    const openWith = (voters: readonly NodeId[]): Promise<GroupParts> =>
       folder === undefined
-        ? openInMemory(host, openLog, { ...joining, votes }, machineOf(i) as Machine)
-        : openOnDisk(host, openLog, joining, new DiskMachine(join(folder, `${name}.sqlite`), limits, i));
+        ? openInMemory(host, openLog, { ...own, voters, votes }, machineOf(i) as Machine)
+        : openOnDisk(
+            host,
+            openLog,
+            { ...own, voters },
+            new DiskMachine(join(folder, `${name}.sqlite`), limits, i),
+          );
+    const open = async (): Promise<GroupParts> => {
+      if (!first.includes(host.id)) return openWith([]);
+      if (!(await hasLeftShard(host, name))) return openWith(first);
+      return openWith([]).catch((error: Error) => {
+        // After a crash just before the deletion, the log still exists, and may insist on its first voters.
+        if (error.name === "GroupStateError") return openWith(first);
+        throw error;
+      });
+    };
     return { replica: { ...replica, open }, opened: await open() };
   });
   const plan = members && { members, replicas: replicas ?? voters.length };

@@ -54,7 +54,8 @@ export class ReplicaPlacement {
   #update(): void {
     const { clock } = this.#host;
     if (this.#plan) this.#replan(this.#plan);
-    for (const [i, replica] of this.#replicas.entries()) replica.update(this.#placement?.[i]);
+    const candidates = this.#nodes.map(({ id }) => id);
+    for (const [i, replica] of this.#replicas.entries()) replica.update(this.#placement?.[i], candidates);
     if (this.#placement && !this.#isMoving) {
       this.#isMoving = true;
       void this.#move(this.#placement).finally(() => (this.#isMoving = false));

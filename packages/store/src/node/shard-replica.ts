@@ -8,6 +8,7 @@ import type { OwnedRanges } from "../core/owned-ranges.ts";
 import type { History, ShardSummary } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
 import { Group, type GroupParts } from "./group.ts";
+import { noteLeftShard } from "./left-shards.ts";
 import { openLinks, RemoteShard, type Service, serveRemoteShards } from "./remote-shard.ts";
 import { type Changeable, hasLeft, nextToLeave, settledAt, votersOf } from "./voters.ts";
 
@@ -67,8 +68,11 @@ export class ShardReplica implements AsyncDisposable {
     return this.#local !== undefined && (votersOf(this.#local)?.includes(this.#parts.host.id) ?? true);
   }
 
-  /** Must be called regularly. Nodes that are not `planned` delete their replicas once the planned nodes have the keys. */
-  update(planned?: readonly NodeId[]): void {
+  /**
+   * Must be called regularly. Nodes that are not `planned` delete their replicas once the planned nodes have the keys.
+   * `candidates` are the nodes that can hold replicas.
+   */
+  update(planned?: readonly NodeId[], candidates: readonly NodeId[] = []): void {
     if (this.#isClosed) return;
     const { id } = this.#parts.host;
     const { log } = this;
@@ -76,7 +80,7 @@ export class ShardReplica implements AsyncDisposable {
     // A member that is no longer planned keeps using its replica until it is the next member to be removed.
     const isStaying = log !== undefined && this.#isMember && nextToLeave(log, planned ?? []) !== id;
     this.#isWanted = !planned || planned.includes(id) || isStaying;
-    this.#updateMembers(planned);
+    this.#updateMembers(planned ?? [], candidates);
     this.#chooseSource();
     this.#reconciling ??= this.#reconcile()
       .catch((error: Error) => {
@@ -87,7 +91,7 @@ export class ShardReplica implements AsyncDisposable {
       });
   }
 
-  #updateMembers(planned: readonly NodeId[] = []): void {
+  #updateMembers(planned: readonly NodeId[], candidates: readonly NodeId[]): void {
     const { host, voters: first } = this.#parts;
     const voters = (this.#isLocal ? votersOf(this.#local!) : this.#remote?.summary.voters) ?? [];
     // Prefers members that stay, because members that are about to be removed will soon stop responding.
@@ -95,7 +99,9 @@ export class ShardReplica implements AsyncDisposable {
     const isKnown = voters.length > 0 && this.#remote?.status().leader !== null;
     const known = staying.length > 0 ? staying : voters;
     const all = isKnown ? known : [...new Set([...voters, ...planned, ...first])];
-    const others = all.filter((member) => member !== host.id);
+    // The only first voter may have left the shard. After a restart, it knows no member until it has a plan.
+    const isLost = !this.#isMember && all.every((member) => member === host.id);
+    const others = (isLost ? candidates : all).filter((member) => member !== host.id);
     if (others.length > 0) this.#members.splice(0, this.#members.length, ...others);
   }
 
@@ -131,8 +137,9 @@ export class ShardReplica implements AsyncDisposable {
     this.#stopServing();
     this.#local = undefined;
     // A member may delete its stored votes only after it has learned that the others have removed it.
-    if (this.#remote.summary.settled !== undefined) await local.destroy();
-    else await local[Symbol.asyncDispose]();
+    if (this.#remote.summary.settled === undefined) return local[Symbol.asyncDispose]();
+    await noteLeftShard(host, this.#parts.name);
+    await local.destroy();
   }
 
   #stopServing(): void {
