@@ -25,6 +25,7 @@ export class HeldNode {
   /** Called when the node catches up with the log. */
   barrier = async () => {};
   timers = new Set();
+  random = seededRandom(1);
   #index = 0;
   #foreign = 0;
 
@@ -36,7 +37,7 @@ export class HeldNode {
       return () => node.timers.delete(timer);
     };
     const clock = { now: () => node.now, wall: () => node.now, wake };
-    const host = { id: "a", epoch: 1, clock, random: seededRandom(1), failed: new AbortController().signal };
+    const host = { id: "a", epoch: 1, clock, random: node.random, failed: new AbortController().signal };
     const settings = settingsOf({ log: async (_, given) => node.#log(given), voters: ["a"], ...options });
     const overflow = { ...memoryOverflow, async [Symbol.asyncDispose]() {} };
     node.server = new Server(host, { ...settings, heartbeatSeconds: 0 }, overflow);

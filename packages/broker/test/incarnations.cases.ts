@@ -202,3 +202,13 @@ test("a node stops if a listener cannot start, and closes a listener that starts
   });
   t.is(closed, 1);
 });
+
+test("a node that is opened again on the same host begins above its earlier incarnations", async (t) => {
+  const first = await HeldNode.start();
+  // Two more incarnations.
+  for (let i = 0; i < 2; i++) await first.restore();
+  const { life } = first.state.nodes.get("a");
+  await first.run(first.server[Symbol.asyncDispose]());
+  const second = await HeldNode.start({}, { random: first.random });
+  t.true(second.state.nodes.get("a").life > life);
+});

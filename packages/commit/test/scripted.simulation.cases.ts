@@ -341,3 +341,20 @@ test("after a restart, an acceptor takes no part in transactions that are older 
     ["in-doubt", "committed"],
   );
 });
+
+test("a coordinator that is opened again does not repeat a transaction id, even if the wall clock repeats", async (t) => {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => host });
+  const ids = await world.call("n1", async (host) => {
+    const clock = { now: () => host.clock.now(), wall: () => 1e12, wake: host.clock.wake.bind(host.clock) };
+    const begin = async () => {
+      await using coordinator = await createCoordinator(withHost(host, { clock }));
+      let id = "";
+      await coordinator.transaction(async (tx) => {
+        id = tx.id;
+      });
+      return id;
+    };
+    return [await begin(), await begin()];
+  });
+  t.not(ids[0], ids[1]);
+});

@@ -192,3 +192,22 @@ test("peers: a long document is offered as a stream, which ends after a while or
   await ask("n1", ({ close }) => close());
   t.is(timers.size, 0);
 });
+
+test("peers: a server that is opened again on the same host does not repeat a replica id", async (t) => {
+  const { world, ask } = await startServers(2, async (host) => {
+    const open = () => assemble(host, { peers: () => ["n1", "n2"] });
+    return { open, server: await open() };
+  });
+  await ask("n1", ({ server }) => server.write("a", "old"));
+  await world.runFor(1_000);
+  await ask("n2", ({ server }) => server.read("a"));
+  const replica = (node) => node.server.documents.use("a", ({ content }) => content.replica);
+  const replicas = new Set();
+  for (let i = 0; i < 2; i++)
+    await ask("n1", async (node) => {
+      await node.server.close();
+      node.server = await node.open();
+      replicas.add(await replica(node));
+    });
+  t.is(replicas.size, 2);
+});

@@ -7,3 +7,4 @@ import "./kademlia.simulation.cases.ts";
 import "./multicast.simulation.cases.ts";
 import "./survival.simulation.cases.ts";
 import "./table.simulation.cases.ts";
+import "./reopened.simulation.cases.ts";

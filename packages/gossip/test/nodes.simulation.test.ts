@@ -3,3 +3,4 @@ import "./damage.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./membership/membership-node.simulation.cases.ts";
 import "./replaced.simulation.cases.ts";
+import "./reopened.simulation.cases.ts";

@@ -74,3 +74,35 @@ test("token ring: after a holder was expelled, the next caller on its node gets 
 
 test("a node must be one of the nodes", (t) =>
   t.throwsAsync(createMutex({ id: "a" }, { nodes: ["b"] }), { message: /does not include this node/ }));
+
+test("ricart-agrawala: a lock that is opened again does not let in a second holder, and works after a restart", async (t) => {
+  const start = async (host, nodes) => {
+    const open = () => createMutex(host, { algorithm: "ricart-agrawala", nodes });
+    return { open, mutex: await open() };
+  };
+  const world = new World({ seed: 1, nodes: 3, start });
+  const use = async ({ mutex }) => (await mutex.acquire())[Symbol.dispose]();
+  for (let i = 0; i < 5; i++) await world.call("n1", use);
+  const holders = [];
+  const ask = (id) => {
+    world.on(id, ({ mutex }) => void mutex.acquire().then((held) => holders.push({ id, held })));
+    return world.runFor(100);
+  };
+  // n1 gets the consent of n2. Then n2 forgets that, and makes a request with an earlier time.
+  world.pause("n3");
+  await ask("n1");
+  await world.call("n2", async (node) => {
+    await node.mutex[Symbol.asyncDispose]();
+    node.mutex = await node.open();
+  });
+  await ask("n2");
+  world.resume("n3");
+  for (const count of [1, 2]) {
+    await world.runFor(2_000);
+    t.is(holders.length, count);
+    world.on(holders.at(-1).id, () => holders.at(-1).held[Symbol.dispose]());
+  }
+  world.crash("n2");
+  world.start("n2");
+  await world.call("n2", use);
+});

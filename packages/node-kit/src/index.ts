@@ -18,6 +18,7 @@ export {
 export type { Host } from "./host.ts";
 export { findJsonLoss, type JsonLossOptions } from "./json-loss.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./metrics.ts";
+export { nextOpening, type Opening } from "./opening.ts";
 export { processIdOf } from "./process-id.ts";
 export { type Random, seededRandom } from "./random.ts";
 export { isSqliteLocked, retryWhileSqliteIsLocked, type SqliteConnection } from "./sqlite-locks.ts";

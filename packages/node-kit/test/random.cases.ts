@@ -1,5 +1,6 @@
 import test from "ava";
 import { processIdOf, seededRandom } from "../src/index.ts";
+import { nextOpening } from "../src/opening.ts";
 
 test("the same seed gives the same stream", (t) => {
   const draw = () =>
@@ -47,4 +48,16 @@ test("the id of a process is the same at each call, differs between processes, a
   t.deepEqual([processIdOf(a), processIdOf(b) === id], [id, false]);
   const ids = Array.from({ length: 50 }, (_, seed) => processIdOf({ random: seededRandom(seed) }));
   t.is(Math.floor(Math.log2(Math.max(...ids))), 29);
+});
+
+test("nextOpening gives each opening of a part its own stream, and the last number of the earlier ones", (t) => {
+  const random = seededRandom(1);
+  const open = (name = "a") => nextOpening({ random }, name);
+  const [first, second] = [open(), open()];
+  first.end(7);
+  second.end(3);
+  const all = [first, second, open(), open("b"), nextOpening({ random: seededRandom(1) }, "a")];
+  t.is(all.map(({ number, last }) => `${number} ${last}`).join(), "0 0,1 0,2 7,0 0,0 0");
+  t.is(first.random, random);
+  t.is(new Set(all.slice(0, 3).map(processIdOf)).size, 3);
 });

@@ -1,4 +1,4 @@
-import { type Cancel, type Host, type NodeId, OptionError, withoutContext } from "@coterie/host";
+import { type Cancel, type Host, type NodeId, nextOpening, OptionError, withoutContext } from "@coterie/host";
 import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-kit";
 import { type Channel, jsonCodec } from "@coterie/transport";
@@ -51,7 +51,9 @@ export class Assigner implements Disposable {
     this.#queues = queues;
     this.#assign = assign;
     // The epoch begins again with an empty disk, and stays the same if the tasks are created again.
-    this.#last = host.random.fork(`assigner ${host.clock.now()}`).between(0, 2 ** 29);
+    this.#last = nextOpening(host, "tasks/assigner")
+      .random.fork(`assigner ${host.clock.now()}`)
+      .between(0, 2 ** 29);
     this.#channel = host.transport.open(`tasks:${queues.log.status().group}`, jsonCodec<Message>());
     this.#channel.receive((from, message) => this.#receive(from, message));
     this.#unwatch = queues.onChange(() => this.#changes.add(true));

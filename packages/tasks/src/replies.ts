@@ -1,4 +1,12 @@
-import { BusyError, guarded, type Host, StoppedError, TimeoutError, Waiting } from "@coterie/host";
+import {
+  BusyError,
+  guarded,
+  type Host,
+  nextOpening,
+  StoppedError,
+  TimeoutError,
+  Waiting,
+} from "@coterie/host";
 import { type Consumer, type PutOptions, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
@@ -46,12 +54,10 @@ const retryMs = 100;
 /** A larger output may be too large for the log. Its caller must get that error from any worker. */
 const localBytesMax = 16_384;
 const outputs = values<unknown>();
-/** Calls are numbered per host. Otherwise, a call could get the output of a task from before `createTasks` was called again. */
-const lastCalls: WeakMap<Host, number> = new WeakMap();
 
-/** The epoch begins again with an empty disk, so only the numbers distinguish these calls from those of a replaced node. */
+/** Only the numbers distinguish these calls from those of a replaced node, or of an earlier `createTasks` on this host. */
 function randomStart(host: Host): number {
-  const random = host.random.fork("tasks/calls");
+  const random = nextOpening(host, "tasks/calls").random.fork("tasks/calls");
   return random.between(0, 2 ** 20 - 1) * 2 ** 32 + random.uint32();
 }
 
@@ -66,6 +72,7 @@ export class Replies {
   /** The calls that wait, by their numbers, each with its progress listener. */
   readonly #calls: Map<number, ((progress: unknown) => void) | undefined> = new Map();
   readonly #outputs: Waiting<unknown>;
+  #lastCall: number | undefined;
   #consumer: Promise<Consumer> | undefined;
   /** Sending an output is not retried after this time. */
   #giveUpAt = Number.POSITIVE_INFINITY;
@@ -95,8 +102,8 @@ export class Replies {
       await time.wait(this.#consumer);
     }
     if (this.#closed) throw this.#closed();
-    const call = (lastCalls.get(this.#host) ?? randomStart(this.#host)) + 1;
-    lastCalls.set(this.#host, call);
+    this.#lastCall ??= randomStart(this.#host);
+    const call = ++this.#lastCall;
     const timedOut = (): Error =>
       new TimeoutError(`${task} was not done within ${time.timeoutMs} ms. The task continues.`, {
         mayCommit: true,

@@ -12,6 +12,7 @@ import { Latency } from "../src/node/latency.ts";
 import { Server } from "../src/node/server.ts";
 import { settingsOf } from "../src/options.ts";
 import { creating, reading, setting } from "./client.ts";
+import { HeldServer } from "./held-server.ts";
 
 async function open(nodes, options = {}) {
   const world = new World({
@@ -144,4 +145,12 @@ test("statistics of latency start again after a reset", (t) => {
   latency.reset();
   for (const ms of [2, 4]) latency.add(ms);
   t.like(latency, { min: 2, average: 3, max: 4 });
+});
+
+test("a server that is opened again on the same host does not repeat the name of a connection", async (t) => {
+  const first = await HeldServer.start({}, { async [Symbol.asyncDispose]() {} });
+  const name = first.server.newName();
+  await first.server[Symbol.asyncDispose]();
+  const second = await HeldServer.start({}, {}, { random: first.host.random });
+  t.not(second.server.newName(), name);
 });

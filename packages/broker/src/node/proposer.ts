@@ -1,4 +1,4 @@
-import { type Host, type Random, StoppedError } from "@coterie/host";
+import { type Host, nextOpening, type Opening, type Random, StoppedError } from "@coterie/host";
 import { Batcher, takeFitting } from "@coterie/service-kit";
 import { type Entry, type Operation, operationBytes } from "../core/entries.ts";
 import type { BrokerMachine } from "../core/machine.ts";
@@ -27,6 +27,7 @@ interface Group {
  */
 export class Proposer {
   readonly #host: Host;
+  readonly #opening: Opening;
   readonly #random: Random;
   readonly #log: BrokerLog;
   readonly #machine: BrokerMachine;
@@ -52,8 +53,9 @@ export class Proposer {
     this.#log = log;
     this.#machine = machine;
     this.#drained = drained;
+    this.#opening = nextOpening(host, "broker");
     this.#random = host.random.fork("incarnations");
-    this.life = host.epoch * incarnationsMax + this.#gap();
+    this.life = Math.max(host.epoch * incarnationsMax + this.#gap(), this.#opening.last + 1);
   }
 
   /** The epoch begins again with an empty folder. A random gap avoids the numbers that were used with the earlier folder. */
@@ -135,6 +137,7 @@ export class Proposer {
   }
 
   close(): void {
+    this.#opening.end(this.life);
     this.#batcher.close();
     this.#ending.abort();
   }

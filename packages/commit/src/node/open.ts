@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import { type Host, nextOpening } from "@coterie/host";
 import { CommitCore } from "../core/commit-core.ts";
 import { decisionMachine } from "../core/replicated/decision-machine.ts";
 import { Message } from "../gen/commit.ts";
@@ -10,6 +10,8 @@ import { subordinateName } from "./subordinate.ts";
 
 /** Serial numbers reserved for each start of a node, so that no number is reused. */
 const serialsPerStart = 2 ** 31;
+/** An id also contains a time. So the openings on one host only need to begin far apart, in case that time repeats. */
+const serialsPerOpening = 2 ** 20;
 /** Number of ended transactions that participants remember, so that late messages have no effect. */
 const rememberedMax = 16_384;
 /** Group name of the replicated log that stores decisions. */
@@ -37,11 +39,12 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
     : undefined;
   // If the disk was wiped, the epoch starts again at 1. The random part keeps incarnations distinct even then.
   const incarnation = (host.random.uint32() % 2 ** 31) * 2 ** 21 + host.epoch;
+  const skipped = (nextOpening(host, "commit").number * serialsPerOpening) % (serialsPerStart / 2);
   const core = new CommitCore(
     {
       node: host.id,
       log: log.name,
-      firstSerial: host.epoch * serialsPerStart,
+      firstSerial: host.epoch * serialsPerStart + skipped,
       resendIntervalMs: chosen.resendIntervalMs,
       alone: new Set(participants.filter((one) => one.commitAlone !== undefined).map(({ name }) => name)),
       undelivered: [...log.commits.values()],

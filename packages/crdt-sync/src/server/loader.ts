@@ -7,7 +7,7 @@ import {
   type Schema,
   type TextOptions,
 } from "@coterie/crdt";
-import type { Chosen, Host } from "@coterie/node-kit";
+import { type Chosen, type Host, nextOpening } from "@coterie/node-kit";
 import { isDamage } from "@coterie/storage";
 import type { Content } from "../content.ts";
 import type { Recorder } from "../history/recorder.ts";
@@ -38,7 +38,7 @@ export class Loader {
   readonly #content: Chosen<ServeOptions>["content"];
   readonly #repairs: Repairs;
   readonly #packer: Packer;
-  /** The start of this process's replica ids. The epoch alone is not unique: it repeats on an empty or an older disk. */
+  /** The start of this server's replica ids. The epoch alone is not unique: it repeats on an empty or an older disk. */
   readonly #process: string;
   readonly #warned = new Set<string>();
   #openings = 0;
@@ -48,7 +48,8 @@ export class Loader {
     this.#store = store;
     this.#content = content;
     this.#repairs = repairs;
-    this.#process = `${host.id}.${host.epoch}.${host.random.fork("crdt-sync/replicas").uint32().toString(36)}`;
+    const { random } = nextOpening(host, "crdt-sync/replicas");
+    this.#process = `${host.id}.${host.epoch}.${random.fork("crdt-sync/replicas").uint32().toString(36)}`;
     this.#packer = new Packer(host.clock);
   }
 

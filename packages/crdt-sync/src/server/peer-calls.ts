@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/node-kit";
+import { type Host, nextOpening } from "@coterie/node-kit";
 import { isDamage, SnapshotCorruptError } from "@coterie/storage";
 import {
   CallTimeoutError,
@@ -99,7 +99,8 @@ export class PeerCalls {
     this.#documents = documents;
     this.#peers = peers;
     // The epoch alone is not unique: it begins again on an empty disk.
-    this.#process = `${host.epoch}.${host.clock.wall()}.${host.random.fork("crdt-sync").float()}`;
+    const { random } = nextOpening(host, "crdt-sync/calls");
+    this.#process = `${host.epoch}.${host.clock.wall()}.${random.fork("crdt-sync").float()}`;
     this.#rpc = createRpc(host, { channel: "crdt-sync/calls", answersMax: 64 });
     this.#streams = createStreams(host, { channel: "crdt-sync/copies" });
     const serve = <Request, Response>(

@@ -6,6 +6,7 @@ import {
   drive,
   type Host,
   type NodeId,
+  nextOpening,
   OptionError,
   processIdOf,
   TimeoutError,
@@ -62,7 +63,7 @@ class ChordNode implements Ring {
       ...settings,
       self,
       bits: identifierBits,
-      after: host.epoch * 2 ** 31 + processIdOf(host),
+      after: host.epoch * 2 ** 31 + processIdOf(nextOpening(host, `chord:${name}`)),
       founders: this.#founders(self),
       seeds: known,
     });

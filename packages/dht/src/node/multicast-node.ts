@@ -1,4 +1,13 @@
-import { type Driver, drive, Events, type Host, type NodeId, OptionError, processIdOf } from "@coterie/host";
+import {
+  type Driver,
+  drive,
+  Events,
+  type Host,
+  type NodeId,
+  nextOpening,
+  OptionError,
+  processIdOf,
+} from "@coterie/host";
 import { type Delivery, MulticastCore } from "../core/multicast/multicast-core.ts";
 import { ValueTooLargeError } from "../errors.ts";
 import type { MulticastMessage } from "../gen/dht.ts";
@@ -51,7 +60,7 @@ class MulticastNode<Message> implements Multicast<Message> {
     this.#core = new MulticastCore({
       self: host.id,
       members: membersOf(members),
-      processId: `${host.id}#${host.epoch}.${processIdOf(host)}`,
+      processId: `${host.id}#${host.epoch}.${processIdOf(nextOpening(host, `multicast:${name}`))}`,
       refreshIntervalMs,
       delay: options.delay,
     });

@@ -7,6 +7,7 @@ import {
   guarded,
   type Host,
   journalExtent,
+  nextOpening,
   processIdOf,
 } from "@coterie/host";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
@@ -83,11 +84,13 @@ export async function openTable<Value, Message extends TableMessage>(
     channel[Symbol.dispose]();
     throw error;
   });
+  const opening = nextOpening(host, channel.name);
   const forCore = {
     self: host.id,
-    writer: `${host.id}#${host.epoch}`,
+    // An expiry time is only found after "#" and digits, so a later opening adds its number in that form.
+    writer: `${host.id}#${host.epoch}${opening.number > 0 ? `#${opening.number}` : ""}`,
     batchBytesMax,
-    after: host.epoch * 2 ** 31 + processIdOf(host),
+    after: host.epoch * 2 ** 31 + processIdOf(opening),
     wall,
     clock: createHybridClock(host.clock, { last: latestOf(found), driftMaxMs: Number.POSITIVE_INFINITY }),
     found,

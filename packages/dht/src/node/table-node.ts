@@ -4,6 +4,7 @@ import {
   drive,
   type Host,
   type NodeId,
+  nextOpening,
   OptionError,
   TimeoutError,
   type Wait,
@@ -61,7 +62,7 @@ export class TableNode<Value, Message> implements Dht<Value> {
     this.#calls = new Waiting(host.clock);
     this.#routes = new Waiting(host.clock);
     this.#leaving = new Waiting(host.clock);
-    this.#dots = new Dots(host.id, host.epoch);
+    this.#dots = new Dots(host.id, host.epoch, nextOpening(host, `${channel.name}/dots`).number);
     this.#driver = drive<Message, DhtRecord, TableEffect>(host, {
       name: channel.name,
       core,

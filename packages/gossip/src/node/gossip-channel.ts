@@ -7,6 +7,7 @@ import {
   guarded,
   type Host,
   type NodeId,
+  nextOpening,
   processIdOf,
 } from "@coterie/host";
 import type { DisseminationCore, Heard, Item } from "../core/dissemination/dissemination-core.ts";
@@ -116,8 +117,8 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     options?: ChannelOptions,
   ) {
     this.#host = host;
-    // The time distinguishes a channel that is opened again.
-    this.#process = `${host.id}#${host.epoch}.${(processIdOf(host) + Math.floor(host.clock.now())).toString(36)}`;
+    const opening = nextOpening(host, `gossip/channel/${settings.name}`);
+    this.#process = `${host.id}#${host.epoch}.${(processIdOf(opening) + Math.floor(host.clock.now())).toString(36)}`;
     this.#settings = settings;
     this.#core = core;
     const name = `gossip:${settings.name}`;

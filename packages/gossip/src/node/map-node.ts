@@ -7,6 +7,8 @@ import {
   FastWriter,
   type Host,
   journalExtent,
+  nextOpening,
+  type Opening,
   type Wait,
   type WaitFailures,
   Waiting,
@@ -40,7 +42,7 @@ export interface MapChange<Value> {
 export interface MapVersion {
   readonly wallMs: number;
   readonly logical: number;
-  /** The id and epoch of the node that wrote it. */
+  /** The id and epoch of the node that wrote it. A count follows if that node had opened the map again. */
   readonly writer: string;
   /** Whether the entry is a tombstone. */
   readonly deleted: boolean;
@@ -145,7 +147,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#settings = settings;
     this.#journal = journal;
     this.#writes = new Waiting(host.clock);
-    this.#core = openCore(host, settings, found);
+    const opening = nextOpening(host, `gossip/map/${settings.name}`);
+    this.#core = openCore(host, opening, settings, found);
     this.#driver = drive<MapMessage, ReplicaRecord, MapOwn>(host, {
       name: `gossip:${settings.name}`,
       core: this.#core,
@@ -154,6 +157,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
       stopped: () => {
+        opening.end(this.#core.lastNumber);
         this.#closed = true;
         this.#writes.refuseAll(() => new StoppedError({ cause: host.failed.reason, mayCommit: true }));
       },
@@ -285,8 +289,13 @@ function spanOf(ms: number): string {
   return seconds < 172_800 ? `${Math.round(seconds / 3_600)} hours` : `${Math.round(seconds / 86_400)} days`;
 }
 
-function openCore<Value>(host: Host, settings: MapSettings<Value>, found: readonly ReplicaRecord[]): MapCore {
-  const random = host.random.fork(`gossip/${settings.name}`);
+function openCore<Value>(
+  host: Host,
+  opening: Opening,
+  settings: MapSettings<Value>,
+  found: readonly ReplicaRecord[],
+): MapCore {
+  const random = opening.random.fork(`gossip/${settings.name}`);
   const now = host.clock.now();
   const { wallMs, logical } = latestOf(found);
   const [store] = found.flatMap(({ record }) => (record?.$case === "store" ? record.value : []));
@@ -295,8 +304,9 @@ function openCore<Value>(host: Host, settings: MapSettings<Value>, found: readon
       ...settings,
       rumors: { ...settings.rumors, rumorsMax: settings.rumorsMax, rememberMax: 65_536 },
       id: host.id,
-      writer: `${host.id}#${host.epoch}`,
+      writer: `${host.id}#${host.epoch}${opening.number > 0 ? `.${opening.number}` : ""}`,
       epoch: host.epoch,
+      after: opening.last,
       heardMax: 10_000,
       store: store ?? `${host.id}.${random.fork("store").uint32().toString(16)}`,
     },

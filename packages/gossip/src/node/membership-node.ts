@@ -6,6 +6,7 @@ import {
   guarded,
   type Host,
   type NodeId,
+  nextOpening,
   type Wait,
   Waiting,
 } from "@coterie/host";
@@ -56,7 +57,7 @@ export function createMembership(host: Host, options: MembershipOptions = {}): M
       metadata: encodeMetadata(metadata),
       seeds,
       settings: chosen,
-      random: host.random.fork("membership"),
+      random: nextOpening(host, "membership").random.fork("membership"),
       detector: (context, health, random, at) =>
         detector === "phi"
           ? new PhiDetector(chosen, context, at)

@@ -1,4 +1,5 @@
 import type { Request } from "../gen/mutex.ts";
+import { compareEpochs } from "./epochs.ts";
 
 /** Lamport's total order: the earlier request comes first; ties are decided by node id. */
 export function comesBefore(one: Request, other: Request): boolean {
@@ -13,5 +14,5 @@ export function isSame(one: Request | undefined, other: Request | undefined): bo
 
 /** Whether `one` is the later of two requests from the same node. */
 export function isLater(one: Request, other: Request): boolean {
-  return one.epoch !== other.epoch ? one.epoch > other.epoch : one.time > other.time;
+  return one.epoch !== other.epoch ? compareEpochs(one.epoch, other.epoch) > 0 : one.time > other.time;
 }

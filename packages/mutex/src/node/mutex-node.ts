@@ -1,5 +1,15 @@
-import { type Chosen, type Driver, drive, type Host, type Wait, Waiting, type Without } from "@coterie/host";
+import {
+  type Chosen,
+  type Driver,
+  drive,
+  type Host,
+  nextOpening,
+  type Wait,
+  Waiting,
+  type Without,
+} from "@coterie/host";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
+import { epochOf } from "../core/epochs.ts";
 import { MaekawaCore } from "../core/maekawa-core.ts";
 import type { MutexCore, OwnEffect } from "../core/mutex-core.ts";
 import { RicartAgrawalaCore } from "../core/ricart-agrawala-core.ts";
@@ -28,7 +38,8 @@ export interface Mutex extends AsyncDisposable {
 /** Participates in a lock. Throws `OptionError`, `ChannelInUseError` if the name is in use, and disk errors. */
 export async function createMutex(host: Host, options: MutexOptions): Promise<Mutex> {
   const settings = settingsOf(host.id, options);
-  const common = { ...settings, id: host.id, epoch: host.epoch };
+  const epoch = epochOf(host.epoch, nextOpening(host, `mutex:${settings.name}`).number);
+  const common = { ...settings, id: host.id, epoch };
   if (settings.algorithm !== "token-ring") {
     const Core = settings.algorithm === "maekawa" ? MaekawaCore : RicartAgrawalaCore;
     return new MutexNode(host, settings, new Core(common));

@@ -4,6 +4,7 @@ import {
   chooseOptions,
   type Host,
   jsonCodec,
+  nextOpening,
   StoppedError,
   type Wait,
   withoutContext,
@@ -70,9 +71,6 @@ export async function drainObjects(objects: Pick<Objects, "stopped">, wait: Wait
   return objects.drain(wait);
 }
 
-/** Counts the starts on each host, because a host's objects may be closed and created again. */
-const starts: WeakMap<Host, number> = new WeakMap();
-
 export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   readonly definitions: Types;
   readonly host: Host;
@@ -129,8 +127,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   ) {
     const options = chooseOptions("createObjects", given, objectsTable, ObjectOptionError);
     const types = typesOf(definitions);
-    const start = (starts.get(host) ?? 0) + 1;
-    starts.set(host, start);
+    const start = nextOpening(host, "objects").number + 1;
     // The epoch repeats after a lost disk, so the wall clock and randomness are part of the session too.
     const random = host.random.fork(
       `objects/${host.id}/${host.epoch}/${start}/${host.clock.wall()}/${host.clock.now()}`,

@@ -1,4 +1,12 @@
-import { type Cancel, type Chosen, type Clock, type Host, type NodeId, processIdOf } from "@coterie/host";
+import {
+  type Cancel,
+  type Chosen,
+  type Clock,
+  type Host,
+  type NodeId,
+  nextOpening,
+  processIdOf,
+} from "@coterie/host";
 import {
   type Consensus,
   type ConsensusStatus,
@@ -94,12 +102,15 @@ export class Server implements ZooKeeper, Listener {
   #log: Log | undefined;
   #votes: VoteKeeper | undefined;
   #cancelTick: Cancel = () => {};
+  /** The start of the names of connections. */
+  readonly #namePrefix: string;
   #lastName = 0;
   #lastSession = 0n;
 
   constructor(host: Host, settings: Chosen<ZooKeeperOptions>) {
     this.#host = host;
     this.settings = settings;
+    this.#namePrefix = `${host.id}/${host.epoch}.${processIdOf(nextOpening(host, "zookeeper"))}`;
     this.startedAt = this.#leaderSeenAt = this.#sweptAt = host.clock.now();
     this.#machine = new ZooKeeperMachine(this, settings.ttls, settings.epochs);
     this.write = batchWrites(host.clock, (command, timeoutMs) => this.propose(command, timeoutMs));
@@ -248,7 +259,7 @@ export class Server implements ZooKeeper, Listener {
 
   /** A unique name for a connection. */
   newName(): string {
-    return `${this.#host.id}/${this.#host.epoch}.${processIdOf(this.#host)}/${++this.#lastName}`;
+    return `${this.#namePrefix}/${++this.#lastName}`;
   }
 
   closed(connection: ClientConnection): void {

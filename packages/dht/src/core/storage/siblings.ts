@@ -79,14 +79,14 @@ interface Writes {
  */
 export class Dots {
   readonly #node: string;
-  readonly #epoch: number;
+  readonly #start: string;
   readonly #writes: Map<string, Writes> = new Map();
   #last = 0;
 
-  /** `epoch` counts the restarts of the node. */
-  constructor(node: string, epoch: number) {
+  /** `epoch` counts the restarts of the node, and `opening` the earlier openings of the table in this epoch. */
+  constructor(node: string, epoch: number, opening = 0) {
     this.#node = node;
-    this.#epoch = epoch;
+    this.#start = opening > 0 ? `${epoch}-${opening}` : `${epoch}`;
   }
 
   /** Call before a write reads the current entry. */
@@ -103,7 +103,7 @@ export class Dots {
     const isFree = (name: string): boolean => latest(name) <= (seen.get(name) ?? 0);
     let writer = [...there.keys()].find((name) => name.startsWith(`${this.#node}#`) && isFree(name));
     for (let i = 0; writer === undefined; i++) {
-      const name = `${this.#node}#${this.#epoch}.${i}`;
+      const name = `${this.#node}#${this.#start}.${i}`;
       if (isFree(name)) writer = name;
     }
     // Numbers follow the wall clock, so that values sort by date. The clock may have been set back since the last restart.

@@ -39,6 +39,10 @@ export class AntiEntropyCore implements Core<SyncMessage, never, never> {
     this.#sessions = replica.syncState.began;
   }
 
+  get lastSession(): number {
+    return this.#sessions;
+  }
+
   get deadline(): number {
     return Math.min(this.#nextAt, this.#sessionEnds);
   }

@@ -35,6 +35,8 @@ export interface MapCoreOptions
   /** Node id and epoch, so that writer ids are unique across restarts. */
   readonly writer: string;
   readonly epoch: number;
+  /** The `lastNumber` of an earlier opening in the same epoch. */
+  readonly after?: number;
   readonly store: string;
   readonly heardMax: number;
   readonly rumors: MapSettings<never>["rumors"] & Pick<RumorCoreOptions<Entry>, "rumorsMax" | "rememberMax">;
@@ -74,7 +76,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       { ...options, keepsDormant: (key) => keeps(key, id, peers, dormantCopies) },
       {
         clock: this.#clock,
-        syncState: new SyncState(options.store, options.epoch, options.heardMax),
+        syncState: new SyncState(options.store, options.epoch, options.heardMax, options.after),
         sink: {
           record: (record) => void this.#records.push(record),
           changed: (entry) => void this.#changes.push({ type: "changed", entry }),
@@ -98,6 +100,11 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     this.#sync = new AntiEntropyCore({ ...options, random: syncs }, this.replica, firstAt);
     this.#sweepEveryMs = Math.max(1, Math.min(certificateMs, dormantMs || certificateMs) / 8);
     this.#sweepAt = now + this.#sweepEveryMs;
+  }
+
+  /** The highest number that was used for a revision or a session. */
+  get lastNumber(): number {
+    return Math.max(this.replica.syncState.revision, this.#sync.lastSession);
   }
 
   get deadline(): number {

@@ -23,7 +23,7 @@ const unheard: HeardState = { store: "", revision: 0 };
  */
 export class SyncState {
   readonly store: string;
-  /** The first revision of this epoch. */
+  /** The first revision since the map was opened. */
   readonly began: number;
   readonly #heardMax: number;
   readonly #heard: Map<NodeId, HeardState> = new Map();
@@ -33,11 +33,11 @@ export class SyncState {
   /** A missing value that is not newer than this timestamp may have been deleted. */
   horizon: Time = never;
 
-  /** `epoch` counts the restarts of this node. */
-  constructor(store: string, epoch: number, heardMax: number) {
+  /** `epoch` counts the restarts of this node. `after` is the last number of an earlier opening in the same epoch. */
+  constructor(store: string, epoch: number, heardMax: number, after = -1) {
     this.store = store;
     this.#heardMax = heardMax;
-    this.began = epoch * 2 ** 32;
+    this.began = Math.max(epoch * 2 ** 32, after + 1);
     this.revision = this.began;
   }
 
