@@ -59,6 +59,8 @@ function primaryIntegrity(): Invariant<Author> {
     check(author, id) {
       const { role, term, log } = author.zab.inspect();
       if (role !== "leader" || checked.get(author) === term || log.last.term !== term) return undefined;
+      // The epoch's first transaction is in a snapshot, so it was delivered.
+      if (log.base.term === term) return undefined;
       let begins = log.lastIndex;
       while (log.term(begins - 1) === term && begins - 1 > log.base.index) begins--;
       if (log.lastIndex === begins) return undefined;
