@@ -1,3 +1,4 @@
+import { reachedByQuorum, tally } from "@coterie/log-engine";
 import test from "ava";
 import type { WantedMembers } from "../src/core/membership-changes.ts";
 import { body, Cores, commands, isKind } from "./cores.ts";
@@ -322,6 +323,42 @@ test("a change of the commit quorum, or of a voter in a group that has one, uses
   t.is(typeof change(cores, "a", { ...want("abc", "d"), commitQuorum: 0 }), "number");
   calm(cores, "a");
   t.deepEqual(quorum(), { commitQuorum: undefined, outgoingCommitQuorum: undefined, isJoint: false });
+});
+
+test("in every change, the quorums of each configuration intersect those of the next", (t) => {
+  const targets = ["a", "ab", "abc", "abd", "abcd", "abcde"].flatMap((voters) =>
+    Array.from({ length: voters.length + 1 }, (_, commitQuorum) => ({ ...want(voters), commitQuorum })),
+  );
+  const splits = Array.from({ length: 32 }, (_, bits) => [..."abcde"].filter((_, i) => bits & (1 << i)));
+  const elects = (members, ids) => tally(members, new Map(ids.map((id) => [id, true]))) === "won";
+  const commits = (members, ids) => reachedByQuorum(members, (id) => Number(ids.includes(id))) > 0;
+  const areSafe = (one, other) =>
+    splits.every(
+      (ids, i) => !elects(one, ids) || !(elects(other, splits[31 - i]) || commits(other, splits[31 - i])),
+    );
+  const reached = new Set();
+  for (const from of targets) {
+    const cores = new Cores(["a"]);
+    cores.elect("a");
+    for (const id of "bcde") cores.join(id);
+    const members = () => cores.get("a").is.members;
+    for (const to of targets.flatMap((target) => [from, target])) {
+      const before = members();
+      cores.get("a").core.changeMembers(to, cores.now);
+      const between = members();
+      cores.drain("a");
+      calm(cores, "a");
+      reached.add(between.isJoint);
+      const pairs = [
+        [before, between],
+        [between, members()],
+      ];
+      if (!pairs.every(([one, other]) => areSafe(one, other) && areSafe(other, one)))
+        t.fail(`from ${before.voters}/${before.commitQuorum} to ${between.voters}/${between.commitQuorum}`);
+      if (members().voters.length !== to.voters.length) t.fail("a change was not made");
+    }
+  }
+  t.is(reached.size, 2, "with and without a joint configuration");
 });
 
 test("a commit quorum larger than the number of voters, or combined with a witness, is refused", (t) => {

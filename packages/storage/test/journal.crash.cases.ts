@@ -1,5 +1,5 @@
 import test from "ava";
-import type { Journal } from "../src/index.ts";
+import type { Journal, JournalOptions } from "../src/index.ts";
 import { CrashDisk, chance, type Faults } from "./support/crash-disk.ts";
 import { openNumbered, record } from "./support/records.ts";
 
@@ -11,36 +11,47 @@ interface History {
   acknowledged: number;
   /** Records below this number may have been removed. */
   trimmed: number;
+  /** Whether a trim has removed a segment. */
+  hasRemoved?: boolean;
+  /** The options of each opening. */
+  options: Partial<JournalOptions>;
 }
 
-/** Appends batches of records, several at a time, trims sometimes, and stops at the first failure. */
+/** Each crash point is tried with each of these. */
+const variants = [{ writesMax: 1, extent: "check" }, { writesMax: 2 }];
+
+/** Appends batches of records, several at a time, sometimes skips a segment or trims, and stops at the first failure. */
 async function work(
   journal: Journal,
   history: History,
   batches: readonly (readonly number[])[],
 ): Promise<void> {
   let failed = false;
+  const fail = () => {
+    failed = true;
+  };
   const starts: { number: number; position: number }[] = [];
   for (const [i, sizes] of batches.entries()) {
     const first = history.appended;
     const records = sizes.map((size) => record(history.appended++, size));
-    const appended = journal.append(records).then(
-      (position) => {
-        history.acknowledged = Math.max(history.acknowledged, first + records.length);
-        starts.push({ number: first, position });
-      },
-      () => {
-        failed = true;
-      },
-    );
+    const appended = journal.append(records).then((position) => {
+      history.acknowledged = Math.max(history.acknowledged, first + records.length);
+      starts.push({ number: first, position });
+    }, fail);
     if (i % 3 !== 0) await appended;
     if (failed) return;
-    const oldest = starts.at(-20);
+    // The second roll leaves a segment without records.
+    if (i === 4)
+      await journal
+        .roll()
+        .then(() => journal.roll())
+        .catch(fail);
+    const oldest = starts.at(-2);
     if (i % 10 === 9 && oldest) {
+      const { start } = journal;
       history.trimmed = oldest.number;
-      await journal.trim(oldest.position).catch(() => {
-        failed = true;
-      });
+      await journal.trim(oldest.position).catch(fail);
+      history.hasRemoved ||= journal.start > start;
     }
   }
   await journal.append([]).catch(() => {});
@@ -61,8 +72,8 @@ function check(numbers: readonly number[], history: History): void {
 }
 
 /** Opens the journal after a crash and checks it. All replayed records count as durable from then on. */
-async function reopen(disk: CrashDisk, history: History, writesMax = 1): Promise<Journal> {
-  const { journal, numbers } = await openNumbered(disk, { writesMax });
+async function reopen(disk: CrashDisk, history: History): Promise<Journal> {
+  const { journal, numbers } = await openNumbered(disk, history.options);
   check(numbers, history);
   history.appended = history.acknowledged = numbers.length > 0 ? numbers.at(-1)! + 1 : 0;
   return journal;
@@ -74,9 +85,9 @@ async function runUntil(
   batches: readonly (readonly number[])[],
 ): Promise<{ disk: CrashDisk; history: History }> {
   const disk = new CrashDisk(chance(seed), faults);
-  const history: History = { appended: 0, acknowledged: 0, trimmed: 0 };
+  const history: History = { appended: 0, acknowledged: 0, trimmed: 0, options: variants[seed % 2] };
   try {
-    const { journal } = await openNumbered(disk, { writesMax: 1 + (seed % 2) });
+    const { journal } = await openNumbered(disk, history.options);
     await work(journal, history, batches);
     await journal[Symbol.asyncDispose]();
   } catch (error) {
@@ -91,8 +102,8 @@ const fewBatches = Array.from(
 );
 
 test("a crash at any operation loses no acknowledged record and replays no torn one", async (t) => {
-  const { disk } = await runUntil({}, 0, fewBatches);
-  t.true(disk.operations > 60);
+  const { disk, history } = await runUntil({}, 0, fewBatches);
+  t.true(disk.operations > 60 && history.hasRemoved);
   for (let crashAt = 0; crashAt < disk.operations; crashAt++) {
     for (let seed = crashAt * 2; seed < crashAt * 2 + 2; seed++) {
       const run = await runUntil({ crashAt }, seed, fewBatches);
@@ -126,10 +137,10 @@ test("recovery may itself be interrupted at any operation, again and again", asy
 });
 
 test("a crash while several segments are removed leaves no gap", async (t) => {
-  for (let seed = 0; seed < 2; seed++) {
+  for (const [seed, options] of variants.entries()) {
     for (let crashAt = 0, done = false; !done; crashAt++) {
       const disk = new CrashDisk(chance(seed));
-      const { journal } = await openNumbered(disk);
+      const { journal } = await openNumbered(disk, options);
       let last = 0;
       for (let i = 0; i < 20; i++) last = await journal.append([record(i, 1000)]);
       disk.faults = { crashAt: disk.operations + crashAt };
@@ -137,7 +148,7 @@ test("a crash while several segments are removed leaves no gap", async (t) => {
         () => true,
         () => false,
       );
-      const { numbers } = await openNumbered(disk.restart());
+      const { numbers } = await openNumbered(disk.restart(), options);
       t.is(numbers.at(-1), 19);
       t.true(numbers.every((number, i) => number === numbers[0]! + i));
     }
