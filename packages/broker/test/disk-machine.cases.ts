@@ -297,9 +297,9 @@ test("a checkpoint has the records as of its start, without deleted or replaced 
   const disk = memoryDisk();
   const { machine } = await Member.start(disk);
   const record = (name, value = Uint8Array.of(1)) => new Map([[name, value]]);
-  for (const changes of [record("a"), record("b"), record("a", null)]) machine.store(changes);
+  for (const changes of [record("a"), record("b"), record("a", null)]) void machine.store(changes);
   const saving = machine.sync();
-  machine.store(record("c"));
+  void machine.store(record("c"));
   await machine.close();
   t.deepEqual([(await Member.start(disk)).records, await saving], [record("b"), true]);
   await machine.restore(ReadableStream.from([...machine.snapshot()]), record("d"));

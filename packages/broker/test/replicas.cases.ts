@@ -9,7 +9,8 @@ import { applyPolicies } from "../src/core/queue-policies.ts";
 import { latestRules } from "../src/core/rules.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";
-import { declare, empty, memoryOverflow, operation, RecordedOutput, stateOf, subscribe } from "./harness.ts";
+import { declare, empty, memoryOverflow, operation, RecordedOutput, subscribe } from "./harness.ts";
+import { stateOf } from "./state-copy.ts";
 
 const queues = ["p", "q", "r", "s"] as const;
 const pick = <Item>(random: Random, items: readonly Item[]): Item =>

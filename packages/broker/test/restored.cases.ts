@@ -3,7 +3,8 @@ import { values } from "@coterie/state-machine";
 import test from "ava";
 import { leaseMs } from "../src/core/machine.ts";
 import { TestChannel, table } from "./channel.ts";
-import { declare, Harness, operation, stateOf, subscribe } from "./harness.ts";
+import { declare, Harness, operation, subscribe } from "./harness.ts";
+import { stateOf } from "./state-copy.ts";
 
 const replyTo = "amq.rabbitmq.reply-to";
 const dead = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead" };

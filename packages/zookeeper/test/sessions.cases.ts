@@ -35,8 +35,7 @@ test("sessions and connections have different ids at each server, after a restar
     ["c", 1, 0],
     ["d", 1, 0],
   ]) {
-    const held = await HeldServer.start({ voters: ["1", "2", "c", "d"] });
-    Object.assign(held.host, { id, epoch });
+    const held = await HeldServer.start({ voters: ["1", "2", "c", "d"] }, {}, { id, epoch });
     for (const ms of [later, 0, -5, 5]) {
       held.wallOffset += ms;
       const { welcome } = await held.connect();
