@@ -143,7 +143,13 @@ const longest = [
   "packages/store",
   "packages/etcd",
   "packages/crdt-sync",
-  "apps/examples",
+  "packages/zookeeper",
+  "packages/coordination",
+  "packages/gossip",
+  "packages/ledger",
+  "packages/tasks",
+  "packages/outbox",
+  "tools/simulate",
 ];
 
 /** Three projects at a time keep the cores busy while some tests wait for real timeouts. */
