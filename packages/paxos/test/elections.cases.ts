@@ -203,6 +203,23 @@ test("an acceptor lends only to the candidate with its promise, which takes entr
   t.deepEqual(tell(cores, "a", "b", term, "borrow", start), []);
 });
 
+test("a late loan from before the candidate's snapshot makes it ask again from that snapshot", (t) => {
+  const cores = new Cores(ids);
+  cores.elect("a");
+  for (const command of ["1", "2"]) cores.propose("a", command);
+  cores.settle();
+  cores.timeout("a");
+  cores.settle();
+  cores.takeSnapshot("b");
+  cores.get("b").core.compact(3);
+  const { term, log } = candidate(cores, "b").is;
+  t.is(log.base.index, 3);
+  tell(cores, "c", "b", term, "promise", { granted: true, lastIndex: 9, lastTerm: log.base.term });
+  t.like(tell(cores, "c", "b", term, "lend", { prevIndex: 1, prevTerm: log.base.term, entries: [] }), [
+    { kind: "borrow", prevIndex: 3, prevTerm: log.base.term },
+  ]);
+});
+
 test("a candidate that borrows a change of the members also needs promises of the new voters", (t) => {
   const cores = new Cores(ids);
   const a = cores.elect("a");

@@ -117,7 +117,8 @@ export function onLend(s: State, from: NodeId, { prevIndex, prevTerm, entries }:
   if (s.role !== "candidate" || s.lender !== from) return;
   restartElectionTimer(s);
   if (s.log.term(prevIndex) !== prevTerm) {
-    const index = s.log.latestNotAfter(prevIndex, prevTerm);
+    // A late loan may begin before this member's snapshot. The snapshot is committed, so both logs agree up to its end.
+    const index = Math.max(s.log.latestNotAfter(prevIndex, prevTerm), s.log.base.index);
     return borrow(s, { index, term: s.log.term(index)! });
   }
   const { members } = s;
