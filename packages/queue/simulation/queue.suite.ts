@@ -13,6 +13,8 @@ export const suite: Suite<Member, Call> = {
   invariants: () => queueInvariants(true),
   // On slow links the messages of one key take their time.
   livenessMs: 240_000,
+  // Only three of five nodes vote, so a majority of the nodes may have just one voter.
+  heals: "all",
   // A put is tried twice in that time.
   callTimeoutMs: 20_000,
   isChief: ({ queues, host }) => queues.log.status().leader === host.id,

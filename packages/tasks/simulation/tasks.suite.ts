@@ -115,6 +115,8 @@ export const suite: Suite<Member, Call> = {
   ],
   isChief: ({ queues, host }) => queues.log.status().leader === host.id,
   livenessMs: 240_000,
+  // Only three of five nodes vote, so a majority of the nodes may have just one voter.
+  heals: "all",
   // In the end all that was handed over is done.
   converged: (members) => {
     const all = [...worlds.get(members[0]!)!];
