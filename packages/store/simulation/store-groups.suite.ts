@@ -18,8 +18,16 @@ export const suite: Suite<Member, Call | Move> = {
     states().some((state) => state?.migration !== undefined) || base.status().leader === base.status().id,
   invariants: groupsInvariants,
   // In the end no key is on its way or has outlived its lease, and all hold the same that hold a group, and have told everything.
-  converged: (members) => members.every((member) => isSettled(member, members)),
+  converged: (members) => members.every((member) => isSettled(member, members) && hasItsVotes(member)),
 };
+
+/** No disk is lost in this suite, so a voter without a vote has deleted a replica too early. */
+function hasItsVotes({ store }: Member): boolean {
+  return store.base.all.every(({ log }) => {
+    const view = log?.inspect?.();
+    return !(view?.isUnconfirmed && view.leader !== null && view.members.isVoter(view.id));
+  });
+}
 
 function isSettled({ states, told }: Member, members: readonly Member[]): boolean {
   const last = told.at(-1);

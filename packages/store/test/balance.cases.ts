@@ -97,5 +97,6 @@ test("a member has left once the others have committed its removal, after all ch
   // Told by one that does not know that this member has come back.
   t.false(hasLeft("d", 12, { voters: others, settled: 9 }));
   t.false(hasLeft("d", 7, { voters: all, settled: 9 }));
+  t.false(hasLeft("d", 9, { voters: others, learners: ["d"], settled: 9 }));
   t.false(hasLeft("d", 0, { voters: [], settled: undefined }));
 });

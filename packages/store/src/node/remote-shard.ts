@@ -19,7 +19,7 @@ import { type OwnedRange, OwnedRanges } from "../core/owned-ranges.ts";
 import { type History, historyOf, type ShardSummary, sendable } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
 import type { Group } from "./group.ts";
-import { isChangeable, type ReportedMembers, settledAt, votersOf } from "./voters.ts";
+import { type Changeable, isChangeable, type ReportedMembers, settledAt, votersOf } from "./voters.ts";
 
 // Nodes without a replica of a shard follow a summary of the shard, which each command updates. They send requests for keys to
 // the shard's members. The field names of these messages are part of the protocol.
@@ -74,7 +74,10 @@ function newsOf(state: State, members: ReportedMembers, before?: OwnedRanges): N
 }
 
 function membersOf(log: Group["log"]): ReportedMembers {
-  return { voters: votersOf(log) ?? [], ...(isChangeable(log) ? { settled: settledAt(log) } : {}) };
+  const voters = votersOf(log) ?? [];
+  if (!isChangeable(log)) return { voters };
+  const { learners } = (log as Changeable).status();
+  return { voters, settled: settledAt(log), ...(learners.length > 0 && { learners }) };
 }
 
 /** The summary as a state machine, so that nodes can follow it with `followLog`. */
@@ -88,6 +91,7 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
   bytes = 0;
   written = 0;
   voters: readonly NodeId[] = [];
+  learners: readonly NodeId[] | undefined;
   settled: number | null | undefined;
   owned: OwnedRanges = new OwnedRanges([]);
 
@@ -99,8 +103,8 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
 
   apply(message: Message): null {
     if (message.type !== "news") return null;
-    const { revision, reach, bytes, written, voters, settled, holdings } = message;
-    Object.assign(this, { revision, reach, bytes, written, voters, settled });
+    const { revision, reach, bytes, written, voters, learners, settled, holdings } = message;
+    Object.assign(this, { revision, reach, bytes, written, voters, learners, settled });
     if (holdings) this.owned = new OwnedRanges(holdings.now, holdings.past);
     this.#onChange();
     return null;

@@ -37,14 +37,16 @@ export function nextToLeave(log: Changeable, planned: readonly NodeId[]): NodeId
 /** The members, as reported by one of them. */
 export interface ReportedMembers {
   readonly voters: readonly NodeId[];
+  readonly learners?: readonly NodeId[] | undefined;
   /** The log index of the latest membership change; null until it is committed, undefined if it is not reported. */
   readonly settled?: number | null | undefined;
 }
 
 /** Whether the other members have removed this member. `membersIndex` is the last membership change in the member's own log. */
 export function hasLeft(id: NodeId, membersIndex: number | undefined, reported: ReportedMembers): boolean {
-  const { voters, settled } = reported;
-  if (voters.length === 0 || voters.includes(id)) return false;
+  const { voters, learners, settled } = reported;
+  // The leader may promote a learner at any time, and then relies on what the learner has acknowledged.
+  if (voters.length === 0 || voters.includes(id) || learners?.includes(id)) return false;
   if (settled === undefined || membersIndex === undefined) return true;
   return settled !== null && settled >= membersIndex;
 }
