@@ -331,13 +331,13 @@ importers:
     dependencies:
       '@coterie/cluster':
         specifier: workspace:^
-        version: link:../../packages/cluster
+        version: link:../../packages/services/cluster
       '@coterie/objects':
         specifier: workspace:^
-        version: link:../../packages/objects
+        version: link:../../packages/services/objects
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../../packages/service-kit
+        version: link:../../packages/foundation/service-kit
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -368,67 +368,67 @@ importers:
         version: 6.43.15
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../../packages/checker
+        version: link:../../packages/testing/checker
       '@coterie/clocks':
         specifier: workspace:^
-        version: link:../../packages/clocks
+        version: link:../../packages/protocols/clocks
       '@coterie/cluster':
         specifier: workspace:^
-        version: link:../../packages/cluster
+        version: link:../../packages/services/cluster
       '@coterie/commit':
         specifier: workspace:^
-        version: link:../../packages/commit
+        version: link:../../packages/protocols/commit
       '@coterie/console':
         specifier: workspace:^
-        version: link:../../packages/console
+        version: link:../../packages/services/console
       '@coterie/coordination':
         specifier: workspace:^
-        version: link:../../packages/coordination
+        version: link:../../packages/services/coordination
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../../packages/crdt
+        version: link:../../packages/protocols/crdt
       '@coterie/crdt-codemirror':
         specifier: workspace:^
-        version: link:../../packages/crdt-codemirror
+        version: link:../../packages/documents/crdt-codemirror
       '@coterie/etcd':
         specifier: workspace:^
-        version: link:../../packages/etcd
+        version: link:../../packages/servers/etcd
       '@coterie/gossip':
         specifier: workspace:^
-        version: link:../../packages/gossip
+        version: link:../../packages/protocols/gossip
       '@coterie/hashing':
         specifier: workspace:^
-        version: link:../../packages/hashing
+        version: link:../../packages/protocols/hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../../packages/host
+        version: link:../../packages/foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../../packages/log-engine
+        version: link:../../packages/foundation/log-engine
       '@coterie/options':
         specifier: workspace:^
-        version: link:../../packages/options
+        version: link:../../packages/foundation/options
       '@coterie/paxos':
         specifier: workspace:^
-        version: link:../../packages/paxos
+        version: link:../../packages/protocols/paxos
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../../packages/raft
+        version: link:../../packages/protocols/raft
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../../packages/service-kit
+        version: link:../../packages/foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../../packages/state-machine
+        version: link:../../packages/foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../../packages/storage
+        version: link:../../packages/foundation/storage
       '@coterie/store':
         specifier: workspace:^
-        version: link:../../packages/store
+        version: link:../../packages/services/store
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../../packages/transport
+        version: link:../../packages/foundation/transport
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
@@ -532,10 +532,10 @@ importers:
         version: 6.43.15
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../../packages/crdt
+        version: link:../../packages/protocols/crdt
       '@coterie/crdt-codemirror':
         specifier: workspace:^
-        version: link:../../packages/crdt-codemirror
+        version: link:../../packages/documents/crdt-codemirror
     devDependencies:
       '@coterie/browser':
         specifier: workspace:*
@@ -548,43 +548,43 @@ importers:
     dependencies:
       '@coterie/bft':
         specifier: workspace:^
-        version: link:../../packages/bft
+        version: link:../../packages/teaching/bft
       '@coterie/commit':
         specifier: workspace:^
-        version: link:../../packages/commit
+        version: link:../../packages/protocols/commit
       '@coterie/coordination':
         specifier: workspace:^
-        version: link:../../packages/coordination
+        version: link:../../packages/services/coordination
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../../packages/crdt
+        version: link:../../packages/protocols/crdt
       '@coterie/dht':
         specifier: workspace:^
-        version: link:../../packages/dht
+        version: link:../../packages/protocols/dht
       '@coterie/gossip':
         specifier: workspace:^
-        version: link:../../packages/gossip
+        version: link:../../packages/protocols/gossip
       '@coterie/hashing':
         specifier: workspace:^
-        version: link:../../packages/hashing
+        version: link:../../packages/protocols/hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../../packages/host
+        version: link:../../packages/foundation/host
       '@coterie/ledger':
         specifier: workspace:^
-        version: link:../../packages/ledger
+        version: link:../../packages/services/ledger
       '@coterie/queue':
         specifier: workspace:^
-        version: link:../../packages/queue
+        version: link:../../packages/services/queue
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../../packages/raft
+        version: link:../../packages/protocols/raft
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../../packages/state-machine
+        version: link:../../packages/foundation/state-machine
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../../packages/transport
+        version: link:../../packages/foundation/transport
 
   apps/notes:
     dependencies:
@@ -599,22 +599,22 @@ importers:
         version: 6.43.15
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../../packages/crdt
+        version: link:../../packages/protocols/crdt
       '@coterie/crdt-codemirror':
         specifier: workspace:^
-        version: link:../../packages/crdt-codemirror
+        version: link:../../packages/documents/crdt-codemirror
       '@coterie/crdt-sync':
         specifier: workspace:^
-        version: link:../../packages/crdt-sync
+        version: link:../../packages/documents/crdt-sync
       '@coterie/host':
         specifier: workspace:^
-        version: link:../../packages/host
+        version: link:../../packages/foundation/host
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../../packages/service-kit
+        version: link:../../packages/foundation/service-kit
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../../packages/storage
+        version: link:../../packages/foundation/storage
       lit-html:
         specifier: 'catalog:'
         version: 3.3.3
@@ -629,82 +629,82 @@ importers:
         specifier: 'catalog:'
         version: 26.3.0
 
-  packages/bft:
+  packages/teaching/bft:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/blockchain:
+  packages/teaching/blockchain:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/node-kit':
         specifier: workspace:^
-        version: link:../node-kit
+        version: link:../../foundation/node-kit
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.5.1
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/broker:
+  packages/servers/broker:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       mqtt-packet:
         specifier: ^9.0.2
         version: 9.0.2(supports-color@7.2.0)
@@ -717,13 +717,13 @@ importers:
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/console':
         specifier: workspace:^
-        version: link:../console
+        version: link:../../services/console
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       amqplib:
         specifier: ^2.0.1
         version: 2.4.4
@@ -731,41 +731,41 @@ importers:
         specifier: ^5.14.1
         version: 5.17.0(supports-color@7.2.0)
 
-  packages/checker:
+  packages/testing/checker:
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/clocks:
+  packages/protocols/clocks:
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/cluster:
+  packages/services/cluster:
     dependencies:
       '@coterie/coordination':
         specifier: workspace:^
         version: link:../coordination
       '@coterie/crdt-sync':
         specifier: workspace:^
-        version: link:../crdt-sync
+        version: link:../../documents/crdt-sync
       '@coterie/gossip':
         specifier: workspace:^
-        version: link:../gossip
+        version: link:../../protocols/gossip
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/objects':
         specifier: workspace:^
         version: link:../objects
@@ -774,16 +774,16 @@ importers:
         version: link:../queue
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/store':
         specifier: workspace:^
         version: link:../store
@@ -792,48 +792,48 @@ importers:
         version: link:../tasks
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
 
-  packages/commit:
+  packages/protocols/commit:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
@@ -847,7 +847,7 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
-  packages/console:
+  packages/services/console:
     dependencies:
       '@coterie/cluster':
         specifier: workspace:^
@@ -857,29 +857,29 @@ importers:
         version: link:../coordination
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/store':
         specifier: workspace:^
         version: link:../store
     devDependencies:
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../../tools/browser
+        version: link:../../../tools/browser
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../crdt
+        version: link:../../protocols/crdt
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       fastify:
         specifier: 'catalog:'
         version: 5.12.8
@@ -887,33 +887,33 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
-  packages/coordination:
+  packages/services/coordination:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
 
   packages/coterie:
     dependencies:
@@ -928,133 +928,133 @@ importers:
         version: 6.43.15
       '@coterie/bft':
         specifier: workspace:^
-        version: link:../bft
+        version: link:../teaching/bft
       '@coterie/blockchain':
         specifier: workspace:^
-        version: link:../blockchain
+        version: link:../teaching/blockchain
       '@coterie/broker':
         specifier: workspace:^
-        version: link:../broker
+        version: link:../servers/broker
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../testing/checker
       '@coterie/clocks':
         specifier: workspace:^
-        version: link:../clocks
+        version: link:../protocols/clocks
       '@coterie/cluster':
         specifier: workspace:^
-        version: link:../cluster
+        version: link:../services/cluster
       '@coterie/commit':
         specifier: workspace:^
-        version: link:../commit
+        version: link:../protocols/commit
       '@coterie/console':
         specifier: workspace:^
-        version: link:../console
+        version: link:../services/console
       '@coterie/coordination':
         specifier: workspace:^
-        version: link:../coordination
+        version: link:../services/coordination
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../crdt
+        version: link:../protocols/crdt
       '@coterie/crdt-codemirror':
         specifier: workspace:^
-        version: link:../crdt-codemirror
+        version: link:../documents/crdt-codemirror
       '@coterie/crdt-prosemirror':
         specifier: workspace:^
-        version: link:../crdt-prosemirror
+        version: link:../documents/crdt-prosemirror
       '@coterie/crdt-react':
         specifier: workspace:^
-        version: link:../crdt-react
+        version: link:../documents/crdt-react
       '@coterie/crdt-sync':
         specifier: workspace:^
-        version: link:../crdt-sync
+        version: link:../documents/crdt-sync
       '@coterie/crdt-tiptap':
         specifier: workspace:^
-        version: link:../crdt-tiptap
+        version: link:../documents/crdt-tiptap
       '@coterie/dht':
         specifier: workspace:^
-        version: link:../dht
+        version: link:../protocols/dht
       '@coterie/election':
         specifier: workspace:^
-        version: link:../election
+        version: link:../teaching/election
       '@coterie/etcd':
         specifier: workspace:^
-        version: link:../etcd
+        version: link:../servers/etcd
       '@coterie/gossip':
         specifier: workspace:^
-        version: link:../gossip
+        version: link:../protocols/gossip
       '@coterie/hashing':
         specifier: workspace:^
-        version: link:../hashing
+        version: link:../protocols/hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../foundation/host
       '@coterie/ledger':
         specifier: workspace:^
-        version: link:../ledger
+        version: link:../services/ledger
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../foundation/log-engine
       '@coterie/mpi':
         specifier: workspace:^
-        version: link:../mpi
+        version: link:../teaching/mpi
       '@coterie/mutex':
         specifier: workspace:^
-        version: link:../mutex
+        version: link:../teaching/mutex
       '@coterie/node-kit':
         specifier: workspace:^
-        version: link:../node-kit
+        version: link:../foundation/node-kit
       '@coterie/objects':
         specifier: workspace:^
-        version: link:../objects
+        version: link:../services/objects
       '@coterie/options':
         specifier: workspace:^
-        version: link:../options
+        version: link:../foundation/options
       '@coterie/outbox':
         specifier: workspace:^
-        version: link:../outbox
+        version: link:../services/outbox
       '@coterie/paxos':
         specifier: workspace:^
-        version: link:../paxos
+        version: link:../protocols/paxos
       '@coterie/ports':
         specifier: workspace:^
-        version: link:../ports
+        version: link:../foundation/ports
       '@coterie/queue':
         specifier: workspace:^
-        version: link:../queue
+        version: link:../services/queue
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../protocols/raft
       '@coterie/replicated-log':
         specifier: workspace:^
-        version: link:../replicated-log
+        version: link:../protocols/replicated-log
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../foundation/service-kit
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../testing/simulation
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../foundation/storage
       '@coterie/store':
         specifier: workspace:^
-        version: link:../store
+        version: link:../services/store
       '@coterie/tasks':
         specifier: workspace:^
-        version: link:../tasks
+        version: link:../services/tasks
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../foundation/transport
       '@coterie/zab':
         specifier: workspace:^
-        version: link:../zab
+        version: link:../protocols/zab
       '@coterie/zookeeper':
         specifier: workspace:^
-        version: link:../zookeeper
+        version: link:../servers/zookeeper
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
@@ -1132,7 +1132,7 @@ importers:
         specifier: workspace:*
         version: link:../../apps/cluster
 
-  packages/crdt:
+  packages/protocols/crdt:
     dependencies:
       '@coterie/clocks':
         specifier: workspace:^
@@ -1140,25 +1140,25 @@ importers:
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/crdt-codemirror:
+  packages/documents/crdt-codemirror:
     dependencies:
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../crdt
+        version: link:../../protocols/crdt
     devDependencies:
       '@codemirror/state':
         specifier: 'catalog:'
@@ -1168,7 +1168,7 @@ importers:
         version: 6.43.15
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../../tools/browser
+        version: link:../../../tools/browser
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -1176,18 +1176,18 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
-  packages/crdt-prosemirror:
+  packages/documents/crdt-prosemirror:
     dependencies:
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../crdt
+        version: link:../../protocols/crdt
     devDependencies:
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../../tools/browser
+        version: link:../../../tools/browser
       '@coterie/host':
         specifier: workspace:*
-        version: link:../host
+        version: link:../../foundation/host
       '@types/markdown-it':
         specifier: 'catalog:'
         version: 14.1.2
@@ -1237,21 +1237,21 @@ importers:
         specifier: 'catalog:'
         version: 1.44.4
 
-  packages/crdt-react:
+  packages/documents/crdt-react:
     dependencies:
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../crdt
+        version: link:../../protocols/crdt
       '@coterie/crdt-sync':
         specifier: workspace:^
         version: link:../crdt-sync
     devDependencies:
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../../tools/browser
+        version: link:../../../tools/browser
       '@coterie/host':
         specifier: workspace:*
-        version: link:../host
+        version: link:../../foundation/host
       '@types/react':
         specifier: 'catalog:'
         version: 19.3.4
@@ -1274,23 +1274,23 @@ importers:
         specifier: 'catalog:'
         version: 19.3.1(react@19.3.1)
 
-  packages/crdt-sync:
+  packages/documents/crdt-sync:
     dependencies:
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../crdt
+        version: link:../../protocols/crdt
       '@coterie/node-kit':
         specifier: workspace:^
-        version: link:../node-kit
+        version: link:../../foundation/node-kit
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
       ws:
         specifier: 'catalog:'
         version: 8.23.4
@@ -1300,19 +1300,19 @@ importers:
         version: 6.43.15
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../../tools/browser
+        version: link:../../../tools/browser
       '@coterie/crdt-codemirror':
         specifier: workspace:^
         version: link:../crdt-codemirror
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.1
@@ -1323,11 +1323,11 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
-  packages/crdt-tiptap:
+  packages/documents/crdt-tiptap:
     dependencies:
       '@coterie/crdt':
         specifier: workspace:^
-        version: link:../crdt
+        version: link:../../protocols/crdt
       '@coterie/crdt-prosemirror':
         specifier: workspace:^
         version: link:../crdt-prosemirror
@@ -1346,13 +1346,13 @@ importers:
     devDependencies:
       '@coterie/browser':
         specifier: workspace:*
-        version: link:../../tools/browser
+        version: link:../../../tools/browser
       '@coterie/crdt-sync':
         specifier: workspace:^
         version: link:../crdt-sync
       '@coterie/host':
         specifier: workspace:*
-        version: link:../host
+        version: link:../../foundation/host
       '@tiptap/core':
         specifier: 'catalog:'
         version: 3.35.3(@tiptap/pm@3.35.3)
@@ -1384,7 +1384,7 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
-  packages/dht:
+  packages/protocols/dht:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -1397,63 +1397,63 @@ importers:
         version: link:../hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/gossip':
         specifier: workspace:^
         version: link:../gossip
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/election:
+  packages/teaching/election:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
     devDependencies:
       '@coterie/clocks':
         specifier: workspace:^
-        version: link:../clocks
+        version: link:../../protocols/clocks
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
 
-  packages/etcd:
+  packages/servers/etcd:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/store':
         specifier: workspace:^
-        version: link:../store
+        version: link:../../services/store
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
       bcryptjs:
         specifier: ^3.0.3
         version: 3.0.3
@@ -1463,16 +1463,16 @@ importers:
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:*
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/console':
         specifier: workspace:^
-        version: link:../console
+        version: link:../../services/console
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@grpc/grpc-js':
         specifier: ^1.14.7
         version: 1.14.7
@@ -1486,7 +1486,7 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/gossip:
+  packages/protocols/gossip:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -1499,33 +1499,33 @@ importers:
         version: link:../hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/hashing:
+  packages/protocols/hashing:
     dependencies:
       '@coterie/options':
         specifier: workspace:^
-        version: link:../options
+        version: link:../../foundation/options
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@types/asciichart':
         specifier: 'catalog:'
         version: 1.5.8
@@ -1536,7 +1536,7 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/host:
+  packages/foundation/host:
     dependencies:
       '@coterie/node-kit':
         specifier: workspace:^
@@ -1561,41 +1561,41 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/ledger:
+  packages/services/ledger:
     dependencies:
       '@coterie/node-kit':
         specifier: workspace:^
-        version: link:../node-kit
+        version: link:../../foundation/node-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/bft':
         specifier: workspace:^
-        version: link:../bft
+        version: link:../../teaching/bft
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/log-engine:
+  packages/foundation/log-engine:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -1615,47 +1615,47 @@ importers:
     devDependencies:
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/mpi:
+  packages/teaching/mpi:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
 
-  packages/mutex:
+  packages/teaching/mutex:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/clocks':
         specifier: workspace:^
-        version: link:../clocks
+        version: link:../../protocols/clocks
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
     devDependencies:
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
 
-  packages/node-kit:
+  packages/foundation/node-kit:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -1667,45 +1667,45 @@ importers:
         specifier: workspace:^
         version: link:../ports
 
-  packages/objects:
+  packages/services/objects:
     dependencies:
       '@coterie/hashing':
         specifier: workspace:^
-        version: link:../hashing
+        version: link:../../protocols/hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/store':
         specifier: workspace:^
         version: link:../store
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       '@coterie/tasks':
         specifier: workspace:^
         version: link:../tasks
@@ -1725,22 +1725,22 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
 
-  packages/options: {}
+  packages/foundation/options: {}
 
-  packages/outbox:
+  packages/services/outbox:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
     devDependencies:
       '@coterie/cluster':
         specifier: workspace:^
@@ -1752,124 +1752,124 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
-  packages/paxos:
+  packages/protocols/paxos:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/ports: {}
+  packages/foundation/ports: {}
 
-  packages/queue:
+  packages/services/queue:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
       sorted-btree:
         specifier: 'catalog:'
         version: 2.1.0
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
 
-  packages/raft:
+  packages/protocols/raft:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/replicated-log:
+  packages/protocols/replicated-log:
     dependencies:
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
     devDependencies:
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
 
-  packages/service-kit:
+  packages/foundation/service-kit:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
@@ -1894,32 +1894,32 @@ importers:
         specifier: 'catalog:'
         version: 8.18.1
 
-  packages/simulation:
+  packages/testing/simulation:
     dependencies:
       '@coterie/checker':
         specifier: workspace:^
         version: link:../checker
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/state-machine:
+  packages/foundation/state-machine:
     devDependencies:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/storage:
+  packages/foundation/storage:
     dependencies:
       '@coterie/options':
         specifier: workspace:^
@@ -1930,80 +1930,80 @@ importers:
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/store:
+  packages/services/store:
     dependencies:
       '@coterie/hashing':
         specifier: workspace:^
-        version: link:../hashing
+        version: link:../../protocols/hashing
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       sorted-btree:
         specifier: 'catalog:'
         version: 2.1.0
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/tasks:
+  packages/services/tasks:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
       croner:
         specifier: 'catalog:'
         version: 11.2.0
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
 
-  packages/transport:
+  packages/foundation/transport:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -2026,81 +2026,81 @@ importers:
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/zab:
+  packages/protocols/zab:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/checker':
         specifier: workspace:^
-        version: link:../checker
+        version: link:../../testing/checker
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/zookeeper:
+  packages/servers/zookeeper:
     dependencies:
       '@coterie/host':
         specifier: workspace:^
-        version: link:../host
+        version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../log-engine
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
-        version: link:../raft
+        version: link:../../protocols/raft
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../service-kit
+        version: link:../../foundation/service-kit
       '@coterie/state-machine':
         specifier: workspace:^
-        version: link:../state-machine
+        version: link:../../foundation/state-machine
       '@coterie/zab':
         specifier: workspace:^
-        version: link:../zab
+        version: link:../../protocols/zab
       zeromq:
         specifier: 'catalog:'
         version: 6.8.0
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
-        version: link:../../tools/bench
+        version: link:../../../tools/bench
       '@coterie/console':
         specifier: workspace:^
-        version: link:../console
+        version: link:../../services/console
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../simulation
+        version: link:../../testing/simulation
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -2125,7 +2125,7 @@ importers:
     dependencies:
       '@coterie/service-kit':
         specifier: workspace:^
-        version: link:../../packages/service-kit
+        version: link:../../packages/foundation/service-kit
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
@@ -2186,13 +2186,13 @@ importers:
     devDependencies:
       '@coterie/broker':
         specifier: workspace:*
-        version: link:../../packages/broker
+        version: link:../../packages/servers/broker
       '@coterie/etcd':
         specifier: workspace:*
-        version: link:../../packages/etcd
+        version: link:../../packages/servers/etcd
       '@coterie/zookeeper':
         specifier: workspace:*
-        version: link:../../packages/zookeeper
+        version: link:../../packages/servers/zookeeper
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -2213,136 +2213,136 @@ importers:
         version: 6.43.15
       '@coterie/bft':
         specifier: workspace:*
-        version: link:../../packages/bft
+        version: link:../../packages/teaching/bft
       '@coterie/blockchain':
         specifier: workspace:*
-        version: link:../../packages/blockchain
+        version: link:../../packages/teaching/blockchain
       '@coterie/broker':
         specifier: workspace:*
-        version: link:../../packages/broker
+        version: link:../../packages/servers/broker
       '@coterie/browser':
         specifier: workspace:*
         version: link:../browser
       '@coterie/checker':
         specifier: workspace:*
-        version: link:../../packages/checker
+        version: link:../../packages/testing/checker
       '@coterie/clocks':
         specifier: workspace:*
-        version: link:../../packages/clocks
+        version: link:../../packages/protocols/clocks
       '@coterie/cluster':
         specifier: workspace:*
-        version: link:../../packages/cluster
+        version: link:../../packages/services/cluster
       '@coterie/commit':
         specifier: workspace:*
-        version: link:../../packages/commit
+        version: link:../../packages/protocols/commit
       '@coterie/console':
         specifier: workspace:*
-        version: link:../../packages/console
+        version: link:../../packages/services/console
       '@coterie/coordination':
         specifier: workspace:*
-        version: link:../../packages/coordination
+        version: link:../../packages/services/coordination
       '@coterie/crdt':
         specifier: workspace:*
-        version: link:../../packages/crdt
+        version: link:../../packages/protocols/crdt
       '@coterie/crdt-codemirror':
         specifier: workspace:*
-        version: link:../../packages/crdt-codemirror
+        version: link:../../packages/documents/crdt-codemirror
       '@coterie/crdt-prosemirror':
         specifier: workspace:*
-        version: link:../../packages/crdt-prosemirror
+        version: link:../../packages/documents/crdt-prosemirror
       '@coterie/crdt-react':
         specifier: workspace:*
-        version: link:../../packages/crdt-react
+        version: link:../../packages/documents/crdt-react
       '@coterie/crdt-sync':
         specifier: workspace:*
-        version: link:../../packages/crdt-sync
+        version: link:../../packages/documents/crdt-sync
       '@coterie/crdt-tiptap':
         specifier: workspace:*
-        version: link:../../packages/crdt-tiptap
+        version: link:../../packages/documents/crdt-tiptap
       '@coterie/dht':
         specifier: workspace:*
-        version: link:../../packages/dht
+        version: link:../../packages/protocols/dht
       '@coterie/election':
         specifier: workspace:*
-        version: link:../../packages/election
+        version: link:../../packages/teaching/election
       '@coterie/etcd':
         specifier: workspace:*
-        version: link:../../packages/etcd
+        version: link:../../packages/servers/etcd
       '@coterie/gossip':
         specifier: workspace:*
-        version: link:../../packages/gossip
+        version: link:../../packages/protocols/gossip
       '@coterie/hashing':
         specifier: workspace:*
-        version: link:../../packages/hashing
+        version: link:../../packages/protocols/hashing
       '@coterie/host':
         specifier: workspace:*
-        version: link:../../packages/host
+        version: link:../../packages/foundation/host
       '@coterie/ledger':
         specifier: workspace:*
-        version: link:../../packages/ledger
+        version: link:../../packages/services/ledger
       '@coterie/log-engine':
         specifier: workspace:*
-        version: link:../../packages/log-engine
+        version: link:../../packages/foundation/log-engine
       '@coterie/mpi':
         specifier: workspace:*
-        version: link:../../packages/mpi
+        version: link:../../packages/teaching/mpi
       '@coterie/mutex':
         specifier: workspace:*
-        version: link:../../packages/mutex
+        version: link:../../packages/teaching/mutex
       '@coterie/node-kit':
         specifier: workspace:*
-        version: link:../../packages/node-kit
+        version: link:../../packages/foundation/node-kit
       '@coterie/objects':
         specifier: workspace:*
-        version: link:../../packages/objects
+        version: link:../../packages/services/objects
       '@coterie/options':
         specifier: workspace:*
-        version: link:../../packages/options
+        version: link:../../packages/foundation/options
       '@coterie/outbox':
         specifier: workspace:*
-        version: link:../../packages/outbox
+        version: link:../../packages/services/outbox
       '@coterie/paxos':
         specifier: workspace:*
-        version: link:../../packages/paxos
+        version: link:../../packages/protocols/paxos
       '@coterie/ports':
         specifier: workspace:*
-        version: link:../../packages/ports
+        version: link:../../packages/foundation/ports
       '@coterie/queue':
         specifier: workspace:*
-        version: link:../../packages/queue
+        version: link:../../packages/services/queue
       '@coterie/raft':
         specifier: workspace:*
-        version: link:../../packages/raft
+        version: link:../../packages/protocols/raft
       '@coterie/replicated-log':
         specifier: workspace:*
-        version: link:../../packages/replicated-log
+        version: link:../../packages/protocols/replicated-log
       '@coterie/service-kit':
         specifier: workspace:*
-        version: link:../../packages/service-kit
+        version: link:../../packages/foundation/service-kit
       '@coterie/simulation':
         specifier: workspace:*
-        version: link:../../packages/simulation
+        version: link:../../packages/testing/simulation
       '@coterie/state-machine':
         specifier: workspace:*
-        version: link:../../packages/state-machine
+        version: link:../../packages/foundation/state-machine
       '@coterie/storage':
         specifier: workspace:*
-        version: link:../../packages/storage
+        version: link:../../packages/foundation/storage
       '@coterie/store':
         specifier: workspace:*
-        version: link:../../packages/store
+        version: link:../../packages/services/store
       '@coterie/tasks':
         specifier: workspace:*
-        version: link:../../packages/tasks
+        version: link:../../packages/services/tasks
       '@coterie/transport':
         specifier: workspace:*
-        version: link:../../packages/transport
+        version: link:../../packages/foundation/transport
       '@coterie/zab':
         specifier: workspace:*
-        version: link:../../packages/zab
+        version: link:../../packages/protocols/zab
       '@coterie/zookeeper':
         specifier: workspace:*
-        version: link:../../packages/zookeeper
+        version: link:../../packages/servers/zookeeper
       '@msgpack/msgpack':
         specifier: ^3.1.3
         version: 3.1.3
@@ -2487,13 +2487,13 @@ importers:
         version: link:../bench
       '@coterie/broker':
         specifier: workspace:*
-        version: link:../../packages/broker
+        version: link:../../packages/servers/broker
       '@coterie/etcd':
         specifier: workspace:*
-        version: link:../../packages/etcd
+        version: link:../../packages/servers/etcd
       '@coterie/zookeeper':
         specifier: workspace:*
-        version: link:../../packages/zookeeper
+        version: link:../../packages/servers/zookeeper
       amqplib:
         specifier: ^2.0.1
         version: 2.4.4
@@ -2526,7 +2526,7 @@ importers:
     dependencies:
       '@coterie/simulation':
         specifier: workspace:^
-        version: link:../../packages/simulation
+        version: link:../../packages/testing/simulation
       cli-progress:
         specifier: 'catalog:'
         version: 3.12.0
@@ -2548,19 +2548,19 @@ importers:
         version: link:../browser
       '@coterie/crdt':
         specifier: workspace:*
-        version: link:../../packages/crdt
+        version: link:../../packages/protocols/crdt
       '@coterie/crdt-prosemirror':
         specifier: workspace:*
-        version: link:../../packages/crdt-prosemirror
+        version: link:../../packages/documents/crdt-prosemirror
       '@coterie/crdt-sync':
         specifier: workspace:*
-        version: link:../../packages/crdt-sync
+        version: link:../../packages/documents/crdt-sync
       '@coterie/host':
         specifier: workspace:*
-        version: link:../../packages/host
+        version: link:../../packages/foundation/host
       '@coterie/node-kit':
         specifier: workspace:*
-        version: link:../../packages/node-kit
+        version: link:../../packages/foundation/node-kit
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1

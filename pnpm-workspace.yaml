@@ -14,7 +14,9 @@ publicHoistPattern:
   - typescript
 ignoreScripts: true
 packages:
-  - "packages/*"
+  - "packages/coterie"
+  - "packages/*/*"
+  - "!packages/coterie/*"
   - "apps/*"
   - "tools/*"
 catalog:

@@ -1,10 +1,10 @@
 version: v2
 modules:
-  - path: log-engine/proto
-  - path: bft/proto
-  - path: paxos/proto
-  - path: raft/proto
-  - path: zab/proto
+  - path: foundation/log-engine/proto
+  - path: teaching/bft/proto
+  - path: protocols/paxos/proto
+  - path: protocols/raft/proto
+  - path: protocols/zab/proto
 lint:
   use: [STANDARD]
   except: [PACKAGE_DIRECTORY_MATCH]

@@ -93,7 +93,7 @@ export async function bundle(folder: string): Promise<void> {
 if (import.meta.main) {
   const cwd = join(import.meta.dirname, "../../packages");
   const manifests = process.argv.includes("--all")
-    ? globSync("*/package.json", { cwd }).map((file) => join(cwd, file))
+    ? globSync("*/*/package.json", { cwd }).map((file) => join(cwd, file))
     : ["package.json"];
   await Promise.all(manifests.map((file) => bundle(resolve(dirname(file)))));
 }

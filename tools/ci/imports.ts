@@ -2,7 +2,7 @@
 // the laboratory.
 //
 //   node tools/ci/imports.ts                  checks all apps, packages and tools
-//   node tools/ci/imports.ts packages/raft    checks one folder
+//   node tools/ci/imports.ts packages/protocols/raft    checks one folder
 import { readFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { pathsToCheck, root, sourceFiles } from "./source-files.ts";

@@ -1,6 +1,6 @@
 // Compares the values in docs/reference/limits.md with the source. A comment after a value names a file and a constant:
 //
-//   1 GiB <!-- store/core/state-limits stateLimits.bytesMax -->      packages/store/src/core/state-limits.ts
+//   1 GiB <!-- store/core/state-limits stateLimits.bytesMax -->      packages/services/store/src/core/state-limits.ts
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -102,7 +102,7 @@ async function build(): Promise<void> {
   });
   await step("node", ["tools/bundle/main.ts", "--all"]);
   // These two projects run more than `tsc -b` and the bundler to build.
-  await step("node", ["bundle.ts"], placeOf("packages/zookeeper"));
+  await step("node", ["bundle.ts"], placeOf("packages/servers/zookeeper"));
   await step("node", ["build.ts"], placeOf("packages/coterie"));
 }
 
@@ -131,24 +131,24 @@ const testProject = (project: string): Promise<void> => tests(project, "ava", []
 /** This project mostly waits for its processes, so it runs beside everything else. */
 const cluster = "apps/cluster";
 /** These projects need no build, so they run beside the linter and the compiler. */
-const unbuilt = ["packages/crdt", "packages/dht", "packages/hashing"];
+const unbuilt = ["packages/protocols/crdt", "packages/protocols/dht", "packages/protocols/hashing"];
 /** Long projects start first, so that short ones keep the cores busy at the end. Busy and waiting ones take turns. */
 const longest = [
-  "packages/transport",
-  "packages/cluster",
-  "packages/raft",
-  "packages/objects",
-  "packages/commit",
-  "packages/broker",
-  "packages/store",
-  "packages/etcd",
-  "packages/crdt-sync",
-  "packages/zookeeper",
-  "packages/coordination",
-  "packages/gossip",
-  "packages/ledger",
-  "packages/tasks",
-  "packages/outbox",
+  "packages/foundation/transport",
+  "packages/services/cluster",
+  "packages/protocols/raft",
+  "packages/services/objects",
+  "packages/protocols/commit",
+  "packages/servers/broker",
+  "packages/services/store",
+  "packages/servers/etcd",
+  "packages/documents/crdt-sync",
+  "packages/servers/zookeeper",
+  "packages/services/coordination",
+  "packages/protocols/gossip",
+  "packages/services/ledger",
+  "packages/services/tasks",
+  "packages/services/outbox",
   "tools/simulate",
 ];
 

@@ -2,7 +2,7 @@
 // Changelogs, generated code, golden files and data are not checked.
 //
 //   node tools/ci/words.ts                  checks everything
-//   node tools/ci/words.ts packages/raft    checks one folder
+//   node tools/ci/words.ts packages/protocols/raft    checks one folder
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { documentPaths, pathsToCheck, root, sourceFiles } from "./source-files.ts";

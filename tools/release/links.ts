@@ -3,7 +3,7 @@ import { addressOf, type Repository } from "./repository.ts";
 
 /** A Markdown file in a package. */
 export interface Page {
-  /** The package's folder in the repository, such as `packages/raft`. */
+  /** The package's folder in the repository, such as `packages/protocols/raft`. */
   readonly directory: string;
   /** The file's path in the package, such as `docs/calls.md`. */
   readonly path: string;

@@ -21,7 +21,7 @@ export function repositoryUrl(setting: string | undefined): string | undefined {
   return url;
 }
 
-/** The fields of package.json that refer to the repository. `directory` is the package's folder, such as `packages/raft`. */
+/** The fields of package.json that refer to the repository. `directory` is the package's folder, such as `packages/protocols/raft`. */
 export function repositoryFields({ url }: Repository, directory: string): Record<string, unknown> {
   return {
     homepage: `${url}/tree/HEAD/${directory}#readme`,

@@ -7,7 +7,7 @@ import { Links, type Pair } from "../chaos/links.ts";
 
 export const peers: Readonly<Record<string, string>> = { etcd3: "1.1.2" };
 
-const member = join(import.meta.dirname, "../../../packages/raft/bench/member.ts");
+const member = join(import.meta.dirname, "../../../packages/protocols/raft/bench/member.ts");
 const logs = {
   paxos: import.meta.resolve("./open-paxos.ts"),
   raft: import.meta.resolve("./open-raft.ts"),

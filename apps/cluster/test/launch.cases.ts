@@ -105,8 +105,8 @@ test("on macOS a newer Node is installed from npm", async (t) => {
 test("the sources are bundled again after a change, and run unbundled if bundling fails", async (t) => {
   const { root, launch } = await clone(t);
   await mkdir(join(root, "tools/bundle"), { recursive: true });
-  await mkdir(join(root, "packages/raft/src"), { recursive: true });
-  const source = join(root, "packages/raft/src/index.ts");
+  await mkdir(join(root, "packages/protocols/raft/src"), { recursive: true });
+  const source = join(root, "packages/protocols/raft/src/index.ts");
   const bundler = `import fs from "node:fs";
     const text = fs.readFileSync(${JSON.stringify(source)}, "utf8");
     if (text === "broken") process.exit(1);

@@ -23,7 +23,7 @@ export function buildPackages(): void {
   run(root, "nx", "run-many", "-t", "generate", "--outputStyle=static");
   run(root, "tsc", "-b", ...globSync("packages/*/tsconfig.lib.json", { cwd: root }));
   run(root, process.execPath, "tools/bundle/main.ts", "--all");
-  run(join(root, "packages/zookeeper"), process.execPath, "bundle.ts");
+  run(join(root, "packages/servers/zookeeper"), process.execPath, "bundle.ts");
   run(join(root, "packages/coterie"), process.execPath, "build.ts");
 }
 

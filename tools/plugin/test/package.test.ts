@@ -14,7 +14,10 @@ const dependents = ["packages/coterie", "tools/doc-examples"];
 
 function emptyWorkspace(): Tree {
   const tree = createTreeWithEmptyWorkspace();
-  tree.write("tsconfig.json", JSON.stringify({ files: [], references: [{ path: "./packages/raft" }] }));
+  tree.write(
+    "tsconfig.json",
+    JSON.stringify({ files: [], references: [{ path: "./packages/protocols/raft" }] }),
+  );
   for (const folder of dependents)
     tree.write(
       `${folder}/package.json`,
@@ -60,7 +63,7 @@ test("the root tsconfig.json refers to it, in alphabetical order", async (t) => 
   const tree = emptyWorkspace();
   await packageGenerator(tree, { name: "paxos" });
   const { references } = JSON.parse(tree.read("tsconfig.json", "utf8")!);
-  t.deepEqual(references, [{ path: "./packages/paxos" }, { path: "./packages/raft" }]);
+  t.deepEqual(references, [{ path: "./packages/protocols/paxos" }, { path: "./packages/protocols/raft" }]);
 });
 
 test("the package coterie and the example runner depend on it", async (t) => {
@@ -76,9 +79,9 @@ test("an invalid or existing name is rejected, and nothing is written", async (t
   const tree = emptyWorkspace();
   for (const name of ["Raft", "raft_2", "-raft", "raft-", "", "../raft", "@coterie/raft"])
     await t.throwsAsync(packageGenerator(tree, { name }), { message: /not a valid package name/ });
-  tree.write("packages/raft/package.json", "{}");
+  tree.write("packages/protocols/raft/package.json", "{}");
   await t.throwsAsync(packageGenerator(tree, { name: "raft" }), { message: /exists already/ });
-  t.false(tree.exists("packages/raft/src/index.ts"));
+  t.false(tree.exists("packages/protocols/raft/src/index.ts"));
 });
 
 /** Copies all files of the working tree that git does not ignore. */

@@ -14,18 +14,18 @@ const repository = { url: "https://example.invalid/o/r", commit: "abc" };
 const blob = `${repository.url}/blob/abc`;
 const raw = `${repository.url}/raw/abc`;
 const page = (path: string) => ({
-  directory: "packages/raft",
+  directory: "packages/protocols/raft",
   path,
   packed: ["README.md", "docs/a.md", "docs/a.svg"],
 });
 
 test("all links and pictures of a README lead to the repository", (t) => {
   for (const [before, after] of [
-    ["[`a[0]`](docs/a.md#b)", `[\`a[0]\`](${blob}/packages/raft/docs/a.md#b)`],
-    ['[a](../zab "Zab")', `[a](${blob}/packages/zab "Zab")`],
-    ["[![a](docs/a.svg)](../../x.md)", `[![a](${raw}/packages/raft/docs/a.svg)](${blob}/x.md)`],
-    ["[a]: docs/a.md", `[a]: ${blob}/packages/raft/docs/a.md`],
-    ['<img alt="a" src="docs/a.svg">', `<img alt="a" src="${raw}/packages/raft/docs/a.svg">`],
+    ["[`a[0]`](docs/a.md#b)", `[\`a[0]\`](${blob}/packages/protocols/raft/docs/a.md#b)`],
+    ['[a](../zab "Zab")', `[a](${blob}/packages/protocols/zab "Zab")`],
+    ["[![a](docs/a.svg)](../../x.md)", `[![a](${raw}/packages/protocols/raft/docs/a.svg)](${blob}/x.md)`],
+    ["[a]: docs/a.md", `[a]: ${blob}/packages/protocols/raft/docs/a.md`],
+    ['<img alt="a" src="docs/a.svg">', `<img alt="a" src="${raw}/packages/protocols/raft/docs/a.svg">`],
   ] as const)
     t.is(rewriteLinks(before, page("README.md"), repository), after);
 });
@@ -40,7 +40,7 @@ test("in other pages, only links to files outside the tarball are rewritten", (t
   const inside = "[a](../README.md#b) ![a](a.svg) [a](../docs/)";
   t.is(
     rewriteLinks(`${inside} [a](../test/a.ts)`, page("docs/a.md"), repository),
-    `${inside} [a](${blob}/packages/raft/test/a.ts)`,
+    `${inside} [a](${blob}/packages/protocols/raft/test/a.ts)`,
   );
 });
 
@@ -61,7 +61,7 @@ test("the repository's address is normalized, and rejected if it is not a web ad
 });
 
 const manifest = { name: "@coterie/raft", version: "1.0.0" };
-const raft = { manifest, folder: join(workspace, "packages/raft") };
+const raft = { manifest, folder: join(workspace, "packages/protocols/raft") };
 
 async function tarballOf(t: ExecutionContext, files: Record<string, string>): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), "coterie-finish-"));
@@ -93,9 +93,9 @@ test("a finished tarball has its license, its repository and working links", asy
   t.like(
     JSON.parse(await withExtracted(tarball, (folder) => readFile(join(folder, "package.json"), "utf8"))),
     {
-      homepage: `${repository.url}/tree/HEAD/packages/raft#readme`,
+      homepage: `${repository.url}/tree/HEAD/packages/protocols/raft#readme`,
       bugs: { url: `${repository.url}/issues` },
-      repository: { url: `git+${repository.url}.git`, directory: "packages/raft" },
+      repository: { url: `git+${repository.url}.git`, directory: "packages/protocols/raft" },
     },
   );
   await list({

@@ -6,7 +6,7 @@ import { type Planted, plant } from "@coterie/simulation/plant";
 
 const root: string = join(import.meta.dirname, "../../..");
 
-/** Every suite of the repository by name: `packages/raft/simulation/raft.suite.ts` is `raft`. */
+/** Every suite of the repository by name: `packages/protocols/raft/simulation/raft.suite.ts` is `raft`. */
 export function findSuites(): ReadonlyMap<string, string> {
   const files = globSync("{packages,apps}/*/simulation/*.suite.ts", { cwd: root }).sort();
   return new Map(files.map((file) => [basename(file, ".suite.ts"), join(root, file)]));

@@ -128,9 +128,9 @@ test("/docs/ lists the packages with working links, until the documentation site
 
 test("a published README shows the installed files instead of the repository's", (t) => {
   const base = `https://example.invalid/o/r/blob/${"a".repeat(40)}`;
-  const kept = `[b](${base}/docs/formats.md) [c](${base}/packages/raft/none.md)`;
+  const kept = `[b](${base}/docs/formats.md) [c](${base}/packages/protocols/raft/none.md)`;
   t.is(
-    withLocalLinks("raft/README.md", `[a](${base}/packages/store/README.md#leases) ${kept}`),
+    withLocalLinks("raft/README.md", `[a](${base}/packages/services/store/README.md#leases) ${kept}`),
     `[a](../store/README.md#leases) ${kept}`,
   );
 });

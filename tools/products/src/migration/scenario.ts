@@ -1,4 +1,4 @@
-// The steps of packages/broker/docs/migrating.md.
+// The steps of packages/servers/broker/docs/migrating.md.
 import { isDeepStrictEqual } from "node:util";
 import { freePorts } from "@coterie/bench";
 import { type Member, startCluster } from "../cluster.ts";

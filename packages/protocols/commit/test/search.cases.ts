@@ -1,0 +1,17 @@
+import test from "ava";
+import { search } from "../../../../tools/ci/search/search.ts";
+import { commitScope } from "./search/commit-scope.ts";
+import { small } from "./search/scopes.ts";
+
+for (const scope of small)
+  test(`no state in the scope ${scope.name} violates a property`, (t) => {
+    const { violation, missed } = search(scope);
+    t.is(violation, undefined);
+    t.deepEqual(missed, []);
+  });
+
+test("the search finds that textbook three-phase commit decides both ways when messages are late", (t) => {
+  const budgets = { "suspect b": 3 };
+  const scope = commitScope({ termination: "skeen-synchronous", budgets, situations: [] });
+  t.regex(search(scope).violation, /^Error: AC1/);
+});

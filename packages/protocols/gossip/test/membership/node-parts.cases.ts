@@ -1,0 +1,43 @@
+import { getEventListeners } from "node:events";
+import test from "ava";
+import { HandClock, outcomeOf } from "../../../../foundation/node-kit/test/hand-clock.ts";
+import { AsyncQueue } from "../../src/node/async-queue.ts";
+import { Query } from "../../src/node/queries.ts";
+
+test("a slow reader loses the oldest items, and gets the others before the error", async (t) => {
+  let ends = 0;
+  const queue = new AsyncQueue(3, () => ends++);
+  const waiting = [queue.next(), queue.next()];
+  for (const item of [1, 2, 3, 4, 5]) queue.push(item);
+  queue.end(new Error("first"));
+  queue.end(new Error("second"));
+  queue.push(6);
+  const items = [...(await Promise.all(waiting)), await queue.next()];
+  t.deepEqual([items.map(({ value }) => value), ends], [[3, 4, 5], 1]);
+  await t.throwsAsync(queue.next(), { message: "first" });
+});
+
+test("a query counts each member once, and leaves nothing behind however it ends", async (t) => {
+  for (const [how, is, members] of [
+    ["enough", "done", "abc"],
+    ["timeout", "done", "ab"],
+    ["abort", "AbortError", "ab"],
+    ["break", "done", "a"],
+  ]) {
+    const [clock, abort] = [new HandClock(), new AbortController()];
+    let [ends, seen] = [0, ""];
+    const query = new Query(clock, 100, { signal: abort.signal, answersMax: 3 }, () => ends++);
+    const read = async () => {
+      for await (const { from } of query.answers) {
+        seen += from;
+        if (how === "break") break;
+      }
+    };
+    const reading = outcomeOf(read());
+    for (const from of how === "enough" ? "aabacd" : "aaba") query.answered(from, new Uint8Array());
+    if (how === "abort") abort.abort();
+    await clock.pass(how === "timeout" ? 100 : 99);
+    t.deepEqual([reading.is, seen, ends], [is, members, 1], how);
+    t.deepEqual([clock.wakes.size, getEventListeners(abort.signal, "abort")], [0, []], how);
+  }
+});

@@ -1,0 +1,116 @@
+import { demand } from "../../../../../tools/ci/search/search.ts";
+import { fixedRandom, SearchedNode } from "../../../../../tools/ci/search/searched-node.ts";
+import { quorumsOf } from "../../src/core/quorums.ts";
+import { SynodCore } from "../../src/core/synod/synod-core.ts";
+import { SynodMessage, SynodRecord } from "../../src/gen/paxos.ts";
+
+const acceptors = ["a", "b", "c"];
+const text = (bytes) => bytes && String.fromCharCode(...bytes);
+
+/** A node of `createSynod`. It proposes its own id, followed by the number of its start. */
+class SynodNode extends SearchedNode {
+  file = undefined;
+  /** History: the proposed values, the values that callers got, and each proposal that was ever stored as accepted. */
+  proposed = [];
+  learned = [];
+  accepted = [];
+
+  constructor(id, options) {
+    super(id);
+    this.options = options;
+  }
+
+  open() {
+    const { id, starts, options } = this;
+    const record = this.file && SynodRecord.decode(this.file);
+    this.reach("restart after accepting", record?.accepted !== undefined);
+    const parts = { id, life: starts, lives: starts, acceptors, learners: acceptors, retryMs: 100 };
+    const quorums = quorumsOf(acceptors.length, options.quorums);
+    return new SynodCore({ ...parts, quorums, distinguished: options.distinguished }, fixedRandom, record);
+  }
+
+  restart() {
+    this.reach("crash loses a write", this.pending.length > 0);
+    super.restart();
+  }
+
+  store(records) {
+    const { accepted } = records.at(-1);
+    this.file = SynodRecord.encode(records.at(-1)).finish();
+    if (accepted === undefined) return;
+    const { number, node, life } = accepted.ballot;
+    this.accepted = added(this.accepted, `${number}${node}${life}=${text(accepted.value)}`);
+  }
+
+  perform({ value }) {
+    this.learned = added(this.learned, text(value));
+  }
+
+  observe() {
+    // Callers can read `chosen` before it is durable.
+    if (this.core.chosen) this.perform({ value: this.core.chosen });
+  }
+
+  actions() {
+    const own = this.core.chosen === undefined ? ["propose", "learn"] : [];
+    return [...super.actions(), ...own.map((name) => ({ name, kind: name }))];
+  }
+
+  propose() {
+    const value = `${this.id}${this.starts}`;
+    this.proposed = added(this.proposed, value);
+    this.core.propose(new TextEncoder().encode(value), this.now);
+  }
+
+  learn() {
+    this.core.learn(this.now);
+  }
+
+  view() {
+    const { id, proposed, learned, accepted } = this;
+    return { id, proposed, learned, accepted };
+  }
+}
+
+const added = (list, item) => (list.includes(item) ? list : [...list, item]);
+
+/** The safety requirements of "Paxos Made Simple", section 2.1. A value is chosen once a quorum has stored it in one ballot. */
+function check(views, { reach }, quorum) {
+  const accepted = views.flatMap((view) => view.accepted);
+  const proposals = [...new Set(accepted)].map((name) => {
+    const [ballot, value] = name.split("=");
+    return { ballot, value, isChosen: accepted.filter((one) => one === name).length >= quorum };
+  });
+  const chosen = proposals.filter(({ isChosen }) => isChosen);
+  for (const { ballot, value } of proposals) {
+    demand(
+      views.some(({ proposed }) => proposed.includes(value)),
+      "validity: an accepted value was never proposed",
+    );
+    for (const other of proposals.filter((one) => one.value !== value)) {
+      demand(other.ballot !== ballot, "one ballot has two values");
+      demand(!other.isChosen || other.ballot > ballot, "agreement (P2a): another value follows a chosen one");
+    }
+    reach("ballot adopts another node's value", value[0] !== ballot[1]);
+    reach("accepted value loses", chosen.length > 0 && chosen[0].value !== value);
+  }
+  for (const { learned } of views)
+    for (const value of learned)
+      demand(value === chosen[0]?.value, "a node learns a value that is not chosen");
+  reach("value is chosen in two ballots", chosen.length > 1);
+  reach(
+    "all nodes learn",
+    views.every(({ learned }) => learned.length > 0),
+  );
+}
+
+export function synodScope({ options = {}, ...scope }) {
+  const { accept } = quorumsOf(acceptors.length, options.quorums);
+  return {
+    nodes: "abc",
+    create: (id) => new SynodNode(id, options),
+    codec: SynodMessage,
+    check: (views, state) => check(views, state, accept),
+    ...scope,
+  };
+}

@@ -1,0 +1,75 @@
+import type { PlantedBug } from "@coterie/simulation";
+import { bug } from "./bug.ts";
+
+/** Bugs of groups that share a host: of quiescence, and of the shared journal. */
+export const groups: readonly PlantedBug[] = [
+  bug(
+    "rests-while-behind",
+    "goes quiet although a follower lacks an entry, and tells it to go quiet too",
+    "core/heartbeats.ts",
+    { find: 'return state === "replicate" && match === log.lastIndex;', replace: "return true;" },
+    200,
+    "raft-groups",
+  ),
+  bug(
+    "rests-for-the-dead",
+    "does not wake a quiet group when its leader's process has failed",
+    "core/quiescence.ts",
+    {
+      find: "} else if (!isAlive && s.leader === id) leaderLost(s);",
+      replace: "} else if (isAlive && s.leader === id) leaderLost(s);",
+    },
+    200,
+    "raft-groups",
+  ),
+  bug(
+    "sleeps-on-return",
+    "does not wake a quiet leader when a follower's process has returned",
+    "core/quiescence.ts",
+    { find: "    if (isAlive || !quorumRests(s)) wake(s, id);", replace: "" },
+    300,
+    "raft-groups",
+  ),
+  bug(
+    "lives-confused",
+    "reuses the epoch of a group that is closed and reopened",
+    "../../../foundation/log-engine/src/groups/shared-journal.ts",
+    { find: "        part.reopened++;\n", replace: "" },
+    20,
+    "raft-groups",
+  ),
+  bug(
+    "completes-out-of-order",
+    "reports a write as durable before an earlier one of the group",
+    "../../../foundation/log-engine/src/groups/journal-share.ts",
+    {
+      find: "if (this.#last === undefined && first.length > 0",
+      replace: "if (first.length > 0",
+    },
+    20,
+    "raft-groups",
+  ),
+  bug(
+    "trims-what-others-need",
+    "deletes records that another group still needs",
+    "../../../foundation/log-engine/src/groups/shared-journal.ts",
+    {
+      find: "for (const part of this.#parts.values()) oldest = Math.min(oldest, part.oldest);",
+      replace: "oldest = Math.max(this.#journal.start, oldest - 2 * this.#options.segmentBytes);",
+    },
+    600,
+    "raft-groups",
+  ),
+  bug(
+    "moves-under-another-number",
+    "gives a moved record a new number",
+    "../../../foundation/log-engine/src/groups/part.ts",
+    {
+      find: "    this.#found.set(sequence, { position, records: hold ? records : [] });",
+      replace:
+        "    const last = Math.max(0, ...this.#found.keys());\n    this.#found.set(this.#found.has(sequence) ? last + 1 : sequence, { position, records: hold ? records : [] });",
+    },
+    300,
+    "raft-groups",
+  ),
+];

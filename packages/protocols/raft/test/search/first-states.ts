@@ -1,0 +1,76 @@
+// Scripts that bring three members into a state from which rare cases are only a few steps away.
+import { demand } from "../../../../../tools/ci/search/search.ts";
+
+/** The first of these nodes wins an election among them. Its first entry is not sent yet. */
+function elect(scene, ids) {
+  const [id] = ids;
+  for (let attempts = 0; attempts < 3 && scene.view(id).role !== "leader"; attempts++) {
+    scene.act(id, "campaign");
+    scene.settle(ids, /vote|poll|prepare|promise|borrow|lend/);
+  }
+  demand(scene.view(id).role === "leader", `${id} was not elected`);
+}
+
+/** The first of these nodes leads, and all of them have committed its first entry. */
+function lead(scene, ids) {
+  elect(scene, ids);
+  scene.settle(ids);
+  scene.loseMessages();
+}
+
+/** `a` leads, and all members have committed its first entry. */
+export function stableLeader(scene) {
+  lead(scene, "abc");
+}
+
+/** `a` leads, and its requests with a new command are in flight. */
+export function uncommittedEntry(scene) {
+  lead(scene, "abc");
+  scene.act("a", "propose");
+}
+
+/** `b` has committed an entry with `c`. `a` has not noticed, and has a longer log with two commands of its own. */
+export function staleLeader(scene) {
+  uncommittedEntry(scene);
+  scene.act("a", "propose");
+  scene.loseMessages();
+  lead(scene, "bc");
+}
+
+/** Like `staleLeader`, but `a` has stepped down. */
+export function staleLog(scene) {
+  staleLeader(scene);
+  scene.act("a", "pause");
+  scene.loseMessages();
+}
+
+/**
+ * Figure 8 of the Raft paper, before step (c). Only `a` holds its command from the first term. Only `b` holds another entry at
+ * that index, from the second term. `a` has just been elected again.
+ */
+export function figure8(scene) {
+  uncommittedEntry(scene);
+  scene.loseMessages();
+  elect(scene, "bc");
+  for (const id of "ab") scene.act(id, "pause");
+  scene.loseMessages();
+  elect(scene, "ac");
+}
+
+/** `a` has committed a command with `b`, which does not know this yet, and has compacted it. A snapshot for `c` is in flight. */
+export function snapshotInFlight(scene) {
+  uncommittedEntry(scene);
+  scene.settle("ab", /append/);
+  scene.act("a", "compact");
+  scene.loseMessages();
+  scene.act("a", "timeout");
+  scene.settle("ac", /heartbeat|append/);
+  scene.loseMessages(/snapshot/);
+  demand(scene.network.length === 1, "no snapshot is in flight");
+}
+
+/** Like `snapshotInFlight`, but `b` has just been elected by `c`. */
+export function lateSnapshot(scene) {
+  snapshotInFlight(scene);
+  elect(scene, "bc");
+}

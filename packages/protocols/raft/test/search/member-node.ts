@@ -1,0 +1,264 @@
+import { EntryKind, logStart, Recovery } from "@coterie/log-engine";
+import { fingerprint } from "../../../../../tools/ci/search/fingerprint.ts";
+import { fixedRandom, SearchedNode } from "../../../../../tools/ci/search/searched-node.ts";
+import { defaultLeaderOptions, HardState } from "../../src/leader.ts";
+import { recordsOf } from "../../src/testing/cores.ts";
+
+const electionTimeoutMs = 1_000;
+/** The messages that a member ignores or refuses while it hears from a leader. */
+const campaigning = new Set(["voteRequest", "poll", "prepare"]);
+
+const membersOf = (ids) => [...ids].map((id) => ({ id, address: "" }));
+
+/** An entry as `term/content`. */
+function nameOf({ term, kind, data }) {
+  const content = kind === EntryKind.CONFIGURATION ? `members ${fingerprint(data).slice(0, 6)}` : "";
+  return `${term}/${kind === EntryKind.COMMAND ? String.fromCharCode(...data) : content}`;
+}
+
+/** A member of a log with a leader, with the options that `openConsensus` gives it. Runs a core of Raft or of Multi-Paxos. */
+export class MemberNode extends SearchedNode {
+  hardState = undefined;
+  journal = [];
+  /** The latest snapshot: `meta`, and the names of its `entries`. */
+  snapshot = undefined;
+  /** The state machine: the names of the applied entries. */
+  applied = [];
+  /** The members that are waiting for a snapshot. */
+  transfers = [];
+  /** The remaining fields are the node's history, which only the checks use. For each term that it has led: its first log. */
+  led = [];
+  /** Each entry that it has seen committed, its term at that time, and the deciding voters if it was the leader. */
+  committed = [];
+  /** The indexes at which it has served reads. */
+  reads = [];
+  proposals = 0;
+
+  constructor(id, setup) {
+    super(id);
+    this.setup = setup;
+  }
+
+  open() {
+    const { id, starts, snapshot, setup } = this;
+    const recovery = new Recovery();
+    if (this.hardState) recovery.add(this.hardState);
+    for (const record of this.journal) recovery.add(record);
+    const voters = membersOf(setup.voters.includes(id) ? setup.voters : "");
+    const first = { voters, outgoing: [], learners: [], commitQuorum: setup.commitQuorum };
+    const { configuration = first, configurationIndex = 0 } = snapshot?.meta ?? {};
+    const recovered = recovery.finish(snapshot?.meta ?? logStart, configuration, configurationIndex);
+    this.applied = snapshot?.entries ?? [];
+    this.transfers = [];
+    const times = { electionTimeoutMs, heartbeatIntervalMs: electionTimeoutMs / 2, leaseReads: false };
+    const options = {
+      ...defaultLeaderOptions,
+      ...times,
+      ...setup.options,
+      id,
+      epoch: starts,
+      marksFolder: true,
+    };
+    // Each member needs its own mark.
+    const random = { ...fixedRandom, uint32: () => id.charCodeAt(0), fork: () => random };
+    return setup.createCore(options, random, recovered, this.now);
+  }
+
+  restart() {
+    this.reach("crash loses a write", this.pending.length > 0);
+    this.reach("leader crashes", this.core?.inspection.role === "leader");
+    super.restart();
+    // For the same reason as in `receive`: a restarted member ignores candidates for this long.
+    if (this.starts > 1) this.now += electionTimeoutMs;
+  }
+
+  store(written) {
+    for (const one of written.flatMap(recordsOf))
+      if (one.record.$case === "state") this.hardState = one;
+      else {
+        const isReplaced = one.record.$case === "entry" && one.record.value.index <= this.stored().length;
+        this.reach("stored entry is replaced", isReplaced);
+        this.journal.push(one);
+      }
+  }
+
+  /** The names of the entries on the disk, read without the code under test. */
+  stored() {
+    let names = [];
+    for (const { record } of this.journal)
+      if (record.$case === "installed") names = this.snapshot.entries.slice(0, record.value.index);
+      else if (record.$case === "entry")
+        names.splice(record.value.index - 1, names.length, nameOf(record.value));
+    const { entries = [] } = this.snapshot ?? {};
+    return names[entries.length - 1] === entries.at(-1) ? names : entries;
+  }
+
+  /** An entry of the log, from memory or from the journal. */
+  entry(index) {
+    const isEntry = ({ record }) => record.$case === "entry" && record.value.index === index;
+    return this.core.inspection.log.entry(index) ?? this.journal.findLast(isEntry).record.value;
+  }
+
+  log() {
+    const { base, lastIndex } = this.core.inspection.log;
+    const names = this.snapshot?.entries.slice(0, base.index) ?? [];
+    while (names.length < lastIndex) names.push(nameOf(this.entry(names.length + 1)));
+    return names;
+  }
+
+  perform(effect) {
+    const { core, now } = this;
+    switch (effect.type) {
+      case "stored":
+        return this.deciding(() => core.stored(effect, now));
+      case "fetch": {
+        const indexes = Array.from({ length: effect.to - effect.from + 1 }, (_, at) => effect.from + at);
+        const entries = indexes.map((index) => this.entry(index));
+        return core.fetched(effect, effect.bytesMax === 1 ? entries.slice(0, 1) : entries, now);
+      }
+      case "apply":
+        this.applied = [...this.applied, ...effect.entries.map(nameOf)];
+        return core.applied(effect.entries.at(-1).index);
+      case "restore":
+        this.reach("snapshot replaces a log");
+        this.applied = this.snapshot.entries;
+        return core.applied(effect.meta.index);
+      case "transfer":
+        if (!this.transfers.includes(effect.to)) this.transfers.push(effect.to);
+        return void this.sent.push({ to: effect.to, message: { snapshot: this.snapshot } });
+      case "read-ready":
+        this.reads = [...this.reads, effect.index];
+    }
+  }
+
+  receive(from, message) {
+    if (message.snapshot) return this.install(from, message.snapshot);
+    const { $case, value } = message.body;
+    const { role, term, log } = this.core.inspection;
+    // A member that hears from a leader ignores candidates, which is the same as losing their requests. So it stops waiting.
+    if (campaigning.has($case) && !value.transfer && (message.term >= term || $case === "poll"))
+      this.core.forgetLeader(this.now);
+    this.reach(
+      "candidate meets a newer log",
+      campaigning.has($case) && (value.lastLogTerm ?? value.lastTerm) < log.last.term,
+    );
+    this.reach(
+      "candidate borrows entries",
+      $case === "lend" && role === "candidate" && message.term === term,
+    );
+    this.deciding(() => super.receive(from, message));
+  }
+
+  install(from, snapshot) {
+    if (snapshot.meta.index > (this.snapshot?.meta.index ?? 0)) this.snapshot = snapshot;
+    this.core.install(from, snapshot.meta, this.now);
+  }
+
+  /** Gives an input that may let a leader commit entries, with the members from before this input. */
+  deciding(input) {
+    const { role, term, members } = this.core.inspection;
+    input();
+    const after = this.core.inspection;
+    this.noteCommits(role === "leader" && after.term === term ? members.configuration : undefined);
+  }
+
+  noteCommits(configuration) {
+    const { term, commitIndex } = this.core.inspection;
+    if (commitIndex <= this.committed.length) return;
+    const quorums = configuration && quorumsOf(configuration);
+    const names = this.log().slice(this.committed.length, commitIndex);
+    this.committed = [...this.committed, ...names.map((name) => ({ name, term, quorums }))];
+  }
+
+  observe() {
+    const { role, term, members } = this.core.inspection;
+    this.noteCommits(undefined);
+    if (role === "leader" && !this.led.some((one) => one.term === term))
+      this.led = [...this.led, { term, log: this.log(), quorums: quorumsOf(members.configuration) }];
+  }
+
+  actions() {
+    const { role, members, log } = this.core.inspection;
+    const own = ["propose", "read", ...this.transfers.map((to) => `endTransfer ${to}`)];
+    if (role !== "leader") own.push("campaign");
+    else {
+      own.push("pause", ...(this.setup.changes ?? []).map((voters) => `change ${voters}`));
+      own.push(...members.voters.filter((id) => id !== this.id).map((id) => `handOver ${id}`));
+    }
+    if (this.applied.length > log.base.index) own.push("compact");
+    return [...super.actions(), ...own.map((name) => ({ name, kind: name.split(" ")[0] }))];
+  }
+
+  propose() {
+    this.core.propose(new TextEncoder().encode(`${this.id}${++this.proposals}`), this.now);
+  }
+
+  read() {
+    this.core.read(this.now);
+  }
+
+  /** The election timer fires. Unlike `timeout`, this is never spent on a heartbeat or on another timer. */
+  campaign() {
+    this.now = Math.max(this.now, this.core.s.electionDeadline);
+    this.core.advance(this.now);
+  }
+
+  /** A leader's process pauses for so long that it steps down. */
+  pause() {
+    this.now += electionTimeoutMs;
+    this.timeout();
+  }
+
+  change(voters) {
+    this.core.changeMembers({ voters: membersOf(voters), learners: [] }, this.now);
+  }
+
+  handOver(to) {
+    this.core.transferLeadership(to, this.now);
+  }
+
+  compact() {
+    const { index, term, time } = this.core.inspection.log.position(this.applied.length);
+    const { configuration, index: configurationIndex } = this.core.membersAt(index);
+    this.snapshot = { meta: { index, term, time, configuration, configurationIndex }, entries: this.applied };
+    this.core.compactFully(index);
+  }
+
+  endTransfer(to) {
+    this.transfers = this.transfers.filter((id) => id !== to);
+    this.core.transferred(to, this.snapshot.meta.index, this.now);
+  }
+
+  view() {
+    const { id, led, committed, applied, reads } = this;
+    const { role, term, commitIndex, members } = this.core.inspection;
+    const word = HardState.decode(this.hardState?.record.value ?? new Uint8Array());
+    const disk = { term: word.term, vote: word.vote, log: this.stored() };
+    const membersIndex = members.index;
+    return {
+      id,
+      role,
+      term,
+      commitIndex,
+      membersIndex,
+      log: this.log(),
+      disk,
+      led,
+      committed,
+      applied,
+      reads,
+    };
+  }
+}
+
+/** Each set of voters that must agree, and how many of them commit an entry. */
+function quorumsOf({ voters, outgoing, commitQuorum, outgoingCommitQuorum }) {
+  const quorum = (members, size) => ({
+    ids: members.map(({ id }) => id).join(""),
+    size: size || Math.floor(members.length / 2) + 1,
+  });
+  return [
+    quorum(voters, commitQuorum),
+    ...(outgoing.length > 0 ? [quorum(outgoing, outgoingCommitQuorum)] : []),
+  ];
+}

@@ -1,0 +1,28 @@
+import { deserialize, serialize } from "node:v8";
+import { freeze } from "../../../../../tools/ci/search/fingerprint.ts";
+import { MemberNode } from "./member-node.ts";
+import { checkMembers } from "./properties.ts";
+
+/** A snapshot travels as one message. Its first byte is 255, with which no message of the protocols begins. */
+function withSnapshots(codec) {
+  return {
+    encode: (message) => (message.snapshot ? { finish: () => serialize(message) } : codec.encode(message)),
+    decode: (bytes) => (bytes[0] === 255 ? deserialize(bytes) : codec.decode(bytes)),
+  };
+}
+
+/** A scope for a protocol's `createCore` and `codec`. The members have greeted each other before `prepare` runs. */
+export function memberScope({ createCore, codec }, { nodes = "abc", setup, prepare, ...scope }) {
+  const fixed = freeze({ voters: "abc", ...setup, createCore });
+  return {
+    nodes,
+    create: (id) => new MemberNode(id, fixed),
+    codec: withSnapshots(codec),
+    prepare(scene) {
+      scene.settle(nodes);
+      prepare?.(scene);
+    },
+    check: checkMembers,
+    ...scope,
+  };
+}

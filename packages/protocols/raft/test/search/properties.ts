@@ -1,0 +1,92 @@
+// The properties of figure 3 in the Raft paper, which also hold for Multi-Paxos. Two further checks look at the disks, so that a
+// missing write shows at once, and not only after a crash and another election.
+import { demand } from "../../../../../tools/ci/search/search.ts";
+
+const termOf = (name) => Number.parseInt(name, 10);
+
+export function checkMembers(views, { first, reach }) {
+  const led = views.flatMap((view) => view.led);
+  const { committed } = views.reduce((a, b) => (b.committed.length > a.committed.length ? b : a));
+  const count = (ids, holds) => views.filter((view) => ids.includes(view.id) && holds(view.disk)).length;
+
+  demand(new Set(led.map(({ term }) => term)).size === led.length, "election safety: a term has two leaders");
+  for (const view of views) {
+    for (const other of views) if (other.id < view.id) checkLogMatching(view.log, other.log);
+    const latestChange = view.log.findLastIndex((name) => name.includes("members")) + 1;
+    demand(view.membersIndex === latestChange, "a member does not use the latest configuration in its log");
+    for (const { term, log, quorums } of view.led) {
+      const isVote = (disk) => disk.term > term || (disk.term === term && disk.vote === view.id);
+      for (const { ids, size } of quorums)
+        demand(count(ids, isVote) > ids.length - size, "a leader's votes are not on the disks of a quorum");
+      if (view.role === "leader" && view.term === term)
+        demand(startsWith(view.log, log), "leader append-only: a leader has changed its log");
+    }
+    for (const [at, { name, term, quorums = [] }] of view.committed.entries()) {
+      demand(name === committed[at].name, "state machine safety: two entries are committed at one index");
+      for (const leader of led)
+        demand(
+          leader.term <= term || leader.log[at] === name,
+          "leader completeness: a leader lacks a committed entry",
+        );
+      for (const { ids, size } of quorums)
+        demand(
+          count(ids, ({ log }) => log[at] === name) >= size,
+          "a committed entry is not on the disks of a quorum",
+        );
+    }
+    for (const names of [view.applied, view.log.slice(0, view.commitIndex)])
+      demand(
+        names.every((name, at) => name === committed[at]?.name),
+        "state machine safety: a member applies an entry that is not committed",
+      );
+  }
+  const decided = Math.max(
+    ...views.map((view) => view.committed.findLastIndex(({ quorums }) => quorums) + 1),
+  );
+  demand(decided === committed.length, "a follower commits an entry that no leader has committed");
+  const commands = committed.map(({ name }) => name.split("/")[1]).filter((name) => /^\w\d$/.test(name));
+  demand(new Set(commands).size === commands.length, "a command is committed twice");
+
+  // Reads begin after the first state, so they must see everything that was committed there.
+  const committedFirst = Math.max(...first.map((view) => view.committed.length));
+  const reads = views.flatMap((view) => view.reads);
+  for (const index of reads) demand(index >= committedFirst, "a read misses a committed entry");
+
+  const added = committed.slice(committedFirst);
+  const isChange = ({ name }) => name.includes("members");
+  reach("read is served", reads.length > 0);
+  reach(
+    "leader changes",
+    views.filter((view) => view.led.length > 0).length > 1 && hasNewLeader(views, first),
+  );
+  reach("two leaders at once", views.filter(({ role }) => role === "leader").length > 1);
+  reach("two candidates at once", views.filter(({ role }) => role === "candidate").length > 1);
+  reach("entry is committed", added.length > 0);
+  reach(
+    "command is committed",
+    added.some(({ name }) => /\/\w\d$/.test(name)),
+  );
+  reach(
+    "later leader commits an entry",
+    added.some(({ name, term, quorums }) => quorums && termOf(name) < term),
+  );
+  reach("member change is committed", added.some(isChange));
+  reach("joint configuration is left", committed.filter(isChange).length > 1);
+  reach(
+    "leader is elected in a joint configuration",
+    led.some(({ quorums }) => quorums.length > 1),
+  );
+}
+
+function hasNewLeader(views, first) {
+  return views.some((view, at) => view.led.length > first[at].led.length);
+}
+
+function startsWith(log, start) {
+  return start.every((name, at) => log[at] === name);
+}
+
+function checkLogMatching(one, other) {
+  const last = one.findLastIndex((name, at) => at < other.length && termOf(name) === termOf(other[at]));
+  demand(startsWith(other, one.slice(0, last + 1)), "log matching: logs differ before a common entry");
+}

@@ -1,0 +1,14 @@
+// A small part of the checks in spec/README.md.
+import test from "ava";
+import { replay } from "../../../../tools/ci/specification.ts";
+import { hasSpin, Verifier } from "../../../../tools/ci/spin.ts";
+import { specification } from "../spec/checks.ts";
+import * as runs from "../spec/runs.ts";
+
+const withSpin = hasSpin ? test : test.skip;
+
+withSpin("the specification allows every step of the real members", async (t) => {
+  using verifier = new Verifier(specification.file, { REPLAY: 1 });
+  const { rejections, missed } = await replay(verifier, runs, 12);
+  t.deepEqual({ rejections, missed }, { rejections: [], missed: [] });
+});

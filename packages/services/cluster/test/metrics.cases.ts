@@ -1,0 +1,67 @@
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test from "ava";
+import { openCluster } from "../src/index.ts";
+import { counters, gauges } from "../src/node/metric-descriptions.ts";
+
+const page = readFileSync(new URL("../../../../docs/reference/metrics.md", import.meta.url), "utf8");
+const rows = page.split(/^## /m).flatMap((section) =>
+  Array.from(
+    section.matchAll(/^\| `(\w+)` +\| (counter|gauge) +\| (.+?) +\|$/gm),
+    ([, name, type, text]) => ({
+      name,
+      type,
+      help: text.replaceAll(/\[(.+?)\]\(.+?\)/g, "$1").replaceAll("`", ""),
+      hasGroup: section.startsWith("Replicated groups"),
+    }),
+  ),
+);
+const documented = rows.filter(({ name }) => !name.startsWith("outbox_"));
+const groups = ["cluster", "store", "queues", "coordination"];
+
+test("the metrics reference has the types and descriptions that Prometheus gets", (t) => {
+  for (const [kind, descriptions] of Object.entries({ counter: counters, gauge: gauges }))
+    t.deepEqual(
+      Object.fromEntries(rows.filter(({ type }) => type === kind).map(({ name, help }) => [name, help])),
+      descriptions,
+    );
+});
+
+test("the metrics reference lists exactly the metrics of a node with all services", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  await using cluster = await openCluster({ id: "a", directory });
+  await cluster.services(["store", "queues", "tasks", "coordination", "documents"]);
+  await cluster.objects({ counter: { initial: 0, methods: {} } });
+  const expected = (plain, inGroup) =>
+    documented
+      .flatMap(({ name, hasGroup }) => (hasGroup ? groups.map((group) => inGroup(name, group)) : plain(name)))
+      .sort();
+
+  const text = cluster.prometheus();
+  const series = expected(
+    (name) => `coterie_${name}`,
+    (name, group) => `coterie_${name}{group="${group}"}`,
+  );
+  t.deepEqual(text.match(/^coterie_\S+/gm).sort(), series);
+  for (const { name, type, help } of documented)
+    t.true(text.includes(`# HELP coterie_${name} ${help}\n# TYPE coterie_${name} ${type}\n`), name);
+
+  const keys = expected(String, (name, group) => name.replace("raft_", `raft_${group}_`));
+  t.deepEqual(Object.keys(cluster.metrics()).sort(), keys);
+  const ofHost = documented.filter(({ name, hasGroup }) => !hasGroup && !/^(cluster|store)_/.test(name));
+  t.deepEqual(Object.keys(cluster.host.metrics()).sort(), ofHost.map(({ name }) => name).sort());
+});
+
+test("the metrics show how full the store and the queues are", async (t) => {
+  await using cluster = await openCluster({ inMemory: true });
+  const { store, queues } = await cluster.services(["store", "queues"]);
+  await store.put("key", "x".repeat(5_000));
+  await (await queues.open("small", { bytesMax: 10_000 })).put("x".repeat(5_000));
+  await (await queues.open("large")).put("x".repeat(50_000));
+  const metrics = cluster.metrics();
+  t.like(metrics, { store_keys: 1, store_bytes_max: 2 ** 30, queue_bytes_max: 2 ** 30 });
+  t.is(Math.floor(metrics.store_bytes / 1_000), 5);
+  t.is(metrics.queue_fullest_ratio.toFixed(1), "0.5");
+});

@@ -1,0 +1,99 @@
+import { readFile } from "node:fs/promises";
+import test from "ava";
+import { Pool, type PoolClient } from "pg";
+import { PostgresServer, postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
+import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
+import { begin, checkRows, contract, host, services, until, withPut } from "./contract.ts";
+
+const onPostgres = test.serial.skipIf(postgresPrograms === undefined);
+
+let server: PostgresServer;
+let pool: Pool;
+test.before(async () => {
+  if (postgresPrograms === undefined) return;
+  server = await PostgresServer.create();
+  // The claims of relays must not depend on the default.
+  await server.pool().query("ALTER DATABASE postgres SET default_transaction_isolation = 'repeatable read'");
+  pool = server.pool();
+});
+test.after.always(() => server?.[Symbol.asyncDispose]());
+
+const database = {
+  open: (options: OutboxOptions) => openPostgresOutbox(pool, options),
+  run: (sql: string) => pool.query(sql),
+  async transaction(work: (client: PoolClient) => Promise<unknown>, end = "COMMIT") {
+    const client = await pool.connect();
+    await client.query("BEGIN");
+    try {
+      await work(client);
+    } finally {
+      await client.query(end);
+      client.release();
+    }
+  },
+};
+
+contract("PostgreSQL", database);
+
+onPostgres("PostgreSQL: a pool with its own type parsers and binary results delivers its rows", async (t) => {
+  const types = { getTypeParser: () => (value: unknown) => ({ value }) };
+  const config = { ...server.address, types, binary: true, options: "-c bytea_output=escape" };
+  const unusual = new Pool(config);
+  t.teardown(() => unusual.end());
+  await checkRows(t, {
+    ...database,
+    open: (options: OutboxOptions) => openPostgresOutbox(unusual, options),
+  });
+});
+
+onPostgres("PostgreSQL: the example of the README pays an order and adds its task", async (t) => {
+  const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");
+  const [, code] = /^```ts test=.*\nimport .*\n([\s\S]*?)^```$/m.exec(readme)!;
+  await pool.query("CREATE TABLE orders AS SELECT 7 AS id, false AS paid");
+  const receipt = Promise.withResolvers();
+  await using _ = await services.tasks.work("send receipt", ({ input }) => receipt.resolve(input));
+  const scope = { openPostgresOutbox, pool, cluster: { host }, ...services, id: 7, receipt };
+  const AsyncFunction = (async () => {}).constructor;
+  const example = AsyncFunction(...Object.keys(scope), `${code}return await receipt.promise;`);
+  t.deepEqual(await example(...Object.values(scope)), { id: 7 });
+  t.deepEqual((await pool.query("SELECT paid FROM orders")).rows, [{ paid: true }]);
+});
+
+onPostgres("PostgreSQL: a row that commits after a row with a higher id arrives too", async (t) => {
+  const { name, outbox, relay, write, arrived } = await begin(t, database);
+  relay();
+  await database.transaction(async (client) => {
+    await outbox.put(client, name, "first");
+    await write(["second"]);
+    t.deepEqual(await arrived(), ["second"]);
+    await t.notThrowsAsync(database.open({ table: name }), "opening does not wait for transactions");
+  });
+  t.deepEqual(await arrived(), ["second", "first"]);
+});
+
+onPostgres(
+  "PostgreSQL: processes may create the table at once, in a schema; pools and clients are not confused",
+  async (t) => {
+    await pool.query("CREATE SCHEMA shop");
+    const [outbox] = await Promise.all([1, 2, 3, 4].map(() => database.open({ table: "shop.outbox" })));
+    await t.throwsAsync(outbox!.put(pool, "q", 1), { message: /the client of your transaction/ });
+    await database.transaction((client) =>
+      t.throwsAsync(openPostgresOutbox(client as never), { message: /needs a Pool/ }),
+    );
+  },
+);
+
+onPostgres(
+  "PostgreSQL: a server that crashes between the put and the delete causes no duplicate",
+  async (t) => {
+    const { relay, write, arrived, errors } = await begin(t, database);
+    await write([1]);
+    const running = relay(
+      {},
+      withPut((put: () => Promise<unknown>) => put().then(() => server.kill())),
+    );
+    await until(() => errors.length > 0);
+    await server.start();
+    t.deepEqual([await arrived(), running.metrics().delivered], [[1], 1]);
+  },
+);

@@ -1,0 +1,40 @@
+import { deepEqual } from "node:assert/strict";
+import { createQueues } from "@coterie/queue";
+import { World } from "@coterie/simulation";
+import { OutsideLog, sleep } from "../../../testing/simulation/test/services.ts";
+import { createTasks } from "../src/index.ts";
+
+/**
+ * Runs `program` on one node, whose log is outside the world. `once` replaces the next command or read that matches a pattern, as
+ * JSON. `instead` gets a function that makes the real call. That call must come.
+ */
+export async function run(program) {
+  const [log, traps, warnings] = [new OutsideLog(), [], []];
+  log.world = new World({
+    seed: "batches",
+    nodes: 1,
+    async start(host, voters) {
+      Object.assign(host, { warn: (text) => warnings.push(text) });
+      const queues = await createQueues(host, { log: log.on(host), voters });
+      for (const name of ["propose", "read"]) {
+        const real = queues.log[name].bind(queues.log);
+        queues.log[name] = (...args) => {
+          const index = traps.findIndex(({ pattern }) => pattern.test(JSON.stringify(args[0])));
+          return index < 0 ? real(...args) : traps.splice(index, 1)[0].instead(() => real(...args));
+        };
+      }
+      const once = (pattern, instead) => traps.push({ pattern, instead });
+      return {
+        host,
+        queues,
+        warnings,
+        once,
+        tasks: createTasks(host, queues),
+        pause: (ms) => sleep(host, ms),
+      };
+    },
+  });
+  const result = await log.world.call("n1", program, 600_000);
+  deepEqual([traps, log.world.failures], [[], []]);
+  return result;
+}

@@ -1,0 +1,130 @@
+import type { PlantedBug } from "../src/index.ts";
+import { clusters } from "./planted-clusters.ts";
+
+function bug(
+  name: string,
+  what: string,
+  file: string,
+  find: string,
+  replace: string,
+  withinSeeds = 200,
+): PlantedBug {
+  const url = new URL(`../../../foundation/storage/src/${file}`, import.meta.url);
+  return { name, what, file: url, find, replace, withinSeeds, suite: "journal" };
+}
+
+const journal: readonly PlantedBug[] = [
+  bug(
+    "acknowledge-before-sync",
+    "resolves appends that are written but not synced",
+    "journal/committer.ts",
+    "[bytes]), file.sync()])",
+    "[bytes])])",
+  ),
+  bug(
+    "failed-sync-forgotten",
+    "continues after a failed sync, as if the next one would write the same data",
+    "journal/committer.ts",
+    "file.sync()])",
+    "file.sync().catch(() => {})])",
+  ),
+  bug(
+    "recovery-not-synced",
+    "replays records after a crash without making them durable",
+    "journal/recovery.ts",
+    "if (proven < dataEnd) await file.sync();",
+    "",
+  ),
+  bug(
+    "recovery-not-written-again",
+    "syncs the last records after a crash without writing them again, although their earlier sync may have failed",
+    "journal/recovery.ts",
+    "await file.write(at, [await file.read(at, Math.min(pieceBytes, run.end - at))]);",
+    "await file.read(at, Math.min(pieceBytes, run.end - at));",
+  ),
+  bug(
+    "segment-name-not-synced",
+    "writes records into a segment whose name is not durable",
+    "journal/segment.ts",
+    "  await disk.rename(draft, path);\n  await disk.syncFolder(folder);",
+    "  await disk.rename(draft, path);",
+  ),
+  bug(
+    "segment-not-synced",
+    "gives a segment its name before its header is durable",
+    "journal/segment.ts",
+    "    await file.write(0, [encodeSegmentHeader(header)]);\n    await file.sync();",
+    "    await file.write(0, [encodeSegmentHeader(header)]);",
+  ),
+  bug(
+    "trim-newest-first",
+    "trims the newest segments instead of the oldest",
+    "journal/segments.ts",
+    "await this.#disk.remove(oldest.path);",
+    "await this.#disk.remove(this.#used[1]!.path);",
+  ),
+  bug(
+    "trim-too-much",
+    "removes the segment that contains the position",
+    "journal/segments.ts",
+    "if (endOf(oldest) > position) return;",
+    "if (oldest.base > position) return;",
+  ),
+];
+
+const snapshots: readonly PlantedBug[] = [
+  bug(
+    "snapshot-not-synced",
+    "commits a snapshot whose body is not durable",
+    "snapshot/writer.ts",
+    "      await this.#file.sync();\n",
+    "",
+  ),
+  bug(
+    "snapshot-name-not-synced",
+    "commits a snapshot whose name is not durable",
+    "snapshot/store.ts",
+    "    await this.#disk.syncFolder(this.#folder);\n    this.#sequences = [sequence",
+    "    this.#sequences = [sequence",
+  ),
+  bug(
+    "snapshot-footer-missing",
+    "commits a snapshot without its footer, which has the checksum",
+    "snapshot/writer.ts",
+    "await this.#file.write(this.#offset, [encodeFooter(this.#bodyBytes, this.#sum)]);",
+    "",
+  ),
+  bug(
+    "snapshot-oldest-kept",
+    "removes the newest snapshots instead of the oldest",
+    "snapshot/store.ts",
+    "const old = this.#sequences.slice(count);",
+    "const old = count === 0 ? this.#sequences : this.#sequences.slice(0, -count);",
+  ),
+];
+
+/**
+ * Bugs of the journal and the snapshot store of `@coterie/storage`, and of how a host distinguishes clusters.
+ */
+export const planted: readonly PlantedBug[] = [...journal, ...snapshots, ...clusters];
+
+/**
+ * The first needs a torn write whose records end exactly where a later one begins. The second needs a process
+ * that crashes within the half millisecond between a rename and its sync, with a power failure soon after.
+ */
+export const notFoundYet: readonly PlantedBug[] = [
+  bug(
+    "torn-write-left",
+    "does not clear the remains of a torn write, which a new record may then precede",
+    "journal/recovery.ts",
+    "  await clear(file, run.end, dataEnd);\n  if (proven",
+    "  if (proven",
+  ),
+  bug(
+    "snapshot-found-not-synced",
+    "relies on a snapshot whose name may not be durable",
+    "snapshot/store.ts",
+    "  await disk.syncFolder(folder);\n  const numbers",
+    "  const numbers",
+  ),
+];
