@@ -9,6 +9,7 @@ import "./metrics.cases.ts";
 import "./random.cases.ts";
 import "./sqlite-locks.cases.ts";
 import "./system-clock.cases.ts";
+import "./time-limits.cases.ts";
 import "./value-kind.cases.ts";
 import "./waiting.cases.ts";
 import "./waiting.model.cases.ts";

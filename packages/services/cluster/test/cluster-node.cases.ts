@@ -1,10 +1,8 @@
 // The calls of a node that have several steps, with fake groups, so that the cluster can change between the steps.
-import { getEventListeners } from "node:events";
-import { TimeoutError } from "@coterie/host";
+import { Deadline, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { confirmLeader, transfer } from "../src/node/calls.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
-import { Deadline } from "../src/node/deadline.ts";
 import { statusOfAll } from "../src/node/groups.ts";
 import { inStep } from "../src/node/in-step.ts";
 import { moveLeader, serveGroups } from "../src/node/leaders.ts";
@@ -216,7 +214,8 @@ test("node: the status and the metrics count each node by its state", async (t) 
 
 test("node: two calls close a node once, also with an aborted signal, and leave no timer", async (t) => {
   const { node: a, clock, ended, receivers, record } = node();
-  await t.throwsAsync(a.close({ timeoutMs: -1 }), { code: "CLUSTER_OPTION" });
+  for (const timeoutMs of [Number.NaN, -1, "5"])
+    await t.throwsAsync(a.close({ timeoutMs }), { code: "CLUSTER_OPTION" });
   t.is(a.metrics().cluster_ready, 1);
   await Promise.all([a.close({ signal: AbortSignal.abort() }), a.close()]);
   t.deepEqual([ended, clock.wakes.size, receivers.size], [["repairs", "groups"], 0, 0]);
@@ -266,38 +265,6 @@ test("leaders: a node confirms the term that it had before it asked the majority
   await t.throwsAsync(served.get(confirmLeader)(["queues"], { signal }));
   await t.throwsAsync(served.get(transfer)({ group: "store", to: "c" }, { signal }));
   t.deepEqual(store.calls.at(-1), ["transferLeadership", "c", { signal }]);
-});
-
-test("deadline: all steps share the time and the signal, and leave no timer or listener", async (t) => {
-  for (const [ending, wanted] of [
-    ["answer", "done"],
-    ["time", "TimeoutError"],
-    ["abort", "AbortError"],
-    ["earlier abort", "AbortError"],
-  ]) {
-    const [{ clock }, stop, step] = [surroundings(), new AbortController(), Promise.withResolvers()];
-    const { signal } = stop;
-    const deadline = new Deadline(clock, { signal, timeoutMs: 250 }, 9_000);
-    await clock.pass(100);
-    t.deepEqual(
-      [deadline.rest(), deadline.rest(20).timeoutMs, deadline.step(9_000).timeoutMs],
-      [{ signal, timeoutMs: 150 }, 20, 150],
-    );
-    const inner = deadline.step(9_000);
-    if (ending === "earlier abort") stop.abort();
-    const racing = outcomeOf(inner.race(step.promise, "Late."));
-    if (ending === "answer") step.resolve();
-    if (ending === "abort") stop.abort();
-    await clock.pass(ending === "time" ? 150 : 0);
-    t.deepEqual([racing.is, clock.wakes.size, getEventListeners(signal, "abort")], [wanted, 0, []]);
-    if (ending === "time") t.is(deadline.rest().timeoutMs, 1);
-    if (signal.aborted) t.throws(() => new Deadline(clock, { signal }, 1), { name: "AbortError", any: true });
-  }
-  const { clock } = surroundings();
-  t.is(new Deadline(clock, { timeoutMs: 0 }, 9_000).timeoutMs, 0);
-  t.is(new Deadline(clock, { timeoutMs: Number.POSITIVE_INFINITY }, 1).rest().timeoutMs, 2 ** 30);
-  for (const timeoutMs of [Number.NaN, -1, "5"])
-    t.throws(() => new Deadline(clock, { timeoutMs }, 1), { code: "CLUSTER_OPTION" });
 });
 
 test("in step: hosts that started at different times count from the same minute, and wake on time", async (t) => {

@@ -1,12 +1,11 @@
 // Parts of a node with fakes around them, so that something can change at each point where they wait.
 import { deepEqual, ok } from "node:assert/strict";
-import { StoppedError } from "@coterie/host";
+import { Deadline, StoppedError } from "@coterie/host";
 import test from "ava";
 import { TestClock } from "../../../foundation/service-kit/test/clock.ts";
 import { readBackup, writeBackup } from "../src/backup/backup-file.ts";
 import { takeBackup } from "../src/backup/take-backup.ts";
 import { confirmLeader, report } from "../src/node/calls.ts";
-import { Deadline } from "../src/node/deadline.ts";
 import { DecisionLog } from "../src/node/decision-log.ts";
 import { collectReports } from "../src/node/leaders.ts";
 import { ProblemWatch } from "../src/node/problems.ts";

@@ -1,6 +1,6 @@
 // When a node that has caught up lets the next node be stopped.
+import { Deadline } from "@coterie/host";
 import test from "ava";
-import { Deadline } from "../src/node/deadline.ts";
 import { statusOfAll } from "../src/node/groups.ts";
 import { Readiness } from "../src/node/readiness.ts";
 import { FakeGroup, outcomeOf, silent, surroundings } from "./fakes.ts";

@@ -1,9 +1,8 @@
-import { errorText, StoppedError } from "@coterie/host";
+import { type Deadline, errorText, StoppedError } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
 import type { GroupCopies, RaftGroups } from "@coterie/raft";
 import type { Rpc } from "@coterie/transport";
 import { confirmLeader, report } from "../node/calls.ts";
-import type { Deadline } from "../node/deadline.ts";
 import { type OpenGroups, recordGroup } from "../node/groups.ts";
 import { moveLeader } from "../node/leaders.ts";
 

@@ -1,7 +1,6 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
-import type { Clock } from "@coterie/host";
+import type { Clock, Deadline } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
-import type { Deadline } from "../node/deadline.ts";
 import { type BackupPart, writeBackup } from "./backup-file.ts";
 import { type CutParts, copyGroups, discard } from "./consistent-cut.ts";
 

@@ -3,6 +3,8 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import {
   type Chosen,
+  type Clock,
+  Deadline,
   Events,
   type Host,
   type NodeId,
@@ -35,7 +37,6 @@ import { ClusterMemberError, ClusterOptionError } from "../errors.ts";
 import type { VotingOptions } from "../options.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
-import { Deadline } from "./deadline.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfNoLeader } from "./first-start.ts";
 import { awaitsVote, type Group, recordGroup, statusOfAll } from "./groups.ts";
@@ -184,7 +185,7 @@ export class ClusterNode implements ClusterWithObjects {
 
   /** Throws `StoppedError`, `ClusterOptionError`, or the signal's reason. */
   #begin(wait: Wait, defaultMs: number = defaultWaitMs): Deadline {
-    const deadline = new Deadline(this.host.clock, wait, defaultMs);
+    const deadline = deadlineOf(this.host.clock, wait, defaultMs);
     this.#demandOpen();
     return deadline;
   }
@@ -452,7 +453,7 @@ export class ClusterNode implements ClusterWithObjects {
 
   async close(wait: Wait = {}): Promise<void> {
     const defaultMs = Math.max(closeMs, (this.#objects.graceMs || 0) + afterJobsMs);
-    const deadline = new Deadline(this.host.clock, { timeoutMs: wait.timeoutMs }, defaultMs);
+    const deadline = deadlineOf(this.host.clock, { timeoutMs: wait.timeoutMs }, defaultMs);
     this.#closed ??= this.#close(deadline, wait.signal);
     return this.#closed;
   }
@@ -493,4 +494,13 @@ export class ClusterNode implements ClusterWithObjects {
       await this.#parts.release();
     }
   }
+}
+
+/** Throws `ClusterOptionError`, or the signal's reason. */
+function deadlineOf(clock: Clock, wait: Wait, defaultMs: number): Deadline {
+  wait.signal?.throwIfAborted();
+  const timeoutMs = wait.timeoutMs ?? defaultMs;
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
+    throw new ClusterOptionError(`timeoutMs must be a number of milliseconds, not ${String(timeoutMs)}.`);
+  return new Deadline(clock, wait, defaultMs);
 }

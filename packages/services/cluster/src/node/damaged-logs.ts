@@ -1,6 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import { errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
-import { discardGroups, sleepUntil } from "@coterie/log-engine";
+import { errorText, type Host, type NodeId, StoppedError, sleepUntil } from "@coterie/host";
+import { discardGroups } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
 import { isDamage, JournalCorruptError } from "@coterie/storage";
 import type { Rpc } from "@coterie/transport";

@@ -1,6 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, type NodeId, TimeoutError } from "@coterie/host";
-import { sleepUntil } from "@coterie/log-engine";
+import { type Host, type NodeId, sleepUntil, TimeoutError } from "@coterie/host";
 import type { Rpc } from "@coterie/transport";
 import { type Charter, type FirstStep, firstStep, type Introduction } from "../core/founding.ts";
 import { introduce } from "./calls.ts";

@@ -1,10 +1,9 @@
-import type { NodeId, Wait } from "@coterie/host";
+import type { Deadline, NodeId, Wait } from "@coterie/host";
 import { errorText } from "@coterie/host";
 import { RemoteError, type Rpc } from "@coterie/transport";
 import type { NodeReport } from "../cluster.ts";
 import { ClusterMemberError } from "../errors.ts";
 import { confirmLeader, report, transfer } from "./calls.ts";
-import type { Deadline } from "./deadline.ts";
 import { type OpenGroups, statusOfAll } from "./groups.ts";
 
 const answerMs = 3_000;

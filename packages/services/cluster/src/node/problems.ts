@@ -1,8 +1,7 @@
 import type { Member, Membership } from "@coterie/gossip";
-import type { Cancel, Host } from "@coterie/host";
+import type { Cancel, Deadline, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import type { DamagedLogs } from "./damaged-logs.ts";
-import type { Deadline } from "./deadline.ts";
 import { awaitsVote, type OpenGroups } from "./groups.ts";
 
 const checkEveryMs = 1_000;

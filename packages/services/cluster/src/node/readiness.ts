@@ -1,9 +1,8 @@
 import type { Membership } from "@coterie/gossip";
-import type { Chosen, Host, NodeId } from "@coterie/host";
+import type { Chosen, Deadline, Host, NodeId } from "@coterie/host";
 import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../core/next-change.ts";
 import type { VotingOptions } from "../options.ts";
-import type { Deadline } from "./deadline.ts";
 import { awaitsVote, type OpenGroups } from "./groups.ts";
 import { collectReports } from "./leaders.ts";
 import { hasDisk, reportsLoss } from "./member-keeper.ts";
