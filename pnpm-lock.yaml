@@ -629,292 +629,6 @@ importers:
         specifier: 'catalog:'
         version: 26.3.0
 
-  packages/teaching/bft:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../../protocols/raft
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/teaching/blockchain:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../../foundation/node-kit
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      '@noble/hashes':
-        specifier: 'catalog:'
-        version: 2.5.1
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/servers/broker:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../../protocols/raft
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../foundation/service-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      mqtt-packet:
-        specifier: ^9.0.2
-        version: 9.0.2(supports-color@7.2.0)
-      rhea:
-        specifier: ^3.0.5
-        version: 3.0.5(supports-color@7.2.0)
-      sorted-btree:
-        specifier: 'catalog:'
-        version: 2.1.0
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/console':
-        specifier: workspace:^
-        version: link:../../services/console
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      amqplib:
-        specifier: ^2.0.1
-        version: 2.4.4
-      mqtt:
-        specifier: ^5.14.1
-        version: 5.17.0(supports-color@7.2.0)
-
-  packages/testing/checker:
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/protocols/clocks:
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/services/cluster:
-    dependencies:
-      '@coterie/coordination':
-        specifier: workspace:^
-        version: link:../coordination
-      '@coterie/crdt-sync':
-        specifier: workspace:^
-        version: link:../../documents/crdt-sync
-      '@coterie/gossip':
-        specifier: workspace:^
-        version: link:../../protocols/gossip
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/objects':
-        specifier: workspace:^
-        version: link:../objects
-      '@coterie/queue':
-        specifier: workspace:^
-        version: link:../queue
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../../protocols/raft
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../foundation/service-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      '@coterie/store':
-        specifier: workspace:^
-        version: link:../store
-      '@coterie/tasks':
-        specifier: workspace:^
-        version: link:../tasks
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-
-  packages/protocols/commit:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/checker':
-        specifier: workspace:^
-        version: link:../../testing/checker
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../raft
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      '@types/pg':
-        specifier: 'catalog:'
-        version: 8.23.1
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-      mysql2:
-        specifier: 'catalog:'
-        version: 3.27.0(@types/node@24.19.2)
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
-
-  packages/services/console:
-    dependencies:
-      '@coterie/cluster':
-        specifier: workspace:^
-        version: link:../cluster
-      '@coterie/coordination':
-        specifier: workspace:^
-        version: link:../coordination
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/queue':
-        specifier: workspace:^
-        version: link:../queue
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../foundation/service-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-      '@coterie/store':
-        specifier: workspace:^
-        version: link:../store
-    devDependencies:
-      '@coterie/browser':
-        specifier: workspace:*
-        version: link:../../../tools/browser
-      '@coterie/crdt':
-        specifier: workspace:^
-        version: link:../../protocols/crdt
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      fastify:
-        specifier: 'catalog:'
-        version: 5.12.8
-      playwright-core:
-        specifier: 'catalog:'
-        version: 1.65.1
-
-  packages/services/coordination:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../foundation/service-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../../protocols/raft
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-
   packages/coterie:
     dependencies:
       '@bufbuild/protobuf':
@@ -1131,28 +845,6 @@ importers:
       '@coterie/demo':
         specifier: workspace:*
         version: link:../../apps/cluster
-
-  packages/protocols/crdt:
-    dependencies:
-      '@coterie/clocks':
-        specifier: workspace:^
-        version: link:../clocks
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/checker':
-        specifier: workspace:^
-        version: link:../../testing/checker
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
 
   packages/documents/crdt-codemirror:
     dependencies:
@@ -1384,6 +1076,224 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
+  packages/foundation/host:
+    dependencies:
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../ports
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
+    devDependencies:
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/foundation/log-engine:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
+    devDependencies:
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/foundation/node-kit:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../ports
+
+  packages/foundation/options: {}
+
+  packages/foundation/ports: {}
+
+  packages/foundation/service-kit:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../state-machine
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../transport
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
+    devDependencies:
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.1
+
+  packages/foundation/state-machine:
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/foundation/storage:
+    dependencies:
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../ports
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/foundation/transport:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
+      '@coterie/options':
+        specifier: workspace:^
+        version: link:../options
+      '@coterie/ports':
+        specifier: workspace:^
+        version: link:../ports
+      '@noble/ciphers':
+        specifier: 'catalog:'
+        version: 2.5.0
+      zeromq:
+        specifier: 'catalog:'
+        version: 6.8.0
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/protocols/clocks:
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/protocols/commit:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../../testing/checker
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      mysql2:
+        specifier: 'catalog:'
+        version: 3.27.0(@types/node@24.19.2)
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
+  packages/protocols/crdt:
+    dependencies:
+      '@coterie/clocks':
+        specifier: workspace:^
+        version: link:../clocks
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../../testing/checker
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
   packages/protocols/dht:
     dependencies:
       '@bufbuild/protobuf':
@@ -1414,74 +1324,6 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/teaching/election:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-    devDependencies:
-      '@coterie/clocks':
-        specifier: workspace:^
-        version: link:../../protocols/clocks
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-
-  packages/servers/etcd:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../../protocols/raft
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../foundation/service-kit
-      '@coterie/store':
-        specifier: workspace:^
-        version: link:../../services/store
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-      bcryptjs:
-        specifier: ^3.0.3
-        version: 3.0.3
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/checker':
-        specifier: workspace:*
-        version: link:../../testing/checker
-      '@coterie/console':
-        specifier: workspace:^
-        version: link:../../services/console
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      '@grpc/grpc-js':
-        specifier: ^1.14.7
-        version: 1.14.7
-      cockatiel:
-        specifier: ^3.2.1
-        version: 3.2.1
-      etcd3:
-        specifier: ^1.1.2
-        version: 1.1.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1536,30 +1378,381 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/foundation/host:
+  packages/protocols/paxos:
     dependencies:
-      '@coterie/node-kit':
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
         specifier: workspace:^
-        version: link:../node-kit
-      '@coterie/options':
+        version: link:../../foundation/host
+      '@coterie/log-engine':
         specifier: workspace:^
-        version: link:../options
-      '@coterie/ports':
+        version: link:../../foundation/log-engine
+      '@coterie/raft':
         specifier: workspace:^
-        version: link:../ports
+        version: link:../raft
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
       '@coterie/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../foundation/storage
       '@coterie/transport':
         specifier: workspace:^
-        version: link:../transport
+        version: link:../../foundation/transport
     devDependencies:
-      esbuild:
-        specifier: 'catalog:'
-        version: 0.28.2
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../../testing/checker
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+
+  packages/protocols/raft:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../../testing/checker
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/protocols/replicated-log:
+    dependencies:
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../raft
+    devDependencies:
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+
+  packages/protocols/zab:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../../testing/checker
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/servers/broker:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../protocols/raft
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../foundation/service-kit
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      mqtt-packet:
+        specifier: ^9.0.2
+        version: 9.0.2(supports-color@7.2.0)
+      rhea:
+        specifier: ^3.0.5
+        version: 3.0.5(supports-color@7.2.0)
+      sorted-btree:
+        specifier: 'catalog:'
+        version: 2.1.0
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../services/console
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      amqplib:
+        specifier: ^2.0.1
+        version: 2.4.4
+      mqtt:
+        specifier: ^5.14.1
+        version: 5.17.0(supports-color@7.2.0)
+
+  packages/servers/etcd:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../protocols/raft
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../foundation/service-kit
+      '@coterie/store':
+        specifier: workspace:^
+        version: link:../../services/store
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+      bcryptjs:
+        specifier: ^3.0.3
+        version: 3.0.3
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/checker':
+        specifier: workspace:*
+        version: link:../../testing/checker
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../services/console
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      '@grpc/grpc-js':
+        specifier: ^1.14.7
+        version: 1.14.7
+      cockatiel:
+        specifier: ^3.2.1
+        version: 3.2.1
+      etcd3:
+        specifier: ^1.1.2
+        version: 1.1.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/servers/zookeeper:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../protocols/raft
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../foundation/service-kit
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+      '@coterie/zab':
+        specifier: workspace:^
+        version: link:../../protocols/zab
+      zeromq:
+        specifier: 'catalog:'
+        version: 6.8.0
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../services/console
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
+
+  packages/services/cluster:
+    dependencies:
+      '@coterie/coordination':
+        specifier: workspace:^
+        version: link:../coordination
+      '@coterie/crdt-sync':
+        specifier: workspace:^
+        version: link:../../documents/crdt-sync
+      '@coterie/gossip':
+        specifier: workspace:^
+        version: link:../../protocols/gossip
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/objects':
+        specifier: workspace:^
+        version: link:../objects
+      '@coterie/queue':
+        specifier: workspace:^
+        version: link:../queue
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../protocols/raft
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../foundation/service-kit
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      '@coterie/store':
+        specifier: workspace:^
+        version: link:../store
+      '@coterie/tasks':
+        specifier: workspace:^
+        version: link:../tasks
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+
+  packages/services/console:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../foundation/service-kit
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+    devDependencies:
+      '@coterie/browser':
+        specifier: workspace:*
+        version: link:../../../tools/browser
+      '@coterie/cluster':
+        specifier: workspace:^
+        version: link:../cluster
+      '@coterie/coordination':
+        specifier: workspace:^
+        version: link:../coordination
+      '@coterie/crdt':
+        specifier: workspace:^
+        version: link:../../protocols/crdt
+      '@coterie/queue':
+        specifier: workspace:^
+        version: link:../queue
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      '@coterie/store':
+        specifier: workspace:^
+        version: link:../store
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.65.1
+
+  packages/services/coordination:
+    dependencies:
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/service-kit':
+        specifier: workspace:^
+        version: link:../../foundation/service-kit
+      '@coterie/state-machine':
+        specifier: workspace:^
+        version: link:../../foundation/state-machine
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../protocols/raft
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      '@coterie/transport':
+        specifier: workspace:^
+        version: link:../../foundation/transport
 
   packages/services/ledger:
     dependencies:
@@ -1594,78 +1787,6 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-
-  packages/foundation/log-engine:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../host
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../transport
-    devDependencies:
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/teaching/mpi:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-
-  packages/teaching/mutex:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/clocks':
-        specifier: workspace:^
-        version: link:../../protocols/clocks
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-    devDependencies:
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-
-  packages/foundation/node-kit:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/options':
-        specifier: workspace:^
-        version: link:../options
-      '@coterie/ports':
-        specifier: workspace:^
-        version: link:../ports
 
   packages/services/objects:
     dependencies:
@@ -1725,8 +1846,6 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
 
-  packages/foundation/options: {}
-
   packages/services/outbox:
     dependencies:
       '@coterie/host':
@@ -1751,45 +1870,6 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
-
-  packages/protocols/paxos:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../raft
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/checker':
-        specifier: workspace:^
-        version: link:../../testing/checker
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/foundation/ports: {}
 
   packages/services/queue:
     dependencies:
@@ -1821,119 +1901,6 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
-
-  packages/protocols/raft:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/checker':
-        specifier: workspace:^
-        version: link:../../testing/checker
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/protocols/replicated-log:
-    dependencies:
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../raft
-    devDependencies:
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-
-  packages/foundation/service-kit:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../log-engine
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../node-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../state-machine
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../transport
-      ws:
-        specifier: 'catalog:'
-        version: 8.23.4
-    devDependencies:
-      '@types/ws':
-        specifier: 'catalog:'
-        version: 8.18.1
-
-  packages/testing/simulation:
-    dependencies:
-      '@coterie/checker':
-        specifier: workspace:^
-        version: link:../checker
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
-    devDependencies:
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/foundation/state-machine:
-    devDependencies:
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/foundation/storage:
-    dependencies:
-      '@coterie/options':
-        specifier: workspace:^
-        version: link:../options
-      '@coterie/ports':
-        specifier: workspace:^
-        version: link:../ports
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
 
   packages/services/store:
     dependencies:
@@ -2003,35 +1970,7 @@ importers:
         specifier: workspace:^
         version: link:../../testing/simulation
 
-  packages/foundation/transport:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../node-kit
-      '@coterie/options':
-        specifier: workspace:^
-        version: link:../options
-      '@coterie/ports':
-        specifier: workspace:^
-        version: link:../ports
-      '@noble/ciphers':
-        specifier: 'catalog:'
-        version: 2.5.0
-      zeromq:
-        specifier: 'catalog:'
-        version: 6.8.0
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-
-  packages/protocols/zab:
+  packages/teaching/bft:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -2042,12 +1981,119 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../raft
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/raft':
+        specifier: workspace:^
+        version: link:../../protocols/raft
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/teaching/blockchain:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+      '@noble/hashes':
+        specifier: 'catalog:'
+        version: 2.5.1
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/teaching/election:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+    devDependencies:
+      '@coterie/clocks':
+        specifier: workspace:^
+        version: link:../../protocols/clocks
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+
+  packages/teaching/mpi:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+
+  packages/teaching/mutex:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@coterie/clocks':
+        specifier: workspace:^
+        version: link:../../protocols/clocks
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
+    devDependencies:
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+
+  packages/testing/checker:
+    devDependencies:
+      '@coterie/bench':
+        specifier: workspace:*
+        version: link:../../../tools/bench
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/testing/simulation:
+    dependencies:
+      '@coterie/checker':
+        specifier: workspace:^
+        version: link:../checker
+      '@coterie/host':
+        specifier: workspace:^
+        version: link:../../foundation/host
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2055,55 +2101,9 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/transport
     devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/checker':
-        specifier: workspace:^
-        version: link:../../testing/checker
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-
-  packages/servers/zookeeper:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../../foundation/host
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../../protocols/raft
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../foundation/service-kit
-      '@coterie/state-machine':
-        specifier: workspace:^
-        version: link:../../foundation/state-machine
-      '@coterie/zab':
-        specifier: workspace:^
-        version: link:../../protocols/zab
-      zeromq:
-        specifier: 'catalog:'
-        version: 6.8.0
-    devDependencies:
-      '@coterie/bench':
-        specifier: workspace:*
-        version: link:../../../tools/bench
-      '@coterie/console':
-        specifier: workspace:^
-        version: link:../../services/console
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-      esbuild:
-        specifier: 'catalog:'
-        version: 0.28.2
 
   tools/bench:
     dependencies:

@@ -1,3 +1,5 @@
+// biome-ignore lint/suspicious/noTsIgnore: whether the import fails depends on what the user has installed
+/** @ts-ignore The cluster is an optional peer. Only this form of comment is kept in the declaration file. */
 import type { Cluster } from "@coterie/cluster";
 import { systemClock } from "@coterie/host";
 import { withApi } from "./api/with-api.ts";
@@ -20,10 +22,13 @@ export interface Console extends Handler {
   readonly fastify: (scope: FastifyScope) => Promise<void>;
 }
 
-/**
- * Creates web pages that show a cluster, and let authorized users act on it. Without a cluster, pass only the options: the
- * pages then show only `panels`. Throws `ConsoleOptionError`.
- */
+/** Creates web pages that show only `panels`. This needs no @coterie/cluster. Throws `ConsoleOptionError`. */
+export function createConsole(options: ConsoleOptions): Console;
+/** Creates web pages that show a cluster, and let authorized users act on it. Throws `ConsoleOptionError`. */
+export function createConsole(
+  clusterOrOptions: Cluster | ConsoleOptions,
+  clusterOptions?: ConsoleOptions,
+): Console;
 export function createConsole(
   clusterOrOptions: Cluster | ConsoleOptions,
   clusterOptions: ConsoleOptions = {},

@@ -1,9 +1,14 @@
-import { type Coordination, LockBusyError, LockTimeoutError } from "@coterie/coordination";
-import { type Clock, errorText, type Host, OptionError, type Random } from "@coterie/host";
+import { type Clock, errorText, type Host, OptionError, type Random, type Wait } from "@coterie/host";
 import { Problem } from "./problem.ts";
 
-/** Grants each lock to one holder at a time in the whole cluster. */
-export type Locks = Pick<Coordination, "withLock">;
+/** Grants each lock to one holder at a time in the whole cluster, as @coterie/coordination does. */
+export interface Locks {
+  withLock<Result>(
+    name: string,
+    work: (held: { readonly token: number; readonly signal: AbortSignal }) => Result | Promise<Result>,
+    wait?: Wait,
+  ): Promise<Result>;
+}
 
 /** The response to a client that holds a lock. */
 export interface LockAnswer {
@@ -66,12 +71,9 @@ export class HeldLocks {
       signal.throwIfAborted();
       return await this.#hold(locks, name, timeoutMs, waiting.signal);
     } catch (error) {
-      if (error instanceof LockBusyError || (error instanceof LockTimeoutError && error.holder !== undefined))
-        throw new Problem(
-          409,
-          "LOCK_HELD",
-          `Another client holds ${name}, through ${error.holder}. Try again.`,
-        );
+      const { code, holder } = (error ?? {}) as { readonly code?: string; readonly holder?: string };
+      if ((code === "COORDINATION_LOCK_BUSY" || code === "COORDINATION_LOCK_TIMEOUT") && holder !== undefined)
+        throw new Problem(409, "LOCK_HELD", `Another client holds ${name}, through ${holder}. Try again.`);
       if (error instanceof OptionError) throw new Problem(400, "MALFORMED_LOCK", error.message);
       throw unavailable(errorText(error));
     } finally {
