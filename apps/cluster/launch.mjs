@@ -4,7 +4,8 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { findNode, generate, handOver, install, root } from "../../tools/launch/workspace.mjs";
+import { packageFolders, projectFolders, root } from "../../tools/launch/projects.mjs";
+import { findNode, generate, handOver, install } from "../../tools/launch/workspace.mjs";
 
 const here = join(root, "apps/cluster");
 const stamp = join(root, "node_modules/.coterie-ready");
@@ -12,13 +13,11 @@ const stamp = join(root, "node_modules/.coterie-ready");
 /** A hash of everything that the installation and the generated code depend on. */
 function fingerprint() {
   const hash = createHash("sha256").update(readFileSync(join(root, "pnpm-lock.yaml")));
-  for (const group of ["packages", "apps"]) {
-    for (const name of existsSync(join(root, group)) ? readdirSync(join(root, group)).sort() : []) {
-      const proto = join(root, group, name, "proto");
-      if (!existsSync(proto)) continue;
-      hash.update(`${name} ${existsSync(join(proto, "../src/gen"))}`);
-      for (const file of readdirSync(proto).sort()) hash.update(readFileSync(join(proto, file)));
-    }
+  for (const folder of projectFolders()) {
+    const proto = join(root, folder, "proto");
+    if (!existsSync(proto)) continue;
+    hash.update(`${folder} ${existsSync(join(proto, "../src/gen"))}`);
+    for (const file of readdirSync(proto).sort()) hash.update(readFileSync(join(proto, file)));
   }
   return hash.digest("hex");
 }
@@ -40,7 +39,7 @@ function program(/** @type {string} */ node) {
   const bundler = join(root, "tools/bundle/demo.ts");
   if (!existsSync(bundler)) return sources;
   const hash = createHash("sha256").update(readFileSync(stamp)).update(readFileSync(bundler));
-  const packages = readdirSync(join(root, "packages")).map((name) => join(root, "packages", name, "src"));
+  const packages = [...packageFolders().values()].map((folder) => join(root, folder, "src"));
   for (const folder of [join(here, "src"), ...packages].filter((folder) => existsSync(folder)))
     for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
       const file = statSync(join(folder, name), { throwIfNoEntry: false });

@@ -3,30 +3,15 @@
 import { execSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { root } from "../../tools/launch/projects.mjs";
+import { publishedPackages } from "../../tools/release/packages.ts";
 
-interface Manifest {
-  readonly name: string;
-  readonly private?: boolean;
-  readonly exports?: Readonly<Record<string, unknown>>;
-}
-
-const packages = join(import.meta.dirname, "..");
 const dist = join(import.meta.dirname, "dist");
 const scope = "@coterie/";
 
-function manifestOf(folder: string): Manifest | undefined {
-  try {
-    return JSON.parse(readFileSync(join(packages, folder, "package.json"), "utf8")) as Manifest;
-  } catch (error) {
-    // The folder of a moved package may remain without a package.json.
-    if (["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
-    throw error;
-  }
-}
-
 rmSync(dist, { recursive: true, force: true });
-for (const manifest of readdirSync(packages).map(manifestOf)) {
-  if (!manifest?.name.startsWith(scope) || manifest.private) continue;
+for (const { manifest } of await publishedPackages(root)) {
+  if (!manifest.name.startsWith(scope)) continue;
   for (const entry of Object.keys(manifest.exports ?? {})) {
     if (entry === "./package.json") continue;
     const from = manifest.name + entry.slice(1);
@@ -38,7 +23,7 @@ for (const manifest of readdirSync(packages).map(manifestOf)) {
 }
 
 execSync("tsc -p tsconfig.json", { cwd: import.meta.dirname, stdio: "inherit" });
-const page = join(packages, "../apps/cluster/src/lab/page");
+const page = join(root, "apps/cluster/src/lab/page");
 for (const name of readdirSync(page))
   if (/\.(css|html|svg)$/.test(name)) cpSync(join(page, name), join(dist, "cli/lab/page", name));
 const first = ["node-version.js", "disposable-stack.js"];

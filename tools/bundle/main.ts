@@ -5,9 +5,10 @@
 //
 // A package's `exports` name the bundles under the condition `node`. Bundlers for browsers still get the files of tsc, one for
 // each source file, so that they can leave out the files that a page does not use.
-import { globSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { isAbsolute, join, relative, sep } from "node:path";
 import { build, type Plugin } from "rolldown";
+import { packageFolders, root } from "../launch/projects.mjs";
 import { lazyBuiltins } from "./lazy-builtins.ts";
 
 interface Target {
@@ -91,9 +92,8 @@ export async function bundle(folder: string): Promise<void> {
 }
 
 if (import.meta.main) {
-  const cwd = join(import.meta.dirname, "../../packages");
-  const manifests = process.argv.includes("--all")
-    ? globSync("*/*/package.json", { cwd }).map((file) => join(cwd, file))
-    : ["package.json"];
-  await Promise.all(manifests.map((file) => bundle(resolve(dirname(file)))));
+  const folders = process.argv.includes("--all")
+    ? [...packageFolders().values()].map((folder) => join(root, folder))
+    : [process.cwd()];
+  await Promise.all(folders.map(bundle));
 }

@@ -1,10 +1,9 @@
 // Checks that importing a package loads no native addon. The first call that needs an addon loads it. So all packages work on
 // platforms without a ZeroMQ binary, except for the real host.
-import { existsSync, readdirSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-
-const packages = resolve(import.meta.dirname, "../../packages");
+import { packageFolders, root } from "../launch/projects.mjs";
 
 function addons(): string[] {
   const { sharedObjects } = process.report.getReport() as unknown as { sharedObjects: string[] };
@@ -12,8 +11,8 @@ function addons(): string[] {
 }
 
 let failed = 0;
-for (const name of readdirSync(packages).sort()) {
-  const index = join(packages, name, "src/index.ts");
+for (const [name, folder] of packageFolders()) {
+  const index = join(root, folder, "src/index.ts");
   if (!existsSync(index)) continue;
   const before = addons().length;
   await import(pathToFileURL(index).href);

@@ -2,8 +2,9 @@
 // stripper for its own few files, which takes longer than many tests. Processes that a test kills never write to the cache.
 import { globSync } from "node:fs";
 import { pathToFileURL } from "node:url";
+import { projectFolders } from "../launch/projects.mjs";
 
-const files = globSync("{packages,apps,tools}/*/{src,test,simulation,examples}/**/*.ts");
+const files = globSync(projectFolders().map((folder) => `${folder}/{src,test,simulation,examples}/**/*.ts`));
 
 // Node compiles a module and its imports before it links them. The import of a missing name then fails, so no code runs.
 const withoutRunning = (file: string): string =>

@@ -1,9 +1,10 @@
 // Generates the list in docs/reference/errors.md from the comments of the errors (see error-codes.ts). Reports codes without a
 // description, a page that is out of date, and documents that name a code that does not exist. `--write` updates the page.
-import { globSync, readFileSync, writeFileSync } from "node:fs";
-import { join, relative, sep } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { basename, join, relative, sep } from "node:path";
+import { packageFolders, projectFolders, root } from "../launch/projects.mjs";
 import { Catalog, type Description, type ErrorCode, outcomes, type Source } from "./error-codes.ts";
-import { documentPaths, root, sourceFiles } from "./source-files.ts";
+import { documentPaths, sourceFiles } from "./source-files.ts";
 
 const page = "docs/reference/errors.md";
 const marker = "<!-- Generated from the source: node tools/ci/error-page.ts --write -->\n";
@@ -76,16 +77,19 @@ export function unknownCodes(
   );
 }
 
-function read(folders: string): Source[] {
-  return globSync(folders, { cwd: root })
-    .flatMap((folder) => [...sourceFiles(join(root, folder), /\.ts$/)])
-    .map((file) => ({ path: relative(root, file).replaceAll(sep, "/"), text: readFileSync(file, "utf8") }))
-    .map((source) => ({ ...source, package: source.path.split("/")[1]! }))
-    .sort((a, b) => (a.path < b.path ? -1 : 1));
+/** The sources in a subfolder of each project. */
+function read(projects: readonly string[], inside = "."): Source[] {
+  return projects.flatMap((project) =>
+    [...sourceFiles(join(root, project, inside), /\.ts$/)].sort().map((file) => ({
+      package: basename(project),
+      path: relative(root, file).replaceAll(sep, "/"),
+      text: readFileSync(file, "utf8"),
+    })),
+  );
 }
 
 if (import.meta.main) {
-  const sources = read("packages/*/src");
+  const sources = read([...packageFolders().values()], "src");
   // The files named errors.ts come first, because they have each package's most common errors.
   const isMain = ({ path }: Source): number => Number(path.endsWith("/src/errors.ts"));
   const { codes, problems } = new Catalog(sources.toSorted((a, b) => isMain(b) - isMain(a)));
@@ -95,7 +99,7 @@ if (import.meta.main) {
   if (process.argv.includes("--write")) writeFileSync(join(root, page), renewed);
   else if (renewed !== text) problems.push(`${page} is out of date: node tools/ci/error-page.ts --write`);
 
-  const all = read("{packages,apps,tools}/*/");
+  const all = read(projectFolders());
   const names = new Set(all.flatMap(({ text }) => text.match(upperCaseName) ?? []));
   for (const path of documentPaths)
     for (const file of sourceFiles(join(root, path), /(?<!CHANGELOG)\.md$/))

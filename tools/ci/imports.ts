@@ -5,7 +5,8 @@
 //   node tools/ci/imports.ts packages/protocols/raft    checks one folder
 import { readFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
-import { pathsToCheck, root, sourceFiles } from "./source-files.ts";
+import { root } from "../launch/projects.mjs";
+import { pathsToCheck, sourceFiles } from "./source-files.ts";
 
 /** The folder of the product. Its files must not import the laboratory; only `main.ts` imports both. */
 const product = "apps/cluster/src/";

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { root } from "./source-files.ts";
+import { packagePath, root } from "../launch/projects.mjs";
 
 const page = "docs/reference/limits.md";
 const units: Readonly<Record<string, number>> = {
@@ -22,7 +22,8 @@ const units: Readonly<Record<string, number>> = {
 
 /** The value of an export, or of a private constant that is a product of numbers. */
 async function constantOf(module: string, path: string): Promise<unknown> {
-  const file = join(root, "packages", `${module.replace("/", "/src/")}.ts`);
+  const [name = "", ...inside] = `${module}.ts`.split("/");
+  const file = packagePath(name, "src", ...inside);
   const product = new RegExp(`^const ${path} = ([\\d_ *]+);`, "m").exec(readFileSync(file, "utf8"))?.[1];
   if (product !== undefined)
     return product.split("*").reduce((result, factor) => result * Number(factor.replaceAll("_", "")), 1);

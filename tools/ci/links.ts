@@ -4,7 +4,8 @@
 //   node tools/ci/links.ts [PATH...]
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { documentPaths, pathsToCheck, root, sourceFiles } from "./source-files.ts";
+import { packageFolders, root } from "../launch/projects.mjs";
+import { documentPaths, pathsToCheck, sourceFiles } from "./source-files.ts";
 
 const fenced = /^ *```[\s\S]*?^ *```/gm;
 const link = /\]\((?![a-z]+:)([^)\s#]*)(?:#([^)\s]+))?\)/g;
@@ -52,7 +53,7 @@ function unknownNames(file: string): string[] {
       .map((name) => `package.json has no script ${name}`),
     ...named(/(npm install .*)/g, text)
       .flatMap((line) => named(/@coterie\/([a-z-]+)/g, line))
-      .filter((name) => !existsSync(join(root, "packages", name)))
+      .filter((name) => !packageFolders().has(name))
       .map((name) => `there is no package @coterie/${name}`),
   ];
 }

@@ -6,8 +6,9 @@
 //
 // `gateway/gatewayTable` is a table of src/gateway/options.ts.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { packageFolders, root } from "../launch/projects.mjs";
 
 interface Rule {
   readonly default?: unknown;
@@ -16,7 +17,6 @@ interface Rule {
   readonly oneOf?: readonly unknown[];
 }
 
-const packages = resolve(import.meta.dirname, "../../packages");
 const marked = /(<!-- options: ([\w/]+) -->\n)([\s\S]*?)(<!-- \/options -->)/g;
 
 /** The comment above an option in an interface, or in an interface that it extends. */
@@ -74,15 +74,15 @@ function render(source: string, name: string, table: Readonly<Record<string, Rul
 const plain = (text: string): string => text.replaceAll(/-{2,}/g, "--").replaceAll(/\s+/g, " ").trim();
 
 let outdated = 0;
-for (const name of readdirSync(packages).sort()) {
-  const docs = join(packages, name, "docs");
+for (const folder of packageFolders().values()) {
+  const docs = join(root, folder, "docs");
   const pages = existsSync(docs) ? readdirSync(docs).filter((page) => page.endsWith(".md")) : [];
-  for (const page of [join(packages, name, "README.md"), ...pages.map((file) => join(docs, file))]) {
+  for (const page of [join(root, folder, "README.md"), ...pages.map((file) => join(docs, file))]) {
     const text = existsSync(page) ? readFileSync(page, "utf8") : "";
     if (!text.includes("<!-- options: ")) continue;
     let renewed = text;
     for (const [whole, begin, path, body, end] of text.matchAll(marked)) {
-      const file = join(packages, name, "src", dirname(path!), "options.ts");
+      const file = join(root, folder, "src", dirname(path!), "options.ts");
       const table = basename(path!);
       const tables = await import(pathToFileURL(file).href);
       const rendered = render(readFileSync(file, "utf8"), table, tables[table]);

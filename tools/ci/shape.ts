@@ -7,8 +7,8 @@
 // and that no two source files of a package have the same name. In all projects, checks that each test is run, and that the
 // type checker sees each test of types.
 import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
-import { root } from "./source-files.ts";
+import { basename, join } from "node:path";
+import { projectFolders, root } from "../launch/projects.mjs";
 
 const needed = ["core", "node", "options.ts", "errors.ts", "index.ts"];
 const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+node\/)/;
@@ -65,10 +65,10 @@ function testFaultsOf(folder: string): string[] {
 }
 
 let found = 0;
-for (const manifest of globSync("{packages,apps,tools}/*/package.json", { cwd: root }).sort()) {
-  const folder = join(root, dirname(manifest));
+for (const project of projectFolders()) {
+  const folder = join(root, project);
   for (const fault of [...(isProtocol(folder) ? faultsOf(folder) : []), ...testFaultsOf(folder)]) {
-    console.error(`shape: ${relative(root, folder)}: ${fault}`);
+    console.error(`shape: ${project}: ${fault}`);
     found++;
   }
 }

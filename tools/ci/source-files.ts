@@ -1,8 +1,6 @@
 import { readdirSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
-
-/** The root of the repository. */
-export const root: string = resolve(import.meta.dirname, "../..");
+import { join } from "node:path";
+import { root } from "../launch/projects.mjs";
 
 /** The files and folders that have documents for users. */
 export const documentPaths: readonly string[] = [

@@ -1,12 +1,12 @@
 // Runs everything that must pass: lint, format, this folder's checks, types and all tests.
 // It lists the skipped tests, and ends with `N passed, N failed`.
 
-import { globSync, readFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { readFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { spawn } from "cross-spawn";
+import { projectFolders, root } from "../launch/projects.mjs";
 import { endLeftovers, mark } from "./leftovers.ts";
-import { root } from "./source-files.ts";
 import { Tally } from "./tally.ts";
 
 // The cache of the tests (`ava.config.js`). The tools use it too, because AVA starts once for each project.
@@ -83,10 +83,9 @@ async function checkPackages(): Promise<void> {
 
 /** The folders of the projects that have a script. */
 const projectsWith = (script: string): string[] =>
-  globSync("{packages,apps,tools}/*/package.json")
-    .filter((file) => JSON.parse(readFileSync(file, "utf8")).scripts?.[script] !== undefined)
-    .map((file) => dirname(file).replaceAll("\\", "/"))
-    .sort();
+  projectFolders().filter(
+    (folder) => JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")).scripts?.[script],
+  );
 
 const options = ["--outputStyle=stream", "--nxBail=false"];
 

@@ -5,7 +5,8 @@
 //   node tools/ci/words.ts packages/protocols/raft    checks one folder
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
-import { documentPaths, pathsToCheck, root, sourceFiles } from "./source-files.ts";
+import { root } from "../launch/projects.mjs";
+import { documentPaths, pathsToCheck, sourceFiles } from "./source-files.ts";
 
 /** Public names, error codes and stored texts of released versions, which must stay as they are. */
 const released =

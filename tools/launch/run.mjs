@@ -6,7 +6,8 @@
 // --generate first generates the code for messages. --source loads the packages from their sources instead of their builds.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { findNode, generate, handOver, install, root, searchPathWithPnpm } from "./workspace.mjs";
+import { root } from "./projects.mjs";
+import { findNode, generate, handOver, install, searchPathWithPnpm } from "./workspace.mjs";
 
 const args = process.argv.slice(2);
 const flags = new Set();

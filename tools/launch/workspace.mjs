@@ -5,9 +5,8 @@ import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { root } from "./projects.mjs";
 
-export const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
 const pnpm = "pnpm@12.21.0";
 
 /** The Node that the sources require. */

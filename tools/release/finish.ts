@@ -1,5 +1,5 @@
 import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { basename, join, relative, sep } from "node:path";
+import { join, relative, sep } from "node:path";
 import { create, extract } from "tar";
 import { rewriteLinks } from "./links.ts";
 import { type Manifest, type Package, workspace } from "./packages.ts";
@@ -37,7 +37,7 @@ export async function withExtracted<T>(tarball: string, use: (folder: string) =>
  */
 export function finishTarball(tarball: string, of: Package, options: FinishOptions): Promise<void> {
   const { repository, ranges } = options;
-  const directory = `packages/${basename(of.folder)}`;
+  const directory = relative(workspace, of.folder).replaceAll(sep, "/");
   return withExtracted(tarball, async (folder) => {
     const edit = async (path: string, change: (text: string) => string): Promise<void> =>
       writeFile(join(folder, path), change(await readFile(join(folder, path), "utf8")));

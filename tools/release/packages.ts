@@ -1,5 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { packageFolders } from "../launch/projects.mjs";
 
 /** The fields of a package.json that these tools read. */
 export interface Manifest {
@@ -33,11 +34,9 @@ export const workspace: string = resolve(import.meta.dirname, "../..");
 /** Every package under `packages/` that is not private. A release publishes these. */
 export async function publishedPackages(root: string): Promise<Package[]> {
   const found: Package[] = [];
-  for (const name of (await readdir(join(root, "packages"))).sort()) {
-    const folder = join(root, "packages", name);
-    const text = await readFile(join(folder, "package.json"), "utf8").catch(() => undefined);
-    if (text === undefined) continue;
-    const manifest = JSON.parse(text) as Manifest;
+  for (const path of packageFolders(root).values()) {
+    const folder = join(root, path);
+    const manifest = JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as Manifest;
     if (!manifest.private) found.push({ manifest, folder });
   }
   return found;

@@ -1,11 +1,11 @@
 // npm, pnpm and Yarn run this when they install this repository from git. It builds all packages into `dist`, in a copy of the
 // repository, because the user's package manager has its own node_modules. This file is plain JavaScript, so that any Node can
 // run it.
-import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
+import { join, relative } from "node:path";
+import { pathToFileURL } from "node:url";
+import { packageFolders, root } from "../launch/projects.mjs";
 
-const root = resolve(dirname(fileURLToPath(import.meta.url)), "../..");
 const left = /(^|[\\/])(\.git|\.nx|node_modules|dist|out-tsc)$/;
 
 // Package managers pass their whole configuration to this script. The build only keeps the settings for the registry.
@@ -33,13 +33,14 @@ cpSync(root, copy, { recursive: true, filter: (source) => !left.test(relative(ro
 const workspace = pathToFileURL(join(copy, "tools/launch/workspace.mjs"));
 const { findNode, install, runPnpm } = await import(workspace.href);
 const node = await findNode();
-const projects = ["packages/*", "apps/cluster", "tools/ci", "tools/bench", "tools/bundle"];
+const packages = [...packageFolders().values()];
+const projects = [...packages, "apps/cluster", "tools/ci", "tools/bench", "tools/bundle"];
 await install(node, "building the packages", [
   "--prefer-offline",
   ...projects.map((path) => `--filter=./${path}`),
 ]);
-const libraries = readdirSync(join(copy, "packages"))
-  .map((name) => `packages/${name}/tsconfig.lib.json`)
+const libraries = packages
+  .map((folder) => `${folder}/tsconfig.lib.json`)
   .filter((file) => existsSync(join(copy, file)));
 for (const args of [
   ["--recursive", "run", "generate"],

@@ -98,7 +98,7 @@ inBrowser(
   "the documented chat has less than 60 lines, and keeps history and presence after a kill",
   async (t) => {
     const { folder, port, errors, start, open } = await setting(t);
-    const docs = await readFile(join(app, "../../packages/objects/docs/browsers.md"), "utf8");
+    const docs = await readFile(join(app, "../../packages/services/objects/docs/browsers.md"), "utf8");
     const files = [...docs.matchAll(/```ts test=\S+\n\/\/ (\w+\.ts)\n(.*?)\n```/gs)];
     t.true(files.flatMap(([, , code]) => code!.split("\n")).length < 60);
     for (const [, name, code] of files)

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
-import { globSync } from "node:fs";
 import { cp, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { projectFolders, root as workspace } from "../../../tools/launch/projects.mjs";
 import { temporaryFolder } from "./nodes.ts";
 
 /** A clone without installed packages, and a fake npm that records its arguments. */
@@ -106,6 +106,7 @@ test("the sources are bundled again after a change, and run unbundled if bundlin
   const { root, launch } = await clone(t);
   await mkdir(join(root, "tools/bundle"), { recursive: true });
   await mkdir(join(root, "packages/protocols/raft/src"), { recursive: true });
+  await writeFile(join(root, "packages/protocols/raft/package.json"), "{}");
   const source = join(root, "packages/protocols/raft/src/index.ts");
   const bundler = `import fs from "node:fs";
     const text = fs.readFileSync(${JSON.stringify(source)}, "utf8");
@@ -144,11 +145,10 @@ for (const platform of ["linux", "darwin", "win32"])
   );
 
 test("the scripts that start, build and test the project use no syntax that cmd.exe lacks", async (t) => {
-  const cwd = join(import.meta.dirname, "../../..");
-  const files = globSync(["package.json", "{packages,apps,tools}/*/package.json"], { cwd });
+  const files = ["package.json", ...projectFolders().map((folder) => `${folder}/package.json`)];
   t.true(files.length > 40);
   for (const file of files) {
-    const { scripts = {} } = JSON.parse(await readFile(join(cwd, file), "utf8"));
+    const { scripts = {} } = JSON.parse(await readFile(join(workspace, file), "utf8"));
     const names = file === "package.json" ? Object.keys(scripts) : ["generate", "build", "typecheck", "test"];
     for (const name of names)
       t.notRegex(scripts[name] ?? "", /['$;]|\/dev\/null|(^|&& )(\w+=|(sh|rm|cp|mv) )/, file);

@@ -1,13 +1,12 @@
 // npm run bench -- SUITE [--json] [options of the suite]
 import { availableParallelism, cpus, loadavg, totalmem } from "node:os";
-import { join } from "node:path";
 import { Command } from "commander";
 import { jsonOutput, tableOutput } from "./output.ts";
 import { installPeers } from "./peers.ts";
 import { Session } from "./session.ts";
 import { findSuites, loadSuite } from "./suites.ts";
 
-const suites = findSuites(join(import.meta.dirname, "../../.."));
+const suites = findSuites();
 
 function machine(): string {
   const model = cpus()[0]?.model.trim() ?? "unknown processor";

@@ -1,11 +1,13 @@
 import { globSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { projectFolders, root } from "../../launch/projects.mjs";
 import type { Suite } from "./bench.ts";
 
 /** Returns the absolute path of every suite in the workspace, by the suite's name. */
-export function findSuites(root: string): ReadonlyMap<string, string> {
-  const files = globSync("{packages,apps}/*/bench/*.bench.ts", { cwd: root }).sort();
+export function findSuites(): ReadonlyMap<string, string> {
+  const patterns = projectFolders().map((folder) => `${folder}/bench/*.bench.ts`);
+  const files = globSync(patterns, { cwd: root }).sort();
   return new Map(files.map((file) => [basename(file, ".bench.ts"), join(root, file)]));
 }
 

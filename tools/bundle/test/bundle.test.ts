@@ -1,14 +1,13 @@
 import { execFile } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
+import { packageFolders, root } from "../../launch/projects.mjs";
 import { bundle } from "../main.ts";
-
-const packages = resolve(import.meta.dirname, "../../../packages");
 
 const entry = (name: string) => ({ node: `./dist/${name}.bundle.js`, default: `./dist/${name}.js` });
 
@@ -85,8 +84,8 @@ test("a command is bundled, old chunks are removed, and the files of tsc stay", 
 });
 
 test("every entry of every package has a bundle, and its build writes it", (t) => {
-  for (const file of globSync("*/package.json", { cwd: packages })) {
-    const { name, exports, scripts } = JSON.parse(readFileSync(join(packages, file), "utf8"));
+  for (const folder of packageFolders().values()) {
+    const { name, exports, scripts } = JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
     if (name === "coterie") continue;
     t.regex(scripts.build, /tools\/bundle\/main\.ts/, name);
     for (const [path, target] of Object.entries<Record<string, string>>(exports)) {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
 
 export const root = join(import.meta.dirname, "../../..");
-const read = (server, name) => readFileSync(join(root, "packages", server, "deploy", name), "utf8");
+const read = (server, name) => readFileSync(join(root, "packages/servers", server, "deploy", name), "utf8");
 
 export function compose(server) {
   const { services, secrets, volumes } = parse(read(server, "compose.yaml"), { merge: true });

@@ -4,7 +4,7 @@ import test from "ava";
 import { compose, kubernetes, objectsOf, root } from "./containers.ts";
 
 /** The packages do not export their command lines. */
-const load = (server, file) => import(join(root, "packages", server, "src/run", file));
+const load = (server, file) => import(join(root, "packages/servers", server, "src/run", file));
 const bare = (address) => address.replace(/^\w+:\/\//, "");
 
 /** What each server's own parser makes of a container's flags and variables. */
@@ -86,10 +86,13 @@ for (const [server, parse] of Object.entries(parsers)) {
   });
 
   test(`${server}: Compose builds the server's image, and publishes its ports on loopback only`, (t) => {
-    const { bin } = JSON.parse(readFileSync(join(root, "packages", server, "package.json"), "utf8"));
+    const { bin } = JSON.parse(readFileSync(join(root, "packages/servers", server, "package.json"), "utf8"));
     for (const { service } of compose(server)) {
       const { context, dockerfile, args } = service.build;
-      const text = readFileSync(join(root, "packages", server, "deploy", context, dockerfile), "utf8");
+      const text = readFileSync(
+        join(root, "packages/servers", server, "deploy", context, dockerfile),
+        "utf8",
+      );
       const [, command] = /\.bin\/(\S+)/.exec(text);
       t.true(command.replace(/\$\{(\w+)\}/, (_all, name) => args[name]) in bin);
       for (const port of service.ports) t.regex(port, /^127\.0\.0\.1:/);

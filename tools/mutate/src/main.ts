@@ -5,13 +5,12 @@ import { join, relative, resolve } from "node:path";
 import { SingleBar } from "cli-progress";
 import Table from "cli-table3";
 import { Command, InvalidArgumentError, Option } from "commander";
+import { packagePath, root } from "../../launch/projects.mjs";
 import { cleanup, type Mutant, mutate, omit, sourcesWith } from "./mutants.ts";
 import { type Suite, Worker } from "./pool.ts";
 import { record } from "./scores.ts";
 import { type Baseline, measure, search, searchLoaded } from "./search.ts";
 import type { Hits } from "./worker.ts";
-
-const root: string = join(import.meta.dirname, "../../..");
 
 interface Options {
   readonly files: string;
@@ -72,11 +71,11 @@ function lastSurvivors(mutants: readonly Mutant[], source: string, reportFile: s
 }
 
 async function main(name: string, options: Options): Promise<void> {
-  const folder = join(root, "packages", name);
+  const folder = packagePath(name);
   const files = find(join(folder, "src"), options.files);
   const tests = find(join(folder, "test"), options.tests);
-  if (files.length === 0) throw new Error(`no file in packages/${name}/src matches ${options.files}`);
-  if (tests.length === 0) throw new Error(`no file in packages/${name}/test matches ${options.tests}`);
+  if (files.length === 0) throw new Error(`no file in ${name}/src matches ${options.files}`);
+  if (tests.length === 0) throw new Error(`no file in ${name}/test matches ${options.tests}`);
   const out = join(root, "out/mutate");
   mkdirSync(out, { recursive: true });
   const mutated =
@@ -186,7 +185,7 @@ function report(name: string, results: readonly Result[], file: string, isJson: 
     const found = part.filter(({ failed }) => failed !== undefined).length;
     table.push([title, part.length, found, ((100 * found) / part.length).toFixed(0)]);
   };
-  const source = join(root, "packages", name, "src");
+  const source = packagePath(name, "src");
   for (const [path, part] of Map.groupBy(results, ({ mutant }) => mutant.file))
     row(relative(source, path), part);
   row("all", results);
@@ -211,7 +210,7 @@ await new Command("mutate")
   .description(
     "Changes the source of a package in one place at a time, runs its quick tests, and lists the changes that no test finds.",
   )
-  .argument("<package>", "a folder in packages, such as queue")
+  .argument("<package>", "the short name of a package, such as queue")
   .option("--files <pattern>", "the source files to change, from src", "core/**/*.ts")
   .option("--tests <pattern>", "the test files to run, from test", "**/!(*.simulation).test.ts")
   .addOption(new Option("--simulations", "also runs the simulations").implies({ tests: "**/*.test.ts" }))

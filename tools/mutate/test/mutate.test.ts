@@ -28,5 +28,5 @@ test("changes that tests find are counted, and the others are listed", async (t)
 
 test("a pattern that matches no file is an error", async (t) => {
   const error = await t.throwsAsync(mutate("clocks", "--files", "nothing/*.ts"));
-  t.regex(error.stderr, /no file in packages\/clocks\/src matches nothing/);
+  t.regex(error.stderr, /no file in clocks\/src matches nothing/);
 });

@@ -1,10 +1,9 @@
 // Builds the packages and installs them into a folder, with the layout that npm gives a user's project.
-import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { sync as spawnSync } from "cross-spawn";
+import { packageFolders, root } from "../../launch/projects.mjs";
 import type { Runtime } from "./runtimes.ts";
-
-const root = resolve(import.meta.dirname, "../../..");
 
 const manifestOf = (folder: string): { name: string; dependencies?: Record<string, string> } =>
   JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
@@ -21,7 +20,8 @@ function run(cwd: string, command: string, ...args: string[]): void {
 /** Runs one compiler for all packages, which is much faster than a task of nx for each. */
 export function buildPackages(): void {
   run(root, "nx", "run-many", "-t", "generate", "--outputStyle=static");
-  run(root, "tsc", "-b", ...globSync("packages/*/tsconfig.lib.json", { cwd: root }));
+  const libraries = [...packageFolders().values()].map((folder) => join(root, folder, "tsconfig.lib.json"));
+  run(root, "tsc", "-b", ...libraries.filter(existsSync));
   run(root, process.execPath, "tools/bundle/main.ts", "--all");
   run(join(root, "packages/servers/zookeeper"), process.execPath, "bundle.ts");
   run(join(root, "packages/coterie"), process.execPath, "build.ts");
@@ -39,8 +39,8 @@ export function createProject(folder: string, runtimes: readonly Runtime[]): voi
   // npm installs a package for another operating system only by force.
   if (runtimes.some(({ name }) => name === "wine")) flags.push("--force");
   run(folder, "npm", "install", "--prefix", folder, ...flags);
-  for (const file of globSync("packages/*/package.json", { cwd: root })) {
-    const from = join(root, dirname(file));
+  for (const path of packageFolders().values()) {
+    const from = join(root, path);
     const to = join(folder, "node_modules", manifestOf(from).name);
     rmSync(to, { recursive: true, force: true });
     const filter = (path: string): boolean => !/\.(map|d\.ts|tsbuildinfo)$/.test(path);

@@ -3,12 +3,12 @@ import { basename, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { PlantedBug, Suite } from "@coterie/simulation";
 import { type Planted, plant } from "@coterie/simulation/plant";
-
-const root: string = join(import.meta.dirname, "../../..");
+import { projectFolders, root } from "../../launch/projects.mjs";
 
 /** Every suite of the repository by name: `packages/protocols/raft/simulation/raft.suite.ts` is `raft`. */
 export function findSuites(): ReadonlyMap<string, string> {
-  const files = globSync("{packages,apps}/*/simulation/*.suite.ts", { cwd: root }).sort();
+  const patterns = projectFolders().map((folder) => `${folder}/simulation/*.suite.ts`);
+  const files = globSync(patterns, { cwd: root }).sort();
   return new Map(files.map((file) => [basename(file, ".suite.ts"), join(root, file)]));
 }
 

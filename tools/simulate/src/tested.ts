@@ -4,8 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
-
-const root: string = join(import.meta.dirname, "../../..");
+import { packageFolders, packagePath, root } from "../../launch/projects.mjs";
 
 /** A change in one place of a package's source, and the test file that must then fail. */
 export interface TestedBug {
@@ -26,20 +25,17 @@ export interface Verdict {
   readonly failed: string | undefined;
 }
 
-export function folderOf(name: string): string {
-  return join(root, "packages", name);
-}
-
 /** The planted bugs in a package's `test/planted.ts`; empty without this file. */
 export async function testedBugs(name: string): Promise<readonly TestedBug[]> {
-  const file = join(folderOf(name), "test/planted.ts");
+  if (!packageFolders().has(name)) return [];
+  const file = packagePath(name, "test/planted.ts");
   if (!existsSync(file)) return [];
   return ((await import(pathToFileURL(file).href)) as { readonly planted: readonly TestedBug[] }).planted;
 }
 
 /** Runs a bug's test file with the planted bug. Throws when the tests cannot run. */
 export async function tryBug(name: string, bug: TestedBug): Promise<Verdict> {
-  const folder = folderOf(name);
+  const folder = packagePath(name);
   const file = join(folder, bug.file);
   const child = spawn(
     process.execPath,

@@ -8,10 +8,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Bench, freePorts } from "@coterie/bench";
+import { packagePath, root } from "../../../../tools/launch/projects.mjs";
 
 export const peers = {};
-
-const root = join(import.meta.dirname, "../../../..");
 
 interface Times {
   /** The processor time of the import. */
@@ -37,7 +36,7 @@ export async function run(bench: Bench): Promise<void> {
 
 /** Starts a process that imports a package. With the settings of a node, the process also serves. */
 function start(name: string, settings?: NodeJS.ProcessEnv): ChildProcess {
-  const bundle = pathToFileURL(join(root, "packages", name, "dist/index.bundle.js")).href;
+  const bundle = pathToFileURL(packagePath(name, "dist/index.bundle.js")).href;
   // Without this process's `--conditions`, the bundle imports the other built packages.
   return fork(join(import.meta.dirname, "start-node.mjs"), settings ? [bundle, "serve"] : [bundle], {
     env: { ...process.env, NODE_COMPILE_CACHE: undefined, ...settings },
