@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { type Random, seededRandom } from "@coterie/host";
 import { type ChannelModel, type ConfirmChannel, connect, type GetMessage, type Message } from "amqplib";
-import type { BrokerNode } from "../src/index.ts";
+import type { BrokerHandle } from "../src/index.ts";
 import { Brokers } from "../test/brokers.ts";
 import { differences } from "./differences.ts";
 import { checkFederation } from "./federation.ts";
@@ -227,7 +227,7 @@ async function main(): Promise<void> {
   if (!hasRabbitMq) return console.log("Skipped: put rabbitmq-server on the PATH to compare with RabbitMQ.");
   await using brokers = await Brokers.start(1);
   await using original = await RabbitMq.start();
-  const { address, admin } = brokers.nodes[0] as BrokerNode;
+  const { address, admin } = brokers.nodes[0] as BrokerHandle;
   const unexpected = await compareScenarios(original, {
     address,
     putPolicy: (policy) => admin.putPolicy({ ...policy, vhost: "/" }),

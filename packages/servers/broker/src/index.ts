@@ -16,7 +16,14 @@ export type {
   VhostChange,
   VhostReport,
 } from "./node/admin-types.ts";
-export type { Broker, BrokerNode, MessageReport, QueuePlace, QueueReport } from "./node/broker.ts";
+export type {
+  Broker,
+  BrokerHandle,
+  BrokerNode,
+  MessageReport,
+  QueuePlace,
+  QueueReport,
+} from "./node/broker.ts";
 export { createBroker } from "./node/create-broker.ts";
 export type { Format } from "./node/formats.ts";
 export type {

@@ -117,6 +117,7 @@ export interface TransferOptions extends Wait {
 /**
  * A node of a cluster that serves locks, data, queues, jobs and documents. Each service opens on all nodes when any node first
  * uses it. The first call for a service waits until this node has caught up, by default for 30 s; later calls resolve at once.
+ * Applications may implement this type, so new members go into `ClusterHandle`.
  */
 export interface Cluster extends AsyncDisposable {
   readonly host: Host;
@@ -180,8 +181,11 @@ export interface Cluster extends AsyncDisposable {
 /** Options of `objects`. `signal` and `timeoutMs` also limit the wait for the start. */
 export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signal"> {}
 
-/** What `openCluster` resolves with. `Cluster` is a separate type, because applications implement it in their tests. */
-export interface ClusterWithObjects extends Cluster {
+/**
+ * What `openCluster` resolves with. Only the library creates a handle, and a release may add members to it. For a parameter or a
+ * fake, name the members that you use: `Pick<ClusterHandle, "store" | "tasks">`.
+ */
+export interface ClusterHandle extends Cluster {
   /**
    * Durable objects and workflows, in the cluster's store. This node runs its share of the objects of these types. A later call
    * returns the same objects, and throws `ClusterOptionError` if its definitions differ.
@@ -191,3 +195,6 @@ export interface ClusterWithObjects extends Cluster {
     options?: ClusterObjectsOptions,
   ): Promise<Objects<Types>>;
 }
+
+/** @deprecated Use `ClusterHandle`. */
+export interface ClusterWithObjects extends Cluster, Pick<ClusterHandle, "objects"> {}

@@ -6,7 +6,7 @@ import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, warnOfUnknown } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
-import type { ClusterWithObjects } from "./cluster.ts";
+import type { ClusterHandle } from "./cluster.ts";
 import { ClusterBackupError } from "./errors.ts";
 import { inStep } from "./node/in-step.ts";
 import { addressesOfSeeds } from "./node/seed-search.ts";
@@ -56,7 +56,7 @@ const secretAdvice =
  *
  * Throws `ClusterOptionError`, `ClusterBackupError`, what `createHost` throws, or the signal's reason. If it throws, nothing stays open.
  */
-export async function openCluster(options: ClusterOptions = {}): Promise<ClusterWithObjects> {
+export async function openCluster(options: ClusterOptions = {}): Promise<ClusterHandle> {
   warnOfUnknown("openCluster", options, optionNames);
   const { log = (line: string): void => console.error(`coterie: ${line}`) } = options;
   const settings = await settingsAtStart({ ...options, log });

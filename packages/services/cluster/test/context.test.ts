@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
-import type { ClusterWithObjects } from "../src/index.ts";
+import type { ClusterHandle } from "../src/index.ts";
 
 const tenant = new AsyncLocalStorage<string>();
 let onDocument = (): void => {};
@@ -46,7 +46,7 @@ function onAbort(signal: AbortSignal, see: () => void): Promise<void> {
 }
 
 /** A node has one set of objects, so the kinds that use them are tested in turn. */
-async function objectsOf<Type extends Parameters<ClusterWithObjects["objects"]>[0][string]>(type: Type) {
+async function objectsOf<Type extends Parameters<ClusterHandle["objects"]>[0][string]>(type: Type) {
   await openObjects?.[Symbol.asyncDispose]();
   const objects = await cluster.objects({ type });
   openObjects = objects;

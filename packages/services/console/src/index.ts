@@ -1,9 +1,10 @@
 // biome-ignore lint/suspicious/noTsIgnore: whether the import fails depends on what the user has installed
 /** @ts-ignore The cluster is an optional peer. Only this form of comment is kept in the declaration file. */
-import type { Cluster } from "@coterie/cluster";
+import type { ClusterHandle } from "@coterie/cluster";
 import { systemClock } from "@coterie/host";
 import { withApi } from "./api/with-api.ts";
 import { Pages, type Subject } from "./console.ts";
+import type { ConsoleCluster } from "./console-cluster.ts";
 import { ConsoleOptionError } from "./errors.ts";
 import { type FastifyScope, fastifyPlugin } from "./fastify.ts";
 import { type ConsoleOptions, checkOptions } from "./options.ts";
@@ -12,6 +13,7 @@ import { type Handler, serve } from "./serve.ts";
 
 export type { Access } from "./access.ts";
 export type { ActionRecord } from "./action-log.ts";
+export type { ConsoleCluster } from "./console-cluster.ts";
 export { ConsoleOptionError } from "./errors.ts";
 export type { ConsoleOptions } from "./options.ts";
 export type * from "./panel.ts";
@@ -26,18 +28,19 @@ export interface Console extends Handler {
 export function createConsole(options: ConsoleOptions): Console;
 /** Creates web pages that show a cluster, and let authorized users act on it. Throws `ConsoleOptionError`. */
 export function createConsole(
-  clusterOrOptions: Cluster | ConsoleOptions,
+  // With `ClusterHandle` in the union, an object literal may also have the members that the console does not use.
+  clusterOrOptions: ConsoleCluster | ClusterHandle | ConsoleOptions,
   clusterOptions?: ConsoleOptions,
 ): Console;
 export function createConsole(
-  clusterOrOptions: Cluster | ConsoleOptions,
+  clusterOrOptions: ConsoleCluster | ConsoleOptions,
   clusterOptions: ConsoleOptions = {},
 ): Console {
   if (clusterOrOptions instanceof Promise)
     throw new ConsoleOptionError("createConsole needs a cluster: await openCluster().");
   const cluster =
-    typeof (clusterOrOptions as Partial<Cluster> | null)?.status === "function"
-      ? (clusterOrOptions as Cluster)
+    typeof (clusterOrOptions as Partial<ConsoleCluster> | null)?.status === "function"
+      ? (clusterOrOptions as ConsoleCluster)
       : undefined;
   const options = cluster ? clusterOptions : (clusterOrOptions as ConsoleOptions);
   checkOptions(options);

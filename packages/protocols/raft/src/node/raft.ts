@@ -49,6 +49,9 @@ export function createRaft<Command, Result, Query = never, Answer = never>(
 /** Many Raft groups on one host. */
 export interface RaftGroups extends ConsensusGroups {}
 
+/** What `createRaftGroups` resolves with. Only the library creates a handle, and a release may add members to it. */
+export interface RaftGroupsHandle extends RaftGroups, GroupCopies {}
+
 /** The state of the groups of a host. */
 export interface RaftGroupsStatus extends GroupsStatus {}
 
@@ -59,7 +62,7 @@ export interface RaftGroupsStatus extends GroupsStatus {}
 export async function createRaftGroups(
   host: Host,
   options: RaftGroupsOptions = {},
-): Promise<RaftGroups & GroupCopies> {
+): Promise<RaftGroupsHandle> {
   return openConsensusGroups(host, protocol, options);
 }
 

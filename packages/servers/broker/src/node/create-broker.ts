@@ -1,14 +1,14 @@
 import { tmpdir } from "node:os";
 import type { Host } from "@coterie/host";
 import { type BrokerOptions, mqttSettingsOf, settingsOf } from "../options.ts";
-import type { BrokerNode } from "./broker.ts";
+import type { BrokerHandle } from "./broker.ts";
 import { admit } from "./connection.ts";
 import { DiskOverflow } from "./disk-overflow.ts";
 import { Server } from "./server.ts";
 import { TemporaryOverflow } from "./temporary-overflow.ts";
 
 /** Starts a broker node and listens for clients. Throws `BrokerOptionError`, and errors of the log and the system. */
-export async function createBroker(host: Host, options: BrokerOptions): Promise<BrokerNode> {
+export async function createBroker(host: Host, options: BrokerOptions): Promise<BrokerHandle> {
   const settings = settingsOf(options);
   const mqtt = mqttSettingsOf(settings);
   // Queued messages are stored on the host's disk if it has synchronous reads.

@@ -12,7 +12,7 @@ import { BrokerCorruptError } from "../errors.ts";
 import type { BrokerLog, BrokerOptions } from "../options.ts";
 import { Admin } from "./admin.ts";
 import {
-  type BrokerNode,
+  type BrokerHandle,
   type Listener,
   type MessageReport,
   type QueuePlace,
@@ -44,7 +44,7 @@ const retryDiskMs = 1_000;
 /** A checkpoint is saved after this many bytes of log. A restart can replay them within a second. */
 const logBytes = 33_554_432;
 
-export class Server implements BrokerNode, ClientOutput {
+export class Server implements BrokerHandle, ClientOutput {
   readonly settings: Chosen<BrokerOptions>;
   readonly clock: Clock;
   readonly #host: Host;

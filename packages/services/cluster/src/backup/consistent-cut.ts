@@ -1,6 +1,6 @@
 import { type Deadline, errorText, StoppedError } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
-import type { GroupCopies, RaftGroups } from "@coterie/raft";
+import type { RaftGroupsHandle } from "@coterie/raft";
 import type { Rpc } from "@coterie/transport";
 import { confirmLeader, report } from "../node/calls.ts";
 import { type OpenGroups, recordGroup } from "../node/groups.ts";
@@ -12,7 +12,7 @@ const answerMs = 3_000;
 
 export interface CutParts {
   readonly rpc: Rpc;
-  readonly raft: RaftGroups & GroupCopies;
+  readonly raft: RaftGroupsHandle;
   readonly groups: OpenGroups;
   /** Throws `StoppedError` if the node has stopped. */
   readonly demandOpen: () => void;

@@ -1,6 +1,6 @@
 import { serveDocuments } from "@coterie/crdt-sync";
 import type { Host } from "@coterie/host";
-import type { GroupCopies, RaftGroups } from "@coterie/raft";
+import type { RaftGroupsHandle } from "@coterie/raft";
 import type { Origin } from "../node/origin.ts";
 import { type ServicesOptions, unknownService, versionOfService } from "../node/services.ts";
 import { type BackupHeader, newerBackup, readBackup } from "./backup-file.ts";
@@ -16,7 +16,7 @@ export async function restoreBackup(
   source: BackupSource,
   parts: {
     readonly host: Host;
-    readonly raft: RaftGroups & GroupCopies;
+    readonly raft: RaftGroupsHandle;
     readonly origin: Origin;
     readonly options: ServicesOptions;
     readonly signal: AbortSignal;

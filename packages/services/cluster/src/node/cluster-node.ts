@@ -15,18 +15,18 @@ import {
 import type { Consensus } from "@coterie/log-engine";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
-import type { GroupCopies, RaftGroups } from "@coterie/raft";
+import type { RaftGroupsHandle } from "@coterie/raft";
 import type { Store } from "@coterie/store";
 import { createTasks, type Tasks } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
 import { takeBackup } from "../backup/take-backup.ts";
 import type {
   ClusterEvents,
+  ClusterHandle,
   ClusterMember,
   ClusterObjectsOptions,
   ClusterServices,
   ClusterStatus,
-  ClusterWithObjects,
   NodeReport,
   ReadyOptions,
   ServiceName,
@@ -59,7 +59,7 @@ const afterJobsMs = 3_000;
 export interface ClusterNodeParts {
   readonly host: Host;
   readonly membership: Membership;
-  readonly raft: RaftGroups & GroupCopies;
+  readonly raft: RaftGroupsHandle;
   readonly rpc: Rpc;
   readonly origin: Origin;
   readonly damagedLogs: DamagedLogs;
@@ -72,7 +72,7 @@ export interface ClusterNodeParts {
   readonly release: () => Promise<void>;
 }
 
-export class ClusterNode implements ClusterWithObjects {
+export class ClusterNode implements ClusterHandle {
   readonly host: Host;
   readonly membership: Membership;
   readonly #parts: ClusterNodeParts;

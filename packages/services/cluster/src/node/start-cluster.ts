@@ -1,10 +1,15 @@
 import type { Membership } from "@coterie/gossip";
 import { chooseOptions, type Host, type NodeId } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
-import { createRaftGroups, type GroupCopies, type RaftGroups, type RaftGroupsOptions } from "@coterie/raft";
+import {
+  createRaftGroups,
+  type RaftGroups,
+  type RaftGroupsHandle,
+  type RaftGroupsOptions,
+} from "@coterie/raft";
 import { createRpc } from "@coterie/transport";
 import { type BackupSource, restoreBackup } from "../backup/restore.ts";
-import type { ClusterWithObjects } from "../cluster.ts";
+import type { ClusterHandle } from "../cluster.ts";
 import { clusterRecord } from "../core/record.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import {
@@ -73,7 +78,7 @@ export async function startCluster(
   membership: Membership,
   options: StartOptions,
   closed: () => Promise<void> = async () => {},
-): Promise<ClusterWithObjects> {
+): Promise<ClusterHandle> {
   const { voters, steadyMs, replaceAfterMs } = options;
   const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
   const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);
@@ -154,7 +159,7 @@ export async function startCluster(
 /** The first start on an empty disk: begins a cluster, possibly from a backup, or finds one to join. */
 async function decide(
   parts: FirstStartParts,
-  raft: RaftGroups & GroupCopies,
+  raft: RaftGroupsHandle,
   log: DecisionLog,
   options: StartOptions,
 ): Promise<void> {

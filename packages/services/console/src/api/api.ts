@@ -1,7 +1,7 @@
-import type { Cluster } from "@coterie/cluster";
 import { errorText, OptionError } from "@coterie/host";
 import { isFromPage } from "@coterie/service-kit/page-server";
 import { type Access, type ConsoleRequest, rightsOf } from "../access.ts";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import { clusterRoutes } from "./cluster-routes.ts";
 import { keyRoutes } from "./key-routes.ts";
 import { Problem, timeoutMsOf } from "./problem.ts";
@@ -74,7 +74,7 @@ export class Api {
   /** Finds a route and the name after it at the end of a path. */
   readonly #pattern: RegExp;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ConsoleCluster) {
     this.#routes = { ...keyRoutes(cluster), ...clusterRoutes(cluster) };
     const choices = Object.keys(this.#routes).map((route) => (route.endsWith("/") ? route : `${route}$`));
     this.#pattern = new RegExp(`(${choices.join("|")})(.*)`, "s");

@@ -1,4 +1,4 @@
-import type { Cluster } from "@coterie/cluster";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import { HeldLocks } from "./held-locks.ts";
 import { Problem } from "./problem.ts";
 import { type ApiAnswer, type ApiRequest, json, noContent, type Routes, stream } from "./request.ts";
@@ -6,7 +6,7 @@ import { type ApiAnswer, type ApiRequest, json, noContent, type Routes, stream }
 /** The group that knows the members. All nodes have it. */
 const mainGroup = "cluster";
 
-async function status(cluster: Cluster, { wait }: ApiRequest): Promise<ApiAnswer> {
+async function status(cluster: ConsoleCluster, { wait }: ApiRequest): Promise<ApiAnswer> {
   const { id, groups, services } = cluster.status();
   // A status must not open the store, and must also be possible while the store cannot answer.
   const opening = services.includes("store") ? cluster.store({ ...wait, timeoutMs: 1_000 }) : undefined;
@@ -16,7 +16,7 @@ async function status(cluster: Cluster, { wait }: ApiRequest): Promise<ApiAnswer
 
 /** `removed`: a node whose removal is committed, although this node may not have applied it yet. */
 async function members(
-  cluster: Cluster,
+  cluster: ConsoleCluster,
   { wait: { signal } }: ApiRequest,
   removed?: string,
 ): Promise<ApiAnswer> {
@@ -38,7 +38,7 @@ const instead = (sentence: string) => (): Promise<never> =>
   Promise.reject(new Problem(409, "NOT_APPLICABLE", sentence));
 
 /** The routes for the members, locks, metrics and backups of a cluster. */
-export function clusterRoutes(cluster: Cluster): Routes {
+export function clusterRoutes(cluster: ConsoleCluster): Routes {
   const held = new HeldLocks(cluster.host);
   return {
     "/status": { GET: (request) => status(cluster, request) },

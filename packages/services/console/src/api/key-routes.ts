@@ -1,5 +1,5 @@
-import type { Cluster } from "@coterie/cluster";
 import type { Condition, Entry, Step, Store } from "@coterie/store";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import { parseChanges, unmetCondition } from "./changes.ts";
 import { type ConditionHeaders, entityTag, Preconditions } from "./conditions.ts";
 import { consistencyOf, keyNotFound } from "./problem.ts";
@@ -74,7 +74,7 @@ async function transact(store: Store, { body, wait }: ApiRequest): Promise<ApiAn
 }
 
 /** The routes of the cluster's store. The first request opens the store. */
-export function keyRoutes(cluster: Cluster): Routes {
+export function keyRoutes(cluster: ConsoleCluster): Routes {
   const withStore =
     (handle: (store: Store, request: ApiRequest) => Promise<ApiAnswer>) => async (request: ApiRequest) =>
       handle(await cluster.store(request.wait), request);

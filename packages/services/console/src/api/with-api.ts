@@ -1,9 +1,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import type { Cluster } from "@coterie/cluster";
 import { isBytes } from "@coterie/host";
 import { readBody, readChunks } from "@coterie/service-kit/page-server";
 import { localAccess } from "../access.ts";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import type { ConsoleOptions } from "../options.ts";
 import { fromFetch, fromNode } from "../requests.ts";
 import type { Handler } from "../serve.ts";
@@ -23,7 +23,11 @@ async function nodeBody(request: IncomingMessage & { readonly body?: unknown }):
 }
 
 /** Adds the HTTP API of the command line to a console. All other requests go to `pages`. */
-export function withApi(pages: Handler, cluster: Cluster, authorize: ConsoleOptions["authorize"]): Handler {
+export function withApi(
+  pages: Handler,
+  cluster: ConsoleCluster,
+  authorize: ConsoleOptions["authorize"],
+): Handler {
   const api = new Api(cluster);
 
   const handler = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

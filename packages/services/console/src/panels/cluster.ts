@@ -1,5 +1,5 @@
-import type { Cluster } from "@coterie/cluster";
 import type { Subject } from "../console.ts";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import { documentsPanel } from "./documents.ts";
 import { failedPanel } from "./failed-jobs.ts";
 import { jobsPanels, schedulesPanel } from "./jobs.ts";
@@ -10,7 +10,7 @@ import { QueueReader } from "./queue-reader.ts";
 import { messagesPanel, queuesPanel } from "./queues.ts";
 
 /** The pages of a cluster, in the order of the menu. */
-export function clusterSubject(cluster: Cluster): Subject {
+export function clusterSubject(cluster: ConsoleCluster): Subject {
   const reader = new QueueReader(cluster);
   return {
     clock: cluster.host.clock,

@@ -1,8 +1,8 @@
-import type { Cluster } from "@coterie/cluster";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import type { Panel } from "../panel.ts";
 import { isOpen, pageFrom } from "./services.ts";
 
-export function documentsPanel(cluster: Cluster): Panel {
+export function documentsPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Documents",
     columns: ["document", "size", "clients on this node"],

@@ -1,5 +1,5 @@
-import type { Cluster } from "@coterie/cluster";
 import type { Counts, MessageInfo, MessageState } from "@coterie/queue";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import type { Action, Cell, Panel, Row } from "../panel.ts";
 import {
   detailsOf,
@@ -120,7 +120,7 @@ export function jobsPanels(reader: QueueReader): readonly Panel[] {
   return stages.map((stage) => stagePanel(reader, stage));
 }
 
-export function schedulesPanel(cluster: Cluster): Panel {
+export function schedulesPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Schedules",
     section: "Jobs",

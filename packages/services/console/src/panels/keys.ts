@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
-import type { Cluster } from "@coterie/cluster";
 import type { Entry, Store } from "@coterie/store";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import { counted } from "../format.ts";
 import type { Panel, Row } from "../panel.ts";
 import { checkOpen, here, isOpen, pageFrom } from "./services.ts";
@@ -49,7 +49,7 @@ function rowOf(entry: Entry): Row {
   };
 }
 
-export function keysPanel(cluster: Cluster): Panel {
+export function keysPanel(cluster: ConsoleCluster): Panel {
   const open = (signal: AbortSignal): Promise<Store> => checkOpen(cluster, "store").store({ signal });
   const seenEntry = async (id: string, revision: number | undefined, signal: AbortSignal): Promise<Entry> => {
     const entry = await (await open(signal)).get(keyOf(id), { signal });

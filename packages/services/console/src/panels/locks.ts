@@ -1,10 +1,10 @@
-import type { Cluster } from "@coterie/cluster";
 import type { Coordination, SessionInfo } from "@coterie/coordination";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import { counted, durationText } from "../format.ts";
 import type { Action, Panel, Row } from "../panel.ts";
 import { checkOpen, here, pageFrom } from "./services.ts";
 
-const open = (cluster: Cluster, signal: AbortSignal): Promise<Coordination> =>
+const open = (cluster: ConsoleCluster, signal: AbortSignal): Promise<Coordination> =>
   checkOpen(cluster, "coordination").coordination({ signal });
 
 const explanation =
@@ -25,7 +25,7 @@ async function endSessions(
 /** A lock's id names its holders' sessions, so that an action never hits a later holder. */
 const partsOf = (id: string): readonly [name: string, ...sessions: number[]] => JSON.parse(id);
 
-export function locksPanel(cluster: Cluster): Panel {
+export function locksPanel(cluster: ConsoleCluster): Panel {
   const end: Action = {
     label: "End the holder's session",
     button: "End session",
@@ -112,7 +112,7 @@ function sessionRow({
   };
 }
 
-export function sessionsPanel(cluster: Cluster): Panel {
+export function sessionsPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Sessions",
     section: "Locks",

@@ -1,4 +1,5 @@
-import type { Cluster, ClusterMember, ClusterStatus } from "@coterie/cluster";
+import type { ClusterMember, ClusterStatus } from "@coterie/cluster";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import { counted, shortened } from "../format.ts";
 import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
 import { historyTitle } from "./history.ts";
@@ -21,13 +22,13 @@ function roleOf({ id, votes }: ClusterMember, { groups }: ClusterStatus): Pictur
 }
 
 /** Why a node that runs cannot do its work. The last report of a node that does not answer is out of date. */
-function problemsOf(cluster: Cluster, member: ClusterMember): readonly string[] {
+function problemsOf(cluster: ConsoleCluster, member: ClusterMember): readonly string[] {
   if (member.id === cluster.host.id) return cluster.host.health?.problems ?? [];
   return member.state === "alive" ? (member.problems ?? []) : [];
 }
 
 /** The sentence under the heading of the first page. */
-export function healthOf(cluster: Cluster): string {
+export function healthOf(cluster: ConsoleCluster): string {
   const status = cluster.status();
   const members = present(status);
   if (members.length === 1) return `${status.id} is the only node, so its data has no copy.`;
@@ -80,7 +81,7 @@ function memberProblems(status: ClusterStatus): Problem[] {
   return versions.length > 1 ? [...away, mixed] : away;
 }
 
-function healthProblems(cluster: Cluster, status: ClusterStatus): Problem[] {
+function healthProblems(cluster: ConsoleCluster, status: ClusterStatus): Problem[] {
   const members = present(status);
   const advice =
     members.length > 1
@@ -93,7 +94,7 @@ function healthProblems(cluster: Cluster, status: ClusterStatus): Problem[] {
   );
 }
 
-export function membersPanel(cluster: Cluster): Panel {
+export function membersPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Members",
     columns: ["node", "role", "state", "leads", "version", "entries behind", "address"],
@@ -177,7 +178,7 @@ export function membersPanel(cluster: Cluster): Panel {
   };
 }
 
-export function groupsPanel(cluster: Cluster): Panel {
+export function groupsPanel(cluster: ConsoleCluster): Panel {
   const groups = (): [string, ClusterStatus["groups"][string]][] => Object.entries(cluster.status().groups);
   return {
     title: "Groups",

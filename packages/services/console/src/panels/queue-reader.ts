@@ -1,5 +1,5 @@
-import type { Cluster } from "@coterie/cluster";
 import type { MessageInfo, MessageState, QueueInfo, Queues } from "@coterie/queue";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import type { Page, PageQuery, Row } from "../panel.ts";
 import { checkOpen, here, isOpen } from "./services.ts";
 
@@ -30,11 +30,11 @@ export function sumOf(queues: readonly KnownQueue[], count: (queue: KnownQueue) 
 
 /** Reads the queues of a cluster, without opening or creating anything. */
 export class QueueReader {
-  readonly cluster: Cluster;
+  readonly cluster: ConsoleCluster;
   /** The parts of one page share a listing. */
   #listing: Promise<readonly KnownQueue[]> | undefined;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ConsoleCluster) {
     this.cluster = cluster;
   }
 

@@ -1,4 +1,4 @@
-import type { Cluster } from "@coterie/cluster";
+import type { ConsoleCluster } from "../console-cluster.ts";
 import type { Page } from "../panel.ts";
 
 type Service = "coordination" | "queues" | "store" | "documents";
@@ -12,12 +12,16 @@ export const here = (
 });
 
 /** Whether the cluster uses a service. Looking at the console must not open it. */
-export function isOpen(cluster: Cluster, service: Service): boolean {
+export function isOpen(cluster: ConsoleCluster, service: Service): boolean {
   return cluster.status().services.includes(service);
 }
 
 /** Reads a page of a service, and says if the service is not in use or its data may be old. */
-export async function pageFrom(cluster: Cluster, service: Service, read: () => Promise<Page>): Promise<Page> {
+export async function pageFrom(
+  cluster: ConsoleCluster,
+  service: Service,
+  read: () => Promise<Page>,
+): Promise<Page> {
   if (!isOpen(cluster, service))
     return {
       rows: [],
@@ -32,7 +36,7 @@ export async function pageFrom(cluster: Cluster, service: Service, read: () => P
 }
 
 /** The service for an action. A forged or outdated form must not open it either. */
-export function checkOpen(cluster: Cluster, service: Service): Cluster {
+export function checkOpen(cluster: ConsoleCluster, service: Service): ConsoleCluster {
   if (isOpen(cluster, service)) return cluster;
   throw new Error(`Nothing was changed, because the service ${service} is not open on this node.`);
 }

@@ -1,0 +1,37 @@
+// Fakes that were written against earlier releases must still compile.
+import type { Cluster, ClusterHandle, ClusterWithObjects, openCluster, startCluster } from "../src/index.ts";
+
+type Same<A, B> = [A, B] extends [B, A] ? true : false;
+
+type Released =
+  | "host"
+  | "membership"
+  | "coordination"
+  | "store"
+  | "queues"
+  | "tasks"
+  | "documents"
+  | "services"
+  | "status"
+  | "reports"
+  | "ready"
+  | "leave"
+  | "remove"
+  | "transferLeadership"
+  | "backup"
+  | "metrics"
+  | "prometheus"
+  | "on"
+  | "close"
+  | typeof Symbol.asyncDispose;
+
+// If one of these fails, move the new member into `ClusterHandle`.
+true satisfies Same<keyof Cluster, Released>;
+true satisfies Same<keyof ClusterWithObjects, Released | "objects">;
+
+true satisfies Same<Awaited<ReturnType<typeof openCluster>>, ClusterHandle>;
+true satisfies Same<Awaited<ReturnType<typeof startCluster>>, ClusterHandle>;
+
+export const annotated = (handle: ClusterHandle): [Cluster, ClusterWithObjects] => [handle, handle];
+// This holds for as long as the handle has no further required member. The version policy does not promise it.
+export const faked = (fake: ClusterWithObjects): Awaited<ReturnType<typeof openCluster>> => fake;

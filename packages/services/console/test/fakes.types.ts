@@ -1,0 +1,13 @@
+// The console asks only for the members of a cluster that it uses.
+import type { Cluster, ClusterHandle, ClusterWithObjects } from "@coterie/cluster";
+import { type ConsoleCluster, createConsole } from "../src/index.ts";
+
+declare const fitting: [Cluster, ClusterWithObjects, ClusterHandle, Omit<Cluster, "leave" | "on" | "close">];
+for (const cluster of fitting) createConsole(cluster, {});
+
+declare const used: ConsoleCluster;
+createConsole({ ...used, close: async () => {} });
+
+declare const incomplete: Omit<ConsoleCluster, "status">;
+// @ts-expect-error The console needs `status`.
+createConsole(incomplete);
