@@ -1156,6 +1156,9 @@ importers:
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@coterie/transport':
         specifier: workspace:^
         version: link:../transport

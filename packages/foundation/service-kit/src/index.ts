@@ -7,6 +7,15 @@ export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts"
 export { LeaseDeadline } from "./lease-deadline.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";
 export {
+  type ChangeableGroup,
+  changeMembers,
+  type MemberChange,
+  type MemberChangeOptions,
+  type MemberPolicy,
+  Reconciler,
+} from "./members/reconciler.ts";
+export { hasLostVote, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
+export {
   type GroupOptions,
   type OpenedGroup,
   type OpenGroupOptions,
@@ -20,5 +29,4 @@ export {
   type SessionKeeperOptions,
 } from "./session-keeper.ts";
 export { SessionRequests } from "./session-requests.ts";
-export { hasLostVote, VoteKeeper, type VoteKeeperOptions } from "./vote-keeper.ts";
 export { waitForGroup } from "./wait-for-group.ts";

@@ -192,7 +192,7 @@ function voting(facts, wanted = ["a", "b", "c"]) {
   const members = { all: [...voters, ...learners], learners, isJoint, isVoter: (id) => voters.includes(id) };
   const member = {
     on: () => () => sent.push("ignores events"),
-    status: () => ({ voters, learners, lostDiskSeenBy }),
+    status: () => ({ voters, learners, lostDiskSeenBy, role: inspected.role }),
     inspect: () => ({ id: "a", leader: "b", commitIndex: 9, matchIndex: () => 9, members, ...inspected }),
     barrier: async () => {},
     changeMembers: async (change) => changes.push(change),

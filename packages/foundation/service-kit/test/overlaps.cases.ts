@@ -123,12 +123,12 @@ test("overlaps: a leader restores a vote in two steps, and looks again after it 
   let [receive, barriers] = [undefined, 0];
   const member = {
     on: () => () => {},
-    status: () => ({ ...group, membersIndex: 7 }),
+    status: () => ({ ...group, role: "leader", membersIndex: 7 }),
     inspect() {
       const { voters, learners } = group;
       const members = { all: [...voters, ...learners], learners, isVoter: (id) => voters.includes(id) };
       const [isUncounted, matchIndex] = [() => group.isUncounted, () => group.matched];
-      return { id: "a", leader: "a", role: "leader", commitIndex: 9, members, isUncounted, matchIndex };
+      return { id: "a", leader: "a", commitIndex: 9, members, isUncounted, matchIndex };
     },
     barrier: () => ++barriers && sleep(clock, 700),
     async changeMembers({ voters, learners, expect }) {

@@ -2,12 +2,14 @@ import type { Coordination } from "@coterie/coordination";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import type { Host, NodeId, Wait } from "@coterie/host";
-import type { Role } from "@coterie/log-engine";
 import type { Definitions, Objects, ObjectsOptions } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
+import type { GroupStatus, NodeReport } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
+
+export type { GroupStatus, NodeReport };
 
 export type ServiceName = "coordination" | "store" | "queues" | "documents";
 
@@ -39,23 +41,6 @@ export interface ClusterMember {
   readonly problems?: readonly string[];
 }
 
-/** A replicated group, as one of its members sees it. */
-export interface GroupStatus {
-  /** Null while there is no leader. */
-  readonly leader: NodeId | null;
-  readonly voters: readonly NodeId[];
-  /** Members that have all data and no vote. */
-  readonly learners: readonly NodeId[];
-  /** Whether a change of the members has begun and is not complete. */
-  readonly isChanging: boolean;
-  readonly role: Role;
-  readonly term: number;
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly lastIndex: number;
-  readonly snapshotIndex: number;
-}
-
 /** A line of the log that a node has written about the cluster's members. */
 export interface DecisionLine {
   /** Milliseconds since 1970. */
@@ -76,13 +61,6 @@ export interface ClusterStatus {
   readonly services: readonly ServiceName[];
   /** The last 100 decisions of all nodes since this node's start, oldest first. */
   readonly decisions: readonly DecisionLine[];
-}
-
-/** What a node has reported about itself. */
-export interface NodeReport {
-  readonly groups: Readonly<Record<string, GroupStatus>>;
-  /** How many committed entries of all groups the node has not applied yet. */
-  readonly behind: number;
 }
 
 /** A change of the members that this node has made, or has tried to make, as the leader of a group. */

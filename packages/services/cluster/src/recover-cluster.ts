@@ -1,6 +1,5 @@
-import { folderOwner } from "@coterie/host";
 import type { GroupsRecoveryReport } from "@coterie/raft";
-import { fileDisk, isDamage, lockFolder } from "@coterie/storage";
+import { inStoppedNode } from "@coterie/service-kit/node";
 import { ClusterOptionError } from "./errors.ts";
 import { recoverOn } from "./node/recovery.ts";
 import { settingsOf } from "./settings.ts";
@@ -21,13 +20,6 @@ export interface RecoverOptions {
  */
 export async function recoverCluster(options: RecoverOptions = {}): Promise<GroupsRecoveryReport> {
   const { directory } = settingsOf(options);
-  const owner = await folderOwner(directory);
-  if (owner === undefined)
-    throw new ClusterOptionError(`No node has used the folder ${directory}. Is it the right one?`);
-  await using _lock = await lockFolder(directory);
-  return await recoverOn(fileDisk(directory), owner.id, options.acceptLoss === true).catch((error: Error) => {
-    if (isDamage(error))
-      error.message += " (This folder cannot be recovered. Recover another node, or restore a backup.)";
-    throw error;
-  });
+  const acceptLoss = options.acceptLoss === true;
+  return await inStoppedNode(directory, (disk, id) => recoverOn(disk, id, acceptLoss), ClusterOptionError);
 }

@@ -1,11 +1,10 @@
 // The calls of a node that have several steps, with fake groups, so that the cluster can change between the steps.
 import { Deadline, TimeoutError } from "@coterie/host";
+import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/service-kit/node";
 import test from "ava";
-import { confirmLeader, transfer } from "../src/node/calls.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
-import { statusOfAll } from "../src/node/groups.ts";
 import { inStep } from "../src/node/in-step.ts";
-import { moveLeader, serveGroups } from "../src/node/leaders.ts";
+import { moveLeader } from "../src/node/leaders.ts";
 import { FakeGroup, never, outcomeOf, silent, surroundings } from "./fakes.ts";
 
 /** The node a, which follows b. The record has no service. Each command of the node is committed at once. */

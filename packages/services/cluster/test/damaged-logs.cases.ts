@@ -1,8 +1,9 @@
 // When a node deletes damaged data, and what it notes on its disk first.
+
 import { NewerDataError } from "@coterie/host";
+import { confirmLeader } from "@coterie/service-kit/node";
 import { JournalCorruptError, openAtomicFile } from "@coterie/storage";
 import test from "ava";
-import { confirmLeader } from "../src/node/calls.ts";
 import { DamagedLogs } from "../src/node/damaged-logs.ts";
 import { Origin } from "../src/node/origin.ts";
 import { Services } from "../src/node/services.ts";

@@ -1,9 +1,9 @@
 // What surrounds the parts of the node a, with a state that the test sets.
+
 import { NodeHealth, seededRandom } from "@coterie/host";
+import { report, statusOfAll } from "@coterie/service-kit/node";
 import { memoryDisk } from "@coterie/storage";
 import { HandClock } from "../../../foundation/node-kit/test/hand-clock.ts";
-import { report } from "../src/node/calls.ts";
-import { statusOfAll } from "../src/node/groups.ts";
 
 export { outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 

@@ -1,13 +1,13 @@
 // Parts of a node with fakes around them, so that something can change at each point where they wait.
+
 import { deepEqual, ok } from "node:assert/strict";
 import { Deadline, StoppedError } from "@coterie/host";
+import { collectReports, confirmLeader, report } from "@coterie/service-kit/node";
 import test from "ava";
 import { TestClock } from "../../../foundation/service-kit/test/clock.ts";
 import { readBackup, writeBackup } from "../src/backup/backup-file.ts";
 import { takeBackup } from "../src/backup/take-backup.ts";
-import { confirmLeader, report } from "../src/node/calls.ts";
 import { DecisionLog } from "../src/node/decision-log.ts";
-import { collectReports } from "../src/node/leaders.ts";
 import { ProblemWatch } from "../src/node/problems.ts";
 import { prometheusText } from "../src/node/prometheus.ts";
 import { addressesOfSeeds, SeedSearch } from "../src/node/seed-search.ts";

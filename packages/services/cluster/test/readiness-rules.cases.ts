@@ -1,7 +1,7 @@
 // When a node that has caught up lets the next node be stopped.
 import { Deadline } from "@coterie/host";
+import { statusOfAll } from "@coterie/service-kit/node";
 import test from "ava";
-import { statusOfAll } from "../src/node/groups.ts";
 import { Readiness } from "../src/node/readiness.ts";
 import { FakeGroup, outcomeOf, silent, surroundings } from "./fakes.ts";
 

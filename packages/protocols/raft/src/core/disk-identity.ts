@@ -44,6 +44,8 @@ interface Asked {
   /** The number of consecutive replies that name a different mark for this member. */
   refusals: number;
   answer: "welcome" | "stranger" | undefined;
+  /** Whether the voter had seen an election when it replied. */
+  hasBegun?: boolean;
 }
 
 /** For this many election timeouts, the member waits for all voters, because the last voter to reply may have the data. */

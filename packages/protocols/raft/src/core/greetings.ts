@@ -124,6 +124,7 @@ function onGreetingAnswer(
   asked.refusals = stranger ? asked.refusals + 1 : 0;
   if (asked.refusals === refusalsToReport && !identity.isConfirmed) s.ask({ type: "stranger", to: from });
   asked.answer = stranger ? "stranger" : "welcome";
+  asked.hasBegun = message.term > 0;
 }
 
 /** Confirms this member once enough voters have accepted it and no voter knows a different mark for it. */
@@ -136,7 +137,10 @@ export function tryToConfirm(s: ReplicationState): void {
   const isKnownToAll = welcomes.length === voters.length && s.members.voters.length > 0;
   const mayConfirm = isKnownToAll || (s.now >= identity.patientUntil && identity.strangerTo.length === 0);
   const votes = new Map([s.id, ...welcomes].map((id) => [id, true]));
-  const isNew = !identity.isConfirmed && mayConfirm && tally(s.members, votes) === "won";
+  // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
+  const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);
+  const mayBegin = !s.options.needsAllFounders || areAllNew || s.leader !== null;
+  const isNew = !identity.isConfirmed && mayConfirm && mayBegin && tally(s.members, votes) === "won";
   if (!isNew && !(identity.isConfirmed && isKnownToAll)) return;
   identity.isConfirmed = true;
   identity.isIntroduced = isKnownToAll;

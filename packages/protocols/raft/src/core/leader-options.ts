@@ -43,6 +43,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly marksFolder: boolean;
   /** The number of the start at which this node's folder was found to be restored from a copy (`Host.restoredAt`). */
   readonly restoredAt?: number | undefined;
+  /** Whether a member with a new folder is confirmed only by all voters, unless it follows a leader. */
+  readonly needsAllFounders?: boolean | undefined;
   /** This node votes and acknowledges, but holds no commands. */
   readonly isWitness: boolean;
   /**

@@ -36,6 +36,11 @@ export interface ConsensusOptions<Command, Result, Query, Answer>
    * in each of two sets. Default: a majority of the voters.
    */
   readonly weights?: readonly Readonly<Record<NodeId, number>>[] | undefined;
+  /**
+   * Whether the group begins only once all initial voters are up. Otherwise a majority begins it, and so would a majority that has
+   * lost its disks while the other voters are down. Default: false.
+   */
+  readonly needsAllFounders?: boolean | undefined;
 }
 
 /** Checks the options of a group that elects a leader. Throws the protocol's `OptionError`. */
@@ -115,6 +120,7 @@ export const consensusOptionNames: Readonly<
   ...defaultTuning,
   group: true,
   voters: true,
+  needsAllFounders: true,
   witness: true,
   priorities: true,
   commitQuorum: true,

@@ -97,8 +97,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     const { errors, name } = protocol;
     const { host, epoch, durable, limits, isWitness } = opened;
     const { id, clock, restoredAt } = host;
-    const { group } = options;
-    const ownOptions = { id, epoch, isWitness, marksFolder: true, restoredAt };
+    const { group, needsAllFounders } = options;
+    const ownOptions = { id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders };
     const coreOptions = { ...defaultLeaderOptions, ...given(options), ...ownOptions };
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
     this.#host = host;

@@ -1,5 +1,5 @@
+import { Histogram } from "@coterie/service-kit/node";
 import { type StatusName, statusNames } from "../grpc/status.ts";
-import { Histogram } from "./prometheus.ts";
 
 const secondsBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 

@@ -1,6 +1,6 @@
+import { doubling, Histogram } from "@coterie/service-kit/node";
 import type { Backend } from "../service/backend.ts";
 import { repeat } from "../timers.ts";
-import { doubling, Histogram } from "./prometheus.ts";
 
 const sampleMs = 100;
 

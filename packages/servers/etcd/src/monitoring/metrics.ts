@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { MetricsText } from "@coterie/service-kit/node";
 import type { Listener } from "../listener.ts";
 import type { Backend } from "../service/backend.ts";
 import { type Members, memberIdOf } from "../service/members.ts";
@@ -7,7 +8,6 @@ import type { CallCounts } from "./call-counts.ts";
 import type { Health } from "./health.ts";
 import type { LogSampler } from "./log-sampler.ts";
 import type { PeerProbes } from "./peer-probes.ts";
-import { MetricsText } from "./prometheus.ts";
 
 export interface MetricsSources {
   readonly backend: Backend;

@@ -1,9 +1,9 @@
 import { type Deadline, errorText, StoppedError } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
+import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/node";
 import type { Rpc } from "@coterie/transport";
-import { confirmLeader, report } from "../node/calls.ts";
-import { type OpenGroups, recordGroup } from "../node/groups.ts";
+import { recordGroup } from "../node/groups.ts";
 import { moveLeader } from "../node/leaders.ts";
 
 /** How long this node's callers may have to wait for their results, in one try. */

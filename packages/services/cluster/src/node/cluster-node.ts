@@ -16,6 +16,7 @@ import type { Consensus } from "@coterie/log-engine";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
+import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import { createTasks, type Tasks } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
@@ -39,8 +40,8 @@ import { ClusterObjects } from "./cluster-objects.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfNoLeader } from "./first-start.ts";
-import { awaitsVote, type Group, recordGroup, statusOfAll } from "./groups.ts";
-import { collectReports, moveLeader, serveGroups } from "./leaders.ts";
+import { awaitsVote, recordGroup } from "./groups.ts";
+import { moveLeader } from "./leaders.ts";
 import { hasDisk, MemberKeeper, processOf } from "./member-keeper.ts";
 import type { Origin } from "./origin.ts";
 import { ProblemWatch, problemsOf } from "./problems.ts";
@@ -295,7 +296,7 @@ export class ClusterNode implements ClusterHandle {
         address,
         state,
         votes,
-        version: metadata["version"] ?? "",
+        version: metadata.version ?? "",
         isLeaving,
         ...(problems.length > 0 && { problems }),
       };

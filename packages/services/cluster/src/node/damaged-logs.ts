@@ -1,22 +1,15 @@
 import type { Membership } from "@coterie/gossip";
-import { errorText, type Host, type NodeId, StoppedError, sleepUntil } from "@coterie/host";
+import { type Host, type NodeId, StoppedError } from "@coterie/host";
 import { discardGroups } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
+import { awaitGoodCopy } from "@coterie/service-kit/node";
 import { isDamage, JournalCorruptError } from "@coterie/storage";
 import type { Rpc } from "@coterie/transport";
-import { confirmLeader } from "./calls.ts";
 import { recordGroup } from "./groups.ts";
-import { collectReports } from "./leaders.ts";
 import type { Origin } from "./origin.ts";
 
 const journalFolder = "raft-groups/journal";
 const documentsFolder = "crdt-sync";
-const askEveryMs = 250;
-const answerMs = 2_000;
-/** How long a node that may be the only one looks for others before it gives up. */
-const searchMs = 5_000;
-const warnAfterMs = 10_000;
-const warnEveryMs = 60_000;
 
 export interface DamagedLogsParts {
   readonly host: Host;
@@ -27,9 +20,8 @@ export interface DamagedLogsParts {
 }
 
 /**
- * Replaces logs and snapshots that are found damaged when they are opened. The node has then forgotten votes and entries, so it
- * returns like a node with an empty disk. It deletes nothing until the other nodes have proven that they are a majority without
- * it, because their leaders then have every acknowledged write.
+ * Replaces logs and snapshots that are found damaged when they are opened, once the other nodes have a good copy. The node then
+ * returns like a node with an empty disk.
  */
 export class DamagedLogs implements Disposable {
   readonly #parts: DamagedLogsParts;
@@ -120,54 +112,23 @@ export class DamagedLogs implements Disposable {
     host.health?.repaired(`Node ${host.id} has fetched a good copy of ${what} from the other nodes.`);
   }
 
-  async #awaitGoodCopy(
+  /** `group` is undefined if all groups are damaged. */
+  #awaitGoodCopy(
     damage: Error,
     group: string | undefined,
     mayBeAlone: boolean,
-    given: AbortSignal | undefined,
+    signal: AbortSignal | undefined,
   ): Promise<void> {
-    const { host, membership, warn } = this.#parts;
-    const { id, clock, health } = host;
-    const signal = AbortSignal.any([host.failed, this.#closed.signal, ...(given ? [given] : [])]);
-    const found = `Node ${id} has found damaged data in its folder: ${errorText(damage).replace(/\.?$/, ".")}`;
-    const text = `${found} It looks for a good copy on the other nodes.`;
-    const endProblem = health ? health.impair(text, { isDamage: true }) : void warn(text);
-    const began = clock.now();
-    try {
-      for (let warnAt = began + warnAfterMs; !(await this.#othersHaveMajority(group, signal)); ) {
-        if (mayBeAlone && membership.members().length < 2 && clock.now() >= began + searchMs) {
-          damage.message += ` (Node ${id} has found no other node with a good copy, and has changed nothing. Start the other nodes, or restore a backup into an empty folder.)`;
-          throw damage;
-        }
-        if (clock.now() >= warnAt) {
-          warn(
-            `${found} It keeps the files and waits, because the other nodes are not a majority without it. Start them. If most voters are damaged or lost, call recoverCluster on a healthy node, or restore a backup.`,
-          );
-          warnAt = clock.now() + warnEveryMs;
-        }
-        await sleepUntil(clock, clock.now() + askEveryMs, signal);
-      }
-    } finally {
-      endProblem?.();
-    }
-  }
-
-  /** Whether the group, or else every group, has a leader that a majority of other nodes confirms. */
-  async #othersHaveMajority(group: string | undefined, signal: AbortSignal): Promise<boolean> {
-    const { host, membership, rpc } = this.#parts;
-    const wait = { signal, timeoutMs: answerMs };
-    const others = membership.alive().flatMap(({ id }) => (id === host.id ? [] : [id]));
-    const reports = [...(await collectReports(rpc, others, wait))];
-    const reported = reports.flatMap(([, { groups }]) => Object.keys(groups));
-    const confirmations = [...new Set(group === undefined ? [recordGroup, ...reported] : [group])].map(
-      (name) => {
-        const leaders = reports.filter(([, { groups }]) => groups[name]?.role === "leader");
-        return Promise.any(leaders.map(([id]) => rpc.call(id, confirmLeader, [name], wait)));
-      },
-    );
-    const outcomes = await Promise.allSettled(confirmations);
-    signal.throwIfAborted();
-    return outcomes.every(({ status }) => status === "fulfilled");
+    const { host, membership } = this.#parts;
+    return awaitGoodCopy(damage, {
+      ...this.#parts,
+      group: group ?? recordGroup,
+      needsAll: group === undefined,
+      others: () => membership.alive().flatMap(({ id }) => (id === host.id ? [] : [id])),
+      isAlone: () => mayBeAlone && membership.members().length < 2,
+      recovery: "call recoverCluster",
+      signal: AbortSignal.any([host.failed, this.#closed.signal, ...(signal ? [signal] : [])]),
+    });
   }
 
   /** Ends all waits for a good copy. */

@@ -1,8 +1,8 @@
 import type { Membership } from "@coterie/gossip";
 import { type Host, type NodeId, sleepUntil, TimeoutError } from "@coterie/host";
-import type { Rpc } from "@coterie/transport";
+import { nodeCall } from "@coterie/service-kit/node";
+import type { Method, Rpc } from "@coterie/transport";
 import { type Charter, type FirstStep, firstStep, type Introduction } from "../core/founding.ts";
-import { introduce } from "./calls.ts";
 import type { Origin } from "./origin.ts";
 import type { SeedSearch } from "./seed-search.ts";
 
@@ -13,6 +13,9 @@ const warnEveryMs = 60_000;
 const searchMs = 5_000;
 const answerMs = 1_000;
 const askEveryMs = 200;
+
+/** A node with an empty disk asks whether a cluster exists. */
+export const introduce: Method<null, Introduction> = nodeCall("introduce");
 
 /** What a node's settings say about its first start. */
 export interface Intent {
@@ -116,7 +119,7 @@ async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction 
   const answers = others.map(async (id): Promise<[NodeId, Introduction | undefined]> => {
     const { metadata = {} } = membership.member(id) ?? {};
     // The first release of this package does not answer, and publishes only these two values.
-    if (metadata["epoch"] !== undefined && metadata["version"] === undefined)
+    if (metadata.epoch !== undefined && metadata.version === undefined)
       return [id, { disk: "", founders: [], isMember: true }];
     const wait = { signal, timeoutMs: answerMs, retryMs: askEveryMs };
     return [id, await rpc.call(id, introduce, null, wait).catch(() => undefined)];

@@ -1,12 +1,13 @@
 import type { Member, Membership } from "@coterie/gossip";
 import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import { hasLostVote } from "@coterie/service-kit";
+import { hasLostVote, Reconciler } from "@coterie/service-kit";
+import type { Group, OpenGroups } from "@coterie/service-kit/node";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision } from "../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../core/next-change.ts";
 import { type DecisionLog, describeDecision } from "./decision-log.ts";
-import { type Group, type OpenGroups, recordGroup, statusOf } from "./groups.ts";
+import { recordGroup } from "./groups.ts";
 
 const checkEveryMs = 1_000;
 const changeMs = 30_000;
@@ -30,12 +31,12 @@ export interface MemberKeeperParts {
 }
 
 /** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
-export const processOf = (member: Member | undefined): number => Number(member?.metadata["epoch"] ?? 0);
+export const processOf = (member: Member | undefined): number => Number(member?.metadata.epoch ?? 0);
 
 /** Whether a member keeps its data when it stops. Undefined until the member has published its metadata. */
 export function hasDisk(member: Member | undefined): boolean | undefined {
-  if (member?.metadata["disk"] === "none") return false;
-  return member?.metadata["epoch"] === undefined ? undefined : true;
+  if (member?.metadata.disk === "none") return false;
+  return member?.metadata.epoch === undefined ? undefined : true;
 }
 
 /** Tells the other nodes that this node has no disk. */
@@ -44,18 +45,18 @@ export function publishNoDisk(membership: Membership): void {
 }
 
 export const reportsLoss = (member: Member | undefined, group: string): boolean =>
-  (member?.metadata["lost"] ?? "").split(" ").includes(group);
+  (member?.metadata.lost ?? "").split(" ").includes(group);
 
 const isUp = (member: Member | undefined): boolean =>
   member?.state === "alive" || member?.state === "suspect";
 
-/** Keeps the members of all groups that this node leads as `nextChange` wants them. */
+/** The policy for the members of all groups: tells `nextChange` what gossip knows, and reports the changes. */
 export class MemberKeeper implements Disposable {
   readonly #parts: MemberKeeperParts;
   readonly #process: number;
   /** Tells a leaving node which groups it is no longer a member of, as `GROUP PROCESS`. It does not get their logs any more. */
   readonly #left: Channel<string>;
-  readonly #changing: Set<string> = new Set();
+  readonly #reconcilers: WeakMap<Group, Reconciler<Change>> = new WeakMap();
   /** Since when each node has been up or down. */
   readonly #since: Map<NodeId, { readonly isAlive: boolean; readonly at: number }> = new Map();
   /** The commit index of each group at the previous check. A member that has this entry has caught up. */
@@ -63,7 +64,7 @@ export class MemberKeeper implements Disposable {
   /** The last vote that was restored in each group. */
   readonly #restored: Map<string, { readonly node: NodeId; readonly at: number }> = new Map();
   /** The last problem of each group, so that repetitions are not reported. */
-  readonly #reported: Map<string, string> = new Map();
+  readonly #reported: Map<string, string | undefined> = new Map();
   #cancel: Cancel = () => {};
   #isForgetting = false;
   #isClosed = false;
@@ -95,9 +96,9 @@ export class MemberKeeper implements Disposable {
     this.#publish();
     this.#observe();
     for (const [name, group] of groups) {
-      const { role, commitIndex } = group.status();
-      if (role === "leader" && !this.#changing.has(name)) void this.#improve(name, group);
-      this.#committed.set(name, commitIndex);
+      if (!this.#reconcilers.has(group)) this.#reconcilers.set(group, this.#reconcilerOf(name, group));
+      void this.#reconcilers.get(group)!.step();
+      this.#committed.set(name, group.status().commitIndex);
     }
   }
 
@@ -107,7 +108,7 @@ export class MemberKeeper implements Disposable {
     const lost = [...groups].flatMap(([name, group]) => (hasLostVote(group) ? [name] : [])).join(" ");
     const epoch = String(this.#process);
     const { metadata } = membership.self;
-    if (metadata["epoch"] !== epoch || metadata["lost"] !== lost)
+    if (metadata.epoch !== epoch || metadata.lost !== lost)
       membership.update({ ...metadata, epoch, lost, version });
   }
 
@@ -138,7 +139,7 @@ export class MemberKeeper implements Disposable {
       const isRestored = restored?.node === id && now < restored.at + gossipMs;
       const isMember = inspection.members.isVoter(id) || inspection.members.learners.includes(id);
       // A node publishes the number of its process once it has opened the record's group.
-      if (isAlive && !isMember && metadata["epoch"] === undefined) return [];
+      if (isAlive && !isMember && metadata.epoch === undefined) return [];
       return {
         id,
         isAlive,
@@ -153,37 +154,36 @@ export class MemberKeeper implements Disposable {
     });
   }
 
-  async #improve(name: string, group: Group): Promise<void> {
-    const { host, membership, groups, settings } = this.#parts;
-    const { voters, learners, isChanging } = statusOf(group);
-    if (isChanging) return;
+  #reconcilerOf(name: string, group: Group): Reconciler<Change> {
+    const { host, membership } = this.#parts;
+    return new Reconciler(group, {
+      timeoutMs: changeMs,
+      addressOf: (id) => membership.member(id)?.address,
+      next: () => this.#next(name, group),
+      ended: (change, error) => {
+        const problem = error && `${change.type} ${errorText(error)}`;
+        if (problem !== undefined && this.#reported.get(name) === problem) return;
+        this.#reported.set(name, problem);
+        if (!error && change.type === "restore")
+          this.#restored.set(name, { node: change.node, at: host.clock.now() });
+        this.#report({ group: name, change, ...(error && { error }) });
+      },
+    });
+  }
+
+  #next(name: string, group: Group): Change | undefined {
+    const { membership, groups, settings } = this.#parts;
+    const { voters, learners } = group.status();
     const nodes = this.#nodes(name, group);
     // A node with an empty disk does not know the leader, and a quiet leader does not contact it. A read wakes the group.
     if (membership.alive().some((member) => reportsLoss(member, name))) void group.barrier().catch(() => {});
     const removed = nodes.filter(({ id }) => !voters.includes(id) && !learners.includes(id));
     for (const { id, isAlive, isLeaving } of removed)
       if (isAlive && isLeaving) this.#left.send(id, `${name} ${this.#parts.leaving()[id]}`);
-    const change = nextChange(
-      { voters, learners },
-      nodes,
-      settings,
-      groups.get(recordGroup)!.status().voters,
-    );
-    if (change === undefined) return name === recordGroup ? this.#review(nodes, voters) : undefined;
-    this.#changing.add(name);
-    try {
-      await make(group, change, (id) => membership.member(id)?.address);
-      if (change.type === "restore") this.#restored.set(name, { node: change.node, at: host.clock.now() });
-      this.#reported.delete(name);
-      this.#report({ group: name, change });
-    } catch (error) {
-      const text = `${change.type} ${errorText(error)}`;
-      if (this.#isClosed || this.#reported.get(name) === text) return;
-      this.#reported.set(name, text);
-      this.#report({ group: name, change, error: error as Error });
-    } finally {
-      this.#changing.delete(name);
-    }
+    const preferred = groups.get(recordGroup)!.status().voters;
+    const change = nextChange({ voters, learners }, nodes, settings, preferred);
+    if (change === undefined && name === recordGroup) void this.#review(nodes, voters);
+    return change;
   }
 
   #report(decision: Decision): void {
@@ -219,28 +219,5 @@ export class MemberKeeper implements Disposable {
     this.#isClosed = true;
     this.#cancel();
     this.#left[Symbol.dispose]();
-  }
-}
-
-async function make(
-  group: Group,
-  change: Change,
-  addressOf: (id: NodeId) => string | undefined,
-): Promise<void> {
-  const wait = { timeoutMs: changeMs };
-  switch (change.type) {
-    case "add":
-      return group.addLearner(change.node, addressOf(change.node), wait);
-    case "remove":
-      return group.remove(change.node, wait);
-    case "restore":
-      return group.replace(change.node, change.node, addressOf(change.node), wait);
-    case "replace":
-      return group.replace(change.leaving, change.joining, addressOf(change.joining), wait);
-    case "voters": {
-      const { voters, learners, membersIndex: expect } = group.status();
-      const others = [...voters, ...learners].filter((id) => !change.voters.includes(id));
-      return group.changeMembers({ voters: change.voters, learners: others, expect }, wait);
-    }
   }
 }

@@ -1,8 +1,9 @@
 import type { Member, Membership } from "@coterie/gossip";
 import type { Cancel, Deadline, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import type { OpenGroups } from "@coterie/service-kit/node";
 import type { DamagedLogs } from "./damaged-logs.ts";
-import { awaitsVote, type OpenGroups } from "./groups.ts";
+import { awaitsVote } from "./groups.ts";
 
 const checkEveryMs = 1_000;
 /** An election takes a few seconds. A node that hears no leader for this long is cut off, or the majority is lost. */

@@ -1,10 +1,10 @@
 import type { Membership } from "@coterie/gossip";
 import type { Chosen, Deadline, Host, NodeId } from "@coterie/host";
+import { collectReports, type OpenGroups } from "@coterie/service-kit/node";
 import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../core/next-change.ts";
 import type { VotingOptions } from "../options.ts";
-import { awaitsVote, type OpenGroups } from "./groups.ts";
-import { collectReports } from "./leaders.ts";
+import { awaitsVote } from "./groups.ts";
 import { hasDisk, reportsLoss } from "./member-keeper.ts";
 import { problemsOf } from "./problems.ts";
 

@@ -5,11 +5,11 @@ import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
 import type { GroupOptions } from "@coterie/service-kit";
+import type { Group } from "@coterie/service-kit/node";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
 import type { ClusterServices, ServiceName } from "../cluster.ts";
 import type { ClusterRecord } from "../core/record.ts";
-import type { Group } from "./groups.ts";
 
 /** Options that are passed on to the services, for all nodes alike. */
 export interface ServicesOptions {

@@ -7,7 +7,7 @@ import {
   type RaftGroupsHandle,
   type RaftGroupsOptions,
 } from "@coterie/raft";
-import { createRpc } from "@coterie/transport";
+import { openCalls } from "@coterie/service-kit/node";
 import { type BackupSource, restoreBackup } from "../backup/restore.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import { clusterRecord } from "../core/record.ts";
@@ -19,11 +19,10 @@ import {
   type VotingOptions,
   votingTable,
 } from "../options.ts";
-import { introduce } from "./calls.ts";
 import { ClusterNode, type ClusterNodeParts } from "./cluster-node.ts";
 import { DamagedLogs } from "./damaged-logs.ts";
 import { DecisionLog } from "./decision-log.ts";
-import { type FirstStartParts, type Intent, introduction, meetOthers } from "./first-start.ts";
+import { type FirstStartParts, type Intent, introduce, introduction, meetOthers } from "./first-start.ts";
 import { recordGroup } from "./groups.ts";
 import { publishNoDisk } from "./member-keeper.ts";
 import { Origin } from "./origin.ts";
@@ -94,7 +93,7 @@ export async function startCluster(
   if (options.inMemory) publishNoDisk(membership);
   await demandCompleteRecovery(host.disk);
   const origin = await Origin.open(host);
-  const rpc = createRpc(host, { channel: "cluster/calls" });
+  const rpc = openCalls(host);
   const log = new DecisionLog(host, membership, write);
   const tell = (text: string, isProblem = true): void => {
     log.write(text, isProblem);

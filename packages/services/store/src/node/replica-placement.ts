@@ -1,4 +1,5 @@
 import type { Cancel, Host } from "@coterie/host";
+import { changeMembers, type MemberChange } from "@coterie/service-kit";
 import { type Candidate, placeReplicas } from "../core/placement.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 import { type Changeable, nextToLeave } from "./voters.ts";
@@ -14,6 +15,8 @@ const updateEveryMs = 250;
 const steadyMs = 5_000;
 /** How much time a member has to finish its own calls before it is removed from a shard. */
 const noticeMs = 2_000;
+/** A voter whose vote has not counted for this long has lost its disk. */
+const lostMs = 5_000;
 const changeMs = 120_000;
 
 /** Moves the replicas of the shards that this node leads to the planned nodes, one member at a time. */
@@ -94,31 +97,38 @@ export class ReplicaPlacement {
     this.#notified.set(replica, membersIndex);
   }
 
-  /** Makes the next membership change, if one is needed. */
+  /** Makes the next membership change, if one is needed. A leader that must leave first hands over to a voter that stays. */
   async #step(log: Changeable, wanted: readonly string[]): Promise<void> {
-    const wait = { timeoutMs: changeMs };
+    const staying = log.status().voters.filter((id) => wanted.includes(id));
+    if (!wanted.includes(this.#host.id) && staying.length > 0)
+      return log.transferLeadership(furthestOf(log, staying), { timeoutMs: changeMs });
+    const change = this.#next(log, wanted);
+    const addressOf = (id: string): string | undefined => this.#nodes.find((node) => node.id === id)?.address;
+    if (change) await changeMembers(log, change, { timeoutMs: changeMs, addressOf });
+  }
+
+  #next(log: Changeable, wanted: readonly string[]): MemberChange | undefined {
     const { voters, learners } = log.status();
     // Learners that are no longer planned as members are removed first.
     const unwanted = learners.find((id) => !wanted.includes(id));
-    if (unwanted !== undefined) return log.remove(unwanted, wait);
-    const [joining] = wanted.filter((id) => !voters.includes(id));
-    const leaving = voters.filter((id) => !wanted.includes(id));
-    const staying = voters.filter((id) => wanted.includes(id));
-    const address = this.#nodes.find(({ id }) => id === joining)?.address;
-    if (leaving.includes(this.#host.id) && staying.length > 0)
-      return log.transferLeadership(furthestOf(log, staying), wait);
-    if (joining !== undefined && !learners.includes(joining)) return log.addLearner(joining, address, wait);
-    const next = nextToLeave(log, wanted);
-    if (next === undefined) return joining === undefined ? undefined : log.promote(joining, wait);
-    if (!this.#hasNotice(log, next)) return;
-    return joining === undefined ? log.remove(next, wait) : log.replace(next, joining, address, wait);
+    if (unwanted !== undefined) return { type: "remove", node: unwanted };
+    // The voters confirm a member with a new folder within seconds, unless it has lost an earlier one.
+    const uncounted = wanted.find((id) => voters.includes(id) && log.inspect?.().isUncounted?.(id));
+    if (uncounted !== undefined)
+      return this.#hasNotice(log, uncounted, lostMs) ? { type: "restore", node: uncounted } : undefined;
+    const joining = wanted.find((id) => !voters.includes(id));
+    if (joining !== undefined && !learners.includes(joining)) return { type: "add", node: joining };
+    const leaving = nextToLeave(log, wanted);
+    if (leaving === undefined) return joining === undefined ? undefined : { type: "promote", node: joining };
+    if (!this.#hasNotice(log, leaving, noticeMs)) return undefined;
+    return joining === undefined ? { type: "remove", node: leaving } : { type: "replace", leaving, joining };
   }
 
-  #hasNotice(log: Changeable, leaving: string): boolean {
+  #hasNotice(log: Changeable, leaving: string, ms: number): boolean {
     const now = this.#host.clock.now();
     const what = `${leaving} after ${log.status().membersIndex}`;
     const notice = this.#notices.get(log);
-    if (notice?.what === what) return now - notice.at >= noticeMs;
+    if (notice?.what === what) return now - notice.at >= ms;
     this.#notices.set(log, { what, at: now });
     return false;
   }

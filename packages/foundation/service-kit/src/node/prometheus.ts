@@ -3,6 +3,18 @@
 /** The labels of a series, such as `To="a1"`, and its value. */
 export type Series<Value> = Iterable<readonly [labels: string, value: Value]>;
 
+/** Labels for a series. The values may be any text. */
+export function labelsOf(labels: Readonly<Record<string, string | number>>): string {
+  const quoted = (value: string | number): string =>
+    `${value}`.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n");
+  return Object.entries(labels)
+    .map(([name, value]) => `${name}="${quoted(value)}"`)
+    .join();
+}
+
+const numberText = (value: number): string =>
+  Math.abs(value) === Number.POSITIVE_INFINITY ? `${value > 0 ? "+" : "-"}Inf` : `${value}`;
+
 const braced = (labels: string): string => (labels === "" ? "" : `{${labels}}`);
 
 /** The bounds of buckets that double, starting at `first`. */
@@ -42,28 +54,38 @@ export class Histogram {
   }
 }
 
-/** Collects metrics, each with its type. */
+/** Collects metrics, each with its type and an optional description. */
 export class MetricsText {
   readonly #lines: string[] = [];
 
-  gauge(name: string, values: number | Series<number>): void {
-    this.#numbers("gauge", name, values);
+  gauge(name: string, values: number | Series<number>, help?: string): void {
+    this.#numbers("gauge", name, values, help);
   }
 
-  counter(name: string, values: number | Series<number>): void {
-    this.#numbers("counter", name, values);
+  counter(name: string, values: number | Series<number>, help?: string): void {
+    this.#numbers("counter", name, values, help);
   }
 
-  histogram(name: string, values: Histogram | Series<Histogram>): void {
-    this.#lines.push(`# TYPE ${name} histogram`);
+  /** Adds a counter if the name ends with `_total`, and otherwise a gauge. */
+  add(name: string, values: number | Series<number>, help?: string): void {
+    this.#numbers(name.endsWith("_total") ? "counter" : "gauge", name, values, help);
+  }
+
+  histogram(name: string, values: Histogram | Series<Histogram>, help?: string): void {
+    this.#header("histogram", name, help);
     for (const [labels, histogram] of values instanceof Histogram ? [["", values] as const] : values)
       this.#lines.push(...histogram.lines(name, labels));
   }
 
-  #numbers(type: string, name: string, values: number | Series<number>): void {
-    this.#lines.push(`# TYPE ${name} ${type}`);
+  #numbers(type: string, name: string, values: number | Series<number>, help: string | undefined): void {
+    this.#header(type, name, help);
     for (const [labels, value] of typeof values === "number" ? [["", values] as const] : values)
-      this.#lines.push(`${name}${braced(labels)} ${value}`);
+      this.#lines.push(`${name}${braced(labels)} ${numberText(value)}`);
+  }
+
+  #header(type: string, name: string, help: string | undefined): void {
+    if (help !== undefined) this.#lines.push(`# HELP ${name} ${help}`);
+    this.#lines.push(`# TYPE ${name} ${type}`);
   }
 
   toString(): string {

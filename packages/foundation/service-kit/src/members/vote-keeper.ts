@@ -1,6 +1,7 @@
 import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import { jsonCodec } from "@coterie/transport";
+import { type MemberChange, type MemberPolicy, Reconciler } from "./reconciler.ts";
 
 type Member = Consensus<never, unknown, never, unknown>;
 
@@ -20,7 +21,13 @@ export function hasLostVote(member: Pick<Member, "status">): boolean {
   return lostDiskSeenBy !== undefined || voters.length === 0;
 }
 
-export interface VoteKeeperOptions {
+/** Each member regularly tells the others its state on this channel. */
+export function openReports(host: Host, group: string): Channel<State> {
+  return host.transport.open(`votes/${group}`, jsonCodec<State>());
+}
+
+/** The optional members are the policy for all other changes, such as those that an operator asks for. */
+export interface VoteKeeperOptions extends Partial<MemberPolicy> {
   /** The name of the group. */
   readonly group: string;
   /** The members that should vote. Other learners are never promoted. */
@@ -28,8 +35,9 @@ export interface VoteKeeperOptions {
 }
 
 /**
- * Restores the vote of a member that has started with an empty folder. The leader makes it a learner, so that no member relies
- * on its earlier votes, and promotes it once it has caught up. A new leader continues after either step.
+ * Keeps the members of a group that has no gossip. It promotes each learner that should vote once the learner has caught up. A
+ * voter that has started with an empty folder first becomes a learner, so that no member relies on its earlier votes. A new
+ * leader continues after either step.
  */
 export class VoteKeeper implements Disposable {
   readonly #host: Host;
@@ -37,9 +45,11 @@ export class VoteKeeper implements Disposable {
   readonly #options: VoteKeeperOptions;
   readonly #channel: Channel<State>;
   readonly #reports: Map<NodeId, { readonly state: State; readonly at: number }> = new Map();
+  readonly #reconciler: Reconciler;
+  /** The changes that the options' policy has not asked for, each with the message for its success. */
+  readonly #own: WeakMap<MemberChange, string> = new WeakMap();
   readonly #stopListening: () => void;
   #cancel: Cancel = () => {};
-  #isChanging = false;
   #isClosed = false;
   #warning = "";
 
@@ -53,7 +63,12 @@ export class VoteKeeper implements Disposable {
     this.#host = host;
     this.#member = member;
     this.#options = options;
-    this.#channel = host.transport.open(`votes/${options.group}`, jsonCodec<State>());
+    this.#reconciler = new Reconciler(member as never, {
+      ...options,
+      next: () => this.#next(),
+      ended: (change, error) => this.#ended(change, error),
+    });
+    this.#channel = openReports(host, options.group);
     this.#channel.receive((from, state) => {
       if (member.inspect().members.all.includes(from))
         this.#reports.set(from, { state, at: host.clock.now() });
@@ -95,13 +110,15 @@ export class VoteKeeper implements Disposable {
     const { clock } = this.#host;
     this.#cancel = clock.wake(clock.now() + reportEveryMs, () => this.#tick());
     this.#report(this.#ownState());
-    if (this.#isChanging || this.#member.inspect().role !== "leader") return;
-    this.#isChanging = true;
-    this.#restore()
-      .catch((error) => this.#warn(`A vote cannot be restored yet: ${errorText(error)}`))
-      .finally(() => {
-        this.#isChanging = false;
-      });
+    void this.step();
+  }
+
+  /** Makes the next change now, instead of within half a second. Never throws. */
+  async step(): Promise<void> {
+    if (this.#isClosed) return;
+    await this.#reconciler
+      .step()
+      .catch((error) => this.#warn(`The members cannot be changed yet: ${errorText(error)}`));
   }
 
   #report(state: State): void {
@@ -110,9 +127,8 @@ export class VoteKeeper implements Disposable {
   }
 
   /** The next member to demote or to promote. */
-  #next(): NodeId | undefined {
+  #misplaced(): NodeId | undefined {
     const { members, isUncounted } = this.#member.inspect();
-    if (members.isJoint) return undefined;
     // A report may be outdated, so the protocol's last message must agree with it.
     const needsChange = (id: NodeId): boolean =>
       this.#stateOf(id) === "emptied"
@@ -122,21 +138,29 @@ export class VoteKeeper implements Disposable {
     return found.length === 0 ? undefined : this.#options.voters().find((id) => found.includes(id));
   }
 
-  async #restore(): Promise<void> {
-    const member = this.#member;
-    if (this.#next() === undefined) return;
+  async #next(): Promise<MemberChange | undefined> {
+    const [member, options] = [this.#member, this.#options];
+    if (this.#misplaced() === undefined && (await options.next?.()) === undefined) return undefined;
     const committed = member.inspect().commitIndex;
-    // The option `voters` may depend on entries that a new leader has not applied yet.
+    // The options may depend on entries that a new leader has not applied yet.
     await member.barrier();
-    const id = this.#next();
-    if (id === undefined) return;
-    const { voters, learners, membersIndex: expect } = member.status();
-    const without = (ids: readonly NodeId[]): NodeId[] => ids.filter((other) => other !== id);
-    if (voters.includes(id))
-      return member.changeMembers({ voters: without(voters), learners: [...learners, id], expect });
-    if (member.inspect().matchIndex(id) < committed) return;
-    await member.changeMembers({ voters: [...voters, id], learners: without(learners), expect });
-    this.#warn(`${id} has caught up, and votes again.`);
+    const id = this.#misplaced();
+    const { voters, learners } = member.status();
+    const votes = id !== undefined && voters.includes(id);
+    if (id === undefined || (!votes && member.inspect().matchIndex(id) < committed)) return options.next?.();
+    const others = (ids: readonly NodeId[]): NodeId[] => ids.filter((other) => other !== id);
+    const change: MemberChange = votes
+      ? { type: "voters", voters: others(voters), learners: [...learners, id] }
+      : { type: "voters", voters: [...voters, id], learners: others(learners) };
+    this.#own.set(change, votes ? "" : `${id} has caught up, and now votes.`);
+    return change;
+  }
+
+  #ended(change: MemberChange, error: Error | undefined): unknown {
+    const success = this.#own.get(change);
+    if (success === undefined) return this.#options.ended?.(change, error);
+    if (error) throw error;
+    return success && this.#warn(success);
   }
 
   #warn(text: string): void {

@@ -1,0 +1,18 @@
+// What every running node needs, whatever it serves.
+export {
+  collectReports,
+  confirmLeader,
+  type NodeReport,
+  nodeCall,
+  openCalls,
+  report,
+  serveGroups,
+  transfer,
+} from "./node/calls.ts";
+export { runServer, type ServerCommand, type ServerProcess } from "./node/command.ts";
+export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
+export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
+export { type NodeOptions, RunningNode } from "./node/node.ts";
+export { doubling, Histogram, labelsOf, MetricsText, type Series } from "./node/prometheus.ts";
+export { whyNotReady } from "./node/readiness.ts";
+export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";

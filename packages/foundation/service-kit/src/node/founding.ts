@@ -1,0 +1,35 @@
+import type { Cancel, Host } from "@coterie/host";
+import type { Group } from "./groups.ts";
+
+const checkEveryMs = 100;
+const warnAfterMs = 5_000;
+const warnEveryMs = 60_000;
+
+/** Whether the operator has allowed a majority of the founders to begin a cluster. */
+export const beginsWithMajority = (): boolean => process.env.COTERIE_BEGIN_WITH_MAJORITY?.trim() === "true";
+
+/**
+ * Accompanies a member until it is confirmed, which at the first start takes all founders (`needsAllFounders`). Until then, its
+ * host has no identity: two emptied nodes that meet must not look like a cluster of their own. Tells the operator why it waits.
+ */
+export function watchFounding(host: Host, group: Group, recovery: string): Cancel {
+  const { id, clock } = host;
+  let warnAt = clock.now() + warnAfterMs;
+  let cancel: Cancel = () => {};
+  const check = (): void => {
+    const { voters, leader, lostDiskSeenBy, isRestoring } = group.status();
+    if (!group.inspect().isUnconfirmed || isRestoring) return void host.foundCluster?.(voters);
+    cancel = clock.wake(clock.now() + checkEveryMs, check);
+    if (leader !== null || voters.length === 0 || clock.now() < warnAt) return;
+    warnAt = clock.now() + warnEveryMs;
+    const others = voters.filter((voter) => voter !== id).join(", ");
+    const reason = lostDiskSeenBy
+      ? `It has lost its data, and its cluster has no leader. Start the nodes that have their data.`
+      : `A new cluster begins once all founders are up, so ${others} must answer. To begin with most of them, set COTERIE_BEGIN_WITH_MAJORITY=true for this start.`;
+    host.warn?.(
+      `Node ${id} is still waiting for its cluster. ${reason} If most nodes have lost their folders, ${recovery} on a node that has its data.`,
+    );
+  };
+  check();
+  return () => cancel();
+}
