@@ -1,92 +1,107 @@
-// Checks the dependencies between projects in nx's project graph: a project depends only on its own layer and on those below.
-// This script does not check for undeclared imports. They fail anyway, because pnpm isolates node_modules.
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+// Checks the dependencies between projects. A project's folder says in which layer it is, and a project depends only on its own
+// layer and on those below. This script does not check for undeclared imports. They fail anyway, because pnpm isolates
+// node_modules.
+import { globSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { groups, projectFolders, root } from "../launch/projects.mjs";
 
-type Graph = {
-  nodes: Record<string, { data: { root: string; tags?: string[] } }>;
-  dependencies: Record<string, { target: string }[]>;
-};
+type Names = Readonly<Record<string, unknown>>;
 
-/** The layers from bottom to top. */
-const layers = ["data", "foundation", "testing", "protocol", "service", "app", "tool"];
-
-/** Protocols that are defined on another protocol: the logs of Paxos and Zab replicate entries like Raft. */
-const definedOn: Record<string, readonly string[]> = {
-  "@coterie/paxos": ["@coterie/raft"],
-  "@coterie/zab": ["@coterie/raft"],
-};
-
-function projectGraph(): Graph {
-  const file = join(mkdtempSync(join(tmpdir(), "layers-")), "graph.json");
-  execFileSync(
-    process.execPath,
-    [fileURLToPath(import.meta.resolve("nx/bin/nx.js")), "graph", `--file=${file}`],
-    {
-      stdio: "ignore",
-      env: { ...process.env, NX_DAEMON: "false" },
-    },
-  );
-  return (JSON.parse(readFileSync(file, "utf8")) as { graph: Graph }).graph;
+export interface Project {
+  /** The folder in the repository, such as `packages/protocols/raft`. */
+  readonly folder: string;
+  readonly name: string;
+  readonly dependencies?: Names;
+  readonly optionalDependencies?: Names;
+  readonly devDependencies?: Names;
+  readonly peerDependencies?: Names;
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
 }
 
-function violations({ nodes, dependencies }: Graph): string[] {
-  const found: string[] = [];
-  const layerOf = (name: string): string => {
-    const tag = nodes[name]?.data.tags?.find((t) => t.startsWith("layer:"));
-    return tag?.slice("layer:".length) ?? "";
-  };
-  for (const name of Object.keys(nodes)) {
-    if (!layers.includes(layerOf(name)))
-      found.push(
-        `${name} has no layer: add "nx": { "tags": ["layer:..."] } to its package.json (${layers.join(", ")})`,
-      );
-  }
-  for (const [from, edges] of Object.entries(dependencies)) {
-    const manifest = JSON.parse(readFileSync(join(nodes[from]!.data.root, "package.json"), "utf8"));
-    for (const { target } of edges) {
-      if (!nodes[target]) continue;
-      const [own, its] = [layerOf(from), layerOf(target)];
-      const isDeclared = target in (manifest.dependencies ?? {});
-      const isForDevelopment = target in (manifest.devDependencies ?? {});
-      const isBelow = layers.indexOf(its) <= layers.indexOf(own);
-      // A protocol's tests may use another protocol that users pass to it, such as a replicated log.
-      const isProtocol =
-        own === "protocol" && its === own && !definedOn[from]?.includes(target) && !isForDevelopment;
-      // Tests and benches may use the layers above.
-      const isAllowed = isForDevelopment && (["testing", "tool"].includes(its) || own === "data");
-      if (!isBelow && !isAllowed)
-        found.push(`${from} (${own}) must not depend on ${target} (${its}), which is in a higher layer`);
-      if (isProtocol)
-        found.push(
-          `${from} must not depend on ${target}: protocols do not import each other, an app combines them`,
-        );
-      if (own === "protocol" && its === "testing" && isDeclared)
-        found.push(`${from} must have ${target} as a development dependency only`);
-    }
-  }
-  return found;
+/** The layers from bottom to top. */
+const layers = [...groups, "apps", "tools"];
+
+/** Every protocol may use these. */
+const basicProtocols = ["@coterie/clocks", "@coterie/hashing"];
+
+/** Protocols that are built on another protocol: the logs of Paxos and Zab replicate entries like Raft. */
+const builtOn: Readonly<Record<string, string>> = {
+  "@coterie/paxos": "@coterie/raft",
+  "@coterie/replicated-log": "@coterie/raft",
+  "@coterie/zab": "@coterie/raft",
+};
+
+const layerOf = ({ folder }: Project): string =>
+  folder === "packages/coterie" ? "apps" : folder.split("/").at(-2)!;
+
+const isProtocol = (project: Project): boolean => ["protocols", "teaching"].includes(layerOf(project));
+
+/** Whether users who install `from` get the package `name` too. */
+const installs = (from: Project, name: string): boolean =>
+  name in { ...from.dependencies, ...from.optionalDependencies } ||
+  (name in { ...from.peerDependencies } && !from.peerDependenciesMeta?.[name]?.optional);
+
+const dependsOn = (from: Project, name: string): boolean =>
+  installs(from, name) || name in { ...from.devDependencies, ...from.peerDependencies };
+
+/** The rule that forbids a dependency, if there is one. */
+function ruleAgainst(from: Project, to: Project): string | undefined {
+  const [own, its] = [layerOf(from), layerOf(to)];
+  const isInstalled = installs(from, to.name);
+  // All tests and benchmarks may use the testing packages and the tools.
+  if (!isInstalled && ["testing", "tools"].includes(its)) return undefined;
+  if (layers.indexOf(its) > layers.indexOf(own)) return `the layer ${its} is above the layer ${own}`;
+  // Tests may also use what users pass to a package, such as a replicated log.
+  if (!isInstalled || !groups.includes(own)) return undefined;
+  if (its === "testing" && own !== its) return "make it a development dependency or an optional peer";
+  if (its === "teaching") return "only apps may use the packages for teaching";
+  if (isProtocol(from) && isProtocol(to) && ![...basicProtocols, builtOn[from.name]].includes(to.name))
+    return "protocols do not import each other; a service or an app combines them";
+  return undefined;
 }
 
 /** Development dependencies count too, because nx and pnpm refuse to build projects that depend on each other. */
-function cycles({ dependencies }: Graph): string[] {
+function cycles(projects: readonly Project[]): string[] {
   const found: string[] = [];
-  const done = new Set<string>();
-  const visit = (name: string, path: readonly string[]): void => {
+  const done = new Set<Project>();
+  const visit = (project: Project, path: readonly string[]): void => {
+    const { name } = project;
     if (path.includes(name)) found.push(`a cycle: ${[...path.slice(path.indexOf(name)), name].join(" -> ")}`);
-    if (done.has(name)) return;
-    done.add(name);
-    for (const { target } of dependencies[name] ?? []) visit(target, [...path, name]);
+    if (done.has(project)) return;
+    done.add(project);
+    for (const next of projects) if (dependsOn(project, next.name)) visit(next, [...path, name]);
   };
-  for (const name of Object.keys(dependencies)) visit(name, []);
+  for (const project of projects) visit(project, []);
   return found;
 }
 
-const graph = projectGraph();
-const found = [...violations(graph), ...cycles(graph)];
-for (const line of found) console.error(`layers: ${line}`);
-console.log(found.length > 0 ? `layers: ${found.length} violations` : "layers: ok");
-process.exitCode = found.length > 0 ? 1 : 0;
+export function violations(projects: readonly Project[]): string[] {
+  const found: string[] = [];
+  for (const from of projects) {
+    if (!layers.includes(layerOf(from))) {
+      found.push(`${from.folder} is in no layer: move it to packages/{${groups}}`);
+      continue;
+    }
+    for (const to of projects) {
+      const rule = dependsOn(from, to.name) && ruleAgainst(from, to);
+      if (rule) found.push(`${from.name} must not depend on ${to.name}: ${rule}`);
+    }
+  }
+  return [...found, ...cycles(projects)];
+}
+
+if (import.meta.main) {
+  // `projectFolders` does not list a package in an unknown group.
+  const installed = globSync("packages/*/*/package.json", { cwd: root }).map((file) =>
+    dirname(file).replaceAll("\\", "/"),
+  );
+  const found = violations(
+    [...new Set([...projectFolders(), ...installed])].map((folder) => ({
+      ...JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")),
+      folder,
+    })),
+  );
+  for (const line of found) console.error(`layers: ${line}`);
+  console.log(found.length > 0 ? `layers: ${found.length} violations` : "layers: ok");
+  process.exitCode = found.length > 0 ? 1 : 0;
+}

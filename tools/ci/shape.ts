@@ -4,19 +4,28 @@
 //   src/node/      runs the core on a host
 //   src/options.ts src/errors.ts src/index.ts
 //
-// and that no two source files of a package have the same name. In all projects, checks that each test is run, and that the
-// type checker sees each test of types.
+// and that no two source files of such a package have the same name. In all projects, checks that `src/core` is pure, that
+// each test is run, and that the type checker sees each test of types.
 import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { projectFolders, root } from "../launch/projects.mjs";
 
 const needed = ["core", "node", "options.ts", "errors.ts", "index.ts"];
 const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+node\/)/;
+/** These files import only an error class, or the cryptography of Node.js. */
+const excused = [
+  "log-engine/src/core/recovery.ts",
+  "broker/src/core/hash-ring.ts",
+  "ledger/src/core/hashes.ts",
+  "ledger/src/core/keys.ts",
+];
+/** These packages run nothing on a host, so they have no core and no node. */
+const libraries = ["clocks", "crdt", "hashing", "replicated-log"];
 
 const manifestOf = (folder: string) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
 
-const isProtocol = (folder: string): boolean =>
-  manifestOf(folder).nx?.tags?.includes("layer:protocol") === true;
+const isProtocol = (project: string): boolean =>
+  /^packages\/(protocols|teaching)\//.test(project) && !libraries.includes(basename(project));
 
 /** The source files, without generated ones. */
 function sourcesOf(folder: string): string[] {
@@ -35,11 +44,16 @@ function faultsOf(folder: string): string[] {
     const other = places.get(name);
     if (other !== undefined) faults.push(`src/${other} and src/${file} have the same name`);
     places.set(name, file);
-    if (file.startsWith("core") && impure.test(readFileSync(join(folder, "src", file), "utf8")))
-      faults.push(`src/${file} is part of the core, but its imports are not pure`);
   }
   return faults;
 }
+
+const impureFilesOf = (project: string): string[] =>
+  globSync("src/core/**/*.ts", { cwd: join(root, project) })
+    .map((file) => file.replaceAll("\\", "/"))
+    .filter((file) => !excused.includes(`${basename(project)}/${file}`))
+    .filter((file) => impure.test(readFileSync(join(root, project, file), "utf8")))
+    .map((file) => `${file} is part of the core, but its imports are not pure`);
 
 /** Finds tests that nothing runs or checks. */
 function testFaultsOf(folder: string): string[] {
@@ -67,7 +81,11 @@ function testFaultsOf(folder: string): string[] {
 let found = 0;
 for (const project of projectFolders()) {
   const folder = join(root, project);
-  for (const fault of [...(isProtocol(folder) ? faultsOf(folder) : []), ...testFaultsOf(folder)]) {
+  for (const fault of [
+    ...(isProtocol(project) ? faultsOf(folder) : []),
+    ...impureFilesOf(project),
+    ...testFaultsOf(folder),
+  ]) {
     console.error(`shape: ${project}: ${fault}`);
     found++;
   }
