@@ -2,8 +2,12 @@
 import { parseArgs } from "node:util";
 import { errorText, type NodeId, plainValue } from "@coterie/host";
 import type { Disk } from "@coterie/storage";
+import { InsecureAddressError } from "@coterie/transport";
 import { type NodeOptions, RunningNode } from "./node.ts";
 import { inStoppedNode, recoverNode } from "./recovery.ts";
+
+const insecureAdvice =
+  "Other machines can reach the port for the links between servers. Encrypt the links with --secret-file FILE, or set --insecure on a trusted network.";
 
 /** A protocol's `recoverQuorum`. */
 type RecoverQuorum = (
@@ -58,7 +62,8 @@ export async function runServer(command: ServerCommand, args: readonly string[])
     });
   };
   const exit = (code: number, error: unknown): never => {
-    warn(errorText(error));
+    // The transport's error names its own options, not the flags.
+    warn(error instanceof InsecureAddressError ? insecureAdvice : errorText(error));
     if ((error as NodeJS.ErrnoException).code === "EADDRINUSE")
       console.error(`Stop the program that listens there, or change ${ports}.`);
     // Resources that were opened before the error would keep the process alive.

@@ -1,4 +1,7 @@
+import { once } from "node:events";
 import { rm } from "node:fs/promises";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createHost, type Host, type HostOptions, OptionError, OutdatedFolderError } from "@coterie/host";
 import { isDamage } from "@coterie/storage";
@@ -90,6 +93,14 @@ export class RunningNode implements AsyncDisposable {
   use<Part extends AsyncDisposable | Disposable>(part: Part): Part {
     this.defer(() => (Symbol.asyncDispose in part ? part[Symbol.asyncDispose]() : part[Symbol.dispose]()));
     return part;
+  }
+
+  /** Serves HTTP on 127.0.0.1 until the node closes. Resolves with the URL. Throws the system's error if the port is in use. */
+  async serve(handler: RequestListener, port: number): Promise<string> {
+    const server = createServer(handler).listen(port, "127.0.0.1");
+    await once(server, "listening");
+    this.defer(() => server.close().closeAllConnections());
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   }
 
   defer(close: () => unknown): void {
