@@ -6,3 +6,4 @@ import "./locks.cases.ts";
 import "./members.cases.ts";
 import "./recover.cases.ts";
 import "./seeds.cases.ts";
+import "./sockets.cases.ts";

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import type { NodeExtension } from "../node/extension.ts";
-import { consensusOption, groupsOption, locksOption } from "./options.ts";
+import { consensusOption, groupsOption, locksOption, socketsOption } from "./options.ts";
 import { interrupted, say } from "./terminal.ts";
 
 /** Options of `coterie node` for parts that an extension adds. */
@@ -40,6 +40,7 @@ export function nodeCommands(program: Command, extension: ExtensionOptions): voi
     )
     .option("--keys <folder>", "this node's keys, made by keygen: only nodes with trusted keys may connect")
     .option("--insecure", "allow other machines to connect without keys")
+    .addOption(socketsOption("the sockets for the links to other nodes, which may use the other kind"))
     .addOption(consensusOption())
     .addOption(groupsOption())
     .option(...locksOption);

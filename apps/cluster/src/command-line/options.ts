@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import { type ClientOptions, StoreClient } from "../client/client.ts";
 import { consensusNames } from "../consensus.ts";
+import { socketsNames } from "../sockets.ts";
 import { token, urls, whole } from "./arguments.ts";
 import { explainWaiting } from "./terminal.ts";
 
@@ -22,6 +23,16 @@ export const groupsOption = (): Option =>
   )
     .argParser(whole(1, 64))
     .default(1);
+
+/** `more`: the choices beyond those of the transport. */
+export function socketsOption(description: string, ...more: string[]): Option {
+  const option = new Option("--sockets <kind>", `${description}; default: libzmq, or net if it does not load`)
+    .choices([...socketsNames, ...more])
+    .env("COTERIE_SOCKETS");
+  const check = option.parseArg!;
+  // An empty variable selects the default, as it does for the transport.
+  return option.argParser((value) => value && check(value, undefined));
+}
 
 export const locksOption = ["--no-locks", "do not serve locks; the same on all nodes"] as const;
 

@@ -1,8 +1,15 @@
 import { type Command, Option } from "commander";
 import { whole } from "../command-line/arguments.ts";
 import type { ExtensionOptions } from "../command-line/nodes.ts";
-import { consensusOption, encodingOption, groupsOption, locksOption } from "../command-line/options.ts";
+import {
+  consensusOption,
+  encodingOption,
+  groupsOption,
+  locksOption,
+  socketsOption,
+} from "../command-line/options.ts";
 import { interrupted, say } from "../command-line/terminal.ts";
+import { chooseSockets } from "../sockets.ts";
 
 const documentsOption = ["--no-documents", "do not keep shared texts"] as const;
 const noPageOption = ["--no-page", "do not serve the page for browsers"] as const;
@@ -18,6 +25,7 @@ export function startCommand(program: Command): void {
     .option("--port <port>", "the first port; 0 takes free ones", whole(0, 65_000), 7101)
     .option("--page <host:port>", "where to serve the page; default: on loopback, one below the first port")
     .option("--secure", "encrypt and authenticate the links between nodes; makes keys when there are none")
+    .addOption(socketsOption("the sockets for the links between nodes; mixed alternates both kinds", "mixed"))
     .addOption(consensusOption())
     .addOption(groupsOption())
     .option(...locksOption)
@@ -37,7 +45,8 @@ export function startCommand(program: Command): void {
     .option("--timeline <file>", "where the bank draws a transaction that lost a node, as SVG")
     .option(...encodingOption)
     .option("--concurrency <count>", "concurrent requests, for --once", whole(1, 1024), 64)
-    .action(async (options) => {
+    .action(async (flags) => {
+      const options = { ...flags, sockets: await chooseSockets(flags.sockets, say) };
       if (!options.once) {
         const { start } = await import("./commands/start.ts");
         return start({ ...options, say, signal: interrupted() });

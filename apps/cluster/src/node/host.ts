@@ -1,5 +1,6 @@
 import { createHost, type Disk, type Host } from "@coterie/host";
 import { readKeys } from "../keys/keyring.ts";
+import { chooseSockets } from "../sockets.ts";
 import type { NodeSettings } from "./settings.ts";
 
 /**
@@ -9,6 +10,9 @@ import type { NodeSettings } from "./settings.ts";
 export async function openHost(settings: NodeSettings, synced: (seconds: number) => void): Promise<Host> {
   const { id, cluster, listen, directory, advertise, insecure, peers, keys } = settings;
   const security = keys === undefined ? undefined : await readKeys(keys, id);
+  const sockets = await chooseSockets(settings.sockets, (text) =>
+    process.emitWarning(text, "CoterieWarning"),
+  );
   return createHost({
     id,
     cluster,
@@ -16,7 +20,12 @@ export async function openHost(settings: NodeSettings, synced: (seconds: number)
     directory,
     peers: Object.fromEntries(peers),
     disk: (files) => measured(files, synced),
-    transport: { insecure, ...(advertise !== undefined && { advertise }), ...(security && { security }) },
+    transport: {
+      insecure,
+      sockets,
+      ...(advertise !== undefined && { advertise }),
+      ...(security && { security }),
+    },
   });
 }
 

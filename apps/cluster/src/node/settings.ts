@@ -3,6 +3,7 @@ import { isSeed } from "@coterie/gossip";
 import { isNodeId, type NodeId } from "@coterie/transport";
 import { type ConsensusName, consensusNames } from "../consensus.ts";
 import { SettingsError } from "../errors.ts";
+import type { SocketsName } from "../sockets.ts";
 
 /** Where to listen, on an interface of this machine. */
 export interface Endpoint {
@@ -32,6 +33,8 @@ export interface NodeSettings {
   readonly keys: string | undefined;
   /** Whether other machines may connect even if there are no keys. */
   readonly insecure: boolean;
+  /** The sockets for the links to other nodes. Default: libzmq if its addon loads. */
+  readonly sockets?: SocketsName | undefined;
   /** The consensus protocol. It must be the same on all nodes, and can never be changed. */
   readonly consensus: ConsensusName;
   /** The number of replicated groups that share the keys. It must be the same on all nodes. */
@@ -53,6 +56,7 @@ export interface NodeFlags {
   readonly join?: string | boolean;
   readonly seeds?: string;
   readonly keys?: string;
+  readonly sockets?: SocketsName;
   readonly consensus?: string;
   readonly groups?: string | number;
   readonly locks?: boolean;
@@ -166,7 +170,7 @@ function parseOwnAddress(
 export function parseSettings(flags: NodeFlags): NodeSettings {
   const id = checkName("id", flags.id);
   const cluster = checkName("cluster", flags.cluster);
-  const { directory, keys, join = false } = flags;
+  const { directory, keys, sockets, join = false } = flags;
   const seeds = [
     ...(flags.seeds === undefined ? [] : parseSeeds("seeds", flags.seeds)),
     ...(typeof join === "string" ? parseSeeds("join", join) : []),
@@ -195,5 +199,19 @@ export function parseSettings(flags: NodeFlags): NodeSettings {
   const groups = parseGroups(flags.groups ?? 1);
   const { locks = true } = flags;
   const voters = isFirst ? ids : [];
-  return { id, cluster, directory, http, voters, ...own, peers, seeds, keys, consensus, groups, locks };
+  return {
+    id,
+    cluster,
+    directory,
+    http,
+    voters,
+    ...own,
+    peers,
+    seeds,
+    keys,
+    sockets,
+    consensus,
+    groups,
+    locks,
+  };
 }

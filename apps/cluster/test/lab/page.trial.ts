@@ -21,7 +21,16 @@ async function cluster(t: ExecutionContext): Promise<string> {
       if (found) resolve(found);
     };
     const { signal } = stop;
-    const running = start({ nodes: 3, cluster: "shop", directory, port: 0, consensus, say, signal });
+    const running = start({
+      nodes: 3,
+      cluster: "shop",
+      directory,
+      port: 0,
+      sockets: "mixed",
+      consensus,
+      say,
+      signal,
+    });
     running.catch(reject);
     t.teardown(async () => {
       stop.abort();
@@ -56,6 +65,7 @@ inBrowser("the page injects faults by its buttons, and no written key is lost", 
   const first = await leader(page, "none", 3);
   t.is(await page.locator(".map .leads").count(), 1);
   t.is(await page.locator(".health.alive").count(), 3);
+  t.deepEqual(await page.locator("td.sockets").allInnerTexts(), ["libzmq", "net", "libzmq"]);
 
   await press("Start a load");
   await page.getByLabel("key", { exact: true }).fill("a key");

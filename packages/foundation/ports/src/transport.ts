@@ -46,6 +46,8 @@ export interface Transport extends AsyncDisposable {
   readonly address: string;
   /** Whether peers must prove their ids. If false, any process that reaches the port can use any id. */
   readonly isSecured?: boolean;
+  /** The socket implementation that is in use. Undefined for a transport without sockets, as in a simulation. */
+  readonly sockets?: "net" | "libzmq";
   /** Sets the address of a peer. A new address replaces the previous one, and the connection moves to the new address. */
   connect(peer: NodeId, address: string): void;
   /**

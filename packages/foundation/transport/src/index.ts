@@ -29,7 +29,7 @@ export type { StreamSource } from "./stream/outgoing.ts";
 export { createStreams, type FetchOptions, type Streams, type StreamsOptions } from "./stream/streams.ts";
 export { jsonCodec } from "./wire/json.ts";
 export { FastWriter } from "./wire/writer.ts";
-export { createZmqTransport } from "./zmq/create.ts";
+export { checkLibzmq, createZmqTransport } from "./zmq/create.ts";
 export { generateKeys, type KeyPair, keysFromSecret, type SecurityOptions } from "./zmq/keys.ts";
 export type { LinkChange } from "./zmq/link.ts";
 export type { ZmqTransportOptions } from "./zmq/options.ts";

@@ -6,7 +6,7 @@ import { SettingsError } from "../../errors.ts";
 import type { LayoutOptions } from "../supervisor/layout.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 
-export interface TrialOptions extends Pick<LayoutOptions, "nodes" | "secure" | "consensus"> {
+export interface TrialOptions extends Pick<LayoutOptions, "nodes" | "secure" | "sockets" | "consensus"> {
   readonly concurrency: number;
   readonly say: (text: string) => void;
   /** Aborting this signal stops the nodes, removes their folders, and exits the process. */
@@ -18,7 +18,7 @@ const nodesMin = 3;
 
 /** Runs a check on a temporary cluster. Its folder is kept when the check fails. Resolves with the exit code. */
 export async function trial(
-  { nodes, secure, consensus, say, signal }: TrialOptions,
+  { nodes, secure, sockets, consensus, say, signal }: TrialOptions,
   parts: Pick<LayoutOptions, "locks" | "bank">,
   check: (supervisor: Supervisor) => Promise<boolean>,
 ): Promise<number> {
@@ -27,7 +27,7 @@ export async function trial(
   const directory = await mkdtemp(join(tmpdir(), "coterie-once-"));
   let ok = false;
   try {
-    const layout = { nodes, cluster: "once", directory, port: 0, secure, consensus, ...parts };
+    const layout = { nodes, cluster: "once", directory, port: 0, secure, sockets, consensus, ...parts };
     await using supervisor = await Supervisor.create(layout, {
       onEnded: (member, ending) => say(`${member.id} ended: ${ending.lastError || ending.signal}`),
     });

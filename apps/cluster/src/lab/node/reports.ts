@@ -109,6 +109,7 @@ export class Reports implements Disposable {
     return {
       ...memberStatus(this.#log),
       consensus: this.#consensus,
+      sockets: this.#host.transport.sockets,
       health: Object.fromEntries((this.#gossip?.members() ?? []).map((member) => [member.id, member.state])),
       links: Object.fromEntries(
         Array.from(this.#responses.latest, ([other, { roundTripMs }]) => [other, roundTripMs]),

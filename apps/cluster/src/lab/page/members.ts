@@ -57,6 +57,7 @@ function row(view: View, node: NodeView, reached: number, leader: string | undef
     }</td>
     <td>${position(node, reached, role)}</td>
     <td class="health ${state}">${words}</td>
+    <td class="sockets">${report?.sockets ? html`<span class="unit">sockets </span>${report.sockets}` : nothing}</td>
     ${view.lab ? html`<td class="buttons">${buttons(view, node)}</td>` : nothing}
   </tr>`;
 }
@@ -65,7 +66,7 @@ function row(view: View, node: NodeView, reached: number, leader: string | undef
 export function members(view: View, reached: number): TemplateResult {
   const leader = leaderOf(view)?.id;
   return html`<table class="members">
-    ${headings("node", "role", terms[consensusOf(view)], "committed", "gossip", ...(view.lab ? ["faults"] : []))}
+    ${headings("node", "role", terms[consensusOf(view)], "committed", "gossip", "sockets", ...(view.lab ? ["faults"] : []))}
     <tbody>
       ${view.nodes.map((node) => row(view, node, reached, leader))}
     </tbody>

@@ -1,7 +1,7 @@
 import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { SettingsError } from "../../errors.ts";
-import { host, type LabNodeSettings, seedCount } from "./layout.ts";
+import { host, type LabNodeSettings, mixedSockets, seedCount } from "./layout.ts";
 import { freePorts } from "./ports.ts";
 
 /** A node that was added to the running cluster: its name and ports. */
@@ -26,6 +26,7 @@ function settingsOf(others: readonly LabNodeSettings[], { id, http, listen }: Jo
     listen: address,
     peers: new Map([[id, address]]),
     seeds: others.slice(0, seedCount).map((other) => other.listen),
+    ...(first!.isMixed && { sockets: mixedSockets(id) }),
   };
 }
 

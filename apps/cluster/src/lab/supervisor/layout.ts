@@ -1,11 +1,15 @@
 import { join } from "node:path";
 import { makeKeys } from "../../keys/keyring.ts";
 import type { NodeSettings } from "../../node/settings.ts";
+import type { SocketsName } from "../../sockets.ts";
 import type { LabParts } from "../node/extension.ts";
 import { freePorts } from "./ports.ts";
 
 /** The settings of a node that the supervisor starts. */
-export type LabNodeSettings = NodeSettings & LabParts;
+export interface LabNodeSettings extends NodeSettings, LabParts {
+  /** Whether the nodes of the cluster alternate between both kinds of sockets. */
+  readonly isMixed: boolean;
+}
 
 type Optional<Settings> = { readonly [Name in keyof Settings]?: Settings[Name] | undefined };
 
@@ -20,6 +24,8 @@ export interface LayoutOptions
   readonly port: number;
   /** Whether to encrypt and authenticate the links, with keys in the subfolder `keys`. Default: false. */
   readonly secure?: boolean | undefined;
+  /** The sockets of all nodes, or `mixed` for both kinds. Default: each node's default. */
+  readonly sockets?: SocketsName | "mixed" | undefined;
   /** Whether the nodes discover each other by gossip. Otherwise, each node gets the addresses of all nodes. Default: true. */
   readonly gossip?: boolean | undefined;
   /** False: the nodes serve no page. Default: true. */
@@ -32,6 +38,9 @@ export const host = "127.0.0.1";
 /** The number of seeds. If the first node is down, the other nodes can use the second seed. */
 export const seedCount = 2;
 
+/** A node's sockets in a mixed cluster: libzmq for n1, n3 and so on. */
+export const mixedSockets = (id: string): SocketsName => (Number(id.slice(1)) % 2 === 1 ? "libzmq" : "net");
+
 /** The settings of all nodes, which listen on loopback. */
 export async function layOut(options: LayoutOptions): Promise<LabNodeSettings[]> {
   const {
@@ -40,6 +49,7 @@ export async function layOut(options: LayoutOptions): Promise<LabNodeSettings[]>
     directory,
     port,
     secure = false,
+    sockets,
     consensus = "raft",
     groups = 1,
     locks = true,
@@ -68,6 +78,8 @@ export async function layOut(options: LayoutOptions): Promise<LabNodeSettings[]>
       // Gossip would announce the nodes' own addresses, which bypass the proxies.
       seeds: gossip && options.between === undefined ? [...peers.values()].slice(0, seedCount) : [],
       keys,
+      sockets: sockets === "mixed" ? mixedSockets(id) : sockets,
+      isMixed: sockets === "mixed",
       consensus,
       groups,
       locks,

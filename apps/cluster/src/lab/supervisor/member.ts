@@ -22,7 +22,7 @@ function environment(): NodeJS.ProcessEnv {
 
 function nodeArguments(settings: LabNodeSettings): string[] {
   const { id, cluster, directory, http, voters, listen, advertise, insecure } = settings;
-  const { peers, seeds, keys, consensus, groups, locks, documents, page, bank } = settings;
+  const { peers, seeds, keys, sockets, consensus, groups, locks, documents, page, bank } = settings;
   const isFirst = voters.length > 0;
   const named = (isFirst ? voters : [...peers.keys()]).map((peer) =>
     peers.has(peer) ? `${peer}=${peers.get(peer)}` : peer,
@@ -38,6 +38,7 @@ function nodeArguments(settings: LabNodeSettings): string[] {
     ...(seeds.length > 0 && { [isFirst ? "seeds" : "join"]: seeds.join(",") }),
     ...(keys !== undefined && { keys }),
     // Omits default values, because earlier versions do not know these flags.
+    ...(sockets !== undefined && { sockets }),
     ...(consensus !== "raft" && { consensus }),
     ...(groups > 1 && { groups: String(groups) }),
   };

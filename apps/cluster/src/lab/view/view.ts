@@ -24,6 +24,8 @@ export interface NodeView {
 /** The state of one member, and how this member sees the other members. */
 export interface Report extends MemberStatus {
   readonly consensus: ConsensusName;
+  /** The sockets that the node's transport uses. A node of an earlier version does not report them. */
+  readonly sockets: "net" | "libzmq" | undefined;
   /** Each member's health according to gossip: `alive`, `suspect`, `failed` or `left`. Empty without gossip. */
   readonly health: Readonly<Record<string, string>>;
   /** The round-trip time to each other node in milliseconds; null when the last request got no response. */

@@ -39,6 +39,7 @@ export async function openLibzmqSockets(settings: ZmqSettings, reports: Reports)
     for (const connection of connections) connection.close(0);
   });
   return {
+    kind: "libzmq",
     address: router.lastEndpoint ?? settings.listen,
     read: (receiver) => void read(router, receiver, reports.counters),
     async reply(route, frame) {

@@ -10,6 +10,11 @@ export function checkNode(version: string = process.versions.node): void {
   if (Number.parseInt(version, 10) < majorLeast) throw new UnsupportedNodeError(version, majorLeast);
 }
 
+/** Loads the addon of libzmq, without opening a socket. Throws `InvalidOptionError` if the addon cannot run here. */
+export async function checkLibzmq(): Promise<void> {
+  await (await import("./open-sockets.ts")).loadLibzmq();
+}
+
 /**
  * Creates a transport that speaks ZeroMQ's protocol, and resolves when peers can connect. Its sockets are loaded only now.
  *

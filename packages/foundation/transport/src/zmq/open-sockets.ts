@@ -9,18 +9,22 @@ import type { Reports, Sockets } from "./sockets.ts";
 export async function openSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
   if (implementationFor(settings) === "net")
     return (await import("../zmtp/sockets.ts")).openNetSockets(settings, reports);
+  return (await loadLibzmq()).openLibzmqSockets(settings, reports);
+}
+
+/** Throws `InvalidOptionError` if the addon cannot run here. */
+export async function loadLibzmq(): Promise<{ readonly openLibzmqSockets: typeof openSockets }> {
   if (!runsAddon())
     throw new InvalidOptionError(
       'The sockets of libzmq work only on Node.js. Listen on an IP address, and set neither COTERIE_SOCKETS=libzmq nor the option sockets: "libzmq".',
     );
-  const { openLibzmqSockets } = await import("../libzmq/sockets.ts").catch((cause: unknown) => {
+  return import("../libzmq/sockets.ts").catch((cause: unknown) => {
     throw new InvalidOptionError(
       `This node uses the sockets of libzmq, but the package zeromq cannot be loaded: ${errorText(cause)}. ` +
         'If you bundle your program, mark zeromq as external. Or set COTERIE_SOCKETS=net (the option sockets: "net").',
       { cause },
     );
   });
-  return openLibzmqSockets(settings, reports);
 }
 
 export function implementationFor({ sockets, listen, security }: ZmqSettings): "net" | "libzmq" {

@@ -6,6 +6,7 @@ import type { RefusalEvents } from "./refusal-events.ts";
 
 /** The ROUTER and the DEALERs of one transport. `src/zmtp` implements them over node:net, and `src/libzmq` over zeromq.js. */
 export interface Sockets {
+  readonly kind: "net" | "libzmq";
   /** The address of the ROUTER, with the port that the system has chosen. */
   readonly address: string;
   /** Passes every message that the ROUTER receives to `receiver`. Call this once, in the turn in which the sockets were opened. */

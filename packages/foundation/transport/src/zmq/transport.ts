@@ -58,6 +58,7 @@ export class ZmqTransport implements Transport, MessageSender {
   readonly id: NodeId;
   readonly address: string;
   readonly isSecured: boolean;
+  readonly sockets: Sockets["kind"];
   readonly #settings: ZmqSettings;
   readonly #counters: Counters;
   readonly #channels: Channels;
@@ -76,6 +77,7 @@ export class ZmqTransport implements Transport, MessageSender {
     const { counters, refused } = reports;
     this.id = id;
     this.isSecured = security !== undefined;
+    this.sockets = sockets.kind;
     this.address = settings.advertise ?? sockets.address;
     this.#settings = settings;
     this.#counters = counters;

@@ -15,6 +15,7 @@ export async function openNetSockets(settings: ZmqSettings, reports: Reports): P
   const router = new NetRouter({ settings, clock, counters: reports.counters, mechanism: server });
   const open = new Set<Promise<void>>();
   return {
+    kind: "net",
     address: await router.listen(),
     read(receiver) {
       router.receiver = receiver;
