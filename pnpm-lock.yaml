@@ -1602,6 +1602,9 @@ importers:
 
   packages/servers/zookeeper:
     dependencies:
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../services/console
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
@@ -1627,9 +1630,6 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
-      '@coterie/console':
-        specifier: workspace:^
-        version: link:../../services/console
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation

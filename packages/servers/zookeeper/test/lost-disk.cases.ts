@@ -40,5 +40,5 @@ test.serial("a leader and a server with an empty folder are no majority", async 
   await ensemble.stop(other);
   t.deepEqual(await Promise.all([isReady(leader), isReady(emptied)]), [false, false]);
   await until(() => !server(leader).followers().synced_followers);
-  t.true(server(emptied).awaitsVote);
+  t.truthy(await server(emptied).whyNotReady());
 });

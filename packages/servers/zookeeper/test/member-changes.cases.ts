@@ -15,7 +15,7 @@ const asking = (joining, leaving = "", from = -1) =>
 /** The leader of the voters 1 and 2. Its log fails with each of `failures` before it makes a change. */
 async function start(options = {}) {
   const [changes, failures] = [[], []];
-  const changeMembers = async ({ voters, learners, addresses }) => {
+  const changeMembers = async ({ voters, learners, addresses = {} }) => {
     changes.push(`${voters} | ${learners} | ${Object.entries(addresses).flat()}`);
     if (failures.length > 0) throw failures.shift();
     Object.assign(held.status, { voters, learners });

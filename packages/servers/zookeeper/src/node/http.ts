@@ -1,4 +1,5 @@
 import { createServer, type Server as HttpServer, type IncomingMessage } from "node:http";
+import { MetricsText } from "@coterie/service-kit/node";
 import { refusalOf } from "@coterie/service-kit/page-server";
 import { commandNames, runCommand } from "./admin-commands.ts";
 import type { Server } from "./server.ts";
@@ -8,21 +9,12 @@ type Answer = readonly [status: number, type: string, body: string];
 
 const plainText = "text/plain; charset=utf-8";
 const connectionsMax = 256;
-const readyMs = 2_000;
 /** As in ZooKeeper, these commands change the server even with the method GET. */
 const resetPath = /\/(stat_reset|srst|connection_stat_reset|crst)$/;
 
-/** A leader may have lost its majority, so only a read through the log shows that the ensemble works. */
 async function readiness(server: Server): Promise<Answer> {
-  if (server.problem !== undefined) return [503, plainText, `${server.problem}\n`];
-  if (server.status.leader === null) return [503, plainText, "There is no leader.\n"];
-  try {
-    await server.catchUp(readyMs);
-  } catch {
-    return [503, plainText, "This server does not reach a majority, or is still catching up.\n"];
-  }
-  if (server.awaitsVote) return [503, plainText, "This server has no vote until it has caught up.\n"];
-  return [200, plainText, "ok\n"];
+  const reason = await server.whyNotReady();
+  return [reason === undefined ? 200 : 503, plainText, `${reason ?? "ok"}\n`];
 }
 
 /** Serves the probes, and the paths for which `route` has an answer. */
@@ -72,10 +64,8 @@ export function prometheusListener(server: Server): HttpServer {
       process_cpu_seconds_total: (user + system) / 1e6,
       process_resident_memory_bytes: process.memoryUsage.rss(),
     };
-    const lines = Object.entries(values).map(
-      ([name, value]) =>
-        `# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n${name} ${value}\n`,
-    );
-    return [200, "text/plain; version=0.0.4; charset=utf-8", lines.join("")];
+    const text = new MetricsText();
+    for (const [name, value] of Object.entries(values)) text.add(name, value);
+    return [200, "text/plain; version=0.0.4; charset=utf-8", text.toString()];
   });
 }

@@ -1,6 +1,6 @@
 import { type Chosen, type Host, type NodeId, StoppedError, TimeoutError } from "@coterie/host";
-import { type Consensus, type FollowedLog, MembersChangeError, NotLeaderError } from "@coterie/log-engine";
-import { ChangeWaiter, LeaderDuty } from "@coterie/service-kit";
+import { type FollowedLog, MembersChangeError, NotLeaderError } from "@coterie/log-engine";
+import { type ChangeableGroup, ChangeWaiter, changeMembers, LeaderDuty } from "@coterie/service-kit";
 import { code } from "../core/codes.ts";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { addressesOf, configurationPath, readEnsemble, type Servers, votersOf } from "../core/ensemble.ts";
@@ -12,7 +12,6 @@ import { JuteWriter } from "../jute/writer.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 
 type Log = FollowedLog<Command, Result, null, null>;
-type Members = Pick<Consensus<never, never, never, never>, "changeMembers" | "status">;
 
 /** How long a reconfiguration may take. New servers get half of this time to respond. */
 const changeMs = 20_000;
@@ -82,7 +81,11 @@ export class MemberChanges {
     if (wanted === undefined || !("changeMembers" in this.#log)) return undefined;
     if (this.#log.status().leader !== this.#host.id) return retryMs;
     const { servers } = readEnsemble(ensembleOf(tree, this.#settings.configuration));
-    const isDone = await changeVoters(this.#log as unknown as Members, wanted.servers, votersOf(servers));
+    const isDone = await changeVoters(
+      this.#log as unknown as ChangeableGroup,
+      wanted.servers,
+      votersOf(servers),
+    );
     const now = this.#host.clock.wall();
     await this.#log.propose({ type: "reconfigured", isDone, now }, { timeoutMs: changeMs });
     return undefined;
@@ -104,20 +107,22 @@ function isTemporary(error: unknown): boolean {
  * Makes the listed servers the log's voters. Removed voters continue as followers until they are stopped. Returns whether the
  * change has succeeded. Throws errors that may be temporary.
  */
-async function changeVoters(members: Members, servers: Servers, listed: readonly NodeId[]): Promise<boolean> {
+async function changeVoters(
+  members: ChangeableGroup,
+  servers: Servers,
+  listed: readonly NodeId[],
+): Promise<boolean> {
   const voters = votersOf(servers);
-  const { voters: before, learners: followed } = members.status();
+  const { voters: before } = members.status();
   const areVoters = (ids: readonly NodeId[]): boolean =>
     ids.length === before.length && ids.every((id) => before.includes(id));
   if (areVoters(voters)) return true;
   // If the current configuration does not match the voters, the change would remove servers that no client asked to remove.
   if (!areVoters(listed)) return false;
-  const known = [...before, ...followed];
-  const learners = known.filter((id) => !voters.includes(id));
-  const isNew = (id: string): boolean => voters.includes(id) && !known.includes(id);
-  const addresses = Object.fromEntries(Object.entries(addressesOf(servers)).filter(([id]) => isNew(id)));
+  const addresses = addressesOf(servers);
   try {
-    await members.changeMembers({ voters, learners, addresses }, { timeoutMs: changeMs / 2 });
+    const options = { timeoutMs: changeMs / 2, addressOf: (id: NodeId) => addresses[id] };
+    await changeMembers(members, { type: "voters", voters }, options);
     return true;
   } catch (error) {
     if (isTemporary(error)) throw error;

@@ -15,6 +15,7 @@ import {
   readmitVoters,
 } from "@coterie/log-engine";
 import { LogClock, VoteKeeper } from "@coterie/service-kit";
+import { whyNotReady } from "@coterie/service-kit/node";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { readEnsemble, votersOf } from "../core/ensemble.ts";
 import { type Listener, ZooKeeperMachine } from "../core/machine.ts";
@@ -156,14 +157,9 @@ export class Server implements ZooKeeper, Listener {
     return version === 0 && voters.length > 0 ? voters : votersOf(servers);
   }
 
-  /** Whether this server has no vote yet, after a start with an empty or a restored folder. */
-  get awaitsVote(): boolean {
-    return this.#votes?.awaitsVote === true;
-  }
-
-  /** Why this server cannot do its work although it runs, such as a disk that hangs. */
-  get problem(): string | undefined {
-    return this.#host.health?.problems[0];
+  /** Why this server must get no clients; undefined if it is ready. */
+  whyNotReady(): Promise<string | undefined> {
+    return whyNotReady(this.#host, this.#log!, this.#votes);
   }
 
   get address(): string {

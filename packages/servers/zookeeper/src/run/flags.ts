@@ -4,7 +4,9 @@ import { ZooKeeperOptionError } from "../errors.ts";
 export const usage = `coterie-zookeeper [zoo.cfg] [--port PORT] [--address ADDRESS] [--data FOLDER] [-Dzookeeper.KEY=VALUE]...
                   [--id N --servers 1=HOST:PORT,2=HOST:PORT,3=HOST:PORT] [--secret-file FILE | --insecure]
                   [--listen-peers HOST:PORT] [--advertise HOST:PORT] [--join] [--protocol raft|zab]
-                  [--admin-port PORT] [--metrics-port PORT] [--jaas FILE] [--import HOST:PORT [--auth USER:PASSWORD]...]
+                  [--admin-port PORT] [--metrics-port PORT] [--console PORT] [--jaas FILE]
+                  [--import HOST:PORT [--auth USER:PASSWORD]...]
+coterie-zookeeper recover FOLDER [--accept-loss]
 
 Runs a server for ZooKeeper's clients. A single server needs only a data folder. In an ensemble, start each server
 with its own --id and the same --servers, the addresses that the servers use among themselves.
@@ -20,6 +22,7 @@ ZooKeeper, unless the file or --address names an address.
 --protocol      how the servers replicate; it must be the same on all servers, and cannot be changed later
 --admin-port    serves ZooKeeper's commands as JSON, and the probes /livez and /readyz
 --metrics-port  serves /metrics for Prometheus
+--console       serves pages with the nodes and sessions on 127.0.0.1; they ignore ACLs
 --jaas          ZooKeeper's file with the users for SASL
 --import        first imports the tree of a running ZooKeeper; --auth names users who may read all of it`;
 
@@ -38,6 +41,7 @@ const options = {
   advertise: text,
   "admin-port": text,
   "metrics-port": text,
+  console: text,
   jaas: text,
   protocol: text,
   import: text,
@@ -51,6 +55,7 @@ export interface Flags {
   readonly port: number | undefined;
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
+  readonly consolePort: number | undefined;
   readonly address: string | undefined;
   readonly data: string | undefined;
   readonly id: string | undefined;
@@ -85,6 +90,7 @@ export function parseFlags(args: readonly string[]): Flags | null {
     port: portOf("--port", values.port),
     adminPort: portOf("--admin-port", values["admin-port"]),
     metricsPort: portOf("--metrics-port", values["metrics-port"]),
+    consolePort: portOf("--console", values.console),
     address: values.address || undefined,
     data: values.data || undefined,
     id: values.id,

@@ -12,8 +12,6 @@ import { type Machine, readSources } from "./sources.ts";
 export interface Plan {
   readonly id: string;
   readonly data: string;
-  /** Whether no server has started on the data folder yet. */
-  readonly isNew: boolean;
   /** Addresses of the transport, such as `tcp://10.0.0.1:2888`. */
   readonly peers: Readonly<Record<string, string>>;
   readonly listen: string;
@@ -32,9 +30,7 @@ const wildcard = /^(0\.0\.0\.0|\[::\]):/;
 export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
   const { properties, isZooCfg } = await readSources(flags.file, flags.jvmFlags, machine);
   const written = configurationOf(properties);
-  const { path: data, isNew } = dataFolderOf(flags.data ?? written.data, (text) =>
-    properties.notices.add(text),
-  );
+  const { path: data } = dataFolderOf(flags.data ?? written.data, (text) => properties.notices.add(text));
   const servers = flags.servers ?? written.servers;
   const id = servers.size === 0 ? "1" : (flags.id ?? (await idOf(data, machine)));
   const own = servers.get(id);
@@ -56,7 +52,6 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
   return {
     id,
     data,
-    isNew,
     peers: Object.fromEntries([...servers].map(([other, at]) => [other, `tcp://${at}`])),
     listen: `tcp://${listen ?? "127.0.0.1:*"}`,
     advertise: advertise === undefined || advertise === listen ? undefined : `tcp://${advertise}`,
