@@ -3,7 +3,7 @@ import test from "ava";
 import { Catalog } from "../src/server/catalog.ts";
 import { DocumentStore } from "../src/server/document-store.ts";
 import { Inventory } from "../src/server/inventory.ts";
-import { within } from "../src/server/within.ts";
+import { timedCall } from "../src/server/timed-call.ts";
 
 const clock = { now: () => 0, wake: () => () => {} };
 
@@ -79,8 +79,8 @@ test("a store knows which documents are unsaved, the oldest first, and has every
 test("work that ends in time leaves no timer, which would keep the process alive", async (t) => {
   const timers = new Set();
   const wake = (_, callback) => timers.add(callback) && (() => timers.delete(callback));
-  const run = (work) => within({ now: () => 0, wake }, { timeoutMs: 30_000 }, "The work", work);
-  t.is(await run(async () => timers.size), 1);
+  const run = (work) => timedCall({ now: () => 0, wake }, { timeoutMs: 30_000 }, "The work", work);
+  t.is(await run(() => Promise.resolve().then(() => timers.size)), 1);
   await t.throwsAsync(run(() => Promise.reject(new Error("failed"))));
   t.is(timers.size, 0);
 });

@@ -1,3 +1,4 @@
+export { sleepUntil } from "@coterie/host";
 export type * from "./consensus.ts";
 export * from "./consensus-errors.ts";
 export { bootstrap, type FirstMembers, firstMembersOf, weightOf } from "./core/bootstrap.ts";
@@ -61,4 +62,3 @@ export { OutsiderError } from "./outsiders.ts";
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog } from "./replicated-log.ts";
-export { sleepUntil } from "./sleep-until.ts";

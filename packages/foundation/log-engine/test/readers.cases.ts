@@ -1,9 +1,7 @@
-import { getEventListeners } from "node:events";
 import test from "ava";
 import { idle, outcomeOf } from "../../node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
 import { Readers } from "../src/node/readers.ts";
-import { sleepUntil } from "../src/sleep-until.ts";
 
 /** Callers on a clock, a core and a state machine that the test controls. */
 class Scene {
@@ -89,21 +87,6 @@ test("a stale read waits while a snapshot is being restored, and can be interrup
   readers.refuseAll(() => new errors.StoppedError(false));
   await t.throwsAsync(stopped, { instanceOf: errors.StoppedError });
   t.is(readers.size, 0);
-});
-
-test("a pause ends at its time or with its signal, and leaves neither a timer nor a listener", async (t) => {
-  const scene = new Scene();
-  const abort = new AbortController();
-  const { signal } = abort;
-  const whole = sleepUntil(scene.clock, 10, signal);
-  scene.pass(10);
-  await whole;
-  t.is(getEventListeners(signal, "abort").length, 0);
-  const aborted = sleepUntil(scene.clock, 20, signal);
-  abort.abort(new Error("enough"));
-  await t.throwsAsync(aborted, { message: "enough" });
-  await t.throwsAsync(sleepUntil(scene.clock, 20, signal), { message: "enough" });
-  t.is(scene.wakes.size, 0);
 });
 
 test("a read needs no round trip only with a lease whose index is applied, or within its bound of staleness", async (t) => {

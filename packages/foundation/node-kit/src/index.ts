@@ -24,7 +24,7 @@ export { type Random, seededRandom } from "./random.ts";
 export { isSqliteLocked, retryWhileSqliteIsLocked, type SqliteConnection } from "./sqlite-locks.ts";
 export type { CannotBeStored, NoFaults, Storable } from "./storable.ts";
 export { type SystemClockOptions, systemClock } from "./system-clock.ts";
-export { Deadline, endsWithin, sleep, sleepUntil, within } from "./time-limits.ts";
+export { Deadline, endsWithin, sleep, sleepUntil, within, withTimeLimit } from "./time-limits.ts";
 export { isBytes, isDate, isError, kindOfValue, type ValueKind } from "./value-kind.ts";
 export { type WaitFailures, Waiting, type Without } from "./waiting.ts";
 export { withHost, withTransport } from "./with-host.ts";

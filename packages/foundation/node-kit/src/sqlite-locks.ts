@@ -1,4 +1,5 @@
 import { systemClock } from "./system-clock.ts";
+import { sleep } from "./time-limits.ts";
 
 /** A connection of `node:sqlite` or `better-sqlite3`. */
 export interface SqliteConnection {
@@ -45,6 +46,6 @@ export async function retryWhileSqliteIsLocked<Value>(
     } finally {
       if (ownMs > 0) setBusyTimeout(connection, ownMs);
     }
-    await new Promise<void>((resolve) => clock.wake(clock.now() + pauseMs, resolve));
+    await sleep(clock, pauseMs);
   }
 }

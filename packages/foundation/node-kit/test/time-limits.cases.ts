@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import test from "ava";
-import { Deadline, endsWithin, sleep, within } from "../src/index.ts";
+import { Deadline, endsWithin, sleep, within, withTimeLimit } from "../src/index.ts";
 import { HandClock, outcomeOf } from "./hand-clock.ts";
 
 const late = () => new RangeError("Late.");
@@ -44,6 +44,28 @@ test("time limits: a wait without a timeout sets no timer", (t) => {
   const clock = new HandClock();
   for (const name of ["within", "endsWithin", "race"]) void waits[name](clock, new Promise(() => {}), {});
   t.is(clock.wakes.size, 0);
+});
+
+test("time limits: the signal of the work is aborted only at the limit", async (t) => {
+  const [clock, signals] = [new HandClock(), []];
+  const run = (work, timedOut) =>
+    outcomeOf(withTimeLimit(clock, 2_000, (signal) => signals.push(signal) && work(signal), timedOut));
+  const outcomes = [
+    run(async () => 7),
+    run(() => Promise.reject(new TypeError())),
+    run(() => new Promise(() => {})),
+    run((signal) => new Promise((_, reject) => signal.addEventListener("abort", reject)), late),
+  ];
+  await clock.pass(2_000);
+  t.deepEqual(
+    outcomes.map(({ is }) => is),
+    ["done", "TypeError", "TimeoutError", "RangeError"],
+  );
+  t.deepEqual(
+    signals.map(({ reason }) => reason),
+    [undefined, undefined, outcomes[2].error, outcomes[3].error],
+  );
+  t.like(outcomes[2].error, { message: "There was no answer within 2 s.", mayCommit: true });
 });
 
 test("deadline: all steps share the time and the signal", async (t) => {

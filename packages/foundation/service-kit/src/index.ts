@@ -1,8 +1,8 @@
+export { endsWithin } from "@coterie/host";
 export { Admission, type AdmissionOptions } from "./admission.ts";
 export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
 export { ChangeWaiter } from "./change-waiter.ts";
 export { ClockJumps } from "./clock-jumps.ts";
-export { endsWithin } from "./ends-within.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
 export { LeaseDeadline } from "./lease-deadline.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";

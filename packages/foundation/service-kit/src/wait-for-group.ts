@@ -1,6 +1,5 @@
-import type { Host } from "@coterie/host";
+import { endsWithin, type Host } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
-import { endsWithin } from "./ends-within.ts";
 
 interface Log {
   status(): Pick<LogStatus, "leader" | "appliedIndex">;

@@ -5,8 +5,8 @@ import { transactionId } from "../src/core/transaction-id.ts";
 import { fingerprint } from "../src/node/fingerprint.ts";
 import { RunningTransaction } from "../src/node/running-transaction.ts";
 import { TaskRunner } from "../src/node/task-runner.ts";
+import { DatabaseServer } from "../src/participants/database-server.ts";
 import { RecoverySchedule } from "../src/participants/recovery-schedule.ts";
-import { TimeLimits } from "../src/participants/time-limits.ts";
 
 const id = (serial) => transactionId({ node: "a", log: "log", startedAt: 1_000, serial });
 
@@ -62,7 +62,7 @@ test("an answer that comes after its time limit is handed over for clean-up", as
     [100, ["TimeoutError", "late"]],
   ]) {
     const [clock, answer, events] = [new ManualClock(), Promise.withResolvers(), []];
-    new TimeLimits("db", clock)
+    new DatabaseServer("db", clock)
       .within(answer.promise, 100, () => events.push("late"))
       .then(
         () => events.push("resolved"),
@@ -83,7 +83,9 @@ test("a query is awaited while its server is busy, and counts if it ends during 
       if (++checks === 3 && ends) answer.resolve("rows");
       return checks < 3;
     };
-    const result = new TimeLimits("db", clock).whileBusy(answer.promise, isBusy).catch(({ name }) => name);
+    const result = new DatabaseServer("db", clock)
+      .whileBusy(answer.promise, isBusy)
+      .catch(({ name }) => name);
     await clock.pass(20_000);
     t.deepEqual([await result, checks], [ends ? "rows" : "TimeoutError", 3]);
   }

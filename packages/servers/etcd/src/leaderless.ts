@@ -1,6 +1,5 @@
-import type { Clock } from "@coterie/host";
+import { type Clock, sleep } from "@coterie/host";
 import * as errors from "./etcd-errors.ts";
-import { pause } from "./timers.ts";
 
 /** etcd's default election timeout. */
 const checkMs = 1_000;
@@ -37,7 +36,7 @@ export class LeaderlessTimer {
     // During a longer outage, calls are rejected at once.
     const deadline = now - this.#rejectedAt < electionMs ? now : now + electionMs;
     while (this.#clock.now() < deadline) {
-      await pause(this.#clock, pollMs);
+      await sleep(this.#clock, pollMs);
       if (this.#hasLeader()) return;
     }
     this.#rejectedAt = this.#clock.now();

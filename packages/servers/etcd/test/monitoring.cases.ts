@@ -2,9 +2,9 @@ import test from "ava";
 import { Health } from "../src/monitoring/health.ts";
 import { LogSampler } from "../src/monitoring/log-sampler.ts";
 import { PeerProbes } from "../src/monitoring/peer-probes.ts";
+import { repeat } from "../src/repeat.ts";
 import { warnOfLostDisk } from "../src/run/lost-disk.ts";
 import { compactRegularly } from "../src/service/auto-compaction.ts";
-import { repeat } from "../src/timers.ts";
 import { Cluster } from "./cluster.ts";
 
 async function start(leader = "a") {

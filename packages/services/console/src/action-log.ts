@@ -1,6 +1,5 @@
-import { type Clock, errorText } from "@coterie/host";
+import { type Clock, endsWithin, errorText, withTimeLimit } from "@coterie/host";
 import { shortened } from "./format.ts";
-import { withTimeLimit } from "./time-limit.ts";
 
 /** An action that a user has started. */
 export interface ActionRecord {
@@ -56,7 +55,7 @@ export class ActionLog {
     work: (signal: AbortSignal) => Promise<string>,
   ): Promise<ActionRecord> {
     const entry = this.#entries.get(id) ?? this.#start(id, about, work);
-    await withTimeLimit(this.#clock, patienceMs, () => entry.ended).catch(() => {});
+    await endsWithin(this.#clock, entry.ended, { timeoutMs: patienceMs });
     return entry.record;
   }
 

@@ -1,10 +1,9 @@
 import { createHash } from "node:crypto";
-import { type Clock, errorText } from "@coterie/host";
+import { type Clock, errorText, withTimeLimit } from "@coterie/host";
 import type { ActionLog, ActionRecord } from "./action-log.ts";
 import { shortened } from "./format.ts";
 import { enteredValue, type Order } from "./forms.ts";
 import type { ActionContext, Panel } from "./panel.ts";
-import { withTimeLimit } from "./time-limit.ts";
 import type { Question } from "./views/question.ts";
 import type { Visit } from "./views/visit.ts";
 

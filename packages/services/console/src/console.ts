@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type Clock, errorText } from "@coterie/host";
+import { type Clock, errorText, withTimeLimit } from "@coterie/host";
 import { FOREIGN_ORIGIN } from "@coterie/service-kit/page-server";
 import {
   type Access,
@@ -23,7 +23,6 @@ import type { ConsoleOptions } from "./options.ts";
 import { pagerFor } from "./paging.ts";
 import type { Figure, Panel } from "./panel.ts";
 import { type Decision, historyPanel, historyTitle } from "./panels/history.ts";
-import { withTimeLimit } from "./time-limit.ts";
 import { type Notice, renderFrame, renderMessage, renderNotice, sectionOf } from "./views/frame.ts";
 import { renderList, type Tab } from "./views/list.ts";
 import { type Reported, renderOverview } from "./views/overview.ts";

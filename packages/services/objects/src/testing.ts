@@ -1,4 +1,4 @@
-import { type Clock, type Host, seededRandom, systemClock } from "@coterie/host";
+import { type Clock, type Host, seededRandom, sleepUntil, systemClock } from "@coterie/host";
 import { createFixedLeaderLog } from "@coterie/log-engine/testing";
 import { memoryDisk } from "@coterie/storage";
 import { createStore, type Store } from "@coterie/store";
@@ -73,7 +73,7 @@ export async function testObjects<Types extends Definitions>(
         return;
       }
       const began = system.now();
-      await new Promise<void>((resolve) => system.wake(began + (isBusy ? 0 : 1), resolve));
+      await sleepUntil(system, began + (isBusy ? 0 : 1));
       // While other tests block the event loop, the work cannot proceed, so that time does not count.
       if (until > 0) until += Math.max(0, system.now() - began - turnMsMax);
     }

@@ -1,6 +1,7 @@
 import {
   type Chosen,
   chooseOptions,
+  endsWithin,
   guarded,
   type Host,
   OptionError,
@@ -9,7 +10,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-kit";
 import { Destination, isUnreachable, type Services } from "./destination.ts";
 import { OutboxDeliveryError, OutboxDuplicateError } from "./errors.ts";
 import { type RelayOptions, relayTable } from "./options.ts";

@@ -3,6 +3,7 @@ import {
   isSqliteLocked,
   OptionError,
   retryWhileSqliteIsLocked,
+  sleep,
   systemClock,
 } from "@coterie/host";
 import { type OutboxOptions, outboxTable } from "./options.ts";
@@ -115,7 +116,7 @@ export async function openSqliteOutbox(
     },
     text: (value) => `CAST(x'${Buffer.from(value).toString("hex")}' AS TEXT)`,
     isInUse: () => isInTransaction(connection),
-    pause: () => new Promise((resolve) => systemClock().wake(0, resolve)),
+    pause: () => sleep(systemClock(), 0),
   };
   const found = await database.query(
     ["SELECT 1 FROM sqlite_master WHERE name = ? COLLATE NOCASE", [table]],

@@ -1,14 +1,15 @@
 import {
   type Clock,
   chooseOptions,
+  endsWithin,
   guarded,
   OptionError,
   StoppedError,
+  sleep,
   type Wait,
   withoutContext,
 } from "@coterie/host";
 import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
-import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
 import type { Report } from "./assignment/controller.ts";
 import { checkOptions, type WorkOptions, workerTable } from "./options.ts";
 
@@ -146,7 +147,7 @@ export class AssignedWorker<Body> implements Consumer {
   /** Pauses after a turn without a task. Other workers were faster, or the queue is delivering to a single process for now. */
   #pause(): Promise<void> {
     const ms = Math.min(pauseMsMax, pauseMs * 2 ** this.#misses++);
-    return new ChangeWaiter(this.#clock).next([this.#closing.signal], this.#clock.now() + ms);
+    return sleep(this.#clock, ms, this.#closing.signal).catch(() => {});
   }
 
   /** Handles a task like a queue's `notify` method. The queue repeats acknowledgements until the group has applied them. */

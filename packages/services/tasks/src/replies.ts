@@ -1,18 +1,21 @@
 import {
   BusyError,
+  type Deadline,
+  endsWithin,
   guarded,
   type Host,
   nextOpening,
   StoppedError,
+  sleep,
   TimeoutError,
   Waiting,
 } from "@coterie/host";
 import { type Consumer, type PutOptions, type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { ChangeWaiter, endsWithin } from "@coterie/service-kit";
+import { ChangeWaiter } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
 import { TaskCancelledError, TaskFailedError } from "./errors.ts";
+import { awaitQueues, openQueue } from "./open-queue.ts";
 import { ProgressReports } from "./progress.ts";
-import type { RemainingTime } from "./remaining-time.ts";
 
 /** Where to send replies: a queue, and the number of the call. */
 export interface ReplyTo {
@@ -93,13 +96,13 @@ export class Replies {
     task: string,
     put: (replyTo: ReplyTo) => Promise<number>,
     onProgress: ((progress: unknown) => void) | undefined,
-    time: RemainingTime,
+    time: Deadline,
   ): Promise<unknown> {
     // All callers share the consumer, so each caller first waits for its queue with the caller's own limit.
-    if (this.#consumer === undefined) await time.open(this.#queues, this.#name, queueOptions);
+    if (this.#consumer === undefined) await openQueue(time, this.#queues, this.#name, queueOptions);
     if (!this.#closed) {
       this.#consumer ??= this.#listen();
-      await time.wait(this.#consumer);
+      await awaitQueues(time, this.#consumer);
     }
     if (this.#closed) throw this.#closed();
     this.#lastCall ??= randomStart(this.#host);
@@ -191,7 +194,7 @@ export class Replies {
       } catch (error) {
         if (!isPassing(error) || clock.now() >= Math.min(until, this.#giveUpAt))
           return this.#send(to, { unsent: { ...done, reason: reasonOf(error) } }, { id }).catch(() => {});
-        await new Promise<void>((resolve) => clock.wake(clock.now() + retryMs, resolve));
+        await sleep(clock, retryMs);
       }
   }
 
@@ -233,7 +236,7 @@ export class Replies {
     this.#giveUpAt = Math.min(this.#giveUpAt, this.#host.clock.now() + closingMsMax);
   }
 
-  async dispose(error: () => Error, time: RemainingTime): Promise<void> {
+  async dispose(error: () => Error, time: Deadline): Promise<void> {
     this.#closed = error;
     this.#outputs.refuseAll(
       () =>

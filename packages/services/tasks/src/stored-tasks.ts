@@ -1,4 +1,4 @@
-import { type Clock, isDate, OptionError, type Wait } from "@coterie/host";
+import { type Clock, Deadline, endsWithin, isDate, OptionError, type Wait } from "@coterie/host";
 import {
   type Counts,
   type ErrorInfo,
@@ -9,8 +9,8 @@ import {
   type Queue,
   type Queues,
 } from "@coterie/queue";
+import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";
-import { RemainingTime } from "./remaining-time.ts";
 import type { Replies, ReplyTo } from "./replies.ts";
 
 /** The message for a task in its queue. */
@@ -101,7 +101,7 @@ export class StoredTasks {
       throw new OptionError(
         `state must be "waiting", "delayed", "running" or "failed", not ${String(state)}.`,
       );
-    const time = new RemainingTime(this.#clock, read);
+    const time = new Deadline(this.#clock, read);
     const queue = state === "failed" ? await this.#deadLettersOf(name, read) : this.#queues.existing(name);
     const wanted = state === "failed" ? undefined : messageStates[state];
     const page = await queue
@@ -131,7 +131,7 @@ export class StoredTasks {
   }
 
   async cancel(id: number, wait: Wait): Promise<boolean> {
-    const time = new RemainingTime(this.#clock, wait);
+    const time = new Deadline(this.#clock, wait);
     for (;;) {
       const message = await this.#find(id, time.left);
       if (message === null || message.state === "held") return false;
@@ -144,14 +144,15 @@ export class StoredTasks {
         attempts: message.attempt,
         hasChildren: message.childrenLeft !== undefined,
       };
-      if (replyTo !== undefined) await time.wait(this.#replies.sendCancelled(replyTo, done)).catch(() => {});
+      if (replyTo !== undefined)
+        await endsWithin(this.#clock, this.#replies.sendCancelled(replyTo, done), time.left);
       return true;
     }
   }
 
   async reschedule(id: number, due: Date | number, wait: Wait): Promise<boolean> {
     if (isDate(due) && Number.isNaN(due.getTime())) throw new OptionError("reschedule got an invalid date.");
-    const time = new RemainingTime(this.#clock, wait);
+    const time = new Deadline(this.#clock, wait);
     const message = await this.#find(id, time.left);
     if (message === null || message.death !== undefined) return false;
     const delayMs = isDate(due) ? Math.max(0, due.getTime() - this.#clock.wall()) : due;
@@ -159,7 +160,7 @@ export class StoredTasks {
   }
 
   async retry(id: number, wait: Wait): Promise<boolean> {
-    const time = new RemainingTime(this.#clock, wait);
+    const time = new Deadline(this.#clock, wait);
     const message = await this.#find(id, time.left);
     if (message?.death === undefined) return false;
     return (await this.#queues.existing(message.queue).move([id], message.death.queue, time.left)).length > 0;
@@ -167,7 +168,7 @@ export class StoredTasks {
 
   /** Goes through the failed tasks once, by id. So it ends even if the tasks fail again at once. */
   async retryAll(name: string, wait: Wait): Promise<number> {
-    const time = new RemainingTime(this.#clock, wait);
+    const time = new Deadline(this.#clock, wait);
     const dead = await this.#deadLettersOf(name, time.left);
     let count = 0;
     try {
@@ -193,8 +194,8 @@ export class StoredTasks {
 
   /** Creates the queue, so that a name can be paused before its first task. */
   async pause(name: string, wait: Wait): Promise<void> {
-    const time = new RemainingTime(this.#clock, wait);
-    await (await time.open(this.#queues, name)).pause(time.left);
+    const time = new Deadline(this.#clock, wait);
+    await (await openQueue(time, this.#queues, name)).pause(time.left);
   }
 
   async resume(name: string, wait: Wait): Promise<void> {

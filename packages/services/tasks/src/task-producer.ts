@@ -1,7 +1,7 @@
-import type { Clock, Wait } from "@coterie/host";
+import { type Clock, Deadline, type Wait } from "@coterie/host";
 import type { Flow, PutOptions, Queue, Queues } from "@coterie/queue";
 import { type AddedTask, addedTasksOf, flowsOf, type NewTask } from "./flows.ts";
-import { RemainingTime } from "./remaining-time.ts";
+import { openQueue } from "./open-queue.ts";
 import type { Replies, ReplyTo } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 
@@ -23,13 +23,13 @@ export class TaskProducer {
   }
 
   async add(name: string, input: unknown, options: PutOptions): Promise<number> {
-    const time = new RemainingTime(this.#clock, options);
-    return put(await time.open(this.#queues, name), { input }, options, time);
+    const time = new Deadline(this.#clock, options);
+    return put(await openQueue(time, this.#queues, name), { input }, options, time);
   }
 
   async run(name: string, input: unknown, options: PutOptions, onProgress: Listener): Promise<unknown> {
-    const time = new RemainingTime(this.#clock, options);
-    const queue = await time.open(this.#queues, name);
+    const time = new Deadline(this.#clock, options);
+    const queue = await openQueue(time, this.#queues, name);
     return this.#replies.ask(
       name,
       (replyTo) => put(queue, { input, replyTo }, options, time),
@@ -39,14 +39,14 @@ export class TaskProducer {
   }
 
   async addAll(tasks: readonly NewTask[], options: AddAllOptions): Promise<AddedTask[]> {
-    const time = new RemainingTime(this.#clock, options);
+    const time = new Deadline(this.#clock, options);
     const flows = await this.#prepare(tasks, time);
     const ids = await this.#queues.putFlow(flows, { ...options, ...time.left });
     return addedTasksOf(flows, ids.values());
   }
 
   async runFlow(task: NewTask, options: AddAllOptions, onProgress: Listener): Promise<unknown> {
-    const time = new RemainingTime(this.#clock, options);
+    const time = new Deadline(this.#clock, options);
     const root = (await this.#prepare([task], time))[0]!;
     const putFlow = async (replyTo: ReplyTo): Promise<number> => {
       const body = { ...(root.body as TaskMessage<unknown>), replyTo };
@@ -55,18 +55,13 @@ export class TaskProducer {
     return this.#replies.ask(task.name, putFlow, onProgress, time);
   }
 
-  async #prepare(tasks: readonly NewTask[], time: RemainingTime): Promise<Flow[]> {
+  async #prepare(tasks: readonly NewTask[], time: Deadline): Promise<Flow[]> {
     const { flows, names } = flowsOf(tasks);
-    await Promise.all([...names].map((name) => time.open(this.#queues, name)));
+    await Promise.all([...names].map((name) => openQueue(time, this.#queues, name)));
     return flows;
   }
 }
 
-function put(
-  queue: Queue,
-  body: TaskMessage<unknown>,
-  options: PutOptions,
-  time: RemainingTime,
-): Promise<number> {
+function put(queue: Queue, body: TaskMessage<unknown>, options: PutOptions, time: Deadline): Promise<number> {
   return queue.put(body, { ...options, keyOrder: options.keyOrder ?? "due", ...time.left });
 }

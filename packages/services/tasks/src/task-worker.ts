@@ -1,6 +1,5 @@
-import type { Host, Wait } from "@coterie/host";
+import { endsWithin, type Host, type Wait } from "@coterie/host";
 import type { Consumer } from "@coterie/queue";
-import { endsWithin } from "@coterie/service-kit";
 import type { Attempts } from "./attempts.ts";
 import { checkOptions } from "./options.ts";
 

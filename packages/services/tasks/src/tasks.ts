@@ -1,5 +1,7 @@
 import {
   chooseOptions,
+  Deadline,
+  endsWithin,
   type Host,
   type NoFaults,
   OptionError,
@@ -8,7 +10,6 @@ import {
   type Wait,
 } from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, QueueOptions, Queues } from "@coterie/queue";
-import { endsWithin } from "@coterie/service-kit";
 import { Assigner } from "./assigner.ts";
 import { Attempts, type TaskHandler } from "./attempts.ts";
 import type { AddedTask, NewTask } from "./flows.ts";
@@ -23,7 +24,6 @@ import {
   tasksTable,
   type WorkOptions,
 } from "./options.ts";
-import { RemainingTime } from "./remaining-time.ts";
 import { Replies } from "./replies.ts";
 import { type ScheduleInfo, Schedules } from "./schedules/schedules.ts";
 import {
@@ -293,7 +293,7 @@ class QueuedTasks implements Tasks {
 
   async drain(wait: Wait = {}): Promise<void> {
     checkOptions("drain", wait, "{ timeoutMs: 8_000 }");
-    const time = new RemainingTime(this.#host.clock, wait);
+    const time = new Deadline(this.#host.clock, wait);
     this.#isClosing = true;
     this.#unserved[Symbol.dispose]();
     this.#replies.limitRetries();
@@ -305,7 +305,7 @@ class QueuedTasks implements Tasks {
 
   async close(wait: Wait = {}): Promise<void> {
     checkOptions("close", wait, "{ timeoutMs: 8_000 }");
-    const time = new RemainingTime(this.#host.clock, wait);
+    const time = new Deadline(this.#host.clock, wait);
     await this.drain(wait);
     this.#isClosed = true;
     this.#assigner?.[Symbol.dispose]();

@@ -1,10 +1,11 @@
 // Calls with several steps, one of which fails, is slow, or meets another call.
-import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
+
+import { BusyError, Deadline, StoppedError, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { Attempts } from "../src/attempts.ts";
 import { createBalancer, createTasks } from "../src/index.ts";
-import { RemainingTime } from "../src/remaining-time.ts";
+import { openQueue } from "../src/open-queue.ts";
 import { Replies } from "../src/replies.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
 import { StoredTasks } from "../src/stored-tasks.ts";
@@ -20,7 +21,7 @@ test("callers share the opening of a queue only with callers that have the same 
     open: (name, { timeoutMs }) =>
       opens[opens.push({ name, timeoutMs, ...Promise.withResolvers() }) - 1].promise,
   };
-  const open = (name, wait) => nameOf(new RemainingTime(clock, wait).open(queues, name));
+  const open = (name, wait) => nameOf(openQueue(new Deadline(clock, wait), queues, name));
   const waits = [{ timeoutMs: 10, signal: abort.signal }, { timeoutMs: 99 }, { timeoutMs: 5_000 }, {}];
   const calls = [...waits.map((wait) => open("1", wait)), open(1, {})];
   t.deepEqual(
@@ -155,7 +156,7 @@ function replies() {
     queues,
   );
   const ask = (put = async () => 7, wait = {}) =>
-    nameOf(own.ask("job", put, undefined, new RemainingTime(clock, wait)));
+    nameOf(own.ask("job", put, undefined, new Deadline(clock, wait)));
   const answered = (replyTo) => queue.handler({ body: { ...replyTo, output: "early" } });
   return { clock, puts, queue, queues, own, ask, answered };
 }
@@ -167,14 +168,14 @@ test("calls share one consumer of replies, which is opened again after a failure
   t.is(await ask(), "BusyError false");
   t.deepEqual([await Promise.all([ask(answered), ask(answered)]), queue.consumers], [["early", "early"], 1]);
   t.is(await ask(busy, { timeoutMs: 9_000 }), "BusyError false");
-  await own.dispose(() => new RangeError(), new RemainingTime(clock, {}));
+  await own.dispose(() => new RangeError(), new Deadline(clock, {}));
   t.deepEqual([queue.consumers, clock.alarms.size], [0, 0]);
 
   for (const turns of [0, 1, 2, 3, 4, 5, 6]) {
     const { ask, own, queue } = replies();
     const call = ask();
     for (let i = 0; i < turns; i++) await undefined;
-    await own.dispose(() => new RangeError(), new RemainingTime(clock, {}));
+    await own.dispose(() => new RangeError(), new Deadline(clock, {}));
     t.regex(await call, /^(Range|Stopped)Error/);
     t.falsy(queue.consumers);
   }

@@ -7,7 +7,7 @@ import {
   documentSource,
   type SyncSource,
 } from "@coterie/crdt";
-import { bytesCodec, type Channel, type Host, processIdOf } from "@coterie/host";
+import { bytesCodec, type Channel, type Host, processIdOf, sleep } from "@coterie/host";
 import { openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { type Exchanged, limits, type SharedTexts, texts } from "../page/shared-texts.ts";
 
@@ -111,9 +111,7 @@ class SharedDocuments implements Documents {
   #save(): Promise<void> {
     this.#next ??= (async () => {
       await this.#saving;
-      await new Promise<void>((resolve) => {
-        this.#host.clock.wake(this.#host.clock.now() + batchMs, resolve);
-      });
+      await sleep(this.#host.clock, batchMs);
       this.#saving = this.#next;
       this.#next = undefined;
       const writer = await this.#snapshots.begin(new Uint8Array(0));

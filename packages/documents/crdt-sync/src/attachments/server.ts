@@ -7,8 +7,8 @@ import { Companions } from "../server/companions.ts";
 import type { Documents } from "../server/documents.ts";
 import { checkedName } from "../server/names.ts";
 import type { Handlers } from "../server/requests.ts";
+import { timedCall } from "../server/timed-call.ts";
 import { TurnsByName } from "../server/turns.ts";
-import { within } from "../server/within.ts";
 
 /** The attachments of all documents. The methods throw `RequestError`, `DocumentDeletedError` and disk errors. */
 export interface ServerAttachments {
@@ -62,7 +62,7 @@ export class Attachments implements ServerAttachments {
   }
 
   put(document: string, file: Uint8Array, wait: Wait = {}): Promise<string> {
-    return within(this.#clock, wait, "The upload", async () => {
+    return timedCall(this.#clock, wait, "The upload", async () => {
       checkedName(document);
       const { attachmentBytesMax } = this.#limits;
       if (!isBytes(file)) throw new RequestError("invalid", "An attachment must be a Uint8Array.");
@@ -100,7 +100,7 @@ export class Attachments implements ServerAttachments {
   }
 
   get(document: string, id: string, wait: Wait = {}): Promise<Uint8Array | undefined> {
-    return within(this.#clock, wait, "The download", async () => {
+    return timedCall(this.#clock, wait, "The download", async () => {
       checkedName(document, true);
       if (!isId(id)) return undefined;
       // Another server may have stored or deleted the attachment.
@@ -113,7 +113,7 @@ export class Attachments implements ServerAttachments {
   }
 
   list(document: string, wait: Wait = {}): Promise<readonly string[]> {
-    return within(this.#clock, wait, "The list of attachments", async () => {
+    return timedCall(this.#clock, wait, "The list of attachments", async () => {
       const ids: string[] = [];
       for (const id of this.#files.keys(checkedName(document, true)))
         if ((await this.#files.bytes(document, id)) > DELETED_BYTES_MAX || (await this.get(document, id)))
@@ -123,7 +123,7 @@ export class Attachments implements ServerAttachments {
   }
 
   delete(document: string, id: string, wait: Wait = {}): Promise<void> {
-    return within(this.#clock, wait, "The deletion", async () => {
+    return timedCall(this.#clock, wait, "The deletion", async () => {
       if ((await this.get(document, id)) === undefined) return;
       await this.#files.use(document, ({ root }) => root.file.set(new Uint8Array()), { key: id });
     });

@@ -16,7 +16,7 @@ import type { Documents } from "../server/documents.ts";
 import { checkedName } from "../server/names.ts";
 import type { Handlers, PageRequest } from "../server/requests.ts";
 import type { SharedDocument } from "../server/shared-document.ts";
-import { within } from "../server/within.ts";
+import { timedCall } from "../server/timed-call.ts";
 import { savedVersionOf } from "./archive.ts";
 import type { DocumentHistory } from "./interface.ts";
 import { Keeper } from "./keeper.ts";
@@ -72,7 +72,7 @@ export class Histories {
     return historyFrom({
       model: () => model,
       request: (method, body, wait) =>
-        within(this.#host.clock, wait, `The history of ${document}`, async () => {
+        timedCall(this.#host.clock, wait, `The history of ${document}`, async () => {
           const request = {
             document: checkedName(document, true),
             user: "",

@@ -1,11 +1,19 @@
-import { errorText, type Host, StoppedError, TimeoutError, type Wait } from "@coterie/node-kit";
+import {
+  endsWithin,
+  errorText,
+  type Host,
+  StoppedError,
+  sleep,
+  TimeoutError,
+  type Wait,
+} from "@coterie/node-kit";
 import { isDamage } from "@coterie/storage";
 import { DocumentDeletedError } from "../errors.ts";
 import type { Documents } from "./documents.ts";
 import { isCompanion } from "./names.ts";
 import { type ChangesResponse, type PageSelection, PeerCalls } from "./peer-calls.ts";
 import type { CopySources } from "./repairs.ts";
-import { within } from "./within.ts";
+import { timedCall } from "./timed-call.ts";
 
 /** With `keepAll`, how often a server asks each peer for its changes. */
 const POLL_MS = 5_000;
@@ -104,16 +112,12 @@ export class Copier implements CopySources {
       });
       if (source.isSilent && !isUnknown) return;
       const timeoutMs = source.isSilent ? SILENT_PATIENCE_MS : PATIENCE_MS;
-      await within(clock, { timeoutMs }, name, () => ended).catch(() => {
-        source.isSilent = true;
-      });
+      if (!(await endsWithin(clock, ended, { timeoutMs }))) source.isSilent = true;
     });
     await Promise.all(asked);
     const timeoutMs = this.#firstContactByMs - clock.now();
     if (isUnknown && asked.length > 0 && timeoutMs > 0 && !this.#isClosed)
-      await within(clock, { timeoutMs }, name, () =>
-        Promise.race([firstAnswer.promise, this.#closed.promise]),
-      ).catch(() => {});
+      await endsWithin(clock, Promise.race([firstAnswer.promise, this.#closed.promise]), { timeoutMs });
     if (damage !== undefined && !this.#documents.catalog.has(name)) throw damage;
   }
 
@@ -131,7 +135,7 @@ export class Copier implements CopySources {
     };
     const all = Promise.all(this.#peers().map(ask));
     await Promise.race([all, firstCopy.promise]);
-    await within(this.#host.clock, { timeoutMs: PATIENCE_MS }, name, () => all).catch(() => {});
+    await endsWithin(this.#host.clock, all, { timeoutMs: PATIENCE_MS });
     if (deleted !== undefined) {
       // Not awaited, because the deletion waits for the opening that has called this method.
       if (!isCompanion(name)) this.#documents.deletion.delete(name).catch(() => {});
@@ -146,15 +150,14 @@ export class Copier implements CopySources {
     const { clock } = this.#host;
     if (this.#peers().length > 0) return false;
     while (this.#peers().length === 0 && clock.now() < this.#firstContactByMs && !this.#isClosed)
-      await within(clock, { timeoutMs: RETRY_MS }, "", () => this.#closed.promise).catch(() => {});
+      await endsWithin(clock, this.#closed.promise, { timeoutMs: RETRY_MS });
     return this.#peers().length > 0 && !this.#isClosed;
   }
 
   /** Tells the peers that a document was deleted. Peers that miss it learn it when they next open or copy the document. */
   async spreadDeletion(name: string): Promise<void> {
-    const told = (): Promise<unknown> =>
-      Promise.allSettled(this.#peers().map((peer) => this.#calls.askToDelete(peer, name)));
-    await within(this.#host.clock, { timeoutMs: PATIENCE_MS }, name, told).catch(() => {});
+    const told = Promise.allSettled(this.#peers().map((peer) => this.#calls.askToDelete(peer, name)));
+    await endsWithin(this.#host.clock, told, { timeoutMs: PATIENCE_MS });
   }
 
   /** Resolves once all peers have checked their pages' rights again. */
@@ -165,7 +168,7 @@ export class Copier implements CopySources {
     const missing = new Set(this.#peers());
     const ask = (peer: string): Promise<boolean> =>
       this.#calls.askToReauthorize(peer, pages).then(() => missing.delete(peer));
-    await within(this.#host.clock, { signal, timeoutMs }, "", () =>
+    await timedCall(this.#host.clock, { signal, timeoutMs }, "", () =>
       Promise.allSettled([...missing].map(ask)),
     ).catch(() => signal?.throwIfAborted());
     for (const peer of missing) if (!this.#peers().includes(peer)) missing.delete(peer);
@@ -193,13 +196,13 @@ export class Copier implements CopySources {
         } catch (error) {
           if (!isAwaited(peer)) break;
           failures.set(peer, error);
-          await new Promise<void>((resolve) => clock.wake(clock.now() + RETRY_MS, resolve));
+          await sleep(clock, RETRY_MS);
         }
       }
       failures.delete(peer);
     };
     try {
-      await within(clock, { signal, timeoutMs }, "", () => Promise.all(this.#peers().map(exchange)));
+      await timedCall(clock, { signal, timeoutMs }, "", () => Promise.all(this.#peers().map(exchange)));
     } catch (error) {
       if (!(error instanceof TimeoutError) || signal?.aborted) throw error;
       const reasons = [...failures].map(([peer, reason]) => `${peer} (${errorText(reason)})`).join(", ");

@@ -3,7 +3,7 @@ import { DocumentCopyError, DocumentDeletedError } from "../errors.ts";
 import { type ListOptions, listTable } from "../options.ts";
 import type { Documents } from "./documents.ts";
 import { checkedName, isCompanion, NAME_BYTES_MAX } from "./names.ts";
-import { within } from "./within.ts";
+import { timedCall } from "./timed-call.ts";
 
 export interface DocumentInfo {
   readonly name: string;
@@ -51,7 +51,7 @@ export class Inventory {
     const { after, limit, prefix } = chooseOptions("list", options, listTable);
     const { catalog } = this.#documents;
     const { names, next } = catalog.page({ after: after || undefined, limit, prefix, skipsCompanions: true });
-    return within(this.#clock, { signal, timeoutMs }, "The list of documents", async () => {
+    return timedCall(this.#clock, { signal, timeoutMs }, "The list of documents", async () => {
       const documents: DocumentInfo[] = [];
       // In small groups, so that few files are open at a time.
       for (let i = 0; i < names.length && !signal?.aborted; i += 16) {
@@ -63,11 +63,11 @@ export class Inventory {
   }
 
   async *export(wait: Wait = {}): AsyncGenerator<ExportedDocument, void, void> {
-    await within(this.#clock, wait, "The export", () => this.#documents.repairs.whenComplete());
+    await timedCall(this.#clock, wait, "The export", () => this.#documents.repairs.whenComplete());
     for (let after: string | undefined; ; ) {
       const [name] = this.#documents.catalog.page({ after, limit: 1 }).names;
       if (name === undefined) return;
-      const bytes = await within(this.#clock, wait, `The export of ${name}`, () =>
+      const bytes = await timedCall(this.#clock, wait, `The export of ${name}`, () =>
         this.#documents.visit(name, ({ content }) =>
           "root" in content
             ? content.encode({ lengths: true, history: true })
@@ -88,7 +88,7 @@ export class Inventory {
       if (documents.catalog.has(checkedName(to)))
         throw new DocumentCopyError(`The document ${to} exists. Choose another name for the copy.`);
     };
-    return within(this.#clock, wait, `The copy of ${from}`, async () => {
+    return timedCall(this.#clock, wait, `The copy of ${from}`, async () => {
       const value = await documents.use(checkedName(from, true), ({ content }): unknown =>
         "root" in content ? (content as unknown as Plain).value() : content.toString(),
       );
@@ -114,7 +114,7 @@ export class Inventory {
       throw new OptionError("import takes an entry of export: { name, bytes }, with a Uint8Array as bytes.");
     // The caller may reuse its buffer.
     const update = new Uint8Array(bytes);
-    await within(this.#clock, wait, `The import of ${name}`, () =>
+    await timedCall(this.#clock, wait, `The import of ${name}`, () =>
       this.#documents.merge(name.toWellFormed(), update, true),
     );
   }

@@ -1,8 +1,7 @@
-import type { Host } from "@coterie/node-kit";
+import { endsWithin, type Host } from "@coterie/node-kit";
 import { type Content, sourceOf } from "../content.ts";
 import type { DocumentStore } from "./document-store.ts";
 import { digestOfVersion } from "./saver.ts";
-import { within } from "./within.ts";
 
 /** How often the server tries again to repair documents of which it has found no good copy. */
 const RETRY_MS = 10_000;
@@ -53,8 +52,7 @@ export class Repairs {
   /** Waits a while if the journal has lost changes. Throws `JournalCorruptError` if they are still missing. */
   async whenComplete(): Promise<void> {
     const { loss } = this.#store;
-    if (loss.error)
-      await within(this.#host.clock, { timeoutMs: CATCH_UP_MS }, "", () => loss.ended).catch(() => {});
+    if (loss.error) await endsWithin(this.#host.clock, loss.ended, { timeoutMs: CATCH_UP_MS });
     if (loss.error) throw loss.error;
   }
 

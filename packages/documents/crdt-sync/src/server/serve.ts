@@ -13,8 +13,8 @@ import { type DocumentsPage, type ExportedDocument, Inventory } from "./inventor
 import { checkedName } from "./names.ts";
 import type { PageSelection } from "./peer-calls.ts";
 import type { Handlers } from "./requests.ts";
+import { timedCall } from "./timed-call.ts";
 import { PageSockets } from "./upgrade.ts";
-import { within } from "./within.ts";
 
 /** Serves shared documents to pages. */
 export interface DocumentServer extends AsyncDisposable {
@@ -98,12 +98,12 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     async reauthorize(which = {}, wait = {}) {
       const selected = pageSelection(which);
       await Promise.all([
-        within(host.clock, wait, "The check of rights", () => reauthorize(selected)),
+        timedCall(host.clock, wait, "The check of rights", () => reauthorize(selected)),
         copier?.spreadReauthorization(selected, wait),
       ]);
     },
     delete: (document, wait = {}) =>
-      within(host.clock, wait, `The deletion of ${document}`, async () => {
+      timedCall(host.clock, wait, `The deletion of ${document}`, async () => {
         await documents.deletion.delete(checkedName(document, true));
         await copier?.spreadDeletion(document);
       }),

@@ -1,9 +1,8 @@
-import type { Host, NodeId, Wait } from "@coterie/host";
+import { type Host, type NodeId, sleepUntil, type Wait } from "@coterie/host";
 import { type Method, RemoteError, type Rpc, UnreachableError } from "@coterie/transport";
 import { MemberRefusedError, StoppedError, TimeoutError } from "../errors.ts";
 import type { CurrentMembers, ForwardResponse } from "../gen/follow.ts";
 import { refusalIn } from "../outsiders.ts";
-import { sleepUntil } from "../sleep-until.ts";
 import { silenceMs } from "./channels.ts";
 import { KnownMembers } from "./known-members.ts";
 

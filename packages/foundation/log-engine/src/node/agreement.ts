@@ -1,8 +1,7 @@
-import type { Clock, NodeId, Wait } from "@coterie/host";
+import { type Clock, type NodeId, sleepUntil, type Wait } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import type { MachineWord } from "../gen/log.ts";
 import type { LogErrors } from "../protocol.ts";
-import { sleepUntil } from "../sleep-until.ts";
 
 export interface AgreementParts {
   readonly clock: Clock;

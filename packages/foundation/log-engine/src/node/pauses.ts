@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import { type Clock, sleepUntil } from "@coterie/host";
 
 /** How long to pause after each millisecond of work. */
 const pauseMs = 0.5;
@@ -15,7 +15,7 @@ const pauses: WeakMap<Clock, number> = new WeakMap();
 export async function* withPauses<Item>(clock: Clock, items: AsyncIterable<Item>): AsyncIterable<Item> {
   for await (const item of items) {
     for (let until = pauses.get(clock) ?? 0; until > clock.now(); until = pauses.get(clock)!)
-      await new Promise<void>((resolve) => clock.wake(until, resolve));
+      await sleepUntil(clock, until);
     const began = clock.now();
     yield item;
     const now = clock.now();

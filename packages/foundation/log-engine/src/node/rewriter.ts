@@ -1,8 +1,7 @@
-import { type Cancel, errorText } from "@coterie/host";
+import { type Cancel, errorText, sleepUntil } from "@coterie/host";
 import { isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import type { RepairLink } from "../journal/journal-repair.ts";
-import { sleepUntil } from "../sleep-until.ts";
 import type { SnapshotPolicy } from "../snapshots/policy.ts";
 import type { Applier } from "./applier.ts";
 import type { OpenedLog } from "./open.ts";

@@ -1,7 +1,6 @@
-import type { Cancel, NodeId } from "@coterie/host";
+import { type Cancel, type NodeId, sleepUntil } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
-import { sleepUntil } from "../sleep-until.ts";
 import type { Applier } from "./applier.ts";
 import type { OpenedLog } from "./open.ts";
 

@@ -1,10 +1,9 @@
-import { errorText } from "@coterie/node-kit";
+import { endsWithin, errorText, systemClock } from "@coterie/node-kit";
 import { type Context, Router } from "zeromq";
 import { AddressInUseError, InvalidAddressError, InvalidOptionError } from "../errors.ts";
 import { frameBytesMax } from "../outbox.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { Reports } from "../zmq/sockets.ts";
-import { within } from "../zmq/within.ts";
 import { kernelTimers } from "./dealer.ts";
 import { giveUpOn, observe } from "./observe.ts";
 import { answerZap, zapDomain } from "./zap.ts";
@@ -33,7 +32,7 @@ export async function listen(
     router.close();
     stopZap?.();
     giveUpOn(events, 0);
-    await within(releaseMsMax, released);
+    await endsWithin(systemClock(), released, { timeoutMs: releaseMsMax });
   };
   try {
     await router.bind(settings.listen);

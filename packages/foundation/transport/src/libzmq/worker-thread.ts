@@ -1,5 +1,5 @@
 import { isMainThread } from "node:worker_threads";
-import { within } from "../zmq/within.ts";
+import { endsWithin, systemClock } from "@coterie/node-kit";
 import { closeObservers, observersEnded } from "./observe.ts";
 
 let warned = false;
@@ -34,7 +34,7 @@ export function closeWithThread(close: () => void): (lingerMs: number) => Promis
   return async (lingerMs) => {
     process.off("exit", exit);
     if (--open > 0) return;
-    await within(lingerMs + endMs, observersEnded());
+    await endsWithin(systemClock(), observersEnded(), { timeoutMs: lingerMs + endMs });
     closeObservers();
   };
 }

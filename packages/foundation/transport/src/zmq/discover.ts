@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { systemClock, within } from "@coterie/node-kit";
 import type { NodeId, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { NobodyAnsweredError, PeerRefusedError } from "../errors.ts";
@@ -34,10 +35,7 @@ export async function discover(
   refused: RefusedPeers,
 ): Promise<NodeId> {
   signal?.throwIfAborted();
-  const { promise, resolve, reject } = Promise.withResolvers<LinkMessage>();
-  const timer = setTimeout(() => reject(new NobodyAnsweredError(address, timeoutMs)), timeoutMs);
-  const abort = (): void => reject(signal?.reason);
-  signal?.addEventListener("abort", abort, { once: true });
+  const { promise, resolve } = Promise.withResolvers<LinkMessage>();
   const over = new AbortController();
   // With several keys, the handshakes with all but one of them are expected to fail.
   const cutOff = (): void => {
@@ -54,7 +52,8 @@ export async function discover(
         over.signal,
         { found: resolve, cutOff },
       );
-    const { node, greeting } = await promise;
+    const timedOut = (): Error => new NobodyAnsweredError(address, timeoutMs);
+    const { node, greeting } = await within(systemClock(), promise, { signal, timeoutMs }, timedOut);
     refused.admit(address, "there");
     const reason = node === settings.id ? undefined : judge(settings.greeting, node, greeting, "found");
     if (reason !== undefined) {
@@ -63,8 +62,6 @@ export async function discover(
     }
     return node;
   } finally {
-    clearTimeout(timer);
-    signal?.removeEventListener("abort", abort);
     over.abort();
   }
 }

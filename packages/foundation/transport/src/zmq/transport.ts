@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { systemClock } from "@coterie/node-kit";
+import { endsWithin, systemClock } from "@coterie/node-kit";
 import type { Cancel, Channel, ChannelOptions, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
@@ -25,7 +25,6 @@ import { checkConnectable, type ZmqSettings } from "./options.ts";
 import { Proofs } from "./proof.ts";
 import { RefusalEvents } from "./refusal-events.ts";
 import type { Reports, Sockets } from "./sockets.ts";
-import { within } from "./within.ts";
 
 type Lane = "control" | "bulk";
 const lanes: readonly Lane[] = ["control", "bulk"];
@@ -204,7 +203,8 @@ export class ZmqTransport implements Transport, MessageSender {
     const { lingerMs } = this.#settings;
     const links = [...this.#openLinks()];
     this.#self.close();
-    if (lingerMs > 0) await within(lingerMs, Promise.all(links.map((link) => link.flushed())));
+    const flushed = (): Promise<unknown> => Promise.all(links.map((link) => link.flushed()));
+    if (lingerMs > 0) await endsWithin(systemClock(), flushed(), { timeoutMs: lingerMs });
     const left = Math.max(0, Math.ceil(started + lingerMs - performance.now()));
     for (const link of links) link.close(left);
     this.#peers.clear();

@@ -1,9 +1,8 @@
-import { systemClock } from "@coterie/node-kit";
+import { endsWithin, systemClock } from "@coterie/node-kit";
 import { admitsKey } from "../zmq/key-check.ts";
 import { fromZ85 } from "../zmq/keys.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { DealerOptions, Reports, Sockets } from "../zmq/sockets.ts";
-import { within } from "../zmq/within.ts";
 import { NetConnection } from "./dealer.ts";
 import { type Mechanism, metadataOf, nullMechanism } from "./handshake.ts";
 import { NetRouter } from "./router.ts";
@@ -31,7 +30,7 @@ export async function openNetSockets(settings: ZmqSettings, reports: Reports): P
     async close(lingerMs) {
       await router.close();
       // The process may exit next, and no other thread would send what is left.
-      await within(lingerMs, Promise.all(open));
+      await endsWithin(clock, Promise.all(open), { timeoutMs: lingerMs });
     },
   };
 }

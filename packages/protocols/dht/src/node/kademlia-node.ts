@@ -1,4 +1,4 @@
-import type { Host, OptionTable } from "@coterie/host";
+import { type Host, type OptionTable, sleep } from "@coterie/host";
 import { KademliaCore } from "../core/kademlia/kademlia-core.ts";
 import type { KademliaMessage } from "../gen/dht.ts";
 import { type KademliaOptions, kademliaTable, tableSettings } from "../options.ts";
@@ -63,19 +63,6 @@ async function contactSeed(
       // No node listens there at the moment.
       pauseMs = 100;
     }
-    await pause(host, pauseMs, signal);
+    await sleep(host.clock, pauseMs, signal).catch(() => {});
   }
-}
-
-/** Waits, or returns early if the signal is aborted, so that no timer keeps the process running. */
-function pause({ clock }: Host, forMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      cancel();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const cancel = clock.wake(clock.now() + forMs, end);
-    signal.addEventListener("abort", end);
-  });
 }

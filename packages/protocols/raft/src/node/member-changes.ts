@@ -1,4 +1,4 @@
-import { type Clock, type NodeId, type Wait, Waiting } from "@coterie/host";
+import { type Clock, type NodeId, sleepUntil, type Wait, Waiting } from "@coterie/host";
 import {
   type ChangeOptions,
   Configuration,
@@ -8,7 +8,6 @@ import {
   type Member,
   Members,
   type MembersChange,
-  sleepUntil,
   weightOf,
 } from "@coterie/log-engine";
 import type { MessageBody } from "../consensus-protocol.ts";

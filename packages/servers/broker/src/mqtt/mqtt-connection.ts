@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Cancel } from "@coterie/host";
+import { type Cancel, sleep } from "@coterie/host";
 import { generate, type IConnectPacket, type IDisconnectPacket, type Packet } from "mqtt-packet";
 import type { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, type MethodName, methodBytes, methodId } from "../amqp/methods.ts";
@@ -137,8 +137,7 @@ export class MqttConnection implements ClientConnection, ClientLink {
     const { args, will } = sessionRequest(server, packet, this.#sessionSecondsMax);
     const { login, vhost } = await logIn(server, this.#socket, packet);
     // A new or upgraded cluster takes a moment to activate the rules that know MQTT.
-    while (server.machine.state.rules < 3 && this.#phase === "connecting")
-      await new Promise<void>((resolve) => server.clock.wake(server.clock.now() + retryMs, resolve));
+    while (server.machine.state.rules < 3 && this.#phase === "connecting") await sleep(server.clock, retryMs);
     if (this.#phase !== "connecting") return;
     const { clientId, expirySeconds } = args;
     const name = `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;

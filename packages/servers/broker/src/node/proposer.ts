@@ -1,4 +1,4 @@
-import { type Host, nextOpening, type Opening, type Random, StoppedError } from "@coterie/host";
+import { type Host, nextOpening, type Opening, type Random, StoppedError, sleep } from "@coterie/host";
 import { Batcher, takeFitting } from "@coterie/service-kit";
 import { type Entry, type Operation, operationBytes } from "../core/entries.ts";
 import type { BrokerMachine } from "../core/machine.ts";
@@ -131,7 +131,7 @@ export class Proposer {
         if (!this.#machine.hasApplied(entry)) await earlier;
       } catch (error) {
         if (error instanceof StoppedError) return;
-        if (!signal.aborted) await new Promise<void>((resolve) => clock.wake(clock.now() + retryMs, resolve));
+        if (!signal.aborted) await sleep(clock, retryMs);
       }
     this.#drained();
   }

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Cancel, Chosen, Clock, Host, Wait } from "@coterie/host";
+import { type Cancel, type Chosen, type Clock, endsWithin, type Host, type Wait } from "@coterie/host";
 import { readmitVoters } from "@coterie/log-engine";
 import { LogClock, VoteKeeper } from "@coterie/service-kit";
 import { AmqpError } from "../amqp/codes.ts";
@@ -438,20 +438,13 @@ export class Server implements BrokerHandle, ClientOutput {
   /** Closes all connections with a reason, so that clients reconnect to another node instead of reporting a network failure. */
   async #closeConnections(): Promise<void> {
     if (this.#connections.size === 0) return;
-    const { clock } = this;
-    const allLeft = new Promise<void>((resolve) => {
-      const cancel = clock.wake(clock.now() + farewellMs, resolve);
-      this.#onAllClosed = () => {
-        cancel();
-        resolve();
-      };
-    });
+    const allLeft = new Promise<void>((resolve) => (this.#onAllClosed = resolve));
     for (const connection of [...this.#connections.values()]) {
       connection.refuse(new AmqpError(320, "broker forced connection closure with reason 'shutdown'"));
       // Resumes reading from paused clients, so that their confirmations can arrive.
       connection.resume();
     }
-    await allLeft;
+    await endsWithin(this.clock, allLeft, { timeoutMs: farewellMs });
     for (const connection of this.#connections.values()) connection.destroy();
   }
 

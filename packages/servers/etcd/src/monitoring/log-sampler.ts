@@ -1,6 +1,6 @@
 import { doubling, Histogram } from "@coterie/service-kit/node";
+import { repeat } from "../repeat.ts";
 import type { Backend } from "../service/backend.ts";
-import { repeat } from "../timers.ts";
 
 const sampleMs = 100;
 

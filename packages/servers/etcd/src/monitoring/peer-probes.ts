@@ -1,6 +1,6 @@
 import { type Host, jsonCodec } from "@coterie/host";
 import { doubling, Histogram } from "@coterie/service-kit/node";
-import { repeat } from "../timers.ts";
+import { repeat } from "../repeat.ts";
 
 const probeMs = 1_000;
 /** A member is considered down after this many probes without a response. */

@@ -1,5 +1,7 @@
 // What a server does before it admits clients.
+
 import { randomBytes } from "node:crypto";
+import { sleep } from "@coterie/host";
 import { root } from "../access/accounts.ts";
 import { hashPassword } from "../access/passwords.ts";
 import { EtcdError, EtcdOptionError } from "../errors.ts";
@@ -8,14 +10,13 @@ import type { Backend } from "../service/backend.ts";
 import { BoltReader } from "../snapshot/bolt-reader.ts";
 import { loadPiece, piecesOf } from "../snapshot/importing.ts";
 import { readEtcdFile } from "../snapshot/read-etcd-file.ts";
-import { pause } from "../timers.ts";
 
 const retryMs = 200;
 const newSeal = (): string => randomBytes(32).toString("base64url");
 
 /** Tries again until the cluster has a majority. */
 async function patiently<Result>({ host }: Backend, act: () => Promise<Result>): Promise<Result> {
-  for (; ; await pause(host.clock, retryMs)) {
+  for (; ; await sleep(host.clock, retryMs)) {
     host.failed.throwIfAborted();
     try {
       return await act();
@@ -70,7 +71,7 @@ export async function restore(
     }
   }
   while (backend.shared.importer !== undefined && !backend.shared.importer.startsWith("copy-"))
-    await pause(host.clock, retryMs);
+    await sleep(host.clock, retryMs);
 }
 
 function open(file: string): Disposable & { readonly source: ReturnType<typeof readEtcdFile> } {

@@ -1,5 +1,5 @@
 import type { CompactionOptions } from "../options.ts";
-import { repeat } from "../timers.ts";
+import { repeat } from "../repeat.ts";
 import type { Backend } from "./backend.ts";
 
 /** The longest time between two compactions. */

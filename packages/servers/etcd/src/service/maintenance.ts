@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { sleep } from "@coterie/host";
 import type { Page } from "@coterie/store/face";
 import type { Calls } from "../calls.ts";
 import * as errors from "../etcd-errors.ts";
@@ -7,7 +8,6 @@ import * as wire from "../gen/etcd.ts";
 import { etcdFile } from "../snapshot/etcd-file.ts";
 import { addImport } from "../snapshot/importing.ts";
 import { Spool } from "../snapshot/spool.ts";
-import { pause } from "../timers.ts";
 import { clusterVersion, version } from "../version.ts";
 import { addAlarms } from "./alarm-call.ts";
 import type { Backend, Caller } from "./backend.ts";
@@ -59,7 +59,7 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
   // Sends the keys with their history, the leases and the users as an etcd database file, followed by its checksum.
   calls.stream("Maintenance/Snapshot", wire.Empty, wire.SnapshotResponse, async (stream, caller) => {
     await backend.authorize(caller, (rights) => rights.requireRoot());
-    const rest = (): Promise<void> => pause(backend.host.clock);
+    const rest = (): Promise<void> => sleep(backend.host.clock, 0);
     await backend.catchUp();
     const { api } = backend;
     const leases = [...api.leases()].map(({ exactId }) => ({
@@ -114,7 +114,7 @@ export function addMaintenance(calls: Calls, backend: Backend, members: Members)
 async function hashKeys(backend: Backend, wanted: number, caller: Caller) {
   const revision = wanted || backend.api.revision;
   let hash = 0;
-  for (let from = ""; ; await pause(backend.host.clock)) {
+  for (let from = ""; ; await sleep(backend.host.clock, 0)) {
     const get = { type: "get", keys: { from, to: null }, limit: keysAtOnce } as const;
     const query = { revision, if: [], do: [get], else: [] };
     const { answers } = done(await backend.read(query, true, caller, (rights) => rights.requireRoot()));

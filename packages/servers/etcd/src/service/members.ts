@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { sleep } from "@coterie/host";
 import type { Raft } from "@coterie/raft";
 import type { Command, Query, Result } from "@coterie/store/face";
 import type { MemberRecord } from "../access/shared-state.ts";
@@ -7,7 +8,6 @@ import { EtcdError } from "../errors.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { statusOf } from "../grpc/status.ts";
-import { pause } from "../timers.ts";
 import type { Backend, Caller } from "./backend.ts";
 
 /** The interface for membership changes. All consensus protocols have the same interface as Raft. */
@@ -178,7 +178,7 @@ export class Members implements Disposable {
   }
 
   #pause(): Promise<void> {
-    return pause(this.#backend.host.clock, reconcileMs);
+    return sleep(this.#backend.host.clock, reconcileMs);
   }
 
   /** Throws if a URL is invalid, or belongs to a member other than `owner`. */

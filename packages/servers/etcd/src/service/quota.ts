@@ -1,4 +1,4 @@
-import { repeat } from "../timers.ts";
+import { repeat } from "../repeat.ts";
 import type { Backend } from "./backend.ts";
 
 const checkMs = 250;

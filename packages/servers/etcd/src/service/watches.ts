@@ -1,10 +1,10 @@
+import { sleep } from "@coterie/host";
 import { CompactedError } from "@coterie/store";
 import type { Calls, RequestStream } from "../calls.ts";
 import { EtcdError } from "../errors.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { statusNames } from "../grpc/status.ts";
-import { pause } from "../timers.ts";
 import type { Backend, Caller } from "./backend.ts";
 import { rangeOf } from "./operations.ts";
 import { Watch } from "./watch.ts";
@@ -138,7 +138,7 @@ class Watches {
           await sent;
         isBehind ||= watch.revision < revision && this.#open.get(id) === watch;
       }
-      if (isBehind) await pause(host.clock);
+      if (isBehind) await sleep(host.clock, 0);
       else if (meeting) {
         await this.#answerProgress(meeting.revision, meeting.requests);
         meeting = undefined;

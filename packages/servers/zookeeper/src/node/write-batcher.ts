@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import { type Clock, sleep } from "@coterie/host";
 import { Batcher, type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { ClientWrite, Command, Result } from "../core/commands.ts";
 
@@ -36,7 +36,7 @@ export function batchWrites(
   const batcher = new Batcher<PendingWrite>({
     send: async (batch) => void send(batch),
     take: (waiting) => takeFitting(waiting, entrySize),
-    collected: () => new Promise((resolve) => clock.wake(clock.now(), resolve)),
+    collected: () => sleep(clock, 0),
   });
   return (write, timeoutMs) =>
     new Promise((resolve, reject) => {

@@ -1,5 +1,4 @@
-import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
-import { sleepUntil } from "@coterie/log-engine";
+import { type Clock, OptionError, sleepUntil, TimeoutError, type Wait } from "@coterie/host";
 import { limits } from "../core/limits.ts";
 import type { Command, Query, Revocation } from "../core/machine.ts";
 import type { LocksPage, OverviewQuery, SessionsPage } from "../core/overview.ts";

@@ -1,14 +1,13 @@
-import type { Clock, Disk, Wait } from "@coterie/node-kit";
+import { type Clock, type Disk, type Wait, within } from "@coterie/node-kit";
 import { type Entry, entryBytes } from "../core/entry.ts";
 import type { Hash } from "../core/hashes.ts";
 import type { Signer } from "../core/keys.ts";
 import type { ConsistencyProof } from "../core/proofs.ts";
 import { receiptText } from "../core/receipt.ts";
-import { LedgerOptionError, LedgerStoppedError } from "../errors.ts";
+import { LedgerOptionError, LedgerStoppedError, LedgerTimeoutError } from "../errors.ts";
 import type { MerkleLog } from "./merkle-log.ts";
 import { type PersonalData, PersonalFiles } from "./personal-data.ts";
 import type { Publisher } from "./publisher.ts";
-import { TimeLimits } from "./time-limits.ts";
 import type { Writer } from "./writer.ts";
 
 export interface Numbered {
@@ -76,14 +75,12 @@ function checkIndex(index: unknown): void {
 
 export class LedgerNode implements Ledger {
   readonly #parts: LedgerParts;
-  readonly #timeLimits: TimeLimits;
   readonly personal: PersonalData;
   #stopped: LedgerStoppedError | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(parts: LedgerParts) {
     this.#parts = parts;
-    this.#timeLimits = new TimeLimits(parts.clock);
     this.personal = new PersonalFiles(parts.disk);
     parts.publisher.onFailure = (cause) => this.#stop(cause);
     parts.writer.onFailure = (cause) => this.#stop(cause);
@@ -110,7 +107,7 @@ export class LedgerNode implements Ledger {
     wait?.signal?.throwIfAborted();
     if (!Array.isArray(entries)) throw new LedgerOptionError("`appendAll` expects an array of entries.");
     const appended = this.#parts.writer.append(entries.map(entryBytes), wait);
-    return this.#timeLimits.apply(appended, wait, "The entry may still be added");
+    return this.#within(appended, wait, "The entry may still be added");
   }
 
   async read(index: number): Promise<Uint8Array | undefined> {
@@ -122,7 +119,7 @@ export class LedgerNode implements Ledger {
   async *follow(from: number = 0, wait?: Pick<Wait, "signal">): AsyncIterable<Numbered> {
     for (let index = from; ; index++) {
       while (this.#stopped === undefined && index >= this.size)
-        await this.#timeLimits.apply(this.#parts.publisher.grown, wait, "New entries may still arrive");
+        await this.#within(this.#parts.publisher.grown, wait, "New entries may still arrive");
       wait?.signal?.throwIfAborted();
       if (this.#stopped) return;
       const bytes = await this.read(index);
@@ -136,7 +133,7 @@ export class LedgerNode implements Ledger {
     if (index >= this.size)
       throw new LedgerOptionError(`There is no entry ${index}. The ledger has ${this.size} entries.`);
     const covering = this.#parts.publisher.covering(index);
-    const { size, note } = await this.#timeLimits.apply(covering, wait, "Not all witnesses have signed yet");
+    const { size, note } = await this.#within(covering, wait, "Not all witnesses have signed yet");
     return receiptText(await this.#parts.merkleLog.tree.inclusion(index, size), note);
   }
 
@@ -163,12 +160,18 @@ export class LedgerNode implements Ledger {
 
   async publish(wait?: Wait): Promise<string> {
     this.#check();
-    return this.#timeLimits.apply(this.#parts.publisher.publish(), wait, "The files will still be written");
+    return this.#within(this.#parts.publisher.publish(), wait, "The files will still be written");
   }
 
   metrics(): Readonly<Record<string, number>> {
     const { size } = this;
     return { size, published: this.#parts.publisher.size, pendingBytes: this.#parts.writer.pendingBytes };
+  }
+
+  #within<T>(work: Promise<T>, wait: Wait | undefined, consequence: string): Promise<T> {
+    const timedOut = (): Error =>
+      new LedgerTimeoutError(`${consequence}: timed out after ${wait?.timeoutMs} ms.`, { mayCommit: true });
+    return wait ? within(this.#parts.clock, work, wait, timedOut) : work;
   }
 
   #check(): void {

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/node-kit";
+import { type Clock, withTimeLimit } from "@coterie/node-kit";
 import { readCount, type SignedCheckpoint } from "../core/checkpoint.ts";
 import { readSignature, signatureLine } from "../core/note.ts";
 import { witnessRequestText } from "../core/witness-request.ts";
@@ -73,18 +73,15 @@ export class WitnessClients {
 
   async #request(witness: WitnessClient, signed: SignedCheckpoint): Promise<WitnessAnswer> {
     const { hashes } = await this.#tree.consistency(witness.seen, signed.size);
-    const late = new AbortController();
     const request = witnessRequestText({ old: witness.seen, hashes, checkpoint: signed.note });
-    const answered = new Promise<WitnessAnswer>((resolve) => resolve(witness.ask(request, late.signal)));
-    return new Promise((resolve, reject) => {
-      const cancel = this.#clock.wake(this.#clock.now() + this.#timeoutMs, () => {
-        const error = new WitnessError(`A witness did not reply within ${this.#timeoutMs} ms.`);
-        late.abort(error);
-        reject(error);
-      });
-      const unreachable = (cause: Error): void =>
-        reject(new WitnessError(`A witness could not be reached: ${cause?.message}`, { cause }));
-      answered.then(resolve, unreachable).finally(cancel);
-    });
+    const ask = async (signal: AbortSignal): Promise<WitnessAnswer> => {
+      try {
+        return await witness.ask(request, signal);
+      } catch (cause) {
+        throw new WitnessError(`A witness could not be reached: ${(cause as Error)?.message}`, { cause });
+      }
+    };
+    const timedOut = (): Error => new WitnessError(`A witness did not reply within ${this.#timeoutMs} ms.`);
+    return withTimeLimit(this.#clock, this.#timeoutMs, ask, timedOut);
   }
 }

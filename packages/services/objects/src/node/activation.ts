@@ -1,6 +1,7 @@
 import {
   type Cancel,
   describeError,
+  endsWithin,
   messagesOf,
   StoppedError,
   TimeoutError,
@@ -8,7 +9,6 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
-import { endsWithin } from "@coterie/service-kit";
 import { StoreLimitError } from "@coterie/store";
 import type { Changes } from "../core/draft.ts";
 import { encode } from "../core/json.ts";

@@ -1,5 +1,4 @@
-import type { Clock } from "@coterie/host";
-import { endsWithin } from "@coterie/service-kit";
+import { type Clock, endsWithin } from "@coterie/host";
 import { fingerprint } from "../core/fingerprint.ts";
 import type { Request } from "../core/messages.ts";
 import type { Origin } from "./caller.ts";

@@ -2,6 +2,7 @@ import { murmur3 } from "@coterie/hashing";
 import {
   type Channel,
   chooseOptions,
+  endsWithin,
   type Host,
   jsonCodec,
   nextOpening,
@@ -9,7 +10,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { ChangeWaiter, ClockJumps, endsWithin } from "@coterie/service-kit";
+import { ChangeWaiter, ClockJumps } from "@coterie/service-kit";
 import type { Store } from "@coterie/store";
 import { Counters } from "../core/counters.ts";
 import { type Due, ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";

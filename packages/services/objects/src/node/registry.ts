@@ -1,4 +1,4 @@
-import { type Cancel, errorText, type Wait } from "@coterie/host";
+import { type Cancel, errorText, sleep, type Wait } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { type Lease, StoreLimitError } from "@coterie/store";
 import { nodesPrefix } from "../core/keys.ts";
@@ -223,8 +223,7 @@ export class Registry {
   }
 
   #pause(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#parts.host;
-    return new ChangeWaiter(clock).next([signal], clock.now() + retryMs);
+    return sleep(this.#parts.host.clock, retryMs, signal).catch(() => {});
   }
 
   #end(): void {

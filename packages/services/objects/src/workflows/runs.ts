@@ -1,4 +1,4 @@
-import { OptionError, TimeoutError, type Wait } from "@coterie/host";
+import { OptionError, TimeoutError, type Wait, withTimeLimit } from "@coterie/host";
 import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
 import { notFound } from "./define.ts";
@@ -26,21 +26,20 @@ export async function resultOf<Types extends Definitions, Type extends keyof Typ
 ): Promise<ResultOf<Types[Type]>> {
   if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
     throw new OptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);
-  const { clock } = objects.host;
-  const timeout = new AbortController();
-  const signal = given ? AbortSignal.any([given, timeout.signal]) : timeout.signal;
-  const expire = (): void =>
-    timeout.abort(
-      new TimeoutError(`Run "${id}" of ${type} has not ended within ${timeoutMs} ms. It continues.`),
-    );
-  const cancel = Number.isFinite(timeoutMs) ? clock.wake(clock.now() + timeoutMs, expire) : undefined;
+  const end = (late: AbortSignal): ReturnType<typeof endOf> =>
+    endOf(objects, type, id, given ? AbortSignal.any([given, late]) : late);
+  let timeout: Error | undefined;
+  const timedOut = (): Error =>
+    (timeout = new TimeoutError(
+      `Run "${id}" of ${type} has not ended within ${timeoutMs} ms. It continues.`,
+    ));
   try {
-    const { status, result, error } = await endOf(objects, type, id, signal);
+    const { status, result, error } = await withTimeLimit(objects.host.clock, timeoutMs, end, timedOut);
     if (status === "completed") return result as ResultOf<Types[Type]>;
     if (status === "cancelled") throw new WorkflowCancelledError(error!.message);
     throw new WorkflowFailedError(`Run "${id}" of ${type} has failed: ${error!.message}`, { cause: error });
   } catch (error) {
-    if (!timeout.signal.aborted || error !== timeout.signal.reason) throw error;
+    if (timeout === undefined || error !== timeout) throw error;
     // Unlike a summary, `inspect` replays the run, so it also finds a mismatch that is not stored yet.
     const wait = { signal: given, timeoutMs: diagnosisMs };
     const run = (await objects.call(type, id, "inspect", [], wait).catch(() => null)) as RunInfo | null;
@@ -49,8 +48,6 @@ export async function resultOf<Types extends Definitions, Type extends keyof Typ
       `Run "${id}" of ${type} is blocked, and has not ended within ${timeoutMs} ms. ${run.error!.message}`,
       { cause: run.error },
     );
-  } finally {
-    cancel?.();
   }
 }
 

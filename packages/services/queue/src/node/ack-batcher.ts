@@ -1,4 +1,12 @@
-import { type Cancel, type Clock, StoppedError, TimeoutError, type Wait, Waiting } from "@coterie/host";
+import {
+  type Cancel,
+  type Clock,
+  StoppedError,
+  sleep,
+  TimeoutError,
+  type Wait,
+  Waiting,
+} from "@coterie/host";
 import { type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
@@ -129,7 +137,7 @@ export class AckBatcher {
       }
       if (!(isTooLarge(error) && this.#makeSmaller(batch))) {
         for (const ack of batch) ack.wasSent = true;
-        await new Promise<void>((resolve) => this.#clock.wake(this.#clock.now() + retryMs, resolve));
+        await sleep(this.#clock, retryMs);
       }
       this.#waiting.push(...batch);
     }

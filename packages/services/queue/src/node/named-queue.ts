@@ -1,6 +1,5 @@
-import { OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
+import { endsWithin, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { endsWithin } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
 import type { Command, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";

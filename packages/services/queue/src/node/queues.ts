@@ -2,6 +2,7 @@ import {
   type Chosen,
   chooseOptions,
   Events,
+  endsWithin,
   type Host,
   OptionError,
   StoppedError,
@@ -9,7 +10,7 @@ import {
   Waiting,
 } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
-import { endsWithin, LogClock, openGroup } from "@coterie/service-kit";
+import { LogClock, openGroup } from "@coterie/service-kit";
 import type { Found } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { Machine } from "../core/machine.ts";

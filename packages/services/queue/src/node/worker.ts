@@ -1,13 +1,13 @@
 import {
   type Cancel,
   chooseOptions,
+  endsWithin,
   guarded,
   OptionError,
   StoppedError,
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { endsWithin } from "@coterie/service-kit";
 import { hasLimits } from "../core/queue.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";

@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { availableParallelism } from "node:os";
-import type { Cancel, Channel, Clock, NodeId, Receiver } from "@coterie/host";
+import { type Cancel, type Channel, type Clock, type NodeId, type Receiver, sleep } from "@coterie/host";
 import type { Frame } from "../gen/mpi.ts";
 import { BusyPolling } from "./busy-polling.ts";
 import { greetingBytes, type Place, readFrom } from "./incoming.ts";
@@ -154,7 +154,7 @@ export class LocalTransport implements Channel<Frame>, AsyncDisposable {
     this.#polling[Symbol.dispose]();
     this.handOver();
     while (![...this.#outgoing.values()].every(({ isFlushed }) => isFlushed))
-      await new Promise<void>((resolve) => void clock.wake(clock.now() + flushEveryMs, resolve));
+      await sleep(clock, flushEveryMs);
     if (this.#isClosed) return;
     this.#isClosed = true;
     for (const cancel of this.#timers) cancel();

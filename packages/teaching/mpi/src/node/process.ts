@@ -5,6 +5,7 @@ import {
   type DrivingHost,
   drive,
   guarded,
+  sleep,
   type Wait,
   Waiting,
   type Without,
@@ -161,7 +162,7 @@ export class Process implements AsyncDisposable {
       !failed.aborted && this.#core.mayRepeat(since, clock.now());
       ms = Math.min(2 * ms, checkEveryMsMax)
     )
-      await new Promise<void>((resolve) => void clock.wake(clock.now() + ms, resolve));
+      await sleep(clock, ms);
     this.#core.leave();
     this.#driver.touch();
     await undefined;

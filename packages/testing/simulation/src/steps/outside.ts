@@ -1,5 +1,5 @@
 // Steps in systems that the simulator cannot see, such as a database or a backup target.
-import type { Host } from "@coterie/host";
+import { type Host, sleepUntil } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
 import { SimulatedHost } from "../world/host.ts";
 
@@ -44,6 +44,6 @@ async function pass(host: Host, text: string): Promise<void> {
     throw new WorldOptionsError("An outside step needs the host that a World has passed to `start`.");
   const fate = host.step(text);
   const atMs = host.clock.now() + wayMs + (fate === "fails" ? 0 : fate);
-  await new Promise<void>((resolve) => host.clock.wake(atMs, resolve));
+  await sleepUntil(host.clock, atMs);
   if (fate === "fails") throw new Error(`simulated failure ${text}`);
 }

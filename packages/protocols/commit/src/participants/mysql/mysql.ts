@@ -2,10 +2,10 @@ import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie
 import { getOrCreate } from "../../core/maps.ts";
 import { originOf, type TransactionId } from "../../core/transaction-id.ts";
 import { refuseConnectionString } from "../connection-string.ts";
+import { ignore } from "../database-server.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
 import { RecoverySchedule } from "../recovery-schedule.ts";
-import { ignore } from "../time-limits.ts";
 import type { MysqlCallbackPool, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlResult, type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { XaBranch } from "./xa-branch.ts";

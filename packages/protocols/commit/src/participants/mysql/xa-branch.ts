@@ -1,4 +1,4 @@
-import { ignore } from "../time-limits.ts";
+import { ignore } from "../database-server.ts";
 import { errorNumberOf, type MysqlConnection, type MysqlPool, run } from "./mysql-pool.ts";
 import type { MysqlResult } from "./mysql-session.ts";
 import type { Names } from "./xid.ts";

@@ -1,5 +1,5 @@
 import { type Host, OptionError } from "@coterie/host";
-import { connectMs, TimeLimits } from "../time-limits.ts";
+import { connectMs, DatabaseServer } from "../database-server.ts";
 import { errorNumberOf, type MysqlPool, run } from "./mysql-pool.ts";
 import { formatId, type Names } from "./xid.ts";
 
@@ -8,7 +8,7 @@ type Ask = (sql: string) => Promise<(string | null)[][]>;
 const errors = { noSuchThread: 1094, unknownXid: 1397, resourceManager: 1401, rolledBack: 1402 } as const;
 
 /** Uses another connection of the pool to inspect the server, and to end transactions that have lost their connection. */
-export class XaServer extends TimeLimits {
+export class XaServer extends DatabaseServer {
   readonly #name: string;
   readonly #pool: MysqlPool;
 

@@ -1,5 +1,5 @@
 import type { TransactionId } from "../../core/transaction-id.ts";
-import { ignore } from "../time-limits.ts";
+import { ignore } from "../database-server.ts";
 import type { PostgresClient, PostgresPool, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";
 

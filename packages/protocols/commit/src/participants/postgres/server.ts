@@ -1,5 +1,5 @@
 import type { Host } from "@coterie/host";
-import { connectMs, ignore, pauseMs, TimeLimits } from "../time-limits.ts";
+import { connectMs, DatabaseServer, ignore, pauseMs } from "../database-server.ts";
 import type { PostgresPool, PostgresResult } from "./postgres-pool.ts";
 
 /** Identifies the server's session of one transaction. */
@@ -26,7 +26,7 @@ export interface Mark {
 const pauseMsMax = 5_000;
 
 /** Uses another connection of the pool to ask the server about transactions whose own connection does not respond. */
-export class Server extends TimeLimits {
+export class Server extends DatabaseServer {
   readonly #name: string;
   readonly #pool: PostgresPool;
   /** Some hosted servers, such as Aurora, do not report positions in the write-ahead log. */

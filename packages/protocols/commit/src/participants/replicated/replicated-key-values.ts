@@ -5,6 +5,7 @@ import {
   isNodeId,
   type NodeId,
   type OptionTable,
+  sleep,
 } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
@@ -132,18 +133,13 @@ class ReplicatedStore implements ReplicatedKeyValues {
       const query = { op: "get", key } as const;
       const { text, version, changing } = (await this.#log.read(query, { consistency: "stale" })) as Found;
       if (changing) {
-        await this.#pause(pauseMs);
+        await sleep(this.#host.clock, pauseMs);
         continue;
       }
       if ((work.reads.get(key) ?? version) !== version) throw new ConflictError(this.name);
       work.reads.set(key, version);
       return parse(text);
     }
-  }
-
-  #pause(pauseMs: number): Promise<void> {
-    const { clock } = this.#host;
-    return new Promise((resolve) => void clock.wake(clock.now() + pauseMs, resolve));
   }
 
   async prepare(id: TransactionId, participants: readonly Site[]): Promise<"yes" | "read-only"> {

@@ -1,11 +1,4 @@
-import type { Host } from "@coterie/host";
-
-type Clock = Host["clock"];
-
-/** Waits. Without `ms`, only lets other tasks run. */
-export function pause(clock: Clock, ms: number = 0): Promise<void> {
-  return new Promise((resolve) => void clock.wake(clock.now() + ms, resolve));
-}
+import type { Clock } from "@coterie/host";
 
 /** Calls `act` repeatedly, with a pause of `ms` before each call. A call that fails is not reported: the next one follows. */
 export function repeat(clock: Clock, ms: number, act: () => unknown): Disposable {

@@ -1,4 +1,4 @@
-import { type Host, TimeoutError } from "@coterie/host";
+import { type Host, sleep, TimeoutError, within } from "@coterie/host";
 
 export const ignore = (): void => {};
 
@@ -9,7 +9,7 @@ export const connectMs = 10_000;
 export const pauseMs = 100;
 
 /** Limits the time that a participant waits for its database server. */
-export class TimeLimits {
+export class DatabaseServer {
   readonly #name: string;
   readonly #clock: Host["clock"];
 
@@ -24,24 +24,11 @@ export class TimeLimits {
     ms: number = answerMs,
     late: (answer: Answer) => void = ignore,
   ): Promise<Answer> {
-    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
-    let isLate = false;
-    const cancel = this.#clock.wake(this.#clock.now() + ms, () => {
-      isLate = true;
-      reject(new TimeoutError(`${this.#name} did not respond within ${ms} ms.`));
+    const timedOut = (): Error => new TimeoutError(`${this.#name} did not respond within ${ms} ms.`);
+    return within(this.#clock, answer, { timeoutMs: ms }, timedOut).catch((error: unknown) => {
+      answer.then(late, ignore);
+      throw error;
     });
-    answer.then(
-      (value) => {
-        cancel();
-        if (isLate) late(value);
-        else resolve(value);
-      },
-      (error: unknown) => {
-        cancel();
-        reject(error);
-      },
-    );
-    return promise;
   }
 
   /** Waits for a query that may take a long time. Rejects if there is no result and the server is not working on the query. */
@@ -58,6 +45,6 @@ export class TimeLimits {
   }
 
   pause(ms: number = pauseMs): Promise<void> {
-    return new Promise((resolve) => void this.#clock.wake(this.#clock.now() + ms, resolve));
+    return sleep(this.#clock, ms);
   }
 }
