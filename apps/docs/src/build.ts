@@ -13,11 +13,12 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { packageFolders } from "../../../tools/launch/projects.mjs";
 import { checkSite } from "./check.ts";
 import { createLinks, type LinkOptions } from "./links.ts";
 import { menuOf } from "./menu.ts";
 import { apiPages, listPages, writtenPages } from "./pages.ts";
-import { filesMatching, pageFiles, publishedPackages, root, workFolder } from "./repository.ts";
+import { filesMatching, inProjects, pageFiles, publishedPackages, root, workFolder } from "./repository.ts";
 
 export interface BuildOptions extends LinkOptions {
   readonly signal?: AbortSignal;
@@ -35,17 +36,18 @@ function hashOf(files: readonly string[], ...more: unknown[]): string {
 const apiHash = (): string =>
   hashOf(
     filesMatching(
-      "packages/*/src/**/*.ts",
-      "packages/*/package.json",
+      ...[...packageFolders().values()].map((folder) => `${folder}/{package.json,src/**/*.ts}`),
       "apps/docs/src/*.ts",
       "pnpm-lock.yaml",
     ),
   );
 
+const pictures = "docs/**/*.{svg,png}";
+
 /** Changes when the sources, the pages, their pictures or the options change. */
 export const siteHash = ({ base, repository }: LinkOptions): string =>
   hashOf(
-    [...pageFiles(), ...filesMatching("{docs,{packages,apps}/*/docs}/**/*.{svg,png}", "apps/docs/site/*")],
+    [...pageFiles(), ...filesMatching(pictures, ...inProjects(pictures), "apps/docs/site/*")],
     apiHash(),
     base,
     repository,

@@ -1,13 +1,13 @@
-// The navigation. Add a new page of `docs`, a new package or a new app here; the pages of a package are found automatically.
+// The navigation. Add a new page of `docs` or a new app here; packages and their pages are found automatically.
+import { posix } from "node:path";
 import type { Page } from "./pages.ts";
 
-/** A page's slug, `@FOLDER` for a package or an app with all its pages, or a group. */
+/** A page's slug, `@SLUG` for a package or an app with all its pages, `#GROUP` for a group of packages, or a submenu. */
 type Item = string | { readonly label: string; readonly items: readonly Item[] };
 
 const group = (label: string, ...items: (Item | Item[])[]): Item => ({ label, items: items.flat() });
 const within = (folder: string, names: string): string[] =>
   names.split(" ").map((name) => `${folder}/${name}`);
-const packages = (names: string): string[] => within("@packages", names);
 
 const contents: readonly Item[] = [
   group(
@@ -30,26 +30,20 @@ const contents: readonly Item[] = [
       "production security kubernetes monitoring backup membership upgrades troubleshooting",
     ),
   ),
-  group("Compatible servers", packages("broker etcd zookeeper"), "conformance", "containers"),
+  group("Compatible servers", "#servers", "conformance", "containers"),
   group(
     "Packages",
-    group(
-      "Services",
-      packages("cluster console coordination store queue tasks objects outbox ledger coterie"),
-    ),
-    group(
-      "Collaboration",
-      packages("crdt crdt-sync crdt-react crdt-codemirror crdt-prosemirror crdt-tiptap"),
-    ),
-    group("Protocols", packages("raft paxos zab bft gossip commit dht")),
-    group("Building blocks", packages("host transport storage state-machine replicated-log clocks hashing")),
-    group("Testing", packages("simulation checker")),
-    group("Supporting packages", packages("log-engine node-kit service-kit options ports")),
+    "@packages/coterie",
+    group("Services", "#services"),
+    group("Documents", "#documents"),
+    group("Protocols", "#protocols"),
+    group("Testing", "#testing"),
+    group("Foundation", "#foundation"),
   ),
   group("Demos", within("@apps", "cluster examples notes editor auction")),
   group("Reference", "api", within("reference", "errors metrics limits platforms"), "formats"),
   "benchmarks",
-  group("Teaching and experiments", "teaching", packages("election mutex mpi blockchain")),
+  group("Teaching and experiments", "teaching", "#teaching"),
   group(
     "Contributing",
     ["contributing", "architecture", "internals", "security", "mutants", "readme"],
@@ -63,17 +57,17 @@ export type Entry =
   | { readonly label: string; readonly slug: string }
   | { readonly label: string; readonly collapsed: boolean; readonly items: readonly Entry[] };
 
-/** The folder of the package or app to which a page belongs, such as `packages/raft`. */
+/** The slug of the package or app to which a page belongs, such as `packages/raft`. */
 export const ownerOf = ({ slug }: Page): string | undefined =>
   /^(?:packages|apps)\/[^/]+/.exec(slug.replace(/^api\//, "packages/"))?.[0];
 
 /** The pages of a package: its README, its documents in the order in which the README links to them, and then the rest. */
-function entriesOf(folder: string, pages: readonly Page[]): Entry[] {
-  const own = pages.filter((page) => ownerOf(page) === folder);
-  const readme = own.find(({ slug }) => slug === folder)?.markdown ?? "";
+function entriesOf(owner: string, pages: readonly Page[]): Entry[] {
+  const own = pages.filter((page) => ownerOf(page) === owner);
+  const { file: readmeFile = "", markdown: readme = "" } = own.find(({ slug }) => slug === owner) ?? {};
   const last = 2 * readme.length;
   const ranked = own.map(({ file, slug, title }): [number, Entry] => {
-    if (slug === folder) return [-1, { label: "Overview", slug }];
+    if (slug === owner) return [-1, { label: "Overview", slug }];
     if (slug.startsWith("api/")) {
       const entry = slug.split("/").slice(2).join("/");
       return entry
@@ -82,11 +76,24 @@ function entriesOf(folder: string, pages: readonly Page[]): Entry[] {
     }
     if (file.endsWith("INTERNALS.md")) return [last + 3, { label: "Internals", slug }];
     if (file.endsWith("CHANGELOG.md")) return [last + 4, { label: "Changelog", slug }];
-    const position = readme.lastIndexOf(`(${file.slice(folder.length + 1)}`);
+    const position = readme.lastIndexOf(`(${posix.relative(posix.dirname(readmeFile), file)}`);
     return [position < 0 ? last : position, { label: title, slug }];
   });
   return ranked.sort(([a], [b]) => a - b).map(([, entry]) => entry);
 }
+
+/** The README of a group of packages, and then its packages in the order in which the README lists them. */
+function itemsOfGroup(name: string, pages: readonly Page[]): Item[] {
+  const readme = pages.find(({ slug }) => slug === `groups/${name}`)?.markdown ?? "";
+  const positionOf = ({ file }: Page): number => readme.indexOf(`](${file.split("/")[2]})`);
+  const packages = pages
+    .filter(({ file }) => new RegExp(`^packages/${name}/[^/]+/README.md$`).test(file))
+    .sort((a, b) => positionOf(a) - positionOf(b));
+  return [`groups/${name}`, ...packages.map(({ slug }) => `@${slug}`)];
+}
+
+const labelOf = ({ slug, title }: Page): string =>
+  slug === "readme" ? "README" : slug.startsWith("groups/") ? "Packages in this group" : title;
 
 export interface Menu {
   readonly sidebar: readonly Entry[];
@@ -103,11 +110,12 @@ export function menuOf(pages: readonly Page[]): Menu {
       const items = item.items.flatMap(expand);
       return items.length > 0 ? [{ label: item.label, collapsed: item.label !== "Start", items }] : [];
     }
+    if (item.startsWith("#")) return itemsOfGroup(item.slice(1), pages).flatMap(expand);
     const found = item.startsWith("@")
       ? entriesOf(item.slice(1), pages)
       : pages
           .filter(({ slug }) => (item.endsWith("*") ? slug.startsWith(item.slice(0, -1)) : slug === item))
-          .map(({ slug, title }) => ({ label: slug === "readme" ? "README" : title, slug }));
+          .map((page) => ({ label: labelOf(page), slug: page.slug }));
     if (found.length === 0) missing.push(item);
     if (found.length === 0 || !item.startsWith("@")) return found;
     return [{ label: item.split("/")[1]!, collapsed: true, items: found }];

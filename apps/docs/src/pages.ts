@@ -1,7 +1,7 @@
 // The pages of the site: the repository's Markdown, the API reference, and lists that lead to the pages of all packages.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Package, pageFiles, read } from "./repository.ts";
+import { groups, type Package, pageFiles, read } from "./repository.ts";
 
 export interface Page {
   /** The path in the repository. Relative links start there, so generated pages have one too. */
@@ -14,10 +14,14 @@ export interface Page {
 
 export const homeFile = "apps/docs/home.md";
 
-/** `packages/raft/docs/options.md` becomes `packages/raft/options`. */
+const groupFolder = `^packages/(${groups.join("|")})/`;
+
+/** `packages/protocols/raft/docs/options.md` becomes `packages/raft/options`: a package keeps its address in any group. */
 export function slugOf(file: string): string {
   if (file === homeFile) return "index";
   return file
+    .replace(new RegExp(`${groupFolder}README.md$`), "groups/$1")
+    .replace(new RegExp(groupFolder), "packages/")
     .replace(/(^|\/)docs\/(?!README\.md$)/, "$1")
     .replace(/(\/README)?\.md$/, "")
     .replace("@coterie/", "")

@@ -1,8 +1,9 @@
 // What the site needs to know about the repository: its pages and its published packages.
 import { globSync, readFileSync } from "node:fs";
-import { join, posix, resolve } from "node:path";
+import { join, posix } from "node:path";
+import { groups, packageFolders, projectFolders, root } from "../../../tools/launch/projects.mjs";
 
-export const root: string = resolve(import.meta.dirname, "../../..");
+export { groups, root };
 
 /** Holds everything that a build writes, except for the result of `npm run docs:build`. */
 export const workFolder: string = join(root, "apps/docs/dist");
@@ -16,13 +17,19 @@ export function filesMatching(...patterns: string[]): string[] {
 
 export const read = (path: string): string => readFileSync(join(root, path), "utf8").replaceAll("\r\n", "\n");
 
+/** The patterns for files in the folder of each package and app. */
+export const inProjects = (...patterns: string[]): string[] =>
+  projectFolders()
+    .filter((folder) => !folder.startsWith("tools/"))
+    .flatMap((folder) => patterns.map((pattern) => `${folder}/${pattern}`));
+
 /** The Markdown files that become pages. Inventories of tests are left out. */
 export const pageFiles = (): string[] =>
   filesMatching(
     "*.md",
     "docs/**/*.md",
-    "{packages,apps}/*/*.md",
-    "{packages,apps}/*/docs/**/*.md",
+    ...groups.map((group) => `packages/${group}/README.md`),
+    ...inProjects("*.md", "docs/**/*.md"),
     "tools/*/README.md",
   );
 
@@ -34,7 +41,7 @@ export interface Entry {
 
 export interface Package {
   readonly name: string;
-  /** The folder's name in `packages`. */
+  /** The name of the package's folder, such as `raft`. */
   readonly folder: string;
   readonly description: string;
   readonly entries: readonly Entry[];
@@ -58,16 +65,14 @@ function sourceOf(target: Target): string | undefined {
 }
 
 export function publishedPackages(): Package[] {
-  return filesMatching("packages/*/package.json").flatMap((file) => {
-    const manifest = JSON.parse(read(file)) as Manifest;
+  return [...packageFolders()].flatMap(([folder, place]) => {
+    const manifest = JSON.parse(read(`${place}/package.json`)) as Manifest;
     if (manifest.private) return [];
     const entries = Object.entries(manifest.exports ?? {}).flatMap(([path, target]) => {
       const source = sourceOf(target);
-      return source ? [{ name: manifest.name + path.slice(1), source: posix.join(file, "..", source) }] : [];
+      return source ? [{ name: manifest.name + path.slice(1), source: posix.join(place, source) }] : [];
     });
     const { name, description = "", dependencies = {} } = manifest;
-    return [
-      { name, folder: file.split("/")[1]!, description, entries, dependencies: Object.keys(dependencies) },
-    ];
+    return [{ name, folder, description, entries, dependencies: Object.keys(dependencies) }];
   });
 }

@@ -3,6 +3,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { groups, packageFolders } from "../../../tools/launch/projects.mjs";
 import { checkSite } from "../src/check.ts";
 import { entryOf, excerptOf } from "../src/content.ts";
 import { createLinks } from "../src/links.ts";
@@ -34,18 +35,28 @@ test("every page is in the menu, and has its own address", (t) => {
 
 test("every item of the menu has a page", (t) => t.deepEqual(menuOf(pages).missing, []));
 
-test("every published package has a page, and so must be in a group", (t) => {
-  const files = pages.map(({ file }) => file);
-  for (const { folder } of publishedPackages())
-    t.true(files.includes(`packages/${folder}/README.md`), folder);
+test("every published package has a page, whose address does not name its group", (t) => {
+  const slugs = pages.map(({ slug }) => slug);
+  t.true(publishedPackages().length > 40);
+  for (const { folder } of publishedPackages()) t.true(slugs.includes(`packages/${folder}`), folder);
 });
 
-test("a new guide or package is reported, and a new page of a package is listed automatically", (t) => {
-  const added = ["docs/guides/new.md", "packages/new/README.md", "packages/raft/docs/new.md"];
+test("the README of each group lists all its packages", (t) => {
+  for (const [name, folder] of packageFolders())
+    if (name !== "coterie")
+      t.true(read(`${dirname(folder)}/README.md`).includes(`- [${name}](${name}): `), folder);
+});
+
+test("a new guide is reported, and a new package or a new page of a package is listed automatically", (t) => {
+  const added = [
+    "docs/guides/new.md",
+    "packages/protocols/raft/docs/new.md",
+    ...groups.map((group) => `packages/${group}/new-${group}/README.md`),
+  ];
   const { unlisted } = menuOf([...pages, ...added.map((file) => pageOf(file, "# New"))]);
   t.deepEqual(
     unlisted.filter((file) => added.includes(file)),
-    added.slice(0, 2),
+    ["docs/guides/new.md"],
   );
 });
 
@@ -78,12 +89,12 @@ test("a fence with extra words is highlighted, and shows only its file's name", 
 });
 
 test("links lead to pages, to copies of sources or to the repository", async (t) => {
-  const from = "packages/store/README.md";
+  const from = "packages/services/store/README.md";
   const local = createLinks(pages, { base: "/x/" });
-  t.is(local.resolve(from, "../raft#options"), "/x/packages/raft/#options");
-  t.is(local.resolve(from, "../../docs/formats.md"), "/x/formats/");
-  t.is(local.resolve(from, "src/index.ts"), "/x/files/packages/store/src/index.ts.txt");
-  t.deepEqual([...local.copies.values()], ["packages/store/src/index.ts"]);
+  t.is(local.resolve(from, "../../protocols/raft#options"), "/x/packages/raft/#options");
+  t.is(local.resolve(from, "../../../docs/formats.md"), "/x/formats/");
+  t.is(local.resolve(from, "src/index.ts"), "/x/files/packages/services/store/src/index.ts.txt");
+  t.deepEqual([...local.copies.values()], ["packages/services/store/src/index.ts"]);
   const { html } = await render("[a](src) [b](none.md)", { resolve: (href) => local.resolve(from, href) });
   t.is(html, "<p>a b</p>\n");
   t.deepEqual(local.broken, [`${from}: none.md does not exist`]);
@@ -91,10 +102,13 @@ test("links lead to pages, to copies of sources or to the repository", async (t)
   const hosted = createLinks(pages, { base: "/", repository: "https://example.com/r" });
   t.is(
     hosted.resolve(from, "src/index.ts#L3"),
-    "https://example.com/r/blob/HEAD/packages/store/src/index.ts#L3",
+    "https://example.com/r/blob/HEAD/packages/services/store/src/index.ts#L3",
   );
-  t.is(hosted.resolve(from, "src/"), "https://example.com/r/tree/HEAD/packages/store/src");
-  t.is(hosted.resolve(from, "../dht/docs/ring.svg"), "/files/packages/dht/docs/ring.svg");
+  t.is(hosted.resolve(from, "src/"), "https://example.com/r/tree/HEAD/packages/services/store/src");
+  t.is(
+    hosted.resolve(from, "../../protocols/dht/docs/ring.svg"),
+    "/files/packages/protocols/dht/docs/ring.svg",
+  );
 });
 
 test("the home page begins as the README does: with the protocols, the transport and both ways in", async (t) => {
