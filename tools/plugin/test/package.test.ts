@@ -1,15 +1,17 @@
 import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Tree } from "@nx/devkit";
 import { createTreeWithEmptyWorkspace } from "@nx/devkit/testing";
 import test from "ava";
+import { groups, root as workspace } from "../../launch/projects.mjs";
 import packageGenerator from "../src/package/generator.ts";
+import schema from "../src/package/schema.json" with { type: "json" };
 
 const execute = promisify(execFile);
-const workspace = resolve(import.meta.dirname, "../../..");
 const dependents = ["packages/coterie", "tools/doc-examples"];
 
 function emptyWorkspace(): Tree {
@@ -29,7 +31,7 @@ function emptyWorkspace(): Tree {
 test("the package has the common structure and its own names", async (t) => {
   const tree = emptyWorkspace();
   await packageGenerator(tree, { name: "two-phase", description: 'Says "yes" or "no"' });
-  const root = "packages/two-phase";
+  const root = "packages/protocols/two-phase";
   for (const file of [
     "README.md",
     "INTERNALS.md",
@@ -59,6 +61,19 @@ test("the package has the common structure and its own names", async (t) => {
   for (const change of tree.listChanges()) t.notRegex(String(change.content), /<%|__/, change.path);
 });
 
+test("the package goes into the chosen group, whose README lists it", async (t) => {
+  const tree = emptyWorkspace();
+  tree.write("packages/services/README.md", "- [queue](queue): queues\n");
+  await packageGenerator(tree, { name: "mail", group: "services", description: "sends mail" });
+  t.true(tree.exists("packages/services/mail/package.json"));
+  t.is(
+    tree.read("packages/services/README.md", "utf8"),
+    "- [queue](queue): queues\n- [mail](mail): sends mail\n",
+  );
+});
+
+test("the prompt offers all groups", (t) => t.deepEqual(schema.properties.group.enum, groups));
+
 test("the root tsconfig.json refers to it, in alphabetical order", async (t) => {
   const tree = emptyWorkspace();
   await packageGenerator(tree, { name: "paxos" });
@@ -81,7 +96,12 @@ test("an invalid or existing name is rejected, and nothing is written", async (t
     await t.throwsAsync(packageGenerator(tree, { name }), { message: /not a valid package name/ });
   tree.write("packages/protocols/raft/package.json", "{}");
   await t.throwsAsync(packageGenerator(tree, { name: "raft" }), { message: /exists already/ });
-  t.false(tree.exists("packages/protocols/raft/src/index.ts"));
+  for (const name of ["raft", "protocols", "coterie"])
+    await t.throwsAsync(packageGenerator(tree, { name, group: "services" }), { message: /exists already/ });
+  await t.throwsAsync(packageGenerator(tree, { name: "new", group: "other" }), {
+    message: /no group "other"/,
+  });
+  t.false(tree.listChanges().some(({ path }) => path.endsWith(".md")));
 });
 
 /** Copies all files of the working tree that git does not ignore. */
@@ -120,7 +140,14 @@ inCopy(
     };
     await run("pnpm", "install", "--frozen-lockfile", "--prefer-offline");
     await run("pnpm", "exec", "nx", "g", "@coterie/plugin:package", "generated-example");
-    await run("pnpm", "exec", "biome", "check", "--error-on-warnings", "packages/generated-example");
+    await run(
+      "pnpm",
+      "exec",
+      "biome",
+      "check",
+      "--error-on-warnings",
+      "packages/protocols/generated-example",
+    );
     await run("pnpm", "exec", "node", "tools/ci/layers.ts");
     await run("pnpm", "exec", "node", "tools/ci/shape.ts");
     await run("pnpm", "exec", "node", "tools/ci/error-page.ts");
@@ -130,7 +157,7 @@ inCopy(
       ["tools/ci/words.ts"],
       ["tools/doc-examples/src/main.ts", "--source"],
     ])
-      await run("pnpm", "exec", "node", ...check, "packages/generated-example");
+      await run("pnpm", "exec", "node", ...check, "packages/protocols/generated-example");
     await run(
       "pnpm",
       "exec",
@@ -142,6 +169,7 @@ inCopy(
       "-p",
       "@coterie/generated-example",
     );
-    t.pass();
+    await run("pnpm", "--dir", "apps/docs", "exec", "ava");
+    t.true(existsSync(join(copy, "packages/protocols/generated-example/dist/index.bundle.js")));
   },
 );

@@ -1,10 +1,13 @@
 import { execSync } from "node:child_process";
 import { join } from "node:path";
 import { generateFiles, type Tree, updateJson } from "@nx/devkit";
+import { groups } from "../../../launch/projects.mjs";
 
 export interface PackageOptions {
   /** The package's name without its scope, for instance `multicast`. */
   readonly name: string;
+  /** The folder in `packages`, which is also the package's layer. Default: `protocols`. */
+  readonly group?: string;
   /** What the package is for, in one line. */
   readonly description?: string;
 }
@@ -24,24 +27,31 @@ function addDependency(tree: Tree, folder: string, name: string, range: string):
 }
 
 /**
- * Generates a protocol package with the common structure and a small working protocol. Also adds the package to the root
- * tsconfig.json and to the dependencies of `coterie` and the example runner. Returns a function that installs dependencies,
- * adds the package's error codes to the reference, fills in the README's option table and formats the files.
+ * Generates a protocol package with the common structure and a small working protocol. Also adds the package to its group's
+ * README, to the root tsconfig.json, and to the dependencies of `coterie` and the example runner. Returns a function that installs
+ * dependencies, adds the package's error codes to the reference, fills in the README's option table and formats the files.
  */
 export default async function packageGenerator(tree: Tree, options: PackageOptions): Promise<() => void> {
-  const { name } = options;
+  const { name, group = "protocols", description = "A protocol of the Coterie family" } = options;
   if (!shape.test(name))
     throw new Error(
       `${JSON.stringify(name)} is not a valid package name: use lower case, and hyphens between words`,
     );
-  const root = `packages/${name}`;
-  if (tree.exists(root)) throw new Error(`${root} exists already: choose another name, or remove it first`);
+  if (!groups.includes(group))
+    throw new Error(`there is no group ${JSON.stringify(group)}: choose one of ${groups.join(", ")}`);
+  const taken = ["packages", ...groups.map((one) => `packages/${one}`)]
+    .map((parent) => `${parent}/${name}`)
+    .find((folder) => tree.exists(folder));
+  if (taken) throw new Error(`${taken} exists already: choose another name, or remove it first`);
+  const root = `packages/${group}/${name}`;
   generateFiles(tree, join(import.meta.dirname, "files"), root, {
     tmpl: "",
     name,
     type: typeName(name),
-    description: options.description ?? "A protocol of the Coterie family",
+    description,
   });
+  const readme = `packages/${group}/README.md`;
+  tree.write(readme, `${tree.read(readme, "utf8") ?? ""}- [${name}](${name}): ${description}\n`);
   updateJson(tree, "tsconfig.json", (json: { references: { path: string }[] }) => {
     const references = [...json.references, { path: `./${root}` }];
     return { ...json, references: references.sort((a, b) => (a.path < b.path ? -1 : 1)) };
