@@ -3,8 +3,9 @@
 //
 //   node tools/release/assemble.ts FOLDER
 import { existsSync } from "node:fs";
-import { cp, readdir, readFile, writeFile } from "node:fs/promises";
+import { cp, glob, readdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join, posix, relative, resolve, sep } from "node:path";
+import { groups } from "../launch/projects.mjs";
 import { type Package, publishedPackages, workspace } from "./packages.ts";
 
 /** Maps the import name of each scoped package's entries to its path in the folder, under a condition of `exports`. */
@@ -51,6 +52,10 @@ function resolvingByPath(code: string, file: string, places: ReadonlyMap<string,
   return code.replaceAll("import.meta.resolve(", `((name) => import.meta.resolve(${paths}[name] ?? name))(`);
 }
 
+/** In the assembled folder, all packages are side by side: the link `../../protocols/raft` becomes `../raft`. */
+export const withoutGroups = (markdown: string): string =>
+  markdown.replaceAll(new RegExp(String.raw`(?<=\]\((?:\.\./)+)\.\./(?:${groups.join("|")})/`, "g"), "");
+
 export async function assemble(into: string): Promise<void> {
   const packages = await publishedPackages(workspace);
   for (const { manifest, folder } of packages)
@@ -91,6 +96,8 @@ export async function assemble(into: string): Promise<void> {
     for (const name of ["README.md", "INTERNALS.md", "docs"])
       if (manifest.name.startsWith("@") && existsSync(join(folder, name)))
         await cp(join(folder, name), join(into, "packages", basename(folder), name), { recursive: true });
+  for await (const page of glob("packages/**/*.md", { cwd: into }))
+    await writeFile(join(into, page), withoutGroups(await readFile(join(into, page), "utf8")));
 }
 
 if (import.meta.main) await assemble(resolve(process.argv[2] ?? join(workspace, "dist")));

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { create, list } from "tar";
+import { withoutGroups } from "../assemble.ts";
 import changelog from "../changelog.ts";
 import { contentProblems } from "../contents.ts";
 import { finishTarball, withExtracted } from "../finish.ts";
@@ -23,7 +24,7 @@ test("all links and pictures of a README lead to the repository", (t) => {
   for (const [before, after] of [
     ["[`a[0]`](docs/a.md#b)", `[\`a[0]\`](${blob}/packages/protocols/raft/docs/a.md#b)`],
     ['[a](../zab "Zab")', `[a](${blob}/packages/protocols/zab "Zab")`],
-    ["[![a](docs/a.svg)](../../x.md)", `[![a](${raw}/packages/protocols/raft/docs/a.svg)](${blob}/x.md)`],
+    ["[![a](docs/a.svg)](../../../x.md)", `[![a](${raw}/packages/protocols/raft/docs/a.svg)](${blob}/x.md)`],
     ["[a]: docs/a.md", `[a]: ${blob}/packages/protocols/raft/docs/a.md`],
     ['<img alt="a" src="docs/a.svg">', `<img alt="a" src="${raw}/packages/protocols/raft/docs/a.svg">`],
   ] as const)
@@ -108,7 +109,7 @@ test("a finished tarball has its license, its repository and working links", asy
 });
 
 test("a rewritten link to a missing file is reported", async (t) => {
-  const tarball = await tarballOf(t, { "README.md": "![a](../../none.svg)", "CHANGELOG.md": "" });
+  const tarball = await tarballOf(t, { "README.md": "![a](../../../none.svg)", "CHANGELOG.md": "" });
   await finishTarball(tarball, raft, { repository });
   t.deepEqual(await contentProblems(tarball, repository, workspace), [
     "README.md: none.svg is not in the repository",
@@ -117,4 +118,12 @@ test("a rewritten link to a missing file is reported", async (t) => {
 
 test("a changeset of several paragraphs becomes one item of the changelog", (t) => {
   t.is(changelog.getReleaseLine({ summary: "One.\n\nTwo.\n" }), "- One.\n\n  Two.");
+});
+
+test("in an installation from git, links to packages of other groups lead to the neighbouring folders", (t) => {
+  const kept = "[c](../queue) [d](../../../docs/teaching.md) [e](../testing/a.md)";
+  t.is(
+    withoutGroups(`[a](../../protocols/raft#b) [b](../../../foundation/host/README.md) ${kept}`),
+    `[a](../raft#b) [b](../../host/README.md) ${kept}`,
+  );
 });

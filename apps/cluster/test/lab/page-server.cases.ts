@@ -126,6 +126,22 @@ test("/docs/ lists the packages with working links, until the documentation site
   t.is((await server.inject({ url: "/docs/raft/README.md" })).statusCode, 200);
 });
 
+test("links between packages work across groups, and packages that the demo does not import are listed", async (t) => {
+  t.is(
+    withLocalLinks(
+      "store/docs/a.md",
+      "[a](../../../protocols/zab/README.md#b) [b](../../queue) [c](../../../../docs/formats.md)",
+    ),
+    "[a](../../zab/README.md#b) [b](../../queue) [c](../../../../docs/formats.md)",
+  );
+  const server = fastify();
+  docsRoute(server, join(import.meta.dirname, "no-site"));
+  t.regex(
+    (await server.inject({ url: "/docs/" })).body,
+    /href="bft\/README.md".*href="zookeeper\/README.md"/s,
+  );
+});
+
 test("a published README shows the installed files instead of the repository's", (t) => {
   const base = `https://example.invalid/o/r/blob/${"a".repeat(40)}`;
   const kept = `[b](${base}/docs/formats.md) [c](${base}/packages/protocols/raft/none.md)`;

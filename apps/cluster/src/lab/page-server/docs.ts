@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { dirname, extname, join, posix } from "node:path";
+import { basename, dirname, extname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Problem } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
@@ -31,17 +31,30 @@ const folderWith = (module: string): string => dirname(fileURLToPath(import.meta
 /** The folder with the packages. In an installation from git they have no package.json, and their modules are at the top. */
 function packagesFolder(): string {
   try {
-    return dirname(folderWith("@coterie/cluster/package.json"));
+    const parent = dirname(folderWith("@coterie/cluster/package.json"));
+    return basename(parent) === "services" ? dirname(parent) : parent;
   } catch {
     return dirname(folderWith("@coterie/cluster"));
   }
 }
 
-function folderOf(name: string): string {
+const foldersIn = (parent: string): string[] =>
+  readdirSync(parent, { withFileTypes: true })
+    .filter((entry) => !entry.isFile())
+    .map(({ name }) => join(parent, name));
+
+/** The packages' folders by name. Installed packages are side by side, and a clone has a folder for each group of them. */
+function packageFolders(): Map<string, string> {
+  const top = foldersIn(packagesFolder());
+  const folders = top.some((folder) => basename(folder) === "services") ? top.flatMap(foldersIn) : top;
+  return new Map(folders.map((folder) => [basename(folder), folder]));
+}
+
+function folderOf(name: string): string | undefined {
   try {
     return folderWith(`@coterie/${name}/package.json`);
   } catch {
-    return join(packagesFolder(), name);
+    return packageFolders().get(name);
   }
 }
 
@@ -52,12 +65,13 @@ const staysInside = (path: string): boolean =>
 function packageFile(path: string): string | undefined {
   const [, name, inside = ""] = /^([a-z-]+)\/(.+)$/.exec(path) ?? [];
   if (name === undefined || !staysInside(path) || types[extname(path)] === undefined) return undefined;
-  const file = join(folderOf(name), inside);
-  return existsSync(file) ? file : undefined;
+  const folder = folderOf(name);
+  return folder && existsSync(join(folder, inside)) ? join(folder, inside) : undefined;
 }
 
 function listOfPackages(): string {
-  const links = readdirSync(packagesFolder())
+  const links = [...packageFolders().keys()]
+    .sort()
     .filter((name) => packageFile(`${name}/README.md`))
     .map((name) => `- [@coterie/${name}](${name}/README.md)`);
   return `# Documentation
@@ -68,12 +82,18 @@ Coterie's repository. If this cluster runs from the same clone, this address the
 ${links.join("\n")}`;
 }
 
-/** The links and pictures of a published README lead to the repository. This points them at the installed files again. */
+/**
+ * Points links and pictures at the served files, whose addresses name no group. The links of a published README lead to the
+ * repository, and those of a clone lead through the groups' folders.
+ */
 export function withLocalLinks(path: string, markdown: string): string {
-  return markdown.replaceAll(
-    /https:\/\/[^\s)]+\/(?:blob|raw)\/[0-9a-f]{40}\/packages\/([^\s)#"]+)/g,
-    (url, file: string) => (packageFile(file) ? posix.relative(posix.dirname(path), file) : url),
-  );
+  const links = /https:\/\/[^\s)]+\/(?:blob|raw)\/[0-9a-f]{40}\/([^\s)#"]+)|(?<=\]\()\.\.\/[^\s)#]+/g;
+  return markdown.replaceAll(links, (link, published: string | undefined) => {
+    const inRepository = published ?? posix.join("packages/group", posix.dirname(path), link);
+    const file = /^packages\/[a-z]+\/(.+)/.exec(inRepository)?.[1];
+    const isServed = file !== undefined && (packageFile(file) ?? packageFile(posix.join(file, "README.md")));
+    return isServed ? posix.relative(posix.dirname(path), file) || "." : link;
+  });
 }
 
 function pageOf(path: string, markdown: string): string {
