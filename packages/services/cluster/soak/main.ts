@@ -4,7 +4,7 @@
 // process has its own network namespace, so this needs Linux and root. With --from, the nodes run an earlier checkout until the
 // upgrade.
 import { randomUUID } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,8 +16,12 @@ import { SoakNode } from "./soak-node.ts";
 const pauseMsMax = 5_000;
 const { values } = parseArgs({ options: { from: { type: "string" }, verbose: { type: "boolean" } } });
 const current = join(import.meta.dirname, "../src/index.ts");
-const earlier =
-  values.from === undefined ? current : resolve(values.from, "packages/services/cluster/src/index.ts");
+/** Older checkouts have no groups of packages. */
+function entryIn(checkout: string): string {
+  const flat = resolve(checkout, "packages/cluster/src/index.ts");
+  return existsSync(flat) ? flat : resolve(checkout, "packages/services/cluster/src/index.ts");
+}
+const earlier = values.from === undefined ? current : entryIn(values.from);
 const say = (text: string): void => console.log(`${process.uptime().toFixed(0).padStart(4)} s ${text}`);
 
 using stack = new DisposableStack();
