@@ -90,7 +90,7 @@ export class ClusterGuard implements Greeting {
   }
 
   /** Handles an announcement that a peer has sent over an existing link. */
-  hear(peer: NodeId, said: string): void {
+  onAnnouncement(peer: NodeId, said: string): void {
     this.judge(peer, new TextEncoder().encode(said), "admits");
   }
 

@@ -208,7 +208,7 @@ class RealHost implements Host {
     this.#metrics.add("transport", () => this.transport.metrics());
     watchPeers(this.#transport, guard, this.#remembered);
     this.#announcements = this.#transport.open("host/lineage", jsonCodec<string>());
-    this.#announcements.receive((peer, said) => guard.hear(peer, said));
+    this.#announcements.receive((peer, said) => guard.onAnnouncement(peer, said));
   }
 
   /** The ids that this start has used may repeat earlier ones, so only a new start with a higher epoch can go on. */

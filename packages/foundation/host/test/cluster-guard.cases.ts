@@ -61,7 +61,7 @@ function spread(nodes: readonly Node[]): void {
     for (const node of nodes)
       for (const [peer, text] of node.announced.splice(0)) {
         said = true;
-        nodes.find(({ id }) => id === peer)?.guard.hear(node.id, text);
+        nodes.find(({ id }) => id === peer)?.guard.onAnnouncement(node.id, text);
       }
   }
 }

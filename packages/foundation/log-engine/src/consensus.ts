@@ -33,6 +33,8 @@ export interface LeaderInspection {
   /** Whether the member neither sends heartbeats nor expects any. */
   readonly isQuiet: boolean;
   /** Members that know an earlier folder of this member. If there are any, this member is not part of any quorum. */
+  readonly lostDiskSeenBy?: readonly NodeId[];
+  /** @deprecated Use `lostDiskSeenBy`. */
   readonly strangerTo: readonly NodeId[];
   /** True while this member is not part of any quorum, because its folder was restored from a copy. */
   readonly isRestoring?: boolean;

@@ -29,7 +29,14 @@ export {
 } from "./follow/channels.ts";
 export { LogClient } from "./follow/client.ts";
 export { type FollowedLog, type FollowOptions, followLog } from "./follow/follower.ts";
-export { type Desk, type FollowedMember, openFollowed, type Within } from "./follow/serve.ts";
+export {
+  type ClientHandler,
+  /** @deprecated Use `ClientHandler`. */
+  type ClientHandler as Desk,
+  type FollowedMember,
+  openFollowed,
+  type Within,
+} from "./follow/serve.ts";
 export {
   type Bootstrap,
   Configuration,

@@ -17,13 +17,13 @@ async function open() {
       if (host.id === "follower") return followLog(host, { ...parts, members });
       if (host.id === "client") return new LogClient(host, "g", members);
       const { commands } = parts.stateMachine;
-      const desk = (log) => ({
+      const clientHandler = (log) => ({
         order: async (command, _from, wait) =>
           Uint8Array.of(await log.propose(commands.decode(command), wait)),
         ask: async (_query, _from, wait) => Uint8Array.of(await log.read("x", wait)),
       });
       const options = { ...parts, voters: members, commandBytesMax: 1_000, journalSegmentBytes: 1 };
-      const { log } = await openFollowed(host, createFixedLeaderLog, options, desk);
+      const { log } = await openFollowed(host, createFixedLeaderLog, options, clientHandler);
       return log;
     },
   });

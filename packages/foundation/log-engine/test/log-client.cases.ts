@@ -11,7 +11,7 @@ async function scene(options = {}) {
   const hosts = new Hosts();
   const members = {};
   for (const id of "ab") {
-    const deskAt = (log) => ({
+    const handlerOf = (log) => ({
       order: async (command, from, wait) => bytesOf(await log.propose(from + textOf(command), wait)),
       async ask(query) {
         if (textOf(query) === "wait") await hosts.clock.sleep(100);
@@ -19,7 +19,7 @@ async function scene(options = {}) {
       },
     });
     const all = { group: "g", voters: ["a", "b"], stateMachine: new Text(), ...options };
-    members[id] = await openFollowed(hosts.host(id), openMember, all, deskAt);
+    members[id] = await openFollowed(hosts.host(id), openMember, all, handlerOf);
   }
   const host = hosts.host("c");
   host.random.float = () => 0;
@@ -77,7 +77,7 @@ test("a command that arrives twice takes effect once, and a closed client or mem
   t.deepEqual([...hosts.channels.keys()], []);
 });
 
-test("a node that is no member may use the desk, but gets no state and cannot propose directly", async (t) => {
+test("a node that is no member may use the client handler, but gets no state and cannot propose directly", async (t) => {
   const accepted = new Set("abf");
   const { hosts, host } = await scene({ isMember: (id) => accepted.has(id) });
   using client = new LogClient(host, "g", ["a"]);

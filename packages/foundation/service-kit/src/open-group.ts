@@ -1,6 +1,6 @@
 import type { Host, NodeId } from "@coterie/host";
 import {
-  type Desk,
+  type ClientHandler,
   type FollowedLog,
   followLog,
   type LogOptions,
@@ -44,7 +44,7 @@ export async function openGroup<Command, Result, Query, Answer>(
   host: Host,
   openLog: OpenLog<Command, Result, Query, Answer>,
   { votes, ...options }: OpenGroupOptions<Command, Result, Query, Answer>,
-  clientRequests?: (log: ReplicatedLog<Command, Result, Query, Answer>) => Desk,
+  clientRequests?: (log: ReplicatedLog<Command, Result, Query, Answer>) => ClientHandler,
 ): Promise<OpenedGroup<Command, Result, Query, Answer>> {
   if (votes) return openFollowed(host, openLog, options, clientRequests);
   const { group, voters: members, stateMachine, timeoutMs = 10_000 } = options;

@@ -136,7 +136,7 @@ class Run {
 
   /** Gives a voter with a new disk its vote back. */
   renew(id: NodeId): void {
-    const lost = ids.find((one) => this.world.node(one)?.inspect().strangerTo.length) ?? id;
+    const lost = ids.find((one) => this.world.node(one)?.inspect().lostDiskSeenBy?.length) ?? id;
     this.#onLeader((leader) => leader.replace(lost, lost));
   }
 

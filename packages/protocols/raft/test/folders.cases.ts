@@ -28,7 +28,7 @@ test("new members wait three election timeouts for a missing voter, and greet it
   cores.down.add(cores.leader.id).add(cores.leader.id === "a" ? "b" : "a");
   cores.replaceDisk("c");
   cores.down.clear();
-  t.deepEqual(cores.run(2_000).get("c").is.strangerTo, ["a", "b"]);
+  t.deepEqual(cores.run(2_000).get("c").is.lostDiskSeenBy, ["a", "b"]);
 });
 
 test("a member with a new disk is in no quorum, and is reported once per voter that knows the old disk", (t) => {
@@ -36,7 +36,7 @@ test("a member with a new disk is in no quorum, and is reported once per voter t
   cores.replaceDisk("c");
   t.deepEqual(cores.run(300).effects("c", "stranger"), []);
   cores.run(4_000).put("c", "2");
-  t.deepEqual(cores.get("c").is.strangerTo, ["a", "b"]);
+  t.like(cores.get("c").is, { lostDiskSeenBy: ["a", "b"], strangerTo: ["a", "b"] });
   t.deepEqual(
     cores.effects("c", "stranger").map(({ to }) => to),
     ["a", "b"],
@@ -54,7 +54,7 @@ test("one voter that knows the old disk keeps a member out, although a majority 
   cores.run(6_000).put("a", "1");
   cores.replaceDisk("c");
   cores.down.clear();
-  t.deepEqual(cores.run(5_000).get("c").is.strangerTo, ["a"]);
+  t.deepEqual(cores.run(5_000).get("c").is.lostDiskSeenBy, ["a"]);
 });
 
 test("a member with a new disk counts again once it was removed and added", (t) => {
@@ -63,7 +63,7 @@ test("a member with a new disk counts again once it was removed and added", (t) 
   for (const ids of [["a", "b"], abc]) {
     cores.run(1_000).leader.core.changeMembers({ voters: voters(...ids), learners: [] }, cores.now);
   }
-  t.deepEqual(cores.run(2_000).get("c").is.strangerTo, []);
+  t.deepEqual(cores.run(2_000).get("c").is.lostDiskSeenBy, []);
   cores.down.add("b");
   t.deepEqual(commands(cores.put("a", "1").get("a")), ["1"]);
 });
@@ -76,7 +76,7 @@ test("a new disk does not count just because its greetings are lost, or the vote
   cores.filter = (envelope) => (envelope.from === "c" ? undefined : envelope);
   t.true(cores.run(8_000).get("c").is.isUnconfirmed);
   cores.filter = (envelope) => envelope;
-  t.deepEqual(cores.run(1_000).get("c").is.strangerTo, ["a", "b"]);
+  t.deepEqual(cores.run(1_000).get("c").is.lostDiskSeenBy, ["a", "b"]);
 });
 
 test("a late message from a lost disk does not make the new disk count", (t) => {
@@ -235,7 +235,7 @@ test("a member keeps the marks of the remaining voters when another one is remov
   cores.leader.core.changeMembers({ voters: voters(...abc), learners: [] }, cores.now);
   cores.run(200).restart("b");
   cores.replaceDisk("c");
-  t.deepEqual(cores.run(1_500).get("c").is.strangerTo.slice(0, 2), ["a", "b"]);
+  t.deepEqual(cores.run(1_500).get("c").is.lostDiskSeenBy.slice(0, 2), ["a", "b"]);
 });
 
 test("a silent voter is greeted every other heartbeat, and answers for an earlier folder count for nothing", (t) => {

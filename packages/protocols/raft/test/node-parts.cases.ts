@@ -1,9 +1,11 @@
 // The parts of a member that wait for its core, with a core whose state the test sets.
+
 import { NodeHealth } from "@coterie/host";
 import { Configuration, EntryKind, Members } from "@coterie/log-engine";
 import test from "ava";
 import { HandClock, outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 import * as errors from "../src/errors.ts";
+import { LeaderCore } from "../src/leader.ts";
 import { LeadershipTransfers } from "../src/node/leadership-transfers.ts";
 import { Membership } from "../src/node/member-changes.ts";
 import { MemberHealth } from "../src/node/member-health.ts";
@@ -346,4 +348,17 @@ test("the notice explains only timeouts, and keeps what they say about the comma
   t.regex(explained(new errors.TimeoutError("A write", 1, null, true)), /removed.*may still be committed/);
   t.regex(explained(new errors.TimeoutError("A read", 1, null, false)), /removed.*has timed out\.$/);
   t.is(explained(new Error("Other.")), "Other.");
+});
+
+test("core: a protocol may still define its handlers under their deprecated names", (t) => {
+  const names = { isDisruptive: "isDisloyal", handleMessage: "hear", handleStaleMessage: "hearStale" };
+  for (const [name, old] of Object.entries(names)) {
+    const given = name === "handleStaleMessage" ? ["b", {}] : ["b", 3, {}];
+    const calls = [];
+    const result = LeaderCore.prototype[name].call(
+      { [old]: (...values) => calls.push(values) > 0 },
+      ...given,
+    );
+    t.deepEqual([calls, result], [[given], name === "isDisruptive" ? true : undefined]);
+  }
 });

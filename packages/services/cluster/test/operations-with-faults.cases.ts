@@ -50,7 +50,7 @@ function copyOf(world, id, own) {
   copy.world.crash(id);
   copy.world.platter(id).restore(world.platter(id).copy());
   // The node goes on counting its starts.
-  while (copy.world.lifeOf(id) <= world.lifeOf(id)) copy.restart(id);
+  while (copy.world.incarnationOf(id) <= world.incarnationOf(id)) copy.restart(id);
   return copy;
 }
 

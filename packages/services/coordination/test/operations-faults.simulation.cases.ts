@@ -124,7 +124,10 @@ function contest({ holders, take }, isRaft) {
     async check(_, { world, resource, rivals }) {
       await settles(world, "n1", async ({ coordination }) => {
         for (const [id, state] of rivals)
-          ok(world.lifeOf(id) > 1 || /done|Timeout|LockLost|OutcomeUnknown/.test(state), `${id}: ${state}`);
+          ok(
+            world.incarnationOf(id) > 1 || /done|Timeout|LockLost|OutcomeUnknown/.test(state),
+            `${id}: ${state}`,
+          );
         deepEqual((await coordination.locks()).locks, []);
         const { sessions } = await coordination.sessions();
         deepEqual(
@@ -191,7 +194,7 @@ test.serial("once a write resolves, the caches and watches of other nodes have i
     },
     async check({ revision }, { world, reads, watched }) {
       await settles(world, "n1", () =>
-        ok(reads.length > 0 && (world.lifeOf("n3") > 1 || watched.includes(revision))),
+        ok(reads.length > 0 && (world.incarnationOf("n3") > 1 || watched.includes(revision))),
       );
       await world.runFor(usual.slowMs);
       ok(!reads.includes(false), "a cache has returned the earlier content");

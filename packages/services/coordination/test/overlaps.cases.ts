@@ -159,11 +159,11 @@ test("a watch of a service learns of a change that arrives during any of its rea
 
 test("a member answers a client's poll at its first change, or in time, and skips the changes of others", async (t) => {
   const { log, clock, longPoll, files } = member();
-  const desk = clientRequests(log, clock, longPoll);
+  const clientHandler = clientRequests(log, clock, longPoll);
   const answers = [];
   const poll = (after, timeoutMs) => {
     const request = { query: { type: "changes", path: "/mine", after }, isFresh: false, waits: true };
-    void desk.ask(codecs.query.encode(request), "n4", { timeoutMs }).then((bytes) => {
+    void clientHandler.ask(codecs.query.encode(request), "n4", { timeoutMs }).then((bytes) => {
       const { changes, upTo } = codecs.answer.decode(bytes);
       answers.push([clock.now(), changes.length, upTo]);
     });

@@ -9,10 +9,10 @@ async function passed(request, { from = "client", isFresh = true } = {}) {
   const take = async (...given) => {
     reached = given;
   };
-  const desk = clientRequests({ propose: take, read: take }, {}, {}, (node) => node === "member");
+  const clientHandler = clientRequests({ propose: take, read: take }, {}, {}, (node) => node === "member");
   if (commands.some(({ type }) => type === request.type && (type !== "acl" || "acl" in request)))
-    await desk.order(codecs.command.encode(request), from, {});
-  else await desk.ask(codecs.query.encode({ query: request, isFresh, waits: false }), from, {});
+    await clientHandler.order(codecs.command.encode(request), from, {});
+  else await clientHandler.ask(codecs.query.encode({ query: request, isFresh, waits: false }), from, {});
   return reached;
 }
 

@@ -213,7 +213,7 @@ test.serial(
         );
         await settles(scene.world, "n1", async (node) => {
           const words = await checkBox(node, scene);
-          if (scene.world.lifeOf(scene.at) === 1) deepEqual(scene.seen.broadcasts, words);
+          if (scene.world.incarnationOf(scene.at) === 1) deepEqual(scene.seen.broadcasts, words);
         });
       },
       repeats: 3,

@@ -154,7 +154,7 @@ test.serial("without catchUp, each run is added once while one of its processes 
         report
           .filter(({ body }) => body.input === input)
           .map(({ putAt }) => secondOf(putAt) - (secondOf(putAt) % 5));
-      for (const input of world.lifeOf("n1") === 1 ? ["ann", "bob", "only n1"] : ["ann", "bob"])
+      for (const input of world.incarnationOf("n1") === 1 ? ["ann", "bob", "only n1"] : ["ann", "bob"])
         deepEqual({ [input]: runsOf(input) }, { [input]: [5, 10] });
     },
     faults: ["kill", "error", "slow"],

@@ -206,7 +206,7 @@ export class AskedMembers implements Disposable {
           if (this.closed.aborted) throw new StoppedError(true);
           throw timedOut(true);
         }
-        // After a lost response, do not switch: other requests may be pending there. The caller of `hear` detects failures.
+        // After a lost response, do not switch: other requests may be pending there. The caller of `callCurrent` detects failures.
         if (hadNoEffect) this.moveOn(member, tooOld === undefined);
         // On slow links, a read through a follower may always take longer than the first timeout.
         else patienceMs = Math.min(2 * patienceMs, patienceMsMax);
@@ -216,7 +216,10 @@ export class AskedMembers implements Disposable {
   }
 
   /** Returns the member's response. Throws if the member refuses or is silent, and leaves it to the caller to switch. */
-  async hear<Request>(method: Method<Request, ForwardResponse>, request: Request): Promise<ForwardResponse> {
+  async callCurrent<Request>(
+    method: Method<Request, ForwardResponse>,
+    request: Request,
+  ): Promise<ForwardResponse> {
     const wait = { timeoutMs: silenceMs, signal: this.closed };
     const response = await this.#calls.call(this.current, method, request, wait);
     if (response.refusal) throw new Error(response.refusal.message);

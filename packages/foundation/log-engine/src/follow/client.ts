@@ -15,7 +15,7 @@ const question: Errand<unknown> = {
 };
 
 /**
- * A node that neither votes nor holds the state. Members handle its requests, as far as their service allows (`Desk`). Requests
+ * A node that neither votes nor holds the state. Members handle its requests, as far as their service allows (`ClientHandler`). Requests
  * and responses are bytes. A response never reflects an older state than earlier responses.
  */
 export class LogClient implements Disposable {
@@ -77,7 +77,7 @@ export class LogClient implements Disposable {
           index,
           leader,
           members: current,
-        } = await members.hear(methods.ask, {
+        } = await members.callCurrent(methods.ask, {
           question: next(),
           since: this.#seen,
           membersVersion: members.membersVersion,

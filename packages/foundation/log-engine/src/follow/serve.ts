@@ -26,7 +26,7 @@ import { Feed } from "./feed.ts";
 import { FollowerVersions } from "./follower-versions.ts";
 
 /** Handles requests from nodes without a copy of the service's state. `from` is the sender, as verified by the transport. */
-export interface Desk {
+export interface ClientHandler {
   /** Handles a command that may change the state. Called once for each request. */
   order(command: Uint8Array, from: NodeId, wait: Within): Promise<Uint8Array>;
   /** Handles a query. Must return at the end of `wait`, even if there is nothing new. */
@@ -46,7 +46,7 @@ export interface FollowedMember<Log> {
 }
 
 /**
- * Opens a member and serves nodes that follow it with `followLog`. With a `desk` it also serves nodes without a copy of
+ * Opens a member and serves nodes that follow it with `followLog`. With `handlerOf` it also serves nodes without a copy of
  * the state (`LogClient`). `channels` that are passed in stay open.
  */
 export async function openFollowed<
@@ -62,7 +62,7 @@ export async function openFollowed<
   host: Host,
   openLog: (host: Host, options: Options) => Promise<Log>,
   options: Options,
-  deskAt?: (log: Log) => Desk,
+  handlerOf?: (log: Log) => ClientHandler,
   channels?: FollowChannels,
 ): Promise<FollowedMember<Log>> {
   const { stateMachine, group, isMember } = options;
@@ -75,7 +75,7 @@ export async function openFollowed<
     versions,
     unreportedVersion: stateMachine.unreportedVersion ?? stateMachine.version ?? 0,
   };
-  return { log, followers: serveFollowers(host, settings, feed, log, deskAt?.(log), channels) };
+  return { log, followers: serveFollowers(host, settings, feed, log, handlerOf?.(log), channels) };
 }
 
 interface FollowersSettings extends Pick<LogOptions<never, unknown, never, unknown>, "group" | "isMember"> {
@@ -89,7 +89,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   { group, isMember = () => true, versions, unreportedVersion }: FollowersSettings,
   feed: Feed<Command, Result, Query, Answer>,
   log: ReplicatedLog<Command, Result, Query, Answer>,
-  desk: Desk | undefined,
+  clientHandler: ClientHandler | undefined,
   channels: FollowChannels | undefined,
 ): Disposable {
   const { clock } = host;
@@ -198,18 +198,18 @@ function serveFollowers<Command, Result, Query, Answer>(
       return withIndex(copy.index, copy.chunks);
     }),
   ];
-  if (desk !== undefined) {
+  if (clientHandler !== undefined) {
     const order = calls.serve(
       methods.order,
       ({ question = nothing }: AskRequest, call) =>
-        answer(call, (wait) => desk.order(question, call.from, wait)),
+        answer(call, (wait) => clientHandler.order(question, call.from, wait)),
       { once: true },
     );
     const ask = calls.serve(methods.ask, async ({ question, since, membersVersion }: AskRequest, call) => {
       const response = await answer(call, async (wait) => {
         if (question === undefined) return barrier(wait);
         await caughtUp(since, call.deadline);
-        return desk.ask(question, call.from, wait);
+        return clientHandler.ask(question, call.from, wait);
       });
       return { ...response, members: changedMembers(log, membersVersion) };
     });

@@ -124,7 +124,7 @@ test("beyond rumorsMax the rumor sent most often is dropped", (t) => {
 });
 
 test("items known from another source are reported as known; refused ones are neither spread nor reported", (t) => {
-  const node = core({ hear: (item) => (item === "had" ? "known" : item === "bad" ? "refused" : "new") });
+  const node = core({ classify: (item) => (item === "had" ? "known" : item === "bad" ? "refused" : "new") });
   node.receive("b", push("had", "bad", "new"), 0);
   t.deepEqual(node.drain(), [
     { type: "heard", item: "new", from: "b" },

@@ -64,9 +64,9 @@ export class Commitments {
     this.#watch = watch;
   }
 
-  complete({ id, now, before, isNewLife, log }: View): string | undefined {
+  complete({ id, now, before, isNewProcess, log }: View): string | undefined {
     const { role, term } = now;
-    const ledBefore = !isNewLife && before?.role === "leader" && before.term === term;
+    const ledBefore = !isNewProcess && before?.role === "leader" && before.term === term;
     if (role !== "leader" || ledBefore) return undefined;
     for (let index = log.base.index; index < this.#committed.length; index++) {
       const entry = this.#committed[index];
@@ -80,9 +80,9 @@ export class Commitments {
    * The new commit index if a leader has committed entries in this event that no member was seen to have committed before.
    * Otherwise undefined. Also undefined if the leader's configuration has changed in this event.
    */
-  #commits({ now, before, isNewLife }: View): number | undefined {
+  #commits({ now, before, isNewProcess }: View): number | undefined {
     const { role, commitIndex } = now;
-    if (role !== "leader" || isNewLife || before === undefined || before.commitIndex >= commitIndex)
+    if (role !== "leader" || isNewProcess || before === undefined || before.commitIndex >= commitIndex)
       return undefined;
     if (before.members.index !== now.members.index) return undefined;
     return this.#committed[commitIndex] === undefined ? commitIndex : undefined;
@@ -126,9 +126,9 @@ export class Commitments {
     return mayLead(seen, known) ? seen : known;
   }
 
-  agree({ id, now, before, isNewLife, log }: View): string | undefined {
+  agree({ id, now, before, isNewProcess, log }: View): string | undefined {
     // After a restart, a node only knows that the entries up to its snapshot are committed.
-    const known = isNewLife ? log.base.index : Math.max(before?.commitIndex ?? 0, log.base.index);
+    const known = isNewProcess ? log.base.index : Math.max(before?.commitIndex ?? 0, log.base.index);
     for (let index = known + 1; index <= now.commitIndex; index++) {
       const entry = log.entry(index);
       const term = log.term(index)!;

@@ -63,8 +63,8 @@ export function lastingInvariants(): readonly Invariant<Inspectable>[] {
 }
 
 /** A term, vote or entry that a member has reported as durable must survive a restart. */
-function survives({ id, now, before, isNewLife, log }: View): string | undefined {
-  if (before === undefined || !isNewLife) return undefined;
+function survives({ id, now, before, isNewProcess, log }: View): string | undefined {
+  if (before === undefined || !isNewProcess) return undefined;
   if (before.hardStateIsDurable) {
     const { term, vote } = before;
     if (now.term < term) return `${id} was in term ${term} and restarts in term ${now.term}`;
@@ -77,11 +77,11 @@ function survives({ id, now, before, isNewLife, log }: View): string | undefined
 }
 
 /** A write takes time, so an entry that was added in this event cannot be durable yet. */
-function writtenBefore({ id, now, isNewLife, firstNew }: View): string | undefined {
+function writtenBefore({ id, now, isNewProcess, firstNew }: View): string | undefined {
   const { stableIndex, lastIndex } = now;
   if (stableIndex > lastIndex)
     return `${id} considers its log durable up to ${stableIndex}, but it ends at ${lastIndex}`;
-  if (isNewLife || firstNew > stableIndex) return undefined;
+  if (isNewProcess || firstNew > stableIndex) return undefined;
   return `${id} considers its log durable up to ${stableIndex}, but entry ${firstNew} is still being written`;
 }
 
@@ -102,9 +102,9 @@ export function leads(sight: Sight | undefined, term: number): boolean {
 
 /** A new leader needs votes from an election quorum. A voter that has already entered a later term may have voted for it. */
 function elected(watch: Watch): Rule {
-  return ({ id, now, before, isNewLife }) => {
+  return ({ id, now, before, isNewProcess }) => {
     const { role, term, members } = now;
-    if (role !== "leader" || (!isNewLife && leads(before, term))) return undefined;
+    if (role !== "leader" || (!isNewProcess && leads(before, term))) return undefined;
     const mayHaveVoted = (voter: NodeId): boolean => {
       const seen = watch.last(voter);
       return seen !== undefined && (seen.term > term || (seen.term === term && seen.vote === id));
@@ -114,9 +114,9 @@ function elected(watch: Watch): Rule {
   };
 }
 
-function appendOnly({ id, now, before, isNewLife, firstNew }: View): string | undefined {
+function appendOnly({ id, now, before, isNewProcess, firstNew }: View): string | undefined {
   const { role, term, lastIndex } = now;
-  if (isNewLife || role !== "leader" || !leads(before, term)) return undefined;
+  if (isNewProcess || role !== "leader" || !leads(before, term)) return undefined;
   const end = before!.lastIndex;
   if (lastIndex < end) return `${id} leads term ${term} and its log shrank from ${end} to ${lastIndex}`;
   return firstNew <= end ? `${id} leads term ${term} and overwrote its entry ${firstNew}` : undefined;

@@ -31,7 +31,7 @@ export interface View {
   /** Undefined if the member was never seen. After a restart, its state before the crash. */
   readonly before: Sight | undefined;
   /** Whether this is the first event since the member has started. */
-  readonly isNewLife: boolean;
+  readonly isNewProcess: boolean;
   readonly log: LeaderInspection["log"];
   readonly matchIndex: LeaderInspection["matchIndex"];
   /** The lowest index with an entry that is new in this log; `lastIndex + 1` if no entry is new. */
@@ -97,8 +97,8 @@ export class Watch {
       stableTerm: log.term(is.stableIndex) ?? 0,
     };
     this.#sights.set(id, now);
-    const isNewLife = before?.of !== node;
-    return { id, now, before, isNewLife, log, matchIndex, ...this.#follow(id, log) };
+    const isNewProcess = before?.of !== node;
+    return { id, now, before, isNewProcess, log, matchIndex, ...this.#follow(id, log) };
   }
 
   /** Walks back over the new entries to the first entry that was already seen in this log. */

@@ -95,8 +95,13 @@ export class DiskIdentity {
     return this.isConfirmed;
   }
 
-  /** Members that know a different mark for this member. */
+  /** @deprecated Use `lostDiskSeenBy`. */
   get strangerTo(): NodeId[] {
+    return this.lostDiskSeenBy;
+  }
+
+  /** Members that know a different mark for this member. */
+  get lostDiskSeenBy(): NodeId[] {
     return [...this.asked].filter(([, { answer }]) => answer === "stranger").map(([id]) => id);
   }
 

@@ -135,7 +135,7 @@ export function tryToConfirm(s: ReplicationState): void {
   const voters = votersExcept(s.members, s.id);
   const welcomes = voters.filter((id) => identity.asked.get(id)?.answer === "welcome");
   const isKnownToAll = welcomes.length === voters.length && s.members.voters.length > 0;
-  const mayConfirm = isKnownToAll || (s.now >= identity.patientUntil && identity.strangerTo.length === 0);
+  const mayConfirm = isKnownToAll || (s.now >= identity.patientUntil && identity.lostDiskSeenBy.length === 0);
   const votes = new Map([s.id, ...welcomes].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
   const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);

@@ -67,18 +67,27 @@ export abstract class LeaderCore<
     state.membersChanged();
   }
 
+  // A protocol must also override `isDisruptive`, `handleMessage` and `handleStaleMessage`. They are not abstract, because
+  // older protocols define them under their deprecated names.
+
   /** The refusal for a member whose list of first members differs. */
   protected abstract refusal(body: Body, firstMembers: string): Body | undefined;
   /** Turns such a refusal into a negative response. Undefined for other messages. */
   protected abstract refused(body: Body): Body | undefined;
   /** Whether to ignore a message because this member still follows a live leader. */
-  protected abstract isDisloyal(from: NodeId, term: number, body: Body): boolean;
+  protected isDisruptive(from: NodeId, term: number, body: Body): boolean {
+    return this.isDisloyal!(from, term, body);
+  }
   /** Whether a message with a later term proves that this term has begun. */
   protected abstract hasBegun(body: Body): boolean;
   /** Handles a protocol-specific message from this term, or from a term that has not begun. */
-  protected abstract hear(from: NodeId, term: number, body: Body): void;
+  protected handleMessage(from: NodeId, term: number, body: Body): void {
+    this.hear!(from, term, body);
+  }
   /** Handles a protocol-specific message from an earlier term. The sender should learn about the current term. */
-  protected abstract hearStale(from: NodeId, body: Body): void;
+  protected handleStaleMessage(from: NodeId, body: Body): void {
+    this.hearStale!(from, body);
+  }
   /** Tries to become the leader, after an election timeout without a message from a leader. */
   protected abstract elect(): void;
   /** Called when the leader asks this node to take over. */
@@ -87,6 +96,12 @@ export abstract class LeaderCore<
   protected hardStateStored(): void {
     this.wordStored?.();
   }
+  /** @deprecated Override `isDisruptive`. */
+  protected isDisloyal?(from: NodeId, term: number, body: Body): boolean;
+  /** @deprecated Override `handleMessage`. */
+  protected hear?(from: NodeId, term: number, body: Body): void;
+  /** @deprecated Override `handleStaleMessage`. */
+  protected hearStale?(from: NodeId, body: Body): void;
   /** @deprecated Override `hardStateStored`. */
   protected wordStored?(): void;
 
@@ -105,6 +120,7 @@ export abstract class LeaderCore<
       quiescence,
       identity,
     } = this.s;
+    const lostDiskSeenBy = identity === null || identity.isConfirmed ? [] : identity.lostDiskSeenBy;
     return {
       id,
       role,
@@ -119,7 +135,8 @@ export abstract class LeaderCore<
       isQuiet: quiescence.quiet,
       isUnconfirmed: identity !== null && !identity.isConfirmed,
       isRestoring: Boolean(identity?.copies?.restored),
-      strangerTo: identity === null || identity.isConfirmed ? [] : identity.strangerTo,
+      lostDiskSeenBy,
+      strangerTo: lostDiskSeenBy,
       isUncounted: (member) => progress.get(member)?.isUnconfirmed === true,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
     };
@@ -157,7 +174,7 @@ export abstract class LeaderCore<
     if (isFromBeforeRecovery(s, from, message)) return;
     if (onGreetingMessage(s, from, message) || onQuorumRead(s, from, body)) return;
     wakeOnMessage(s, from, message);
-    if (this.isDisloyal(from, term, body)) return;
+    if (this.isDisruptive(from, term, body)) return;
     // A later term makes any member a follower.
     if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
     if (term < s.term) return this.#answerStale(from, body);
@@ -186,7 +203,7 @@ export abstract class LeaderCore<
     const { inUse = false } = body.value as GreetingAnswer;
     const stops = isRefused ? mustStop(s, from, inUse) : refusal === undefined;
     s.ask({ type: "disagreement", with: from, here, there, stops });
-    if (no !== undefined) this.hear(from, s.term, no);
+    if (no !== undefined) this.handleMessage(from, s.term, no);
     return true;
   }
 
@@ -199,7 +216,7 @@ export abstract class LeaderCore<
 
   /** Tells the sender about the later term. Otherwise the sender would never learn why it gets no responses. */
   #answerStale(from: NodeId, body: Body): void {
-    if (!isLeaders(body)) return this.hearStale(from, body);
+    if (!isLeaders(body)) return this.handleStaleMessage(from, body);
     const value = { rejected: true, index: 0, hintIndex: 0, hintTerm: 0, round: 0 };
     this.s.send(from, { $case: "appendResponse", value });
   }
@@ -231,7 +248,7 @@ export abstract class LeaderCore<
       case "transferRefused":
         return onTransferRefused(s, from);
       default:
-        return this.hear(from, message.term, message.body!);
+        return this.handleMessage(from, message.term, message.body!);
     }
   }
 

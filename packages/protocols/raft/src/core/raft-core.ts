@@ -39,7 +39,7 @@ export class RaftCore extends LeaderCore<Body, never> {
   }
 
   /** Vote requests are ignored while the leader is alive, even requests for a term that this node has already entered. */
-  protected isDisloyal(from: NodeId, term: number, body: Body): boolean {
+  protected override isDisruptive(from: NodeId, term: number, body: Body): boolean {
     const { s } = this;
     if (body.$case !== "voteRequest") return false;
     const voted = term === s.term && s.vote === from;
@@ -52,12 +52,12 @@ export class RaftCore extends LeaderCore<Body, never> {
     return !(body.$case === "voteResponse" && body.value.preVote && body.value.granted);
   }
 
-  protected hear(from: NodeId, term: number, body: Body): void {
+  protected override handleMessage(from: NodeId, term: number, body: Body): void {
     if (body.$case === "voteRequest") onVoteRequest(this.s, from, term, body.value);
     else if (body.$case === "voteResponse") onVoteResponse(this.s, from, body.value);
   }
 
-  protected hearStale(from: NodeId, body: Body): void {
+  protected override handleStaleMessage(from: NodeId, body: Body): void {
     if (body.$case !== "voteRequest") return;
     const { preVote } = body.value;
     this.s.send(from, { $case: "voteResponse", value: { preVote, granted: false } });

@@ -237,7 +237,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   status(): ConsensusStatus {
-    const { role, term, members, strangerTo, isRestoring } = this.inspect();
+    const { role, term, members, lostDiskSeenBy = [], isRestoring } = this.inspect();
     return {
       ...this.#log.status(),
       role,
@@ -246,7 +246,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       learners: members.learners,
       witness: members.witness,
       commitQuorum: members.commitQuorum ?? majority(members.voters.length),
-      ...(strangerTo.length > 0 ? { lostDiskSeenBy: strangerTo } : {}),
+      ...(lostDiskSeenBy.length > 0 ? { lostDiskSeenBy } : {}),
       ...(isRestoring ? { isRestoring } : {}),
       ...(this.#removal.isRemoved ? { isRemoved: true } : {}),
       membersIndex: members.index,

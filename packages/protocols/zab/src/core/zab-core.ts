@@ -42,7 +42,7 @@ export class ZabCore extends LeaderCore<Body, never> {
   }
 
   /** The leader's lease relies on this: while a member still hears from the leader, it promises no epoch to other nodes. */
-  protected isDisloyal(from: NodeId, term: number, body: Body): boolean {
+  protected override isDisruptive(from: NodeId, term: number, body: Body): boolean {
     const s = this.#s;
     if (body.$case !== "newEpoch" || body.value.transfer) return false;
     return term >= s.term && !(term === s.term && s.vote === from) && leaderIsAlive(s);
@@ -56,7 +56,7 @@ export class ZabCore extends LeaderCore<Body, never> {
     return $case !== "look" && $case !== "notification" && $case !== "nominate";
   }
 
-  protected hear(from: NodeId, term: number, body: Body): void {
+  protected override handleMessage(from: NodeId, term: number, body: Body): void {
     const s = this.#s;
     switch (body.$case) {
       case "look":
@@ -73,10 +73,10 @@ export class ZabCore extends LeaderCore<Body, never> {
     }
   }
 
-  protected hearStale(from: NodeId, body: Body): void {
+  protected override handleStaleMessage(from: NodeId, body: Body): void {
     if (body.$case === "newEpoch")
       this.#s.send(from, { $case: "ackEpoch", value: { granted: false, history: undefined } });
-    else if (body.$case !== "ackEpoch") this.hear(from, this.#s.term, body);
+    else if (body.$case !== "ackEpoch") this.handleMessage(from, this.#s.term, body);
   }
 
   protected refusal({ $case }: Body, firstMembers: string): Body | undefined {

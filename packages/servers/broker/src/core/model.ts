@@ -14,7 +14,7 @@ import { earlierOf } from "./timed-messages.ts";
 /** One incarnation of a node. When an incarnation ends, its client connections end too. */
 export interface Node {
   readonly id: string;
-  /** The number of this incarnation. Later incarnations have higher numbers. */
+  /** The number of this incarnation. Later incarnations have higher numbers. Snapshots contain the name of this field. */
   readonly life: number;
   /** The number of the node's latest entry in the log. */
   number: number;

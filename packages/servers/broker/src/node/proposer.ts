@@ -38,7 +38,7 @@ export class Proposer {
     batchesMax: entriesMax,
   });
   /** The number of this incarnation. */
-  life: number;
+  incarnation: number;
   #number = 0;
   /** Clients' operations that wait for `release`. */
   #held: Group[] | undefined = [];
@@ -55,7 +55,7 @@ export class Proposer {
     this.#drained = drained;
     this.#opening = nextOpening(host, "broker");
     this.#random = host.random.fork("incarnations");
-    this.life = Math.max(host.epoch * incarnationsMax + this.#gap(), this.#opening.last + 1);
+    this.incarnation = Math.max(host.epoch * incarnationsMax + this.#gap(), this.#opening.last + 1);
   }
 
   /** The epoch begins again with an empty folder. A random gap avoids the numbers that were used with the earlier folder. */
@@ -64,13 +64,13 @@ export class Proposer {
   }
 
   /** The number of this node's latest incarnation in the applied state. */
-  get #appliedLife(): number {
+  get #appliedIncarnation(): number {
     return this.#machine.state.nodes.get(this.#host.id)?.life ?? 0;
   }
 
   /** Whether the state has a higher number from an earlier folder of this node, and so ignores this incarnation's entries. */
   get isSuperseded(): boolean {
-    return this.#appliedLife > this.life;
+    return this.#appliedIncarnation > this.incarnation;
   }
 
   /** Adds operations, which all go into the same entry. */
@@ -104,7 +104,7 @@ export class Proposer {
   startIncarnation(): void {
     this.#ending.abort();
     this.#ending = new AbortController();
-    this.life = this.isSuperseded ? this.#appliedLife + this.#gap() : this.life + 1;
+    this.incarnation = this.isSuperseded ? this.#appliedIncarnation + this.#gap() : this.incarnation + 1;
     this.#number = 0;
     this.#batcher.clear();
     this.#held &&= [];
@@ -119,7 +119,7 @@ export class Proposer {
     for (const { bytes } of groups) this.bytes -= bytes;
     const entry: Entry = {
       node,
-      life: this.life,
+      life: this.incarnation,
       number: ++this.#number,
       wall: clock.wall(),
       operations: groups.flatMap(({ operations }) => operations),
@@ -137,7 +137,7 @@ export class Proposer {
   }
 
   close(): void {
-    this.#opening.end(this.life);
+    this.#opening.end(this.incarnation);
     this.#batcher.close();
     this.#ending.abort();
   }

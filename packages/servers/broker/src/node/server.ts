@@ -331,7 +331,7 @@ export class Server implements BrokerHandle, ClientOutput {
   // --- From the log --------------------------------------------------------------------------------------------------------
 
   #isOurs({ id, life }: Node): boolean {
-    return id === this.#host.id && life === this.#proposer?.life;
+    return id === this.#host.id && life === this.#proposer?.incarnation;
   }
 
   send<Name extends MethodName>(

@@ -1,5 +1,5 @@
 import type { Clock, NodeId } from "@coterie/host";
-import type { Desk, Within } from "@coterie/log-engine";
+import type { ClientHandler, Within } from "@coterie/log-engine";
 import { type ByteCodec, values } from "@coterie/state-machine";
 import type { Answer, Command, Query, Question, Result } from "../core/machine.ts";
 import type { CoordinationLog } from "../options.ts";
@@ -34,7 +34,7 @@ export function clientRequests(
   clock: Clock,
   longPoll: LongPoll,
   isMember: (node: NodeId) => boolean = () => true,
-): Desk {
+): ClientHandler {
   const signed = <Request extends object>(request: Request, from: NodeId): Request & { as?: string } =>
     isMember(from) ? request : { ...request, as: from };
   const poll = async (query: Question, { signal, timeoutMs }: Within): Promise<Answer> => {

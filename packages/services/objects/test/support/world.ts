@@ -79,9 +79,9 @@ export async function cluster(
       world.ids.reduce((sum, id) => sum + (world.node(id)?.objects?.metrics()[`objects_${name}`] ?? 0), 0),
     /** Ends the process of a node, as the code that calls this would, and starts it again a second later. */
     crash(id: string, onCrash: () => void): Promise<never> {
-      const life = world.lifeOf(id);
+      const life = world.incarnationOf(id);
       world.at(world.now, () => {
-        if (!world.isUp(id) || world.lifeOf(id) !== life) return;
+        if (!world.isUp(id) || world.incarnationOf(id) !== life) return;
         world.crash(id);
         onCrash();
         world.at(world.now + 1_000, () => world.start(id));

@@ -107,7 +107,7 @@ export class DeadlockDetector {
     this.#inquiry++;
     this.#asked.clear();
     this.#answers.clear();
-    this.#hear(this.#options.rank, this.#own());
+    this.#onWaits(this.#options.rank, this.#own());
   }
 
   onInquiry(from: number, inquiry: number): void {
@@ -116,10 +116,10 @@ export class DeadlockDetector {
 
   onWaits(from: number, waits: Waits): void {
     this.#silentSince.delete(from);
-    if (waits.inquiry === this.#inquiry && this.#operations.size > 0) this.#hear(from, waits);
+    if (waits.inquiry === this.#inquiry && this.#operations.size > 0) this.#onWaits(from, waits);
   }
 
-  #hear(from: number, waits: Waits): void {
+  #onWaits(from: number, waits: Waits): void {
     this.#asked.add(from);
     this.#answers.set(from, waits);
     for (const rank of waits.ranks) {

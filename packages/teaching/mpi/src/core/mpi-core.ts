@@ -296,7 +296,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
   // --- Frames ------------------------------------------------------------------------------------------------------------
 
   #tell(to: number, kind: NonNullable<Frame["kind"]>): void {
-    if (to === this.#options.rank) this.#hear(to, kind);
+    if (to === this.#options.rank) this.#handleMessage(to, kind);
     else this.#links[to]!.push(kind, kind.$case === "envelope" ? kind.value.payload.length : 0);
   }
 
@@ -307,10 +307,10 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     this.#heardAt[source] = now;
     this.#shortTaken[source] = Math.max(this.#shortTaken[source]!, frame.taken);
     const kind = this.#links[source]!.arrive(frame, payloadBytes(frame), now);
-    if (kind) this.#hear(source, kind);
+    if (kind) this.#handleMessage(source, kind);
   }
 
-  #hear(source: number, kind: NonNullable<Frame["kind"]>): void {
+  #handleMessage(source: number, kind: NonNullable<Frame["kind"]>): void {
     if (kind.$case === "envelope") this.#onEnvelope(source, kind.value);
     else if (kind.$case === "piece") this.#onPiece(source, kind.value);
     else if (kind.$case === "wanted") this.#onWanted(source, kind.value);

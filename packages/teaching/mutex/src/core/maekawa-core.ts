@@ -79,7 +79,7 @@ export class MaekawaCore implements MutexCore {
     const heard = this.#epochs.observe(from, epoch);
     if (heard === "old") return;
     if (heard === "new") this.#onRestart(from);
-    this.#hear(from, kind);
+    this.#handleMessage(from, kind);
     this.#handleOwn();
   }
 
@@ -89,7 +89,7 @@ export class MaekawaCore implements MutexCore {
     if (!this.#isInside) this.#grants.delete(arbiter);
   }
 
-  #hear(from: NodeId, kind: Kind): void {
+  #handleMessage(from: NodeId, kind: Kind): void {
     if (kind.$case === "ask") {
       this.#clock.receive(kind.value.time);
       this.#arbiter.onAsk(kind.value);
@@ -163,7 +163,7 @@ export class MaekawaCore implements MutexCore {
 
   #handleOwn(): void {
     for (let kind = this.#ownMessages.shift(); kind !== undefined; kind = this.#ownMessages.shift())
-      this.#hear(this.#options.id, kind);
+      this.#handleMessage(this.#options.id, kind);
   }
 
   drain(): readonly MutexEffect[] {

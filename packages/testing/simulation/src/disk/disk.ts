@@ -21,13 +21,13 @@ const stepTypes: Readonly<Record<string, NodeStep["type"]>> = {
 export class SimulatedDisk implements Disk {
   readonly #timeline: Timeline;
   readonly machine: Machine;
-  readonly #life: number;
+  readonly #incarnation: number;
   readonly #trace: Trace | undefined;
 
   constructor(timeline: Timeline, machine: Machine, trace?: Trace) {
     this.#timeline = timeline;
     this.machine = machine;
-    this.#life = machine.life;
+    this.#incarnation = machine.incarnation;
     this.#trace = trace;
   }
 
@@ -91,13 +91,13 @@ export class SimulatedDisk implements Disk {
   readonly #queue: Completions = { last: 0 };
 
   get alive(): boolean {
-    return this.machine.leads(this.#life);
+    return this.machine.leads(this.#incarnation);
   }
 
   /** Announces an operation if it changes the disk, and returns its fate. */
   step(operation: string, path: string): Fate {
     const type = stepTypes[operation];
-    return type ? this.machine.step(this.#life, type, () => `${operation} ${path}`) : 0;
+    return type ? this.machine.step(this.#incarnation, type, () => `${operation} ${path}`) : 0;
   }
 
   /** Calls `act` now, and resolves after the delay. Never resolves if the process has ended by then. */
@@ -126,7 +126,7 @@ export class SimulatedDisk implements Disk {
         queue.last + orderGapMs,
       );
       queue.last = at;
-      this.#timeline.schedule(at, "disk", this.machine, this.#life, hashText(operation), () => {
+      this.#timeline.schedule(at, "disk", this.machine, this.#incarnation, hashText(operation), () => {
         this.#trace?.disk(this.machine.id, operation, path);
         try {
           resolve(act());

@@ -20,7 +20,7 @@ import type { Trace } from "../report/trace.ts";
 import { type Delay, drawDelay, happens } from "../time/chance.ts";
 import { hashBytes } from "../time/digest.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";
-import { anyLife, type Fate, type Machine } from "../world/machine.ts";
+import { anyIncarnation, type Fate, type Machine } from "../world/machine.ts";
 
 /** How a network treats messages. Probabilities are per message, from 0 to 1. */
 export interface NetworkModel {
@@ -221,7 +221,7 @@ export class Network {
     deliver: () => void,
   ): void {
     const salt = (hashBytes(bytes) ^ (from.index << 16)) | 1;
-    this.#timeline.schedule(at, "message", to, anyLife, salt, () => {
+    this.#timeline.schedule(at, "message", to, anyIncarnation, salt, () => {
       if (link?.factor === Number.POSITIVE_INFINITY) return this.#lose(id, from, to);
       this.counts.delivered++;
       this.#trace?.delivered(id, from.id, to.id);

@@ -48,7 +48,7 @@ export class SimulatedTransport implements Transport {
   readonly address: string;
   readonly #parts: TransportParts;
   readonly #machine: Machine;
-  readonly #life: number;
+  readonly #incarnation: number;
   readonly #channels = new Map<string, SimulatedChannel<unknown>>();
   readonly #forgotten = new Set<NodeId>();
   readonly #writer = new FastWriter();
@@ -60,13 +60,13 @@ export class SimulatedTransport implements Transport {
   constructor(parts: TransportParts, machine: Machine) {
     this.#parts = parts;
     this.#machine = machine;
-    this.#life = machine.life;
+    this.#incarnation = machine.incarnation;
     this.id = machine.id;
     this.address = addressOf(machine.id);
   }
 
   get #alive(): boolean {
-    return this.#machine.leads(this.#life);
+    return this.#machine.leads(this.#incarnation);
   }
 
   connect(peer: NodeId, _address: string): void {
@@ -98,7 +98,7 @@ export class SimulatedTransport implements Transport {
         resolve(found);
       };
       const giveUp = (): void => end();
-      timeline.schedule(timeline.now + forMs, "timer", asked, this.#life, 0, giveUp);
+      timeline.schedule(timeline.now + forMs, "timer", asked, this.#incarnation, 0, giveUp);
       signal?.addEventListener("abort", giveUp, { once: true });
       this.#giveUp.add(giveUp);
       const target = machine(address.slice(scheme.length));
@@ -148,7 +148,9 @@ export class SimulatedTransport implements Transport {
     const { name } = channel;
     const from = this.id;
     const fate =
-      to === from ? 0 : this.#machine.step(this.#life, "message", () => `send ${name} ${typeOf(message)}`);
+      to === from
+        ? 0
+        : this.#machine.step(this.#incarnation, "message", () => `send ${name} ${typeOf(message)}`);
     if (!this.#alive) return false;
     const deliver = (): void => target.host?.transport.arrive(from, name, bytes);
     const taken = network.carry(this.#machine, target, channel.lane, bytes, text, deliver, fate);
@@ -186,7 +188,7 @@ export class SimulatedTransport implements Transport {
     const at = network.roomAt(this.#machine, target, lane);
     if (at <= timeline.now) return;
     await new Promise<void>((resolve) => {
-      timeline.schedule(at, "world", this.#machine, this.#life, 0, resolve);
+      timeline.schedule(at, "world", this.#machine, this.#incarnation, 0, resolve);
     });
   }
 

@@ -16,7 +16,7 @@ interface Client<Call> {
    * Counts the calls that the client gave up. After each of them it continues as another process in the history, because the
    * old call may still take effect.
    */
-  lives: number;
+  incarnation: number;
   readonly queue: { readonly node: NodeId; readonly call: Call }[];
   pending: Pending | undefined;
 }
@@ -45,7 +45,7 @@ export class Clients<Node, Call> {
   call(number: number, node: NodeId, call: Call): void {
     let client = this.#clients.get(number);
     if (client === undefined) {
-      client = { number, lives: 0, queue: [], pending: undefined };
+      client = { number, incarnation: 0, queue: [], pending: undefined };
       this.#clients.set(number, client);
     }
     client.queue.push({ node, call });
@@ -73,14 +73,17 @@ export class Clients<Node, Call> {
 
   #invoke(client: Client<Call>, node: NodeId, call: Call): void {
     const world = this.#world;
-    const process = `${client.number}.${client.lives}`;
+    const process = `${client.number}.${client.incarnation}`;
     const index = this.history.push({ process, input: call, invokedAt: world.now, outcome: "unknown" }) - 1;
     const pending = { index, open: true };
     client.pending = pending;
     world.trace?.add({ what: "invoked", node, text: `client ${process}: ${JSON.stringify(call)}` });
-    const life = world.lifeOf(node);
+    const incarnation = world.incarnationOf(node);
     const end = (outcome: Operation["outcome"], output?: unknown): void => {
-      if (!pending.open || (outcome !== "unknown" && !(world.isUp(node) && world.lifeOf(node) === life)))
+      if (
+        !pending.open ||
+        (outcome !== "unknown" && !(world.isUp(node) && world.incarnationOf(node) === incarnation))
+      )
         return;
       this.#end(client, pending, node, outcome, output);
     };
@@ -119,7 +122,7 @@ export class Clients<Node, Call> {
     world.trace?.add({ what: "answered", node, text: `client ${process}: ${outcome} ${result ?? ""}` });
     if (outcome === "ok") this.#answered.add(client.number);
     else if (output !== undefined) this.#errors.set(client.number, String(output));
-    if (outcome === "unknown") client.lives++;
+    if (outcome === "unknown") client.incarnation++;
     // Starts in a later event, because a client needs a moment before its next call.
     if (client.queue.length > 0) world.at(world.now, () => this.#next(client));
   }

@@ -83,7 +83,7 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
   readonly #world: World<Node>;
   readonly #place: Place | undefined;
   /** The calls without an outcome. */
-  readonly #calls = new Set<{ readonly at: NodeId; readonly life: number }>();
+  readonly #calls = new Set<{ readonly at: NodeId; readonly incarnation: number }>();
   /** How many restarts and other planned events are still to come. */
   #waiting = 0;
   /** The position in `world.failures` of the node that stopped itself after a failed step. */
@@ -154,19 +154,19 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
 
   #isQuiet(): boolean {
     for (const call of this.#calls)
-      if (!this.#lives(call.at, call.life)) {
+      if (!this.#isRunning(call.at, call.incarnation)) {
         this.#calls.delete(call);
         this.#ended({ is: "unknown" });
       }
     return this.#calls.size === 0 && this.#waiting === 0;
   }
 
-  #lives(id: NodeId, life: number): boolean {
-    return this.#world.isUp(id) && this.#world.lifeOf(id) === life;
+  #isRunning(id: NodeId, incarnation: number): boolean {
+    return this.#world.isUp(id) && this.#world.incarnationOf(id) === incarnation;
   }
 
   #call(at: NodeId): void {
-    const call = { at, life: this.#world.lifeOf(at) };
+    const call = { at, incarnation: this.#world.incarnationOf(at) };
     this.#calls.add(call);
     this.#world.on(at, async (node) => {
       let outcome: CallOutcome<Value>;
@@ -176,7 +176,7 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
         outcome = { is: "error", error };
       }
       // The code of a crashed process runs on until it waits for its host. No caller sees its results.
-      if (this.#lives(at, call.life) && this.#calls.delete(call)) this.#ended(outcome);
+      if (this.#isRunning(at, call.incarnation) && this.#calls.delete(call)) this.#ended(outcome);
     });
   }
 

@@ -30,14 +30,14 @@ export class Timeline {
     at: number,
     kind: Kind,
     machine: Machine | undefined,
-    life: number,
+    incarnation: number,
     salt: number,
     act: () => void,
   ): Event {
     const sequence = this.#sequence++;
     // The order has 32 random bits above 21 bits of the sequence number. It is still a safe and unique integer.
     const order = this.#shuffle ? this.#shuffle.uint32() * 0x20_0000 + (sequence & 0x1f_ffff) : sequence;
-    const event = { at: Math.max(at, this.now), order, kind, machine, life, salt, act };
+    const event = { at: Math.max(at, this.now), order, kind, machine, incarnation, salt, act };
     this.#queue.push(event);
     return event;
   }

@@ -34,19 +34,19 @@ export class SimulatedHost implements Host {
   readonly disk: SimulatedDisk;
   readonly #parts: HostParts;
   readonly #machine: Machine;
-  readonly #life: number;
+  readonly #incarnation: number;
   readonly #failure = new AbortController();
   readonly #board = new MetricsBoard();
 
   constructor(parts: HostParts, machine: Machine) {
     this.#parts = parts;
     this.#machine = machine;
-    this.#life = machine.life;
+    this.#incarnation = machine.incarnation;
     this.id = machine.id;
-    this.epoch = machine.life - machine.wiped;
+    this.epoch = machine.incarnation - machine.wiped;
     this.restoredAt = Math.max(0, machine.restored - machine.wiped);
-    this.random = parts.random.fork(`host/${machine.id}/${machine.life}`);
-    this.clock = new LifeClock(parts.timeline, machine, this.random.fork("clock").between(0, 1_000_000));
+    this.random = parts.random.fork(`host/${machine.id}/${machine.incarnation}`);
+    this.clock = new ProcessClock(parts.timeline, machine, this.random.fork("clock").between(0, 1_000_000));
     this.transport = new SimulatedTransport(parts, machine);
     this.disk = new SimulatedDisk(parts.timeline, machine, parts.trace);
     this.#board.add("transport", () => this.transport.metrics());
@@ -57,18 +57,18 @@ export class SimulatedHost implements Host {
   }
 
   fail(error: Error): void {
-    if (!this.#machine.leads(this.#life) || this.failed.aborted) return;
+    if (!this.#machine.leads(this.#incarnation) || this.failed.aborted) return;
     this.#failure.abort(error);
     this.#parts.failed(this.#machine, error);
   }
 
   reach(point: string): void {
-    if (this.#machine.leads(this.#life)) this.#parts.reached(this.#machine, point);
+    if (this.#machine.leads(this.#incarnation)) this.#parts.reached(this.#machine, point);
   }
 
   /** Announces a step outside the world, and returns its fate. */
   step(text: string): Fate {
-    return this.#machine.step(this.#life, "outside", () => text);
+    return this.#machine.step(this.#incarnation, "outside", () => text);
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -85,17 +85,17 @@ export class SimulatedHost implements Host {
 }
 
 /** A machine's clock, with a different origin in each process. */
-class LifeClock implements Clock {
+class ProcessClock implements Clock {
   readonly #timeline: Timeline;
   readonly #machine: Machine;
-  readonly #life: number;
+  readonly #incarnation: number;
   /** The offset to the machine's monotonic clock. */
   readonly #shift: number;
 
   constructor(timeline: Timeline, machine: Machine, origin: number) {
     this.#timeline = timeline;
     this.#machine = machine;
-    this.#life = machine.life;
+    this.#incarnation = machine.incarnation;
     this.#shift = origin - machine.clock.local(timeline.now);
   }
 
@@ -108,11 +108,11 @@ class LifeClock implements Clock {
   }
 
   wake(at: number, fn: () => void): Cancel {
-    if (at === Number.POSITIVE_INFINITY || !this.#machine.leads(this.#life)) return () => {};
+    if (at === Number.POSITIVE_INFINITY || !this.#machine.leads(this.#incarnation)) return () => {};
     const timeline = this.#timeline;
     const { clock } = this.#machine;
     const arm = () =>
-      timeline.schedule(this.#due(at), "timer", this.#machine, this.#life, 0, () => {
+      timeline.schedule(this.#due(at), "timer", this.#machine, this.#incarnation, 0, () => {
         // The clock has slowed down or stopped since the timer was set, so the timer is not due yet.
         if (clock.local(timeline.now) + this.#shift < at) event = arm();
         else fn();

@@ -13,14 +13,14 @@ export interface Event {
   readonly kind: Kind;
   /** The machine of the event. Undefined for events of the world itself. */
   readonly machine: Machine | undefined;
-  /** The process that the event is for. `anyLife`: the process that runs at that time. */
-  readonly life: number;
+  /** The process that the event is for. `anyIncarnation`: the process that runs at that time. */
+  readonly incarnation: number;
   /** Distinguishes the event from others of its kind in the digest. */
   readonly salt: number;
   act: (() => void) | undefined;
 }
 
-export const anyLife = -1;
+export const anyIncarnation = -1;
 
 /** Something that a node is about to do, with an effect outside its process. */
 export interface NodeStep {
@@ -35,8 +35,8 @@ export interface NodeStep {
 export type Fate = "fails" | number;
 
 /**
- * A machine of the world. Its clock and disk survive crashes. `life` numbers the runs of the node's process. Code of earlier
- * processes has no effect.
+ * A machine of the world. Its clock and disk survive crashes. `incarnation` numbers the runs of the node's process. Code of
+ * earlier processes has no effect.
  */
 export class Machine {
   readonly id: NodeId;
@@ -44,7 +44,7 @@ export class Machine {
   readonly clock: MachineClock = new MachineClock();
   readonly platter: Platter;
   /** The number of the current or last process, from 1. */
-  life = 0;
+  incarnation = 0;
   /** The last process before the disk was replaced with an empty one. The node counts its starts from there. */
   wiped = 0;
   /** The first process on a disk that was restored to an earlier state. 0: none. */
@@ -69,12 +69,12 @@ export class Machine {
     this.platter = platter;
   }
 
-  /** Announces a step of the process `life`, and returns its fate. The process may have ended afterwards. */
-  step(life: number, type: NodeStep["type"], text: () => string): Fate {
-    return this.onStep && this.leads(life) ? this.onStep({ node: this.id, type, text: text() }) : 0;
+  /** Announces a step of the process `incarnation`, and returns its fate. The process may have ended afterwards. */
+  step(incarnation: number, type: NodeStep["type"], text: () => string): Fate {
+    return this.onStep && this.leads(incarnation) ? this.onStep({ node: this.id, type, text: text() }) : 0;
   }
 
-  leads(life: number): boolean {
-    return this.up && this.life === life;
+  leads(incarnation: number): boolean {
+    return this.up && this.incarnation === incarnation;
   }
 }

@@ -132,8 +132,13 @@ export class World<Node> {
   }
 
   /** The number of a node's process. It changes with each start. */
+  incarnationOf(id: NodeId): number {
+    return this.#machine(id).incarnation;
+  }
+
+  /** @deprecated Use `incarnationOf`. */
   lifeOf(id: NodeId): number {
-    return this.#machine(id).life;
+    return this.incarnationOf(id);
   }
 
   #machine(id: NodeId): Machine {
@@ -168,7 +173,7 @@ export class World<Node> {
   /** Runs a function on a node, as an event of its own. Does nothing if the node's current process has ended by then. */
   on(id: NodeId, act: (node: Node) => void, kind: Kind = "client", salt = 0): void {
     const machine = this.#machine(id);
-    this.#timeline.schedule(this.now, kind, machine, machine.life, salt, () => {
+    this.#timeline.schedule(this.now, kind, machine, machine.incarnation, salt, () => {
       if (machine.running !== undefined) act(machine.running as Node);
     });
   }
@@ -217,24 +222,24 @@ export class World<Node> {
   start(id: NodeId): void {
     const machine = this.#machine(id);
     if (machine.up) return;
-    machine.life++;
+    machine.incarnation++;
     machine.up = true;
     machine.running = undefined;
     const host = new SimulatedHost(this.#parts, machine);
     machine.host = host;
-    this.#timeline.schedule(this.now, "start", machine, machine.life, machine.life, () => {
+    this.#timeline.schedule(this.now, "start", machine, machine.incarnation, machine.incarnation, () => {
       this.trace?.add({ what: "started", node: id });
       void this.#boot(machine, host);
     });
   }
 
   async #boot(machine: Machine, host: SimulatedHost): Promise<void> {
-    const { life } = machine;
+    const { incarnation } = machine;
     try {
       const running = await this.#options.start(host, this.ids);
-      if (machine.leads(life)) machine.running = running ?? {};
+      if (machine.leads(incarnation)) machine.running = running ?? {};
     } catch (error) {
-      if (machine.leads(life)) this.#fail(machine, "did not start", error);
+      if (machine.leads(incarnation)) this.#fail(machine, "did not start", error);
     }
   }
 
@@ -255,7 +260,7 @@ export class World<Node> {
     const machine = this.#machine(id);
     if (machine.up) throw new WorldOptionsError(`Node ${id} is up: crash it before you replace its disk.`);
     machine.platter.replace();
-    machine.wiped = machine.life;
+    machine.wiped = machine.incarnation;
     this.trace?.add({ what: "note", node: id, text: "disk replaced by an empty one" });
   }
 
@@ -270,7 +275,7 @@ export class World<Node> {
     const machine = this.#machine(id);
     if (machine.up) throw new WorldOptionsError(`Node ${id} is up: crash it before you restore its disk.`);
     machine.platter.restore(copy);
-    machine.restored = machine.life + 1;
+    machine.restored = machine.incarnation + 1;
     this.trace?.add({ what: "note", node: id, text: "disk restored from a copy" });
   }
 
@@ -293,7 +298,7 @@ export class World<Node> {
     held.forEach((event, i) => {
       // Held events keep their order, even with `shuffle`.
       const at = this.now + i * orderGapMs;
-      this.#timeline.schedule(at, event.kind, machine, event.life, event.salt, () => {
+      this.#timeline.schedule(at, event.kind, machine, event.incarnation, event.salt, () => {
         const { act } = event;
         event.act = undefined;
         act?.();

@@ -41,7 +41,7 @@ export class Lookup {
   constructor(id: Identifier, bits: number, from: readonly Contact[]) {
     this.id = id;
     this.#bits = bits;
-    this.#hear(from);
+    this.#add(from);
   }
 
   next(): Contact | undefined {
@@ -57,10 +57,10 @@ export class Lookup {
     this.path.push(asked);
     if (hop.found) this.owners = hop.contacts;
     // Accept only nodes nearer than the node that reports them, so that a lookup cannot go in circles.
-    else this.#hear(hop.contacts.slice(0, contactsMax).filter(({ id }) => isBetween(id, asked.id, this.id)));
+    else this.#add(hop.contacts.slice(0, contactsMax).filter(({ id }) => isBetween(id, asked.id, this.id)));
   }
 
-  #hear(contacts: readonly Contact[]): void {
+  #add(contacts: readonly Contact[]): void {
     const news = contacts.filter(({ id, node }) => node !== "" && !this.#asked.has(id));
     const all = new Map([...this.#ahead, ...news].map((contact) => [contact.id, contact]));
     this.#ahead = [...all.values()].sort(

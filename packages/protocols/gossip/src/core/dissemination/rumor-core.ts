@@ -19,7 +19,7 @@ export interface RumorCoreOptions<Item> extends ProtocolSettings<RumorsOptions<n
    * Decides what to do with an item that is not remembered as a rumor. `known`: this node already has the item from another
    * source. `refused`: the item is neither spread nor reported as known. Default: every item is new.
    */
-  readonly hear?: (item: Item, from: NodeId, now: number) => "new" | "known" | "refused";
+  readonly classify?: (item: Item, from: NodeId, now: number) => "new" | "known" | "refused";
   /** A rumor always ends after this many contacts, because peers that are down never report that they know it. */
   readonly contactsMax: number;
 }
@@ -81,7 +81,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (this.#options.feedback) for (const id of known) this.#countUnnecessary(id);
     const repeated: string[] = [];
     for (const item of rumors)
-      if (this.#hear(item, from, now) === "known") repeated.push(this.#options.idOf(item));
+      if (this.#learn(item, from, now) === "known") repeated.push(this.#options.idOf(item));
     this.#counts.known_total += repeated.length;
     if (this.#options.feedback && repeated.length > 0)
       this.#effects.push({ type: "send", to: from, message: { rumors: [], known: repeated } });
@@ -95,12 +95,12 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     return { ...this.#counts, hot: this.#hot.size, remembered: this.#seen.size };
   }
 
-  #hear(item: Item, from: NodeId, now: number): "new" | "known" | "refused" {
+  #learn(item: Item, from: NodeId, now: number): "new" | "known" | "refused" {
     const id = this.#options.idOf(item);
     if (this.#seen.has(id)) return "known";
-    const hearing = this.#options.hear?.(item, from, now) ?? "new";
-    if (hearing === "refused") this.#counts.refused_total++;
-    if (hearing !== "new") return hearing;
+    const verdict = this.#options.classify?.(item, from, now) ?? "new";
+    if (verdict === "refused") this.#counts.refused_total++;
+    if (verdict !== "new") return verdict;
     this.#counts.heard_total++;
     this.#addHot(item);
     this.deadline = Math.min(this.deadline, now + this.#options.periodMs);

@@ -90,7 +90,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
       random: random.fork("rumors"),
       idOf: writeId,
       bytesOf: entryBytes,
-      hear: (entry, _, at) => this.#hear(entry, at),
+      classify: (entry, _, at) => this.#learn(entry, at),
       messageBytesMax: options.messageBytesMax,
       contactsMax: Math.ceil(64 * options.rumors.k),
     });
@@ -194,7 +194,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     };
   }
 
-  #hear(entry: Entry, now: number): "new" | "known" | "refused" {
+  #learn(entry: Entry, now: number): "new" | "known" | "refused" {
     // Untrusted, because the sender may still have a value whose tombstone was garbage-collected here.
     const merged = this.replica.merge(entry, false, now);
     if (merged === "new") return "new";

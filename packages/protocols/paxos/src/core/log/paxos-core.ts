@@ -51,7 +51,7 @@ export class PaxosCore extends LeaderCore<Body, never> {
   }
 
   /** The leader's lease relies on this: while a member still hears from the leader, it promises nothing to other nodes. */
-  protected isDisloyal(from: NodeId, term: number, body: Body): boolean {
+  protected override isDisruptive(from: NodeId, term: number, body: Body): boolean {
     const s = this.#s;
     if (body.$case !== "prepare" || body.value.transfer) return false;
     return term >= s.term && !(term === s.term && s.vote === from) && leaderIsAlive(s);
@@ -65,7 +65,7 @@ export class PaxosCore extends LeaderCore<Body, never> {
     return $case !== "polled" && $case !== "poll";
   }
 
-  protected hear(from: NodeId, term: number, body: Body): void {
+  protected override handleMessage(from: NodeId, term: number, body: Body): void {
     const s = this.#s;
     switch (body.$case) {
       case "poll":
@@ -83,7 +83,7 @@ export class PaxosCore extends LeaderCore<Body, never> {
     }
   }
 
-  protected hearStale(from: NodeId, body: Body): void {
+  protected override handleStaleMessage(from: NodeId, body: Body): void {
     const s = this.#s;
     if (body.$case === "poll") onPoll(s, from);
     else if (body.$case === "polled") onPolled(s, from, s.term, body.value);
