@@ -8,7 +8,7 @@ import Fastify, {
   type FastifyRequest,
   LogController,
 } from "fastify";
-import { SettingsError, StoreLimitError, StoreUnavailableError } from "../errors.ts";
+import { MembersError, SettingsError, StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import type { Endpoint } from "../node/settings.ts";
 import { valueBytesMax } from "../store/limits.ts";
 
@@ -21,6 +21,8 @@ function problemOf(error: unknown): Problem {
     return error.reason === "full"
       ? new Problem(507, "STORE_FULL", error.message)
       : new Problem(413, "TOO_MANY_KEYS", error.message);
+  if (error instanceof MembersError)
+    return new Problem(error.reason === "UNKNOWN_MEMBER" ? 404 : 409, error.reason, error.message);
   const { code, statusCode = 500, message } = error as FastifyError;
   if (code === "FST_ERR_CTP_BODY_TOO_LARGE")
     return new Problem(

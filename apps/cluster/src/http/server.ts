@@ -3,13 +3,10 @@ import { refusalOf } from "@coterie/service-kit/page-server";
 import type { FastifyBaseLogger, FastifyInstance, FastifyRequest } from "fastify";
 import type { Members } from "../node/members.ts";
 import { type ReplicatedStore, restoringMessage } from "../node/replicated-store.ts";
+import { type ApiParts, mountApi } from "./api.ts";
 import { backupRoutes } from "./backup.ts";
 import { createBareServer, refuseUnknownRoutes } from "./bare.ts";
 import { drainOnClose } from "./draining.ts";
-import { keyRoutes } from "./keys.ts";
-import { type LockParts, lockRoutes } from "./locks.ts";
-import { manyKeysRoutes } from "./many-keys.ts";
-import { memberRoutes } from "./members.ts";
 import { createMetrics, type Metrics } from "./metrics.ts";
 import { traceRequests, traceStore } from "./spans.ts";
 
@@ -32,15 +29,11 @@ export interface ServerExtension {
   readonly addRoutes?: (server: FastifyInstance) => void;
 }
 
-export interface ServerOptions {
+export interface ServerOptions extends ApiParts {
   readonly cluster: string;
   readonly logger?: FastifyBaseLogger;
   /** Returns the error that has stopped this node, if any. Such a node must be restarted. */
   readonly failure?: () => Error | undefined;
-  /** The cluster's members. If undefined, `/members` is not served. */
-  readonly members?: Members;
-  /** The cluster's locks. If undefined, `/locks` is not served. */
-  readonly locks?: LockParts | undefined;
   /** Default: only the metrics of the process and of this server. */
   readonly metrics?: Metrics;
   readonly extension?: ServerExtension | undefined;
@@ -81,11 +74,8 @@ export function createServer(store: ReplicatedStore, options: ServerOptions): Fa
     done();
   });
 
-  keyRoutes(server, store);
-  manyKeysRoutes(server, store);
+  mountApi(server, store, options);
   backupRoutes(server, store, cluster);
-  if (members) memberRoutes(server, members);
-  if (options.locks) lockRoutes(server, options.locks);
   extension?.addRoutes?.(server);
   server.get("/status", () => ({ cluster, ...store.status(), keys: store.size() }));
   const checkRunning = (): void => {

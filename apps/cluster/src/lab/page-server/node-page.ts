@@ -1,7 +1,7 @@
 import { consistencyOf, timeoutMsOf } from "@coterie/console/api";
 import type { FastifyInstance } from "fastify";
 import type { Entry } from "../../gen/store.ts";
-import { parseStoredContent } from "../../http/content.ts";
+import { headersOf } from "../../http/content.ts";
 import type { PageContext, ServerExtension } from "../../http/server.ts";
 import type { Reports } from "../node/reports.ts";
 import { type KeysView, type KeyView, loadPrefix, type OwnView } from "../view/view.ts";
@@ -29,7 +29,7 @@ const changesSeen = 5_000;
 
 /** The beginning of a value, if it is text. */
 function textOf({ value, contentType }: Entry): string | undefined {
-  if (parseStoredContent(contentType).encoding !== undefined) return undefined;
+  if ("content-encoding" in headersOf(contentType)) return undefined;
   try {
     // With `stream`, a character that is truncated at the end is omitted, and does not cause an error.
     const text = new TextDecoder("utf-8", { fatal: true }).decode(value.subarray(0, shownMax), {

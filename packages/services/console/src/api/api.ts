@@ -1,9 +1,6 @@
 import { errorText, OptionError } from "@coterie/host";
 import { isFromPage } from "@coterie/service-kit/page-server";
 import { type Access, type ConsoleRequest, rightsOf } from "../access.ts";
-import type { ConsoleCluster } from "../console-cluster.ts";
-import { clusterRoutes } from "./cluster-routes.ts";
-import { keyRoutes } from "./key-routes.ts";
 import { Problem, timeoutMsOf } from "./problem.ts";
 import { type ApiAnswer, type ApiRequest, json, type Routes } from "./request.ts";
 
@@ -68,14 +65,14 @@ function decoded(name: string): string {
   }
 }
 
-/** The HTTP API that the command line uses. */
+/** Serves routes in a console, to the users that it authorizes. */
 export class Api {
   readonly #routes: Routes;
   /** Finds a route and the name after it at the end of a path. */
   readonly #pattern: RegExp;
 
-  constructor(cluster: ConsoleCluster) {
-    this.#routes = { ...keyRoutes(cluster), ...clusterRoutes(cluster) };
+  constructor(routes: Routes) {
+    this.#routes = routes;
     const choices = Object.keys(this.#routes).map((route) => (route.endsWith("/") ? route : `${route}$`));
     this.#pattern = new RegExp(`(${choices.join("|")})(.*)`, "s");
   }
@@ -124,6 +121,6 @@ export class Api {
     }
     const query = Object.fromEntries(arrival.query);
     const wait = { signal, timeoutMs: timeoutMsOf(query) };
-    return handlers[method]!({ name: decoded(found[2]!), query, header, body, wait });
+    return handlers[method]!({ name: decoded(found[2]!), query, header, body, wait, disconnected: signal });
   }
 }

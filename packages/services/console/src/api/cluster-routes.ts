@@ -1,7 +1,11 @@
+import type { Wait } from "@coterie/host";
+import type { Condition, Store } from "@coterie/store";
 import type { ConsoleCluster } from "../console-cluster.ts";
+import type { ApiBackend, Write, WriteResult } from "./backend.ts";
 import { HeldLocks } from "./held-locks.ts";
 import { Problem } from "./problem.ts";
-import { type ApiAnswer, type ApiRequest, json, noContent, type Routes, stream } from "./request.ts";
+import { type ApiAnswer, type ApiRequest, json, type Routes, stream } from "./request.ts";
+import { apiRoutes } from "./routes.ts";
 
 /** The group that knows the members. All nodes have it. */
 const mainGroup = "cluster";
@@ -19,54 +23,74 @@ async function members(
   cluster: ConsoleCluster,
   { wait: { signal } }: ApiRequest,
   removed?: string,
-): Promise<ApiAnswer> {
+): Promise<readonly object[]> {
   const reports = await cluster.reports({ signal });
   const { members: known, groups } = cluster.status();
   // Gossip also knows nodes that were removed, or have not been added yet.
   const inGroups = new Set(Object.values(groups).flatMap(({ voters, learners }) => [...voters, ...learners]));
-  const views = known
+  return known
     .filter(({ id }) => inGroups.has(id) && id !== removed)
     .map(({ id, address, state, votes, version, isLeaving }) => {
       const role = id === groups[mainGroup]?.leader ? "leader" : votes ? "voter" : "learner";
       return { id, role, address, state, behind: reports.get(id)?.behind, version, isLeaving };
     })
     .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
-  return json({ members: views });
 }
 
 const instead = (sentence: string) => (): Promise<never> =>
   Promise.reject(new Problem(409, "NOT_APPLICABLE", sentence));
 
-/** The routes for the members, locks, metrics and backups of a cluster. */
-export function clusterRoutes(cluster: ConsoleCluster): Routes {
-  const held = new HeldLocks(cluster.host);
+async function write(store: Store, { conditions, puts, removals }: Write, wait: Wait): Promise<WriteResult> {
+  const result = await store.txn(
+    {
+      if: conditions.map(
+        ([key, at]): Condition => (at === "present" ? [key, "revision", ">", 0] : [key, "revision", "=", at]),
+      ),
+      do: [...puts.map(([put, value]) => ({ put, value })), ...removals.map((key) => ({ delete: key }))],
+      else: conditions.map(([get]) => ({ get })),
+    },
+    wait,
+  );
+  if (result.succeeded)
+    return { revisions: puts.map(() => result.revision), hasRemoved: result.results.includes(1) };
+  const found = result.results.map((entry) => entry?.revision ?? 0);
+  const failing = conditions.findIndex(([, at], i) => (at === "present" ? found[i] === 0 : found[i] !== at));
+  return { unmet: { key: conditions[failing]![0], revision: found[failing]! } };
+}
+
+/** The first request that needs a service opens it. */
+function backendOf(cluster: ConsoleCluster): ApiBackend {
   return {
-    "/status": { GET: (request) => status(cluster, request) },
-    "/members": { GET: (request) => members(cluster, request) },
-    "/members/": {
-      PUT: instead(
+    clock: cluster.host.clock,
+    keys: {
+      get: async (key, consistency, wait) => (await cluster.store(wait)).get(key, { ...wait, consistency }),
+      list: async (prefix, wait) => (await cluster.store(wait)).entries({ prefix }, wait),
+      write: async (changes, wait) => write(await cluster.store(wait), changes, wait),
+    },
+    locks: { held: new HeldLocks(cluster.host), open: (wait) => cluster.coordination(wait) },
+    members: {
+      list: (request) => members(cluster, request),
+      add: instead(
         "This cluster adds and replaces nodes by itself: start the new node with COTERIE_SEEDS and the cluster's COTERIE_SECRET, and take an old one out with coterie remove.",
       ),
-      async DELETE(request) {
+      async remove(request) {
         await cluster.remove(request.name, request.wait);
         return members(cluster, request, request.name);
       },
     },
-    "/locks/": {
-      async PUT({ name, query: { holding }, wait }) {
-        if (holding !== undefined) return json(held.renew(name, holding));
-        return json(await held.acquire(await cluster.coordination(wait), name, wait.timeoutMs, wait.signal));
-      },
-      async DELETE({ name, query }) {
-        await held.release(name, query.holding);
-        return noContent;
-      },
-    },
+  };
+}
+
+/** All routes of a cluster of `openCluster`. */
+export function clusterRoutes(cluster: ConsoleCluster): Routes {
+  return {
+    ...apiRoutes(backendOf(cluster)),
+    "/status": { GET: (request) => status(cluster, request) },
     "/metrics": {
       GET: async () => ({
         status: 200,
         headers: { "content-type": "text/plain; version=0.0.4; charset=utf-8" },
-        body: Buffer.from(cluster.prometheus()),
+        body: cluster.prometheus(),
       }),
     },
     "/backup": { GET: ({ wait }) => stream("application/octet-stream", cluster.backup(wait)) },

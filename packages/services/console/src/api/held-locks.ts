@@ -1,5 +1,5 @@
 import { type Clock, errorText, type Host, OptionError, type Random, type Wait } from "@coterie/host";
-import { Problem } from "./problem.ts";
+import { Problem, unavailable } from "./problem.ts";
 
 /** Grants each lock to one holder at a time in the whole cluster, as @coterie/coordination does. */
 export interface Locks {
@@ -41,9 +41,6 @@ function checkName(name: string): void {
     `A lock's name has 1 to ${nameLengthMax} characters: /locks/NAME.`,
   );
 }
-
-const unavailable = (why: string): Problem =>
-  new Problem(503, "STORE_UNAVAILABLE", why, { mayHaveHappened: false });
 
 /**
  * The locks that a node holds for its HTTP clients. The node releases a lock if the client stops renewing it, or if the node

@@ -54,3 +54,6 @@ export function consistencyOf(query: { readonly consistency?: string }): "linear
 }
 
 export const keyNotFound = (): Problem => new Problem(404, "KEY_NOT_FOUND", "The key does not exist.");
+
+export const unavailable = (why: string): Problem =>
+  new Problem(503, "STORE_UNAVAILABLE", why, { mayHaveHappened: false });

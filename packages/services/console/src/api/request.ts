@@ -9,14 +9,15 @@ export interface ApiRequest {
   readonly header: (name: string) => string | undefined;
   /** Throws `Problem` if the body is too long. */
   readonly body: () => Promise<Uint8Array>;
-  /** The signal is aborted when the client disconnects. */
-  readonly wait: Wait & { readonly signal: AbortSignal; readonly timeoutMs: number };
+  /** How long the backend may wait for the cluster. Reading it may throw `Problem`. */
+  readonly wait: Wait & { readonly timeoutMs: number };
+  readonly disconnected: AbortSignal;
 }
 
 export interface ApiAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body: Uint8Array | AsyncIterable<Uint8Array> | null;
+  readonly body: string | Uint8Array | AsyncIterable<Uint8Array> | null;
 }
 
 /** Handlers by route and method. A route that ends with a slash is followed by a name. */
@@ -27,8 +28,7 @@ export type Routes = Readonly<
 export const noContent: ApiAnswer = { status: 204, headers: {}, body: null };
 
 export function json(value: unknown, headers: ApiAnswer["headers"] = {}, status = 200): ApiAnswer {
-  const body = Buffer.from(JSON.stringify(value));
-  return { status, headers: { "content-type": "application/json", ...headers }, body };
+  return { status, headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(value) };
 }
 
 /** Reads the first chunk before the response begins, so that an early error still gets its status. */
@@ -46,6 +46,9 @@ export async function stream(type: string, chunks: AsyncIterable<Uint8Array>): P
   };
   return { status: 200, headers: { "content-type": type }, body };
 }
+
+export const isStream = (body: ApiAnswer["body"]): body is AsyncIterable<Uint8Array> =>
+  typeof body === "object" && body !== null && Symbol.asyncIterator in body;
 
 export const bodyBytesMax: number = 1024 * 1024;
 

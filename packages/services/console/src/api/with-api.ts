@@ -8,8 +8,9 @@ import type { ConsoleOptions } from "../options.ts";
 import { fromFetch, fromNode } from "../requests.ts";
 import type { Handler } from "../serve.ts";
 import { Api, type Arrival } from "./api.ts";
+import { clusterRoutes } from "./cluster-routes.ts";
 import { Problem } from "./problem.ts";
-import { bodyBytesMax, demandBody } from "./request.ts";
+import { bodyBytesMax, demandBody, isStream } from "./request.ts";
 
 /** The bytes of a body, which a middleware of Express may have read already. */
 async function nodeBody(request: IncomingMessage & { readonly body?: unknown }): Promise<Uint8Array> {
@@ -28,7 +29,7 @@ export function withApi(
   cluster: ConsoleCluster,
   authorize: ConsoleOptions["authorize"],
 ): Handler {
-  const api = new Api(cluster);
+  const api = new Api(clusterRoutes(cluster));
 
   const handler = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     if (!URL.canParse(request.url ?? "/", "http://console")) return pages(request, response);
@@ -47,7 +48,7 @@ export function withApi(
     const { status, headers, body } = await api.answer(route, arrival);
     request.resume();
     response.writeHead(status, headers);
-    if (body === null || isBytes(body)) response.end(body);
+    if (!isStream(body)) response.end(body);
     // After an error, the connection is closed in the middle of the body, and the client notices that.
     else await pipeline(body, response).catch(() => {});
   };
@@ -64,10 +65,7 @@ export function withApi(
     const route = api.routeOf(arrival);
     if (route === undefined) return pages.fetch(request);
     const { status, headers, body } = await api.answer(route, arrival);
-    return new Response(body === null || isBytes(body) ? body : ReadableStream.from(body), {
-      status,
-      headers,
-    });
+    return new Response(isStream(body) ? ReadableStream.from(body) : body, { status, headers });
   };
 
   return Object.assign(handler, { fetch });
