@@ -105,78 +105,19 @@ test("a key can have any characters, and its slashes need no escape", async (t) 
   );
 });
 
-test("compare-and-set by If-Match, with or without quotes", async (t) => {
-  const { server } = serve();
-  const put = (revision: string, body: string) =>
-    server.inject({ method: "PUT", url: "/kv/a", headers: { "if-match": revision }, body });
-  await server.inject({ method: "PUT", url: "/kv/a", body: "1" });
-  t.deepEqual((await put('"1"', "2")).json(), { revision: 2 });
-  t.deepEqual((await put("2", "3")).json(), { revision: 3 });
-  const late = await put('"2"', "4");
-  t.is(late.statusCode, 412);
-  t.is(late.json().error.code, "REVISION_MISMATCH");
-  t.is(late.json().error.revision, 3);
-  t.is((await server.inject({ url: "/kv/a" })).body, "3");
-});
-
-test("conditions of reads follow RFC 9110", async (t) => {
-  const { server } = serve();
-  await server.inject({ method: "PUT", url: "/kv/a", body: "1" });
-  const status = async (headers: Record<string, string>, method: "GET" | "HEAD" = "GET") => {
-    const got = await server.inject({ method, url: "/kv/a", headers });
-    if (got.statusCode === 304) t.deepEqual([got.headers.etag, got.body], ['"1"', ""]);
-    return got.statusCode;
-  };
-  t.is(await status({ "if-none-match": '"1"' }), 304);
-  t.is(await status({ "if-none-match": '"1"' }, "HEAD"), 304);
-  t.is(await status({ "if-none-match": 'W/"1"' }), 304);
-  t.is(await status({ "if-none-match": '"x,y", "7", "1"' }), 304);
-  t.is(await status({ "if-none-match": "*" }), 304);
-  t.is(await status({ "if-none-match": '"2"' }), 200);
-  t.is(await status({ "if-none-match": "nonsense" }), 200);
-  t.is(await status({ "if-match": '"1"' }), 200);
-  t.is(await status({ "if-match": 'W/"1"' }), 412);
-  t.is(await status({ "if-match": '"2", "3"' }), 412);
-  t.is(await status({ "if-match": '"2"', "if-none-match": '"1"' }), 412);
-  t.is(await status({ "if-match": '"1"', "if-none-match": '"1"' }), 304);
-  t.is(await status({ "if-modified-since": new Date().toUTCString() }), 200);
-  t.is((await server.inject({ url: "/kv/b", headers: { "if-match": "*" } })).statusCode, 404);
-});
-
-test("conditions of writes follow RFC 9110", async (t) => {
-  const { server } = serve();
-  let revision = 1;
-  await server.inject({ method: "PUT", url: "/kv/a", body: "1" });
-  const writes = async (headers: Record<string, string>) => {
-    const { statusCode } = await server.inject({ method: "PUT", url: "/kv/a", headers, body: "x" });
-    if (statusCode === 200) revision++;
-    return statusCode === 200;
-  };
-  t.true(await writes({ "if-match": `"x", "${revision}"` }));
-  t.false(await writes({ "if-match": `W/"${revision}"` }));
-  t.false(await writes({ "if-match": '"x"' }));
-  t.false(await writes({ "if-none-match": `"${revision}"` }));
-  t.false(await writes({ "if-none-match": `W/"${revision}"` }));
-  t.true(await writes({ "if-none-match": '"x"' }));
-  t.true(await writes({ "if-match": "*", "if-none-match": '"x"' }));
-  t.false(await writes({ "if-match": `"${revision}"`, "if-none-match": "*" }));
-  t.is((await server.inject({ url: "/kv/a" })).headers.etag, `"${revision}"`);
-});
-
-test("conditions are checked again after a concurrent write", async (t) => {
+test("a change of one key uses a command that the first release knows", async (t) => {
   const { server, store } = serve();
-  await server.inject({ method: "PUT", url: "/kv/a", body: "1" });
-  const read = store.read.bind(store);
-  store.read = async (...asked) => {
-    const found = await read(...asked);
-    store.read = read;
-    await server.inject({ method: "PUT", url: "/kv/a", body: "2" });
-    return found;
+  const commands = [];
+  const execute = store.execute.bind(store);
+  store.execute = (command) => {
+    commands.push(command.kind.$case);
+    return execute(command);
   };
-  const headers = { "if-match": '"1", "7"' };
-  const late = await server.inject({ method: "PUT", url: "/kv/a", headers, body: "3" });
-  t.is(late.statusCode, 412);
-  t.is((await server.inject({ url: "/kv/a" })).body, "2");
+  await server.inject({ method: "PUT", url: "/kv/a", body: "1" });
+  await server.inject({ method: "DELETE", url: "/kv/a", headers: { "if-match": '"1"' } });
+  const other = await server.inject({ method: "POST", url: "/txn", body: '{"if":{"b":1},"put":{"a":"2"}}' });
+  t.like(other.json().error, { code: "REVISION_MISMATCH", key: "b", revision: 0 });
+  t.deepEqual(commands, ["put", "remove", "together"]);
 });
 
 test("If-Match: * requires that the key exists, If-None-Match: * that it does not", async (t) => {
@@ -285,22 +226,6 @@ const badRequests = [
     status: 400,
     code: "MALFORMED_JSON",
   },
-  ...["x", "-1", "1.5", "99999999999999999999", '"1', '"1" "2"', ""].map((value) => ({
-    name: `If-Match: ${value}`,
-    method: "PUT",
-    url: "/kv/a",
-    headers: { "if-match": value },
-    status: 400,
-    code: "MALFORMED_CONDITION",
-  })),
-  ...['"x"', '"1", "2"', 'W/"1"', '"9999999999999999"'].map((value) => ({
-    name: `If-Match: ${value}`,
-    method: "PUT",
-    url: "/kv/a",
-    headers: { "if-match": value },
-    status: 412,
-    code: "REVISION_MISMATCH",
-  })),
 ] as const;
 
 for (const { name, status, code, ...request } of badRequests)

@@ -3,6 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Cluster, openCluster } from "@coterie/cluster";
 import test from "ava";
+import { apiRoutes } from "../src/api/shared.ts";
 import { type Access, createConsole } from "../src/index.ts";
 
 let opening: Promise<Cluster> | undefined;
@@ -37,6 +38,86 @@ test("API: values are bytes, and writes respect their conditions", async (t) => 
   t.is((await ask("DELETE", "/kv/v/status")).status, 404);
   t.is((await ask("PUT", "/kv/", { body })).status, 400);
   t.is((await ask("PUT", "/kv/large", { body: new Uint8Array(2 ** 20 + 1) })).status, 413);
+});
+
+test("API: conditions of reads follow RFC 9110", async (t) => {
+  const ask = await client("write");
+  const etag = (await ask("PUT", "/kv/read")).headers.get("etag");
+  for (const [status, headers] of [
+    [304, { "if-none-match": etag }],
+    [304, { "if-none-match": `W/${etag}` }],
+    [304, { "if-none-match": `"x,y", "0", ${etag}` }],
+    [304, { "if-none-match": "*" }],
+    [200, { "if-none-match": '"0"' }],
+    [200, { "if-none-match": "nonsense" }],
+    [200, { "if-match": etag }],
+    [412, { "if-match": `W/${etag}` }],
+    [412, { "if-match": '"0", "x"' }],
+    [412, { "if-match": '"0"', "if-none-match": etag }],
+    [304, { "if-match": etag, "if-none-match": etag }],
+  ])
+    t.is((await ask("GET", "/kv/read", { headers })).status, status, JSON.stringify(headers));
+  t.is((await ask("GET", "/kv/missing", { headers: { "if-match": "*" } })).status, 404);
+});
+
+test("API: conditions of writes follow RFC 9110", async (t) => {
+  const ask = await client("write");
+  let revision = "0";
+  // R is the key's current revision.
+  for (const [status, match, noneMatch] of [
+    ...["*", '"R"', '"x"', '"1", "2"', '"9999999999999999"'].map((tags) => [412, tags]),
+    ...["x", "-1", "1.5", "99999999999999999999", '"1', '"1" "2"', ""].map((tags) => [400, tags]),
+    [200, undefined, "*"],
+    ...["*", "R", '"x", "R"'].map((tags) => [200, tags]),
+    [412, 'W/"R"'],
+    [412, undefined, '"R"'],
+    [412, undefined, 'W/"R"'],
+    [200, undefined, '"x"'],
+    [200, "*", '"x"'],
+    [412, '"R"', "*"],
+  ]) {
+    const headers = Object.entries({ "if-match": match, "if-none-match": noneMatch })
+      .filter(([, tags]) => tags !== undefined)
+      .map(([name, tags]) => [name, tags.replace("R", revision)]);
+    const answer = await ask("PUT", "/kv/write", { headers });
+    t.is(answer.status, status, JSON.stringify(headers));
+    if (answer.ok) revision = String((await answer.json()).revision);
+  }
+  t.is((await ask("GET", "/kv/write")).headers.get("etag"), `"${revision}"`);
+});
+
+test("API: conditions are checked again after each concurrent write, until the time is over", async (t) => {
+  const put = (tags) => {
+    let revision = 1;
+    const keys = {
+      get: async () => ({ revision }),
+      write: async () => ({ unmet: { key: "a", revision: ++revision } }),
+    };
+    return apiRoutes({ clock: { now: () => revision }, keys })["/kv/"].PUT({
+      name: "a",
+      header: (name) => (name === "if-none-match" ? tags : undefined),
+      body: async () => new Uint8Array(),
+      wait: { timeoutMs: 10 },
+    });
+  };
+  t.like(await t.throwsAsync(put('"3"')), { status: 412, details: { revision: 3 } });
+  t.like(await t.throwsAsync(put('"99"')), { status: 503, details: { mayHaveHappened: false } });
+});
+
+test("API: a malformed transaction is rejected", async (t) => {
+  const ask = await client("write");
+  const wrong = [
+    [],
+    { set: {} },
+    { put: { a: 1 } },
+    { put: ["a"] },
+    { if: { a: -1 } },
+    { if: { a: "1" } },
+    { delete: "a" },
+    { put: { a: "1" }, delete: ["a"] },
+  ];
+  for (const body of ["", "{", ...wrong.map((one) => JSON.stringify(one))])
+    t.like(await errorOf(ask("POST", "/txn", { body })), { code: "MALFORMED_TRANSACTION" }, body);
 });
 
 test("API: a lock excludes the program, and outlasts its request", async (t) => {
