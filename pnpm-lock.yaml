@@ -974,15 +974,9 @@ importers:
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../../foundation/service-kit
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
-      '@coterie/transport':
-        specifier: workspace:^
-        version: link:../../foundation/transport
       ws:
         specifier: 'catalog:'
         version: 8.23.4
@@ -1137,6 +1131,16 @@ importers:
       '@coterie/ports':
         specifier: workspace:^
         version: link:../ports
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
+    devDependencies:
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.1
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/foundation/options: {}
 
@@ -1162,13 +1166,6 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../transport
-      ws:
-        specifier: 'catalog:'
-        version: 8.23.4
-    devDependencies:
-      '@types/ws':
-        specifier: 'catalog:'
-        version: 8.18.1
 
   packages/foundation/state-machine:
     devDependencies:
@@ -1802,6 +1799,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/service-kit':
         specifier: workspace:^
         version: link:../../foundation/service-kit

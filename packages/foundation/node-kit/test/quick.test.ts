@@ -1,11 +1,17 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./acceptor.cases.ts";
 import "./bytes-codec.cases.ts";
+import "./call-table.cases.ts";
 import "./context.cases.ts";
 import "./descriptions.cases.ts";
 import "./driver.cases.ts";
+import "./envelope.cases.ts";
 import "./events.cases.ts";
 import "./health.cases.ts";
+import "./link.cases.ts";
 import "./metrics.cases.ts";
+import "./once.cases.ts";
+import "./origin.cases.ts";
 import "./random.cases.ts";
 import "./sqlite-locks.cases.ts";
 import "./system-clock.cases.ts";
@@ -14,3 +20,4 @@ import "./value-kind.cases.ts";
 import "./waiting.cases.ts";
 import "./waiting.model.cases.ts";
 import "./with-host.cases.ts";
+import "./writer.cases.ts";

@@ -1,20 +1,10 @@
 import { errorText, withoutContext } from "@coterie/node-kit";
+import { channelId, decodeNext, FrameReader, release } from "@coterie/node-kit/wire";
 import type { Channel, ChannelOptions, Codec, NodeId, Receiver } from "@coterie/ports";
 import { ChannelInUseError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
-import { decodeNext } from "./wire/decode.ts";
-import {
-  channelId,
-  frameHeaderBytes,
-  lentFlag,
-  magic,
-  readUint32,
-  recordHeaderBytes,
-  version,
-} from "./wire/frame.ts";
+import { frameHeaderBytes, lentFlag, magic, readUint32, recordHeaderBytes, version } from "./wire/frame.ts";
 import { lentTableBytes, readLentTable } from "./wire/lent.ts";
-import { FrameReader } from "./wire/reader.ts";
-import { release } from "./wire/release.ts";
 
 /** Sends channel messages. Every transport implements this interface. */
 export interface MessageSender {

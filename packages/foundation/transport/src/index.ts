@@ -1,5 +1,22 @@
 export { bytesCodec, type SystemClockOptions, systemClock } from "@coterie/node-kit";
 export {
+  type CallOptions,
+  createRpc,
+  createStreams,
+  type FetchOptions,
+  type Handler,
+  type IncomingCall,
+  type Method,
+  type Rpc,
+  type RpcDependencies,
+  type RpcOptions,
+  type ServeOptions,
+  type StreamSource,
+  type Streams,
+  type StreamsOptions,
+} from "@coterie/node-kit/rpc";
+export { FastWriter, jsonCodec } from "@coterie/node-kit/wire";
+export {
   type Cancel,
   type Channel,
   type ChannelOptions,
@@ -19,16 +36,9 @@ export { createPusher, type Pusher, type PusherOptions } from "./pipeline/pusher
 export { createWorker, type WorkerOptions } from "./pipeline/worker.ts";
 export { createTopics, type Publication, type Topics, type TopicsOptions } from "./publish/topics.ts";
 export { type RefusedListener, type RefusedPeer, warnOfRefusal } from "./refused-peers.ts";
-export type { CallOptions } from "./rpc/calls.ts";
 export { callGroup, type GroupAnswers, type GroupCallOptions } from "./rpc/group.ts";
-export type { Handler, IncomingCall, Method, ServeOptions } from "./rpc/method.ts";
 export { type ExportedObject, exportObject, followReference, type Reference } from "./rpc/reference.ts";
-export { createRpc, type Rpc, type RpcDependencies, type RpcOptions } from "./rpc/rpc.ts";
 export * from "./rpc/service.ts";
-export type { StreamSource } from "./stream/outgoing.ts";
-export { createStreams, type FetchOptions, type Streams, type StreamsOptions } from "./stream/streams.ts";
-export { jsonCodec } from "./wire/json.ts";
-export { FastWriter } from "./wire/writer.ts";
 export { checkLibzmq, createZmqTransport } from "./zmq/create.ts";
 export { generateKeys, type KeyPair, keysFromSecret, type SecurityOptions } from "./zmq/keys.ts";
 export type { LinkChange } from "./zmq/link.ts";

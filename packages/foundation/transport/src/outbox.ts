@@ -1,9 +1,9 @@
+import { FastWriter } from "@coterie/node-kit/wire";
 import type { OpenChannel } from "./channels.ts";
 import { InvalidOptionError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
 import { frameHeader, frameHeaderBytes, lentFlag, recordHeaderBytes } from "./wire/frame.ts";
 import { lentBytesMin, lentTableBytes } from "./wire/lent.ts";
-import { FastWriter } from "./wire/writer.ts";
 
 /** Limits on the messages queued for one peer on one lane. */
 export interface OutboxOptions {

@@ -1,13 +1,13 @@
 // Codecs generated against another copy of @bufbuild/protobuf than the transport's.
 
+import { channelId } from "@coterie/node-kit/wire";
 import type { ChannelOptions, Codec } from "@coterie/ports";
 import test from "ava";
 import fc from "fast-check";
+import { envelope, envelopeCodec, kinds, readBody } from "../../node-kit/src/rpc/envelope.ts";
 import { Channels } from "../src/channels.ts";
 import { Counters } from "../src/metrics.ts";
 import { Outbox, outboxLimits } from "../src/outbox.ts";
-import { envelope, envelopeCodec, kinds, readBody } from "../src/rpc/envelope.ts";
-import { channelId } from "../src/wire/frame.ts";
 import { lentBytesMin } from "../src/wire/lent.ts";
 
 // Another URL loads another instance of the module, with its own classes.

@@ -1,11 +1,11 @@
+import { channelId } from "@coterie/node-kit/wire";
 import test from "ava";
 import fc from "fast-check";
 import { anyCharacter } from "../../../../tools/ci/situations.ts";
+import { envelope, envelopeCodec } from "../../node-kit/src/rpc/envelope.ts";
 import { Channels } from "../src/channels.ts";
 import { Counters } from "../src/metrics.ts";
 import { Outbox, outboxLimits } from "../src/outbox.ts";
-import { envelope, envelopeCodec } from "../src/rpc/envelope.ts";
-import { channelId } from "../src/wire/frame.ts";
 import { parseIdentity } from "../src/wire-v1/routing-id.ts";
 import { text } from "./support/text.ts";
 

@@ -1,6 +1,6 @@
+import { channelId } from "@coterie/node-kit/wire";
 import { generateKeys, keysFromSecret } from "@coterie/transport";
 import test from "ava";
-import { channelId } from "../src/wire/frame.ts";
 import { fromZ85, keyOf, toZ85 } from "../src/zmq/keys.ts";
 import { Proofs } from "../src/zmq/proof.ts";
 import { strayPartOf, whyGuessable } from "../src/zmq/secret-flaws.ts";

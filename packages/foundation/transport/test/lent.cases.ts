@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { channelId, release } from "@coterie/node-kit/wire";
 import type { Codec } from "@coterie/ports";
 import test from "ava";
 import fc from "fast-check";
@@ -7,9 +8,7 @@ import { Channels } from "../src/channels.ts";
 import { bytes, parcels } from "../src/contract/codecs.ts";
 import { Counters } from "../src/metrics.ts";
 import { frameBytes, Outbox, type OutboxOptions, outboxLimits, type SealedFrame } from "../src/outbox.ts";
-import { channelId } from "../src/wire/frame.ts";
 import { lentBytesMin } from "../src/wire/lent.ts";
-import { release } from "../src/wire/release.ts";
 
 const kib = 1024;
 

@@ -1,11 +1,11 @@
 // Compares an outbox with a list of its records, in random sequences of calls.
 import { setImmediate as turn } from "node:timers/promises";
+import { channelId } from "@coterie/node-kit/wire";
 import test from "ava";
 import fc from "fast-check";
 import { Situations, swarm } from "../../../../tools/ci/situations.ts";
 import { Counters } from "../src/metrics.ts";
 import { frameBytes, Outbox, outboxLimits } from "../src/outbox.ts";
-import { channelId } from "../src/wire/frame.ts";
 import { textsIn } from "./support/frames.ts";
 import { text } from "./support/text.ts";
 

@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "failure-not-kept",
     what: "stores the answers of methods with `once`, but not their failures",
-    file: "src/rpc/server.ts",
+    file: "../node-kit/src/rpc/server.ts",
     find: "if (this.#methods.get(request.method)?.once) this.#once.keep(from, request, answer);",
     replace: "",
     test: "test/quick.test.ts",
@@ -35,7 +35,7 @@ export const planted = [
   {
     name: "listener-left-by-calls",
     what: "leaves a listener on the signal of every answered call",
-    file: "src/rpc/calls.ts",
+    file: "../node-kit/src/rpc/calls.ts",
     find: "    call.unwatch?.();\n",
     replace: "",
     test: "test/quick.test.ts",
@@ -43,7 +43,7 @@ export const planted = [
   {
     name: "listener-left-by-streams",
     what: "leaves a listener on the signal of every finished stream",
-    file: "src/stream/streams.ts",
+    file: "../node-kit/src/stream/streams.ts",
     find: '      signal?.removeEventListener("abort", abort);\n',
     replace: "",
     test: "test/quick.test.ts",
@@ -51,7 +51,7 @@ export const planted = [
   {
     name: "old-incarnation-answered",
     what: "accepts an answer to a call of an earlier process",
-    file: "src/rpc/calls.ts",
+    file: "../node-kit/src/rpc/calls.ts",
     find: "if (incarnation !== this.#incarnation) return;",
     replace: "",
     test: "test/quick.test.ts",
@@ -59,7 +59,7 @@ export const planted = [
   {
     name: "any-node-answers",
     what: "accepts an answer from a node that was not called",
-    file: "src/rpc/calls.ts",
+    file: "../node-kit/src/rpc/calls.ts",
     find: "if (call === undefined || call.to !== from) return;",
     replace: "if (call === undefined) return;",
     test: "test/quick.test.ts",
@@ -99,7 +99,7 @@ export const planted = [
   {
     name: "answers-remembered-one-less",
     what: "stores one answer less than `answersMax` for methods with `once`",
-    file: "src/rpc/once.ts",
+    file: "../node-kit/src/rpc/once.ts",
     find: "if (this.#answers.size >= this.#max) {",
     replace: "if (this.#answers.size >= this.#max - 1) {",
     test: "test/quick.test.ts",
@@ -107,7 +107,7 @@ export const planted = [
   {
     name: "overloaded-by-one",
     what: "answers one call more at a time than allowed",
-    file: "src/rpc/server.ts",
+    file: "../node-kit/src/rpc/server.ts",
     find: "if (this.#serving >= this.#max) {",
     replace: "if (this.#serving > this.#max) {",
     test: "test/quick.test.ts",

@@ -1,9 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./after-errors.cases.ts";
-import "./call-table.cases.ts";
 import "./crossing.cases.ts";
 import "./decoder.fuzz.cases.ts";
-import "./envelope.cases.ts";
 import "./generated-service.cases.ts";
 import "./group.cases.ts";
 import "./interrupted.cases.ts";
@@ -22,7 +20,6 @@ import "./many-nodes.cases.ts";
 import "./memory.contract.cases.ts";
 import "./memory-network.cases.ts";
 import "./node-id.cases.ts";
-import "./once.cases.ts";
 import "./outbox.model.cases.ts";
 import "./patterns.model.cases.ts";
 import "./pipeline-losses.cases.ts";
@@ -37,4 +34,3 @@ import "./stream-endings.cases.ts";
 import "./stream.cases.ts";
 import "./topics.cases.ts";
 import "./topics.model.cases.ts";
-import "./writer.cases.ts";

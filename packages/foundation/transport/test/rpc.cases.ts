@@ -14,8 +14,8 @@ import {
   UnreachableError,
 } from "@coterie/transport";
 import test, { type ExecutionContext } from "ava";
-import { envelope, envelopeCodec, kinds } from "../src/rpc/envelope.ts";
-import { methodId } from "../src/rpc/method.ts";
+import { envelope, envelopeCodec, kinds } from "../../node-kit/src/rpc/envelope.ts";
+import { methodId } from "../../node-kit/src/rpc/method.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { text, textMethod } from "./support/text.ts";
 

@@ -1,5 +1,5 @@
 import { CrdtError } from "@coterie/crdt";
-import { type LinkProblem, later, PageLink } from "@coterie/service-kit/page-link";
+import { type LinkProblem, later, WebSocketLink } from "@coterie/node-kit/web-client";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { CHECKED_PROTOCOL, EARLIER_PROTOCOL, PROTOCOL } from "../wire/handshake.ts";
 import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
@@ -23,7 +23,7 @@ export interface LinkEvents {
 
 /** Sends and receives the messages of documents over a WebSocket that reconnects. */
 export class Link {
-  readonly #link: PageLink;
+  readonly #link: WebSocketLink;
   readonly #events: LinkEvents;
   #socket: WebSocket | undefined;
   #outbox: Outbox | undefined;
@@ -42,7 +42,7 @@ export class Link {
 
   constructor(url: string, events: LinkEvents) {
     this.#events = events;
-    this.#link = new PageLink({
+    this.#link = new WebSocketLink({
       urls: [url],
       protocols: [EARLIER_PROTOCOL, PROTOCOL, CHECKED_PROTOCOL],
       checkedProtocol: CHECKED_PROTOCOL,

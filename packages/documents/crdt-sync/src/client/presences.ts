@@ -1,4 +1,4 @@
-import { addListener, notify } from "@coterie/service-kit/page-link";
+import { addListener, notify } from "@coterie/node-kit/web-client";
 
 /** State that pages share apart from the document, such as names and carets. A page's state disappears when it disconnects. */
 export interface Presences<State> {

@@ -1,5 +1,5 @@
 import type { SyncSource } from "@coterie/crdt";
-import { addListener, reportListenerError } from "@coterie/service-kit/page-link";
+import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
 import { type Content, onOwnChange, sourceOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import type { ToPage, ToServer } from "../wire/messages.ts";

@@ -1,4 +1,4 @@
-import { notify } from "@coterie/service-kit/page-link";
+import { notify } from "@coterie/node-kit/web-client";
 import type { Status } from "./interface.ts";
 
 /** Errors are compared by their messages, so that a repeated failure is reported once. */

@@ -1,5 +1,5 @@
 import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
-import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/service-kit/page-server";
+import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
 import { DocumentDeletedError } from "../errors.ts";
 import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";

@@ -1,15 +1,15 @@
 import { type Host, nextOpening } from "@coterie/node-kit";
-import { isDamage, SnapshotCorruptError } from "@coterie/storage";
 import {
   CallTimeoutError,
   createRpc,
   createStreams,
-  jsonCodec,
   type Method,
   type Rpc,
   type Streams,
   UnreachableError,
-} from "@coterie/transport";
+} from "@coterie/node-kit/rpc";
+import { jsonCodec } from "@coterie/node-kit/wire";
+import { isDamage, SnapshotCorruptError } from "@coterie/storage";
 import { DocumentDeletedError } from "../errors.ts";
 import type { Documents } from "./documents.ts";
 import { digestOfVersion } from "./saver.ts";

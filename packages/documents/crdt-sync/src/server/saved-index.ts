@@ -1,6 +1,6 @@
 import { type Host, journalExtent } from "@coterie/node-kit";
+import { jsonCodec } from "@coterie/node-kit/wire";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
-import { jsonCodec } from "@coterie/transport";
 import { emptyFolder } from "./files.ts";
 
 /** Identifies the snapshot that a server has last saved of a document. */

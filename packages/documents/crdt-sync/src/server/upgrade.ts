@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Chosen, Host } from "@coterie/node-kit";
-import { PageAcceptor, SILENCE_MS_MAX } from "@coterie/service-kit/page-server";
+import { SILENCE_MS_MAX, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
 import type { ServeOptions } from "../options.ts";
 import { CHECKED_PROTOCOL, PROTOCOL } from "../wire/handshake.ts";
@@ -16,7 +16,7 @@ export class PageSockets {
   readonly #options: Chosen<ServeOptions>;
   readonly #isOpenToAll: boolean;
   readonly #settings: Omit<ConnectionSettings, "authorize">;
-  readonly #acceptor: PageAcceptor;
+  readonly #acceptor: WebSocketAcceptor;
   readonly #host: Host;
   #hasWarnedOfGrant = false;
 
@@ -34,7 +34,7 @@ export class PageSockets {
     this.#isOpenToAll = isOpenToAll;
     const later = (ms: number, run: () => void): (() => void) => clock.wake(clock.now() + ms, run);
     this.#settings = { ...options, later, documents, handlers, timeoutMs: SILENCE_MS_MAX };
-    this.#acceptor = new PageAcceptor(host, {
+    this.#acceptor = new WebSocketAcceptor(host, {
       origins: options.origins,
       isOpenToAll,
       protocol: PROTOCOL,

@@ -1,8 +1,8 @@
+import { FastWriter } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError, QueueFullError, TaskFailedError, TransportClosedError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
 import { encodeAlone } from "../wire/encode-alone.ts";
-import { FastWriter } from "../wire/writer.ts";
 
 export interface PusherOptions {
   /** The name of the channel for tasks. Workers must use the same name. Default: `pipeline`. */

@@ -1,7 +1,7 @@
 import { withoutContext } from "@coterie/node-kit";
+import { failureOf } from "@coterie/node-kit/rpc";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
-import { failureOf } from "../failure.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
 
 export interface WorkerOptions {

@@ -1,7 +1,7 @@
+import { FastWriter } from "@coterie/node-kit/wire";
 import type { Channel, Clock, Codec, NodeId } from "@coterie/ports";
 import { PublishKind, type PublishMessage } from "../gen/publish.ts";
 import { encodeAlone } from "../wire/encode-alone.ts";
-import { FastWriter } from "../wire/writer.ts";
 
 interface Subscriber {
   /** Identifies this subscription. A subscriber that returns after its lease has expired gets a new id and a new sequence. */

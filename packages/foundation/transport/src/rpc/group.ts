@@ -1,8 +1,6 @@
+import type { CallOptions, Method, Rpc } from "@coterie/node-kit/rpc";
 import type { NodeId } from "@coterie/ports";
 import { GroupCallError } from "../errors.ts";
-import type { CallOptions } from "./calls.ts";
-import type { Method } from "./method.ts";
-import type { Rpc } from "./rpc.ts";
 
 export interface GroupCallOptions extends CallOptions {
   /** How many responses are needed: all, a majority, the first one, or a number. Default: `all`. */

@@ -1,7 +1,6 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import type { Method, Rpc } from "@coterie/node-kit/rpc";
 import type { Codec, NodeId } from "@coterie/ports";
-import type { Method } from "./method.ts";
-import type { Rpc } from "./rpc.ts";
 import {
   type Client,
   createClient,

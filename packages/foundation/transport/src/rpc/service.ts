@@ -1,7 +1,5 @@
+import type { CallOptions, Handler, Method, Rpc } from "@coterie/node-kit/rpc";
 import type { Codec, NodeId } from "@coterie/ports";
-import type { CallOptions } from "./calls.ts";
-import type { Handler, Method } from "./method.ts";
-import type { Rpc } from "./rpc.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: the methods of a service have different messages; each is inferred below.
 type AnyCodec = Codec<any>;

@@ -1,5 +1,5 @@
+import type { FastWriter } from "@coterie/node-kit/wire";
 import type { Codec } from "@coterie/ports";
-import type { FastWriter } from "./writer.ts";
 
 /**
  * Encodes a message with a writer that encodes all messages of its owner. If the codec throws, the writer discards the part that

@@ -21,13 +21,6 @@ export const frameHeaderBytes = 2;
 export const recordHeaderBytes = 8;
 export const lentFlag = 0x8000_0000;
 
-/** 32 bits of FNV-1a over the name's UTF-8 bytes. 0 is reserved. */
-export function channelId(name: string): number {
-  let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(name, "utf8")) hash = Math.imul(hash ^ byte, 0x01000193);
-  return hash >>> 0 || 1;
-}
-
 export function readUint32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }

@@ -3,13 +3,6 @@ import { readUint32 } from "./frame.ts";
 /** Channels with `lend` send `bytes` fields of at least this length without a copy. Copying shorter fields is cheaper. */
 export const lentBytesMin: number = 16 * 1024;
 
-/** A `bytes` field whose content was not copied. */
-export interface Lent {
-  /** The position of the content, after its length prefix. */
-  at: number;
-  readonly bytes: Uint8Array;
-}
-
 /** The length of the table at the end of a record with this many lent fields: their positions and their number. */
 export function lentTableBytes(count: number): number {
   return 4 * (count + 1);

@@ -1,3 +1,4 @@
+import { release } from "@coterie/node-kit/wire";
 import type { Channels } from "../channels.ts";
 import { Hello, LinkKind } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
@@ -5,7 +6,6 @@ import type { IncomingConnection } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import { linkFrame, linkMagic, question, readLinkFrame } from "../wire/link-frame.ts";
-import { release } from "../wire/release.ts";
 import type { Challenges } from "../wire-v1/challenges.ts";
 import { beginsWithHello, parseIdentity } from "../wire-v1/routing-id.ts";
 import type { Admission } from "./admission.ts";

@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import { unlink } from "node:fs/promises";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { release } from "@coterie/node-kit/wire";
 import type { Clock } from "@coterie/ports";
 import { AddressInUseError, InvalidAddressError } from "../errors.ts";
 import type { Counters } from "../metrics.ts";
 import { frameBytesMax } from "../outbox.ts";
 import { lentBytesMin } from "../wire/lent.ts";
-import { release } from "../wire/release.ts";
 import type { ZmqSettings } from "../zmq/options.ts";
 import type { RouterReceiver } from "../zmq/sockets.ts";
 import { endpointOf } from "./endpoint.ts";

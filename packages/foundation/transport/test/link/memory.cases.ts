@@ -1,9 +1,9 @@
+import { channelId } from "@coterie/node-kit/wire";
 import test from "ava";
 import fc from "fast-check";
 import { Window } from "../../src/link/window.ts";
 import { Counters } from "../../src/metrics.ts";
 import { Outbox, outboxLimits } from "../../src/outbox.ts";
-import { channelId } from "../../src/wire/frame.ts";
 import { text } from "../support/text.ts";
 
 const channel = {

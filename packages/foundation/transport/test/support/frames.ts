@@ -1,6 +1,7 @@
+import { channelId } from "@coterie/node-kit/wire";
 import { Counters } from "../../src/metrics.ts";
 import { Outbox, outboxLimits } from "../../src/outbox.ts";
-import { channelId, frameHeaderBytes, recordHeaderBytes } from "../../src/wire/frame.ts";
+import { frameHeaderBytes, recordHeaderBytes } from "../../src/wire/frame.ts";
 import { text } from "./text.ts";
 
 /** A frame as links send it, with one record. */

@@ -1,4 +1,4 @@
-import { later } from "@coterie/service-kit/page-link";
+import { later } from "@coterie/node-kit/web-client";
 import { GatewayError } from "./error.ts";
 import type { PageCallOptions } from "./interface.ts";
 import type { Invocation, Limits, Problem, ToGateway } from "./wire.ts";

@@ -1,4 +1,4 @@
-import { PageLink } from "@coterie/service-kit/page-link";
+import { WebSocketLink } from "@coterie/node-kit/web-client";
 import { byteLength, decode, encodeMessage, isRich } from "../core/json.ts";
 import type { Definitions } from "../definition.ts";
 import { Calls } from "./calls.ts";
@@ -59,7 +59,7 @@ class Client implements Session {
   readonly token: ConnectOptions["token"];
   limits: Limits | undefined;
   lastChannel = 0;
-  readonly #link: PageLink;
+  readonly #link: WebSocketLink;
   #socket: WebSocket | undefined;
   #problem: Problem | undefined;
   #end: Problem | undefined;
@@ -68,7 +68,7 @@ class Client implements Session {
     if (urls.length === 0) throw new GatewayError({ code: "invalid", message: "Pass at least one address." });
     this.token = token;
     this.calls = new Calls(this, timeoutMs);
-    this.#link = new PageLink({
+    this.#link = new WebSocketLink({
       urls,
       protocols: [PROTOCOL, CHECKED_PROTOCOL],
       checkedProtocol: CHECKED_PROTOCOL,

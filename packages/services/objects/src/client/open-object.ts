@@ -1,4 +1,4 @@
-import { later, reportListenerError } from "@coterie/service-kit/page-link";
+import { later, reportListenerError } from "@coterie/node-kit/web-client";
 import { copy } from "../core/json.ts";
 import type { AnyDefinition } from "../definition.ts";
 import type { Calls, Sender } from "./calls.ts";

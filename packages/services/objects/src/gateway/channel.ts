@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Chosen } from "@coterie/host";
-import { callAuthorize, type Later } from "@coterie/service-kit/page-server";
+import { callAuthorize, type Later } from "@coterie/node-kit/web-server";
 import { historyId, StoreLimitError } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
 import type { Call, ChannelEvent, Invocation, Open, Problem, ToPage } from "../client/wire.ts";

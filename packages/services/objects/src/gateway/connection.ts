@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { Heartbeat, POLICY, RESTART, SILENCE_MS_MAX } from "@coterie/service-kit/page-server";
+import { Heartbeat, POLICY, RESTART, SILENCE_MS_MAX } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
 import type { Call, Open, Problem, ToPage } from "../client/wire.ts";
 import { encodeMessage, isRich } from "../core/json.ts";

@@ -1,4 +1,4 @@
-import type { Later } from "@coterie/service-kit/page-server";
+import type { Later } from "@coterie/node-kit/web-server";
 import type { Store } from "@coterie/store";
 
 /** Changes within this time are sent as one list, so that a crowd that arrives does not cause a list for each user. */

@@ -1,4 +1,4 @@
-import type { Later } from "@coterie/service-kit/page-server";
+import type { Later } from "@coterie/node-kit/web-server";
 import type { Lease, Store } from "@coterie/store";
 
 const KEYS_PER_TRANSACTION = 200;

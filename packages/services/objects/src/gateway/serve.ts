@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { chooseOptions, errorText } from "@coterie/host";
-import { type Later, PageAcceptor } from "@coterie/service-kit/page-server";
+import { type Later, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import { CHECKED_PROTOCOL, PROTOCOL } from "../client/wire.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import type { GatewayParts } from "./channel.ts";
@@ -59,7 +59,7 @@ export function serveObjects<Types extends Definitions>(
     },
   };
   const connections = new Set<Connection>();
-  const acceptor = new PageAcceptor(host, {
+  const acceptor = new WebSocketAcceptor(host, {
     origins: chosen.origins,
     isOpenToAll: options.authorize === undefined,
     protocol: PROTOCOL,

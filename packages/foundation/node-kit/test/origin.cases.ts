@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import test from "ava";
-import { isFromPage } from "../src/page-server.ts";
-import { readBody, readChunks } from "../src/pages/body.ts";
-import { hidesAddress, isLocalRequest, judgeOrigin, refusalOf } from "../src/pages/origin.ts";
+import { readBody, readChunks } from "../src/web/body.ts";
+import { hidesAddress, isLocalRequest, judgeOrigin, refusalOf } from "../src/web/origin.ts";
+import { isFromPage } from "../src/web/server.ts";
 
 /** A request that has arrived on the loopback port 8080. */
 const arrived = (headers, more = {}) => ({

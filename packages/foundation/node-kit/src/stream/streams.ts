@@ -1,7 +1,7 @@
-import { withoutContext } from "@coterie/node-kit";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
-import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../errors.ts";
+import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
+import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../rpc/errors.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
 import { emptyMessage, OutgoingStream, type StreamSource } from "./outgoing.ts";
 

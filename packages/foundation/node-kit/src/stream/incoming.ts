@@ -1,6 +1,6 @@
 import type { Cancel, Clock, NodeId } from "@coterie/ports";
-import { StreamFailedError, StreamInterruptedError } from "../errors.ts";
 import { StreamKind, type StreamMessage } from "../gen/stream.ts";
+import { StreamFailedError, StreamInterruptedError } from "../rpc/errors.ts";
 import { release } from "../wire/release.ts";
 
 export interface IncomingBounds {

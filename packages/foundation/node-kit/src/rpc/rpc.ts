@@ -1,7 +1,7 @@
 import type { Clock, NodeId, Transport } from "@coterie/ports";
-import { InvalidOptionError } from "../errors.ts";
 import { type CallOptions, Calls } from "./calls.ts";
 import { envelopeCodec, kinds } from "./envelope.ts";
+import { InvalidOptionError } from "./errors.ts";
 import type { Handler, Method, ServeOptions } from "./method.ts";
 import { Server } from "./server.ts";
 

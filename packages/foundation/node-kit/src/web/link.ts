@@ -6,13 +6,13 @@ const CONNECT_MS = 20_000;
 const RETRY_MS = 500;
 const RETRY_MS_MAX = 30_000;
 /** After `freeze`, the page runs no code. After the other events, the network may have changed, or the page may have slept. */
-const PAGE_EVENTS = ["online", "offline", "visibilitychange", "pageshow", "resume", "freeze"];
+const BROWSER_EVENTS = ["online", "offline", "visibilitychange", "pageshow", "resume", "freeze"];
 
-type PageListen = (name: string, listener: (event?: Event) => void, capture: boolean) => void;
-/** The globals of a page. Node and workers lack some of them. */
-const page = globalThis as unknown as {
-  readonly addEventListener?: PageListen;
-  readonly removeEventListener?: PageListen;
+type Listen = (name: string, listener: (event?: Event) => void, capture: boolean) => void;
+/** The globals of a browser. Node and workers lack some of them. */
+const browser = globalThis as unknown as {
+  readonly addEventListener?: Listen;
+  readonly removeEventListener?: Listen;
   readonly location?: { readonly host: string };
   readonly document: { readonly cookie: string };
 };
@@ -24,7 +24,7 @@ export interface LinkProblem {
   readonly cause?: unknown;
 }
 
-export interface PageLinkSettings {
+export interface WebSocketLinkSettings {
   /** The link tries these addresses in turn. */
   readonly urls: readonly string[];
   /** The subprotocols to offer, including `checkedProtocol`. */
@@ -44,7 +44,7 @@ export interface PageLinkSettings {
   received(data: ArrayBuffer | string): void;
   /** The connection was closed, or could not be opened. */
   dropped(wasOpen: boolean): void;
-  /** The server has rejected the page's messages. The listener must call `drop` or `reconnect`. */
+  /** The server has rejected the client's messages. The listener must call `drop` or `reconnect`. */
   rejected(reason: string): void;
   diagnosed(problem: LinkProblem | undefined): void;
   /** The page has been hidden, asleep or offline. */
@@ -56,9 +56,9 @@ export function later(ms: number, run: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-/** A WebSocket that reconnects, with exponential backoff and jitter so that pages do not all reconnect at once. */
-export class PageLink {
-  readonly #settings: PageLinkSettings;
+/** A WebSocket that reconnects, with exponential backoff and jitter so that clients do not all reconnect at once. */
+export class WebSocketLink {
+  readonly #settings: WebSocketLinkSettings;
   #socket: WebSocket | undefined;
   /** Selects the address. */
   #turn = 0;
@@ -83,17 +83,17 @@ export class PageLink {
     this.#settings.woke?.();
   };
 
-  readonly #onPageEvent = (event?: Event): void => {
+  readonly #onBrowserEvent = (event?: Event): void => {
     if (event?.type !== "freeze") return this.wake();
-    // The browser may keep answering the server's pings, and others would still see this page's presence.
+    // The browser may keep answering the server's pings, and others would still see this client's presence.
     this.#cancelRetry?.();
     this.drop();
   };
 
-  constructor(settings: PageLinkSettings) {
+  constructor(settings: WebSocketLinkSettings) {
     this.#settings = settings;
     // Listens in the capture phase, because `freeze` and `resume` do not bubble up from the document.
-    for (const name of PAGE_EVENTS) page.addEventListener?.(name, this.#onPageEvent, true);
+    for (const name of BROWSER_EVENTS) browser.addEventListener?.(name, this.#onBrowserEvent, true);
     // Deferred, so that the caller has the link before the first event.
     queueMicrotask(() => this.#open());
   }
@@ -111,7 +111,7 @@ export class PageLink {
   close(): void {
     this.#isClosed = true;
     this.#cancelRetry?.();
-    for (const name of PAGE_EVENTS) page.removeEventListener?.(name, this.#onPageEvent, true);
+    for (const name of BROWSER_EVENTS) browser.removeEventListener?.(name, this.#onBrowserEvent, true);
     this.drop();
   }
 
@@ -251,9 +251,9 @@ export class PageLink {
 
 /** The names of the origin cookies. Only the page's own server gets them: another server could use them as its proof. */
 function originCookies(url: string): string {
-  if (new URL(url).host !== page.location?.host) return "";
+  if (new URL(url).host !== browser.location?.host) return "";
   try {
-    return page.document.cookie.match(new RegExp(`${ORIGIN_COOKIE}\\w+`, "g"))?.join(" ") ?? "";
+    return browser.document.cookie.match(new RegExp(`${ORIGIN_COOKIE}\\w+`, "g"))?.join(" ") ?? "";
   } catch {
     // Workers and sandboxed frames have no cookies.
     return "";

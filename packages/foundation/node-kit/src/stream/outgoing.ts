@@ -1,7 +1,7 @@
-import { withoutContext } from "@coterie/node-kit";
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
-import { failureOf } from "../failure.ts";
+import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
+import { failureOf } from "../rpc/failure.ts";
 
 /** A message whose fields all have their defaults. */
 export const emptyMessage: StreamMessage = StreamMessage.decode(new Uint8Array(0));

@@ -1,4 +1,4 @@
-import { isError } from "@coterie/node-kit";
+import { isError } from "../value-kind.ts";
 
 /** Calls `run` after `ms`. Returns a function that cancels the call. */
 export type Later = (ms: number, run: () => void) => () => void;
@@ -9,10 +9,10 @@ export const SILENCE_MS_MAX = 60_000;
 const PINGS = 3;
 const AUTHORIZE_TIMEOUT_MS = 15_000;
 
-/** Pings a page, and calls `expire` if the page has been silent for `timeoutMs`. */
+/** Pings a client, and calls `expire` if the client has been silent for `timeoutMs`. */
 export class Heartbeat {
   #cancel: () => void = () => {};
-  /** Number of pings since the page's last sign of life. */
+  /** Number of pings since the client's last sign of life. */
   #unanswered = 0;
 
   constructor(later: Later, timeoutMs: number, ping: () => void, expire: () => void) {
@@ -35,7 +35,7 @@ export class Heartbeat {
   }
 }
 
-/** Rejects with a plain error if the program's `authorize` throws or hangs, so that the page tries again. */
+/** Rejects with a plain error if the program's `authorize` throws or hangs, so that the client tries again. */
 export function callAuthorize<Grant>(later: Later, authorize: () => Promise<Grant>): Promise<Grant> {
   return new Promise((resolve, reject) => {
     const cancel = later(AUTHORIZE_TIMEOUT_MS, () =>

@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/node-kit";
+import { errorText } from "../errors.ts";
 
 const textMax = 4_096;
 

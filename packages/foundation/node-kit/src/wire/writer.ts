@@ -1,6 +1,12 @@
 import { BinaryWriter, type WireType } from "@bufbuild/protobuf/wire";
 import { halvesOf } from "./int64.ts";
-import type { Lent } from "./lent.ts";
+
+/** A `bytes` field whose content was not copied. */
+export interface Lent {
+  /** The position of the content, after its length prefix. */
+  at: number;
+  readonly bytes: Uint8Array;
+}
 
 const slabBytesMin = 1024;
 /** The maximum buffer size: eight default frames. When a buffer is full, the open frame is copied to the next buffer. */

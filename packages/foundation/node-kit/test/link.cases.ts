@@ -1,11 +1,11 @@
 // A page's WebSocket, in a browser whose sockets, timers and events the test controls.
 import test from "ava";
-import { addListener, notify, PageLink, POLICY } from "../src/page-link.ts";
-import { TestClock } from "./clock.ts";
+import { addListener, notify, POLICY, WebSocketLink } from "../src/web/client.ts";
+import { HandClock } from "./hand-clock.ts";
 
 /** Replaces the globals of a page until the end of the test, which must be serial. Each pause is as long as it can be. */
 function browser(t, settings = {}) {
-  const clock = new TestClock();
+  const clock = Object.assign(new HandClock(), { time: 0 });
   const page = {
     clock,
     sockets: [],
@@ -48,7 +48,7 @@ function browser(t, settings = {}) {
     (name, text = (value) => value) =>
     (value) =>
       page.events.push(`${name} ${text(value) ?? ""}`.trim());
-  page.link = new PageLink({
+  page.link = new WebSocketLink({
     urls: ["ws://a", "ws://b"],
     protocols: [],
     checkedProtocol: "checked",
@@ -133,16 +133,16 @@ test.serial(
     for (const type of ["resume", "pageshow"]) emit(type);
     await fail(100);
     emit("freeze");
-    t.deepEqual([sockets.length, clock.alarms], [2, 0]);
+    t.deepEqual([sockets.length, clock.wakes.size], [2, 0]);
     emit("visibilitychange");
     await fail(100);
     emit("online");
-    t.deepEqual([sockets.length, clock.alarms], [4, 1]);
+    t.deepEqual([sockets.length, clock.wakes.size], [4, 1]);
     await fail(100);
     link.close();
     link.wake();
     link.reconnect();
-    t.deepEqual([sockets.length, clock.alarms, listeners.size], [4, 0, 0]);
+    t.deepEqual([sockets.length, clock.wakes.size, listeners.size], [4, 0, 0]);
   },
 );
 

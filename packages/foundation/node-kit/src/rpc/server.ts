@@ -1,8 +1,8 @@
-import { withoutContext } from "@coterie/node-kit";
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
-import { MethodInUseError } from "../errors.ts";
-import { failureOf } from "../failure.ts";
+import { withoutContext } from "#context";
 import { type Envelope, envelope, kinds, readBody } from "./envelope.ts";
+import { MethodInUseError } from "./errors.ts";
+import { failureOf } from "./failure.ts";
 import { type Handler, type IncomingCall, type Method, methodId, type ServeOptions } from "./method.ts";
 import { Once } from "./once.ts";
 

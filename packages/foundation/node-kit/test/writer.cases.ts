@@ -1,9 +1,9 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { FastWriter } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
 import { anyCharacter } from "../../../../tools/ci/situations.ts";
 import { withLentFields } from "../src/wire/restore-lent.ts";
+import { FastWriter } from "../src/wire/writer.ts";
 
 /** One call of a writer. A fork contains the calls inside it. */
 type Step = { name: Scalar; value: unknown } | { name: "fork"; inside: Step[] };

@@ -1,13 +1,13 @@
 import type { Cancel, Channel, Clock, NodeId, Wait } from "@coterie/ports";
+import { CallTable } from "./call-table.ts";
+import { type Envelope, envelope, kinds, readBody } from "./envelope.ts";
 import {
   CallTimeoutError,
   RemoteError,
   TooManyCallsError,
   TransportClosedError,
   UnreachableError,
-} from "../errors.ts";
-import { CallTable } from "./call-table.ts";
-import { type Envelope, envelope, kinds, readBody } from "./envelope.ts";
+} from "./errors.ts";
 import { type Method, methodId } from "./method.ts";
 
 /** The minimum interval between deadline checks. */

@@ -1,5 +1,5 @@
 import type { Codec, NodeId } from "@coterie/ports";
-import { channelId } from "../wire/frame.ts";
+import { channelId } from "../wire/channel-id.ts";
 
 const ids = new Map<string, number>();
 /** The maximum number of cached ids. The cache needs a limit, because every exported object adds method names. */

@@ -2,8 +2,10 @@ import test from "ava";
 import fc from "fast-check";
 import { Envelope, Kind } from "../src/gen/rpc.ts";
 import { envelope, envelopeCodec } from "../src/rpc/envelope.ts";
+import { jsonCodec } from "../src/wire/json.ts";
 import { FastWriter } from "../src/wire/writer.ts";
-import { text } from "./support/text.ts";
+
+const text = jsonCodec();
 
 const fields = fc.record({
   incarnation: fc.integer({ min: 0, max: 0xffff_ffff }),

@@ -2,23 +2,24 @@ import { randomBytes } from "node:crypto";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { errorText, type Host } from "@coterie/node-kit";
 import type { WebSocket, WebSocketServer } from "ws";
+import { errorText } from "../errors.ts";
+import type { Host } from "../host.ts";
 import { ORIGIN_COOKIE, WRONG_ORIGIN } from "./handshake.ts";
 import { isRebound, judgeOrigin } from "./origin.ts";
 
-/** How long a page has to name its origin cookie. */
+/** How long a client has to name its origin cookie. */
 const CHECK_SECONDS = 15;
 /** Node publishes each plain HTTP request of this process here. */
 const HTTP_REQUESTS = "http.server.request.start";
 
-export interface PageAcceptorSettings {
+export interface WebSocketAcceptorSettings {
   /** Origins of other sites whose pages may connect. */
   readonly origins: readonly string[];
   /** Whether the server has no login. It then rejects pages that may use DNS rebinding. Default: false. */
   readonly isOpenToAll?: boolean;
   readonly protocol: string;
-  /** Like `protocol`, but the page's first message is a text with the names of its origin cookies. */
+  /** Like `protocol`, but the client's first message is a text with the names of its origin cookies. */
   readonly checkedProtocol: string;
   /** A longer WebSocket message closes the connection. */
   readonly messageBytesMax: number;
@@ -28,20 +29,20 @@ export interface PageAcceptorSettings {
   readonly open: (socket: WebSocket, request: IncomingMessage) => void;
 }
 
-/** Accepts the WebSockets of pages, and checks their origin. */
-export class PageAcceptor {
-  readonly #settings: PageAcceptorSettings;
-  /** Created for the first page, because `ws` loads HTTP and TLS, and many nodes never serve a page. */
+/** Accepts the WebSockets of clients, and checks their origin. */
+export class WebSocketAcceptor {
+  readonly #settings: WebSocketAcceptorSettings;
+  /** Created for the first client, because `ws` loads HTTP and TLS, and many nodes never serve a client. */
   #sockets: Promise<WebSocketServer> | undefined;
   readonly #host: Host;
-  /** The origin cookies of handshakes whose pages must prove their origin. */
+  /** The origin cookies of handshakes whose clients must prove their origin. */
   readonly #cookies = new WeakMap<IncomingMessage, string>();
-  /** Sockets whose pages have not proved their origin yet. */
+  /** Sockets whose clients have not proved their origin yet. */
   readonly #unchecked = new Set<WebSocket>();
   #hasWarnedOfOrigin = false;
   #isStopped = false;
 
-  constructor(host: Host, settings: PageAcceptorSettings) {
+  constructor(host: Host, settings: WebSocketAcceptorSettings) {
     this.#host = host;
     this.#settings = settings;
     subscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
@@ -87,7 +88,7 @@ export class PageAcceptor {
       else if (verdict === "unknown") this.#checkOrigin(opened, request);
       else this.#rejectOrigin(opened, request);
     };
-    // The page may disconnect while `ws` is loading.
+    // The client may disconnect while `ws` is loading.
     socket.on("error", () => {});
     this.#sockets ??= this.#createServer();
     this.#sockets
@@ -96,7 +97,7 @@ export class PageAcceptor {
         else sockets.handleUpgrade(request, socket, head, accept);
       })
       .catch((error: unknown) => {
-        this.#host.warn?.(`A page could not connect: ${errorText(error)}`);
+        this.#host.warn?.(`A client could not connect: ${errorText(error)}`);
         socket.destroy();
       });
   }
@@ -107,7 +108,7 @@ export class PageAcceptor {
     for (const socket of this.#unchecked) socket.terminate();
   }
 
-  /** The browser has stored the cookie for the host that it connected to. A page that can read it belongs to that host. */
+  /** The browser has stored the cookie for the host that it connected to. A web page that can read it belongs to that host. */
   #checkOrigin(socket: WebSocket, request: IncomingMessage): void {
     this.#unchecked.add(socket);
     const { clock } = this.#host;
@@ -125,7 +126,7 @@ export class PageAcceptor {
     });
   }
 
-  /** A page cannot read the status of a failed handshake, but it can read a close code. No message of it is handled. */
+  /** A browser client cannot read the status of a failed handshake, but it can read a close code. No message of it is handled. */
   #rejectOrigin(socket: WebSocket, request: IncomingMessage): void {
     this.#warnOfOrigin(request);
     socket.close(WRONG_ORIGIN, "This origin may not connect.");
@@ -151,13 +152,13 @@ export class PageAcceptor {
     if (!this.offersProtocol((message as { readonly request: IncomingMessage }).request)) return;
     unsubscribe(HTTP_REQUESTS, this.#noticePlainHandshake);
     this.#host.warn?.(
-      `A page's WebSocket arrived as a plain HTTP request. Let the proxy pass on the headers Upgrade and Connection over HTTP/1.1, and call ${this.#settings.upgradeName} for the HTTP server's event upgrade. This is reported once.`,
+      `A client's WebSocket arrived as a plain HTTP request. Let the proxy pass on the headers Upgrade and Connection over HTTP/1.1, and call ${this.#settings.upgradeName} for the HTTP server's event upgrade. This is reported once.`,
     );
   };
 }
 
 function refuse(socket: Duplex, status: string): void {
-  // Node has removed its own listener, so a reset by the page would end the process.
+  // Node has removed its own listener, so a reset by the client would end the process.
   socket.on("error", () => {});
   socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
 }

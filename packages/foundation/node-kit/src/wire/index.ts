@@ -1,0 +1,7 @@
+// Encoding and decoding of messages, which the remote calls share with @coterie/transport.
+export { channelId } from "./channel-id.ts";
+export { decodeNext } from "./decode.ts";
+export { jsonCodec } from "./json.ts";
+export { FrameReader } from "./reader.ts";
+export { release } from "./release.ts";
+export { FastWriter, type Lent } from "./writer.ts";
