@@ -11,13 +11,19 @@ class Group {
   readonly world: World<Member>;
 
   /** With `first`, there are `more` other nodes, which wait to be added. */
-  constructor(first?: readonly string[], more = 1) {
+  constructor(first?: readonly string[], more = 1, needsAllFounders = false) {
     this.world = new World<Member>({
       seed: 4,
       nodes: (first?.length ?? 2) + more,
       start: async (host, all) => {
         const voters = first === undefined ? all : first.includes(host.id) ? first : [];
-        const options = { ...smallJournal, group: "registers", voters, stateMachine: new Registers() };
+        const options = {
+          ...smallJournal,
+          group: "registers",
+          voters,
+          stateMachine: new Registers(),
+          needsAllFounders,
+        };
         const member = await createRaft<Command, boolean, string, number | null>(host, options);
         member.on("lost-disk", ({ member: by }) => this.told.push(`${host.id}: ${by}`));
         return member;
@@ -237,4 +243,41 @@ test("a learner that loses its disk again and again catches up, and its vote cou
   await group.ask(world.node("n1")!.promote("n3"));
   world.crash("n2");
   await t.notThrowsAsync(group.put("n1", "with two of three"));
+});
+
+test("with needsAllFounders, a majority with new disks never begins a group of its own", async (t) => {
+  for (const needsAllFounders of [false, true]) {
+    const group = new Group(["n1", "n2", "n3"], 0, needsAllFounders);
+    const { world } = group;
+    await group.put(await group.lead(), "acknowledged");
+    for (const id of world.ids) world.crash(id);
+    for (const id of ["n1", "n2"]) {
+      world.wipe(id);
+      world.start(id);
+    }
+    await world.runFor(20_000);
+    t.is(group.leader === undefined, needsAllFounders);
+  }
+});
+
+test("with needsAllFounders, founders that were removed begin no group, and a node joins while a voter is down", async (t) => {
+  const group = new Group(["n1", "n2", "n3"], 2, true);
+  const { world } = group;
+  const change = async (wanted) => group.ask(world.node(await group.lead()).changeMembers(wanted));
+  await group.put(await group.lead(), "acknowledged");
+  world.crash(world.ids.find((id) => id !== group.leader));
+  await change({ voters: ["n1", "n2", "n3"], learners: ["n4"] });
+  t.true(await world.until(() => !world.node("n4").inspect().isUnconfirmed, 20_000));
+  for (const id of world.ids) if (!world.isUp(id)) world.start(id);
+  await world.runFor(3_000);
+  await change({ voters: ["n3", "n4", "n5"] });
+  await world.runFor(5_000);
+  for (const id of ["n1", "n2"]) {
+    world.crash(id);
+    world.wipe(id);
+    world.start(id);
+  }
+  await world.runFor(20_000);
+  t.deepEqual([group.status("n1").leader, group.status("n2").leader], [null, null]);
+  t.is(await group.ask(world.node("n4").read("acknowledged")), 1);
 });

@@ -1,5 +1,6 @@
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { suite as alone } from "../simulation/ledger-alone.suite.ts";
 import { readSigner } from "../src/core/keys.ts";
 import { createKey, type Ledger, verifierOf, verifyReceipt } from "../src/index.ts";
 import { openLedger } from "../src/node/open-ledger.ts";
@@ -156,4 +157,19 @@ test("on a full disk appends are rejected, and they succeed again once there is 
   await world.until(() => world.node("n1") !== undefined, 10_000);
   t.is(world.node("n1")!.size, confirmed.size * 100);
   t.deepEqual(world.failures, []);
+});
+
+test("a checkpoint that a killed start had not synced survives a power failure after the next start", async (t) => {
+  for (let seed = 0; seed < 8; seed++) {
+    const world = new World({ seed, nodes: 1, start: (host) => alone.node(host) });
+    const steps = [];
+    const isHeld = () => steps.slice(-2).join() === "rename public/checkpoint,fsync public";
+    world.onStep(({ text }) => (steps.push(text) && isHeld() ? 60_000 : 0));
+    t.true(await world.until(isHeld, 1_000));
+    for (const kind of ["process", "power"]) {
+      world.crash("n1", kind);
+      world.start("n1");
+      t.true(await world.until(() => world.node("n1") !== undefined, 5_000), `seed ${seed}, ${kind}`);
+    }
+  }
 });

@@ -368,6 +368,25 @@ test("a node without a replica reads all acknowledged writes, whichever member i
   }
 });
 
+test("with members, a replica that has lost its disk gets its vote back", async (t) => {
+  const members = ["n1", "n2", "n3"];
+  const world = new World<Store>({
+    seed: 13,
+    nodes: 3,
+    start: (host) =>
+      createStore(host, { log: calmRaft, voters: members, members: () => members.map((id) => ({ id })) }),
+  });
+  const put = (id: string) => run(world, (store) => store.put("last", id, { timeoutMs: 20_000 }), id);
+  await world.until(() => world.node("n1")?.status().leader != null, 10_000);
+  await put("n1");
+  world.crash("n3");
+  world.wipe("n3");
+  world.start("n3");
+  await world.runFor(30_000);
+  world.crash("n1");
+  await t.notThrowsAsync(put("n2"));
+});
+
 test("members can be replaced group by group while the store is used", async (t) => {
   const members: Record<string, Raft<never, never, never, never>[]> = {};
   const world = new World<Store>({

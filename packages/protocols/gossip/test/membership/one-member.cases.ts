@@ -107,12 +107,15 @@ test("a member that hears of its own death or suspicion refutes it, and tells ev
     const { incarnation } = one.core.states.own;
     one.hear("a", undefined, { records: [recordOf("me", state, { incarnation: incarnation + 5 })] });
     const { own } = one.core.states;
-    t.like(own, { state: ALIVE, incarnation: incarnation + 6 });
+    t.is(own.state, ALIVE);
+    t.true(own.incarnation > incarnation + 6, "the earlier process may have used the next number");
     t.is(one.core.metrics().health_multiplier, 2);
     const told = one.wait(300).filter(({ message }) => message?.records.some((record) => record === own));
     t.true(told.length >= 2);
     one.hear("a", undefined, { records: [recordOf("me", state, { incarnation })] });
     t.is(one.core.states.own, own, "an old claim changes nothing");
+    one.hear("a", undefined, { records: [{ ...own, state }] });
+    t.like(one.core.states.own, { state: ALIVE, incarnation: own.incarnation + 1 });
   }
 });
 

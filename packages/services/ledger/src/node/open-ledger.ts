@@ -52,6 +52,7 @@ export async function openMerkleLog(
   keys: LogKeys,
 ): Promise<{ readonly merkleLog: MerkleLog; readonly signed: SignedFolder }> {
   const note = (await files.readCheckpoint()) ?? (await createCheckpoint(files, keys));
+  await files.syncNotes();
   const signed = verifyFolder(note, await files.readKeys(), keys);
   const { size, root } = signed.checkpoint;
   return { merkleLog: await MerkleLog.open(files, size, root), signed };

@@ -86,6 +86,11 @@ export class PublicFiles {
     await this.#disk.syncFolder(publicFolder);
   }
 
+  /** An earlier process may have crashed after it renamed a note, and before it synced the folder. */
+  syncNotes(): Promise<void> {
+    return this.#disk.syncFolder(publicFolder);
+  }
+
   readCheckpoint(): Promise<string | undefined> {
     return this.#readNote(checkpointPath);
   }

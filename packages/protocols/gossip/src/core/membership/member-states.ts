@@ -24,6 +24,8 @@ const addressesMax = 32;
 
 /** Maximum number of records queued for gossip: a few for every member. */
 const queueMax = 65_536;
+/** A member skips up to this many incarnations when it overrides an earlier process. */
+const skippedMax = 65_536;
 
 /** How a record was received. */
 export type Source =
@@ -43,6 +45,7 @@ export class MemberStates {
   readonly #settings: MembershipSettings;
   readonly #health: LocalHealth;
   readonly #flapping: FlapDamping;
+  readonly #random: Random;
   readonly #emit: (effect: OwnEffect) => void;
   readonly #requestRecord: (id: NodeId) => void;
   readonly #suspected = new Set<Member>();
@@ -73,6 +76,7 @@ export class MemberStates {
     this.own = own;
     this.#settings = settings;
     this.#health = health;
+    this.#random = random;
     this.#flapping = new FlapDamping(settings.flapsMax, settings.flapHalfLifeMs);
     this.#emit = emit;
     this.#requestRecord = requestRecord;
@@ -262,7 +266,10 @@ export class MemberStates {
     // If this member is suspected, it has been slow to reply.
     if (record.state !== State.ALIVE) this.#health.worsen();
     this.counts.refutations_total++;
-    this.#changeOwn({ incarnation: refutation(this.own.incarnation, record.incarnation) });
+    // A higher number is from an earlier process, which may have gone on counting. Syncs do not compare metadata, so two
+    // processes must not use one number.
+    const skipped = record.incarnation > this.own.incarnation ? this.#random.between(0, skippedMax) : 0;
+    this.#changeOwn({ incarnation: refutation(this.own.incarnation, record.incarnation + skipped) });
   }
 
   update(metadata: Uint8Array): void {
