@@ -2459,6 +2459,21 @@ importers:
         specifier: 'catalog:'
         version: 3.11.6
 
+  tools/nodes:
+    devDependencies:
+      '@coterie/broker':
+        specifier: workspace:*
+        version: link:../../packages/servers/broker
+      '@coterie/cluster':
+        specifier: workspace:*
+        version: link:../../packages/services/cluster
+      '@coterie/etcd':
+        specifier: workspace:*
+        version: link:../../packages/servers/etcd
+      '@coterie/zookeeper':
+        specifier: workspace:*
+        version: link:../../packages/servers/zookeeper
+
   tools/platforms:
     devDependencies:
       '@types/cross-spawn':
