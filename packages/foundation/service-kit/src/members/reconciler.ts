@@ -54,6 +54,8 @@ export interface MemberPolicy<Change extends MemberChange = MemberChange>
   extends Pick<MemberChangeOptions, "addressOf" | "timeoutMs"> {
   /** The next change; undefined if none is needed. Called on the leader, while no other change is under way. */
   next(): Change | undefined | Promise<Change | undefined>;
+  /** The time limit of one change, if it differs from `timeoutMs`. */
+  timeoutOf?(change: Change): number | undefined;
   /** Called when a change is committed or, with `error`, has failed. The next step asks the policy again. */
   ended?(change: Change, error?: Error): unknown;
 }
@@ -78,8 +80,8 @@ export class Reconciler<Change extends MemberChange = MemberChange> {
       const answer = policy.next();
       const change = answer instanceof Promise ? await answer : answer;
       if (change === undefined) return;
-      const { timeoutMs, addressOf } = policy;
-      await changeMembers(group, change, { timeoutMs, addressOf }).then(
+      const timeoutMs = policy.timeoutOf?.(change) ?? policy.timeoutMs;
+      await changeMembers(group, change, { timeoutMs, addressOf: policy.addressOf }).then(
         () => policy.ended?.(change),
         (error: Error) => policy.ended?.(change, error),
       );
