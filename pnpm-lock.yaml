@@ -1550,6 +1550,9 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../services/console
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
@@ -1578,9 +1581,6 @@ importers:
       '@coterie/checker':
         specifier: workspace:*
         version: link:../../testing/checker
-      '@coterie/console':
-        specifier: workspace:^
-        version: link:../../services/console
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage

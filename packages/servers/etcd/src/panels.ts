@@ -1,4 +1,4 @@
-// Panels for @coterie/console. Only its types are imported, so the server runs without it.
+// Panels for @coterie/console.
 import { isUtf8 } from "node:buffer";
 import type { Panel, PictureNode, Row } from "@coterie/console";
 import type { Raft } from "@coterie/raft";

@@ -90,7 +90,7 @@ export class Cluster {
     const transport = { id, open: () => silentChannel };
     const failed = new AbortController().signal;
     const host = { id, epoch: 1, clock, random: seededRandom(id), transport, failed, reach() {} };
-    const openLog = async (_, { stateMachine }) => this.#open(stateMachine);
+    const openLog = async (_, { stateMachine }) => this.#open(stateMachine, id);
     const store = await openStore(
       host,
       openLog,
@@ -101,7 +101,7 @@ export class Cluster {
     return { backend, ...callsOf(backend) };
   }
 
-  #open(machine) {
+  #open(machine, id) {
     let applied = 0;
     const catchUp = () => {
       let result = null;
@@ -130,7 +130,12 @@ export class Cluster {
           if (consistency !== "stale") catchUp();
           return machine.query(query);
         }),
-      status: () => ({ ...this.consensus.status(), appliedIndex: applied, commitIndex: applied }),
+      barrier: () => step(catchUp),
+      status: () => {
+        const status = this.consensus.status();
+        const role = status.leader === id ? "leader" : "follower";
+        return { ...status, role, appliedIndex: applied, commitIndex: applied };
+      },
       metrics: () => ({}),
       [Symbol.asyncDispose]: async () => {},
     };

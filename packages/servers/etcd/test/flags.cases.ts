@@ -132,7 +132,7 @@ test("a flag that would be unsafe to ignore stops the start", (t) => {
     ["--auto-tls", /--cert-file/],
     ["--client-crl-file=x", /--trusted-ca-file/],
     ["--auth-token=jwt,priv-key=k", /Remove it/],
-    ["--force-new-cluster", /--initial-snapshot/],
+    ["--force-new-cluster", /coterie-etcd recover.*--initial-snapshot/],
     ["--listen-client-urls=https://127.0.0.1:1", /needs --cert-file/],
     ["--listen-metrics-urls=https://127.0.0.1:1", /needs --cert-file/],
     ["--client-cert-auth=yes", /true or false/],

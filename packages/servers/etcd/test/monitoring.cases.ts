@@ -3,7 +3,6 @@ import { Health } from "../src/monitoring/health.ts";
 import { LogSampler } from "../src/monitoring/log-sampler.ts";
 import { PeerProbes } from "../src/monitoring/peer-probes.ts";
 import { repeat } from "../src/repeat.ts";
-import { warnOfLostDisk } from "../src/run/lost-disk.ts";
 import { compactRegularly } from "../src/service/auto-compaction.ts";
 import { Cluster } from "./cluster.ts";
 
@@ -34,15 +33,15 @@ test("without a leader, a member is alive but not ready", async (t) => {
   );
 });
 
-test("a member that has lost its disk is not ready, and names the remedy", async (t) => {
+test("a member that has lost its disk is not ready until it has its vote back", async (t) => {
   const { backend, state } = await start();
-  const health = new Health(backend, { isLearner: false });
+  const health = new Health(backend, { isLearner: false, awaitsVote: true });
   health.isStarted = true;
   state.lostDiskSeenBy = ["b"];
   for (const path of ["/health", "/readyz"]) {
     const { status, text } = await health.answer(path, new URLSearchParams());
     t.is(status, 503);
-    t.regex(text, /member remove, then member add/);
+    t.regex(text, /no vote until it has caught up/);
   }
 });
 
@@ -90,7 +89,13 @@ test("each trouble of a member fails exactly the checks that it concerns", async
     ["200 200 503", ({ members }) => (members.isLearner = true)],
     ["200 200 503", ({ host }) => (host.health = { problems: ["the disk hangs"] })],
     ["503 503 503", ({ host }) => (host.failed = AbortSignal.abort())],
-    ["503 200 503", ({ api }) => (api.read = async (_, { consistency }) => consistency ?? fail())],
+    [
+      "503 200 503",
+      ({ api }) => {
+        api.read = async (_, { consistency }) => consistency ?? fail();
+        api.log.barrier = fail;
+      },
+    ],
   ]) {
     const { backend } = await start();
     const members = { isLearner: false };
@@ -157,10 +162,4 @@ test("a new leader compacts what was written before its election", async (t) => 
   state.leader = "a";
   await pass(1_000);
   t.is(backend.api.compacted, 7);
-});
-
-test("the advice for a lost disk is given once", (t) => {
-  const warnings = [];
-  warnOfLostDisk({ id: "a", warn: (text) => warnings.push(text) }, { on: (_, tell) => [tell(), tell()] });
-  t.like(warnings, { length: 1 });
 });

@@ -4,10 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { RunningNode } from "@coterie/service-kit/node";
 import * as wire from "../src/gen/etcd.ts";
 import { Client } from "../src/run/client.ts";
 import { configurationOf } from "../src/run/flags.ts";
-import { startMember } from "../src/run/member.ts";
+import { layout, startMember } from "../src/run/member.ts";
 
 export const hasEtcdctl = spawnSync("etcdctl", ["version"]).status === 0;
 export const etcdctl = async (...args) => (await promisify(execFile)("etcdctl", args)).stdout;
@@ -56,14 +57,18 @@ export async function servers(t) {
   });
   const start = async (name, line = "", variables = {}) => {
     const usual = `--name=${name} --data-dir=${join(folder, name)} --listen-client-urls=http://127.0.0.1:0`;
-    const member = await startMember(configurationOf(`${usual} ${line}`.trim().split(/\s+/), variables));
+    const configuration = configurationOf(`${usual} ${line}`.trim().split(/\s+/), variables);
+    let node = null;
+    const member = await startMember(configuration, async (host, openParts) => {
+      node = await RunningNode.start({ ...layout, host, recovery: "recover" }, openParts);
+    });
     const calls = connect(member.address.replace("0.0.0.0", "127.0.0.1"));
     const stop = async () => {
       calls[Symbol.dispose]();
-      await member[Symbol.asyncDispose]();
+      await node[Symbol.asyncDispose]();
     };
     running.push({ stop });
-    return { ...calls, address: member.address, stop };
+    return { ...calls, ...member, stop };
   };
   return { folder, start };
 }

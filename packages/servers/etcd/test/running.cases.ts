@@ -1,4 +1,4 @@
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts } from "@coterie/bench";
 import * as grpc from "@grpc/grpc-js";
@@ -87,6 +87,51 @@ test.serial("a follower and a leader confirm their own removal", async (t) => {
     await leaving.stop();
   }
   await until(() => all[0].put("the last", "member"));
+});
+
+test.serial("a promoted member regains its vote after damage, and a learner stays a learner", async (t) => {
+  const { folder, start } = await servers(t);
+  const [urlA, urlB, urlC, urlD] = (await freePorts(4)).map((port) => `http://127.0.0.1:${port}`);
+  const flags = (url, more) =>
+    `--initial-advertise-peer-urls=${url} --election-timeout=500 --heartbeat-interval=50 ${more}`;
+  const founders = `--initial-cluster=a=${urlA},b=${urlB}`;
+  const joining = "--initial-cluster-state=existing";
+  const [a, b] = await Promise.all([start("a", flags(urlA, founders)), start("b", flags(urlB, founders))]);
+  await until(() => a.put("first", "write"));
+  const add = async (url) => (await a.call("Cluster/MemberAdd", { peerURLs: [url], isLearner: true })).member;
+  const [promoted] = [await add(urlC), await add(urlD)];
+  const onDisk = `--quota-backend-bytes=${2 ** 31}`;
+  let c = await start("c", flags(urlC, `${joining} ${onDisk}`));
+  let d = await start("d", flags(urlD, joining));
+  await until(() => a.call("Cluster/MemberPromote", promoted));
+  for (const value of ["to be damaged", "later", "later", "later"]) await until(() => c.put("key", value));
+  await until(() => d.all());
+  await Promise.all([c.stop(), d.stop()]);
+
+  await rm(join(folder, "d"), { recursive: true });
+  const journal = join(folder, "c/raft/store/journal");
+  let isDamaged = false;
+  for (const name of await readdir(journal)) {
+    const bytes = await readFile(join(journal, name));
+    const at = bytes.indexOf("to be damaged");
+    if (at >= 0) await writeFile(join(journal, name), bytes.fill("#", at, at + 5));
+    isDamaged ||= at >= 0;
+  }
+  t.true(isDamaged);
+  d = await start("d", flags(urlD, joining));
+  // With the flags of a first member, only the folder has the id.
+  c = await start("c", flags(urlC, `${founders},c=${urlC}`));
+  await until(async () => (await fetch(`http://${c.address}/readyz`)).ok);
+  t.is((await c.call("Maintenance/Status")).header.memberId, promoted.ID);
+  t.true((await readdir(join(folder, "c/state"))).includes("store.sqlite"));
+  await b.stop();
+  await until(() => c.put("needs", "the vote of c"));
+  t.is((await until(() => d.all())).count, 3);
+  const { members } = await a.call("Cluster/MemberList");
+  t.deepEqual(
+    members.filter(({ isLearner }) => isLearner).map(({ name }) => name),
+    ["d"],
+  );
 });
 
 test.serial("a single server in a container announces a usable URL, and admits no members", async (t) => {

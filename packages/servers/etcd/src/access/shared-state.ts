@@ -24,8 +24,8 @@ export interface Alarm {
 export interface MemberRecord {
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
-  /** The requested membership change. The leader carries it out. */
-  readonly wanted?: "voter" | "learner" | "gone" | undefined;
+  /** The requested membership change, which the leader carries out. The leader itself requests `restore` for a lost vote. */
+  readonly wanted?: "voter" | "learner" | "gone" | "restore" | undefined;
   /** The member's name, if it differs from its node id. */
   readonly name?: string | undefined;
   /** Whether the member was added as a learner. It is listed as a learner until it votes. */

@@ -1,3 +1,5 @@
+import type { RaftStatus } from "@coterie/raft";
+import { whyNotReady } from "@coterie/service-kit/node";
 import type { Calls } from "../calls.ts";
 import { EtcdError } from "../errors.ts";
 import * as wire from "../gen/etcd.ts";
@@ -15,7 +17,8 @@ export interface HttpAnswer {
 type Check = () => unknown;
 
 const readMs = 5_000;
-const noVote = "the member has lost its data and its vote: use etcdctl member remove, then member add";
+const starting = "the server is starting";
+const noVote = "the member has no vote until it has caught up";
 
 /** etcd's health checks over HTTP. They need no login. */
 export class Health {
@@ -27,7 +30,7 @@ export class Health {
   /** The checks below `/livez` and `/readyz`, by name. */
   readonly #checks: ReadonlyMap<string, Readonly<Record<string, Check>>>;
 
-  constructor(backend: Backend, members: Pick<Members, "isLearner">) {
+  constructor(backend: Backend, members: Pick<Members, "isLearner" | "awaitsVote">) {
     this.#backend = backend;
     const serializable_read = () => this.#read(true);
     const readyz = {
@@ -36,25 +39,20 @@ export class Health {
           throw new Error("alarm activated: CORRUPT");
       },
       serializable_read,
-      linearizable_read: () => {
-        const [problem] = backend.host.health?.problems ?? [];
-        if (problem !== undefined) throw new Error(problem);
-        return this.#read(false);
+      linearizable_read: async () => {
+        // The vote has a check of its own, which callers can exclude.
+        const reason = await whyNotReady(backend.host, backend.api.log, undefined);
+        if (reason !== undefined || !this.isStarted) throw new Error(reason ?? starting);
       },
       non_learner: () => {
         if (members.isLearner) throw new Error("not supported for learner");
-        if (this.#hasLostVote) throw new Error(noVote);
+        if (members.awaitsVote) throw new Error(noVote);
       },
     };
     this.#checks = new Map<string, Record<string, Check>>([
       ["livez", { serializable_read }],
       ["readyz", readyz],
     ]);
-  }
-
-  get #hasLostVote(): boolean {
-    const { lostDiskSeenBy } = this.#backend.api.status() as { readonly lostDiskSeenBy?: readonly string[] };
-    return lostDiskSeenBy !== undefined;
   }
 
   /** Returns undefined if the path is not that of a health check. */
@@ -70,10 +68,11 @@ export class Health {
 
   async #health(excluded: readonly string[], isSerializable: boolean): Promise<HttpAnswer> {
     const alarm = this.#backend.shared.alarms.find(({ type }) => !excluded.includes(type));
+    const { leader, lostDiskSeenBy }: Partial<RaftStatus> = this.#backend.api.status();
     let reason = "";
     if (alarm) reason = `ALARM ${alarm.type}`;
-    else if (!isSerializable && this.#backend.api.status().leader === null) reason = "RAFT NO LEADER";
-    else if (!isSerializable && this.#hasLostVote) reason = noVote;
+    else if (!isSerializable && leader === null) reason = "RAFT NO LEADER";
+    else if (!isSerializable && lostDiskSeenBy) reason = noVote;
     else
       await this.#read(isSerializable).catch((error: Error) => {
         reason = `RANGE ERROR:${error.message}`;
@@ -87,8 +86,7 @@ export class Health {
   async #read(isSerializable: boolean): Promise<void> {
     const { api, host } = this.#backend;
     host.failed.throwIfAborted();
-    if (!isSerializable && api.status().leader === null) throw new Error("etcdserver: no leader");
-    if (!isSerializable && !this.isStarted) throw new Error("the server is starting");
+    if (!isSerializable && !this.isStarted) throw new Error(starting);
     const options = { timeoutMs: readMs, ...(isSerializable && { consistency: "stale" as const }) };
     await api.read({ revision: 0, if: [], do: [], else: [] }, options);
   }

@@ -12,7 +12,7 @@ export const switches: ReadonlySet<string> = words(`
   discovery-insecure-transport discovery-insecure-skip-tls-verify`);
 
 export const followed: ReadonlySet<string> = words(`
-  help port address data id members insecure secret-file initial-snapshot bump-revision root-password config-file
+  help port address data id members insecure secret-file initial-snapshot bump-revision root-password config-file console
   name data-dir listen-client-urls listen-client-http-urls advertise-client-urls listen-metrics-urls listen-peer-urls
   initial-advertise-peer-urls initial-cluster initial-cluster-state initial-cluster-token cert-file key-file
   trusted-ca-file client-cert-auth cipher-suites tls-min-version tls-max-version quota-backend-bytes max-request-bytes
@@ -64,7 +64,7 @@ export const refused: ReadonlyMap<string, Refusal> = new Map(
     "bcrypt-cost": { except: /^([4-9]|10)$/, advice: "Remove it: passwords are hashed with scrypt." },
     "force-new-cluster": {
       advice:
-        'Follow "Loss of a majority" in docs/operating.md, or start a new cluster with --initial-snapshot.',
+        'Run "coterie-etcd recover DIRECTORY" on the stopped member, or start a new cluster with --initial-snapshot.',
     },
     "enable-v2": { advice: "Remove it, and use clients of the API v3." },
     proxy: { except: /^off$/, advice: "Connect clients to the members." },

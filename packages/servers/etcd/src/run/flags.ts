@@ -27,6 +27,7 @@ export interface Configuration extends PeerConfiguration {
   /** The snapshot that fills a new cluster. */
   readonly restore: Restore | undefined;
   readonly rootPassword: string | undefined;
+  readonly consolePort: number | undefined;
   /** What the operator should know about the flags. */
   readonly notices: readonly string[];
 }
@@ -95,6 +96,7 @@ export function configurationOf(
     }),
     restore: file === undefined || peers.joins ? undefined : { file, bump },
     rootPassword: flags.text("root-password"),
+    consolePort: flags.integer("console", 0, 65_535),
     notices: [
       ...(unused.length > 0 ? [`These flags have no effect on this server: --${unused.join(", --")}.`] : []),
       ...(peers.closedAdvice

@@ -1,73 +1,82 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createHost, folderOwner, type Host, keysFromSecretFile } from "@coterie/host";
+import { folderOwner, type HostOptions, keysFromSecretFile } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
-import { createStore, type Store } from "@coterie/store";
-import { apiOf, stateLimits } from "@coterie/store/face";
+import type { NodeOptions, RunningNode, ServerProcess } from "@coterie/service-kit/node";
+import { createStore, type Store, type StoreOptions } from "@coterie/store";
+import { stateLimits } from "@coterie/store/face";
 import { generateKeys } from "@coterie/transport";
 import { EtcdOptionError } from "../errors.ts";
 import type { TlsOptions } from "../options.ts";
+import { etcdPanels } from "../panels.ts";
 import { openServer } from "../server.ts";
 import type { TlsFiles } from "./client-flags.ts";
 import { requireLogin, restore } from "./first-start.ts";
 import type { Configuration } from "./flags.ts";
-import { warnOfLostDisk } from "./lost-disk.ts";
 
 /** etcd limits requests to 1.5 MiB. A log command is a little larger than the keys and values that it contains. */
 const commandBytesMax = 4 << 20;
 
-export interface Member extends AsyncDisposable {
+export const layout: Pick<NodeOptions, "group" | "replicated"> = {
+  group: "store",
+  replicated: ["raft", "state"],
+};
+
+export interface Member {
   readonly address: string;
-  readonly failed: AbortSignal;
+  readonly consoleUrl?: string;
 }
 
-/** Starts a host, a store and a server. If it throws, nothing stays open. */
-export async function startMember(configuration: Configuration): Promise<Member> {
-  const { members, joins, advertise, peerUrls, name, closedAdvice } = configuration;
+/** Starts a node with a store and a server. If it throws, nothing stays open. */
+export async function startMember(
+  configuration: Configuration,
+  start: ServerProcess["start"],
+): Promise<Member> {
+  const { data, advertise, peerUrls, name, closedAdvice, server, consolePort } = configuration;
   const tls = configuration.tls ? await readTls(configuration.tls) : null;
-  const parts: AsyncDisposable[] = [];
-  const close = async (): Promise<void> => {
-    for (const part of parts.splice(0)) await part[Symbol.asyncDispose]();
+  const [first, ...listeners] = configuration.ports.map(({ isSecure, ...port }) => ({
+    ...port,
+    tls: isSecure ? tls : null,
+  }));
+  const host = await hostOptions(configuration);
+  // A member that has joined may be restarted with the flags of a first member.
+  const isFirst = !configuration.joins && host.id === configuration.id;
+  const voters = isFirst ? [...new Set([...configuration.members.keys(), host.id])] : [];
+  const options = {
+    ...server,
+    voters,
+    address: first!.address,
+    port: first!.port,
+    tls: first!.tls,
+    listeners,
+    advertise,
+    peerUrls,
+    name: name === undefined || name === host.id ? null : name,
+    joinRefusal: closedAdvice ? `this member admits no other members. ${closedAdvice}` : null,
   };
-  try {
-    const host = await openHost(configuration);
-    parts.unshift(host);
-    // A member that has joined may be restarted with the flags of a first member.
-    const isFirst = !joins && host.id === configuration.id;
-    const voters = !isFirst ? [] : members.size === 0 ? [host.id] : [...members.keys()];
-    const store = await openStore(host, voters, configuration);
-    parts.unshift(store);
-    const [first, ...listeners] = configuration.ports.map(({ isSecure, ...port }) => ({
-      ...port,
-      tls: isSecure ? tls : null,
-    }));
-    const options = {
-      ...configuration.server,
-      voters,
-      address: first!.address,
-      port: first!.port,
-      tls: first!.tls,
-      listeners,
-      advertise,
-      peerUrls,
-      name: name === undefined || name === host.id ? null : name,
-      joinRefusal: closedAdvice ? `this member admits no other members. ${closedAdvice}` : null,
-    };
-    const server = await openServer(host, store, options, async (backend) => {
-      if (configuration.restore)
-        await restore(backend, configuration.restore, configuration.server.quotaBytes);
-      if (configuration.rootPassword) await requireLogin(backend, configuration.rootPassword);
-    });
-    parts.unshift(server);
-    return { address: server.address, failed: host.failed, [Symbol.asyncDispose]: close };
-  } catch (error) {
-    await close();
-    throw error;
-  }
+  // Decided before the start, because the repair of damaged data deletes the folder.
+  const folder = join(data, "state");
+  const isOnDisk = (server.quotaBytes ?? 0) > stateLimits.bytesMax || existsSync(folder);
+  let member: Member;
+  await start(host, async (node) => {
+    const store = await openStore(node, { voters, ...(isOnDisk && { folder }) }, configuration);
+    const { address } = node.use(
+      await openServer(node.host, store, options, async (backend) => {
+        if (configuration.restore) await restore(backend, configuration.restore, server.quotaBytes);
+        if (configuration.rootPassword) await requireLogin(backend, configuration.rootPassword);
+      }),
+    );
+    member = { address };
+    if (consolePort === undefined) return;
+    const { createConsole } = await import("@coterie/console");
+    const pages = createConsole({ title: "etcd", panels: etcdPanels(store) });
+    member = { address, consoleUrl: await node.serve(pages, consolePort) };
+  });
+  return member!;
 }
 
-async function openHost(configuration: Configuration): Promise<Host> {
+async function hostOptions(configuration: Configuration): Promise<HostOptions> {
   const { data, members, joins, insecure, secretFile, name, peerUrls } = configuration;
   const owner = await folderOwner(data);
   if (owner === undefined && existsSync(join(data, "member/snap/db")))
@@ -83,17 +92,17 @@ async function openHost(configuration: Configuration): Promise<Host> {
   if (configuration.closedAdvice !== undefined) {
     // No other process has these keys.
     const security = { ...generateKeys(), peers: new Map() };
-    return createHost({ ...shared, listen: "tcp://127.0.0.1:*", transport: { security } });
+    return { ...shared, listen: "tcp://127.0.0.1:*", transport: { security } };
   }
   const announced = peerUrls[0]?.replace(/^\w+:\/\//, "");
-  const listen = configuration.listen ?? members.get(id) ?? "127.0.0.1:*";
+  const listen = configuration.listen ?? members.get(configuration.id) ?? "127.0.0.1:*";
   const everywhere = /^(0\.0\.0\.0|\[::\]):/;
   const advertised = listen.endsWith("*")
     ? undefined
     : (announced ?? listen).replace(everywhere, "127.0.0.1:");
   // Names in the flags of a member that has joined are not node ids. The leader tells such a member about the others.
   const peers = joins || hasJoined ? [] : [...members].map(([peer, at]) => [peer, `tcp://${at}`]);
-  return createHost({
+  return {
     ...shared,
     listen: `tcp://${listen}`,
     peers: Object.fromEntries(peers),
@@ -102,27 +111,19 @@ async function openHost(configuration: Configuration): Promise<Host> {
       ...(advertised !== undefined && advertised !== listen && { advertise: `tcp://${advertised}` }),
       ...(secretFile && { security: await keysFromSecretFile(secretFile) }),
     },
-  });
+  };
 }
 
 async function openStore(
-  host: Host,
-  voters: readonly string[],
-  configuration: Configuration,
+  node: RunningNode,
+  options: Pick<StoreOptions, "voters" | "folder">,
+  { timing, closedAdvice }: Configuration,
 ): Promise<Store> {
-  const { timing, closedAdvice, data, server } = configuration;
-  const folder = join(data, "state");
-  const isOnDisk = (server.quotaBytes ?? 0) > stateLimits.bytesMax || existsSync(folder);
-  const store = await createStore(host, {
-    log: (on, options) => createRaft(on, { ...options, ...timing }).then((log) => warnOfLostDisk(on, log)),
-    voters,
-    commandBytesMax,
-    ...(isOnDisk && { folder }),
-  });
-  const { voters: now = [] } = apiOf(store).status() as { readonly voters?: readonly string[] };
-  if (closedAdvice === undefined || now.length <= 1) return store;
-  await store[Symbol.asyncDispose]();
-  throw new EtcdOptionError(`This server's cluster has ${now.length} voters. ${closedAdvice}`);
+  const log: StoreOptions["log"] = (host, ofLog) => node.logs(createRaft)(host, { ...ofLog, ...timing });
+  const store = node.use(await createStore(node.host, { ...options, log, commandBytesMax }));
+  const { voters } = node.groups.get(layout.group)!.status();
+  if (closedAdvice === undefined || voters.length <= 1) return store;
+  throw new EtcdOptionError(`This server's cluster has ${voters.length} voters. ${closedAdvice}`);
 }
 
 async function readTls({ cert, key, clientCa, ...rest }: TlsFiles): Promise<TlsOptions> {

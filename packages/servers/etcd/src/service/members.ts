@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { sleep } from "@coterie/host";
 import type { Raft } from "@coterie/raft";
+import { type MemberChange, type MemberPolicy, Reconciler, VoteKeeper } from "@coterie/service-kit";
 import type { Command, Query, Result } from "@coterie/store/face";
 import type { MemberRecord } from "../access/shared-state.ts";
 import type { Calls } from "../calls.ts";
@@ -8,6 +9,7 @@ import { EtcdError } from "../errors.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { statusOf } from "../grpc/status.ts";
+import { repeat } from "../repeat.ts";
 import type { Backend, Caller } from "./backend.ts";
 
 /** The interface for membership changes. All consensus protocols have the same interface as Raft. */
@@ -36,6 +38,9 @@ function idOfUrl({ hostname, port }: URL): string {
   return `${hostname}-${port}`.replace(/[^A-Za-z0-9._-]/g, "_").slice(-64);
 }
 
+const addressOf = (peerUrl: string | undefined): string | undefined =>
+  peerUrl && `tcp://${urlOf(peerUrl).host}`;
+
 function urlOf(text: string): URL {
   try {
     return new URL(text);
@@ -45,8 +50,8 @@ function urlOf(text: string): URL {
 }
 
 /**
- * etcd's service Cluster. Any member stores a requested change in the shared state, and the leader carries it out. So the
- * change survives leader changes. A new voter is a learner first, so that it never delays the cluster.
+ * etcd's service Cluster. Any member stores a requested change in the shared state, which is the policy of the leader's
+ * `VoteKeeper`. So the change survives leader changes. A new voter is a learner first, so that it never delays the cluster.
  */
 export class Members implements Disposable {
   readonly #backend: Backend;
@@ -58,7 +63,10 @@ export class Members implements Disposable {
   isDown: (id: string) => boolean = () => false;
   /** If set, `member add` fails with this explanation. */
   joinRefusal: string | null = null;
-  #cancel: (() => void) | undefined;
+  readonly #timer: Disposable | undefined;
+  #votes: VoteKeeper | undefined;
+  /** The number of attempted changes. Requests take turns, so that one that fails delays no other for long. */
+  #turn = 0;
   #isClosed = false;
 
   /** `voters`: the members, if the log's members cannot change. `clientUrls`: addresses of members that announce none. */
@@ -66,7 +74,7 @@ export class Members implements Disposable {
     this.#backend = backend;
     this.#voters = voters;
     this.#clientUrls = clientUrls;
-    if (this.#consensus) this.#scheduleReconcile();
+    this.#timer = this.#consensus && this.#reconcileRegularly(this.#consensus);
   }
 
   get #consensus(): Consensus | undefined {
@@ -92,6 +100,11 @@ export class Members implements Disposable {
     return this.#current.learners.includes(this.#backend.host.id);
   }
 
+  /** Whether this member should vote, but its vote does not count yet. */
+  get awaitsVote(): boolean {
+    return this.#votes?.awaitsVote === true;
+  }
+
   async #requireRoot(caller: Caller): Promise<void> {
     await this.#backend.catchUp();
     this.#backend.permissionsOf(caller).requireRoot();
@@ -99,10 +112,12 @@ export class Members implements Disposable {
 
   /** The members, and the nodes that are being added. After `recoverQuorum`, the lost members still have records. */
   get #listed(): string[] {
-    const joining = [...this.#backend.shared.members].flatMap(([id, { wanted }]) =>
-      wanted === "voter" || wanted === "learner" ? [id] : [],
-    );
-    return [...new Set([...this.ids, ...joining])].sort();
+    return [...new Set([...this.ids, ...this.#wanting("voter", "learner")])].sort();
+  }
+
+  #wanting(...requests: MemberRecord["wanted"][]): string[] {
+    const { members } = this.#backend.shared;
+    return [...members.keys()].filter((id) => requests.includes(members.get(id)!.wanted));
   }
 
   #list(): wire.MemberListResponse {
@@ -116,15 +131,16 @@ export class Members implements Disposable {
 
   #describe(id: string, announced: MemberRecord | undefined, isLearner: boolean): wire.Member {
     const given = this.#clientUrls[id];
-    const { clientUrls = given ? [given] : [], peerUrls = [] } = announced ?? {};
+    const { clientUrls = given ? [given] : [], peerUrls = [], wanted } = announced ?? {};
     const name = clientUrls.length > 0 ? (announced?.name ?? id) : "";
+    // A member that was added as a voter, or that has lost its disk, is listed as a voter while it catches up.
+    const willVote = wanted === "restore" || (wanted === "voter" && announced?.isLearner !== true);
     return {
       ID: memberIdOf(id),
       name,
       peerURLs: [...peerUrls],
       clientURLs: [...clientUrls],
-      // A member that was added as a voter is listed as a voter while it catches up.
-      isLearner: isLearner && (announced?.wanted !== "voter" || announced.isLearner === true),
+      isLearner: isLearner && !willVote,
     };
   }
 
@@ -155,14 +171,6 @@ export class Members implements Disposable {
 
   #write(id: string, change: Partial<MemberRecord>): Promise<unknown> {
     return this.#update(id, (known) => ({ clientUrls: [], peerUrls: [], ...known, ...change }));
-  }
-
-  /** Ends a request, unless a client has replaced it with another one in the meantime. */
-  #endRequest(id: string, wanted: MemberRecord["wanted"]): Promise<unknown> {
-    return this.#update(id, (known) => {
-      if (known === undefined || known.wanted !== wanted) return known;
-      return wanted === "gone" ? undefined : { ...known, wanted: undefined };
-    });
   }
 
   #update(id: string, next: (known: MemberRecord | undefined) => MemberRecord | undefined): Promise<unknown> {
@@ -202,10 +210,12 @@ export class Members implements Disposable {
       throw errors.unhealthy();
   }
 
+  get #known(): string[] {
+    return [...this.ids, ...this.#backend.shared.members.keys()];
+  }
+
   #find(id: string): string {
-    const { voters, learners } = this.#current;
-    const known = [...voters, ...learners, ...this.#backend.shared.members.keys()];
-    const found = known.find((name) => memberIdOf(name) === id);
+    const found = this.#known.find((name) => memberIdOf(name) === id);
     if (found === undefined) throw errors.memberNotFound();
     return found;
   }
@@ -279,7 +289,7 @@ export class Members implements Disposable {
       const isVoter = (): boolean => this.#current.voters.includes(id);
       if (await this.#change(id, { wanted: "voter" }, isVoter, promoteMs)) return this.#list();
       // A promotion that has failed must not happen later.
-      if (before !== "voter") await this.#endRequest(id, "voter");
+      await this.#update(id, (now) => (now?.wanted === "voter" ? { ...now, wanted: before } : now));
       throw errors.learnerNotReady();
     });
     calls.unary("Cluster/MemberUpdate", MemberUpdateRequest, MemberListResponse, async (request, caller) => {
@@ -306,13 +316,24 @@ export class Members implements Disposable {
     });
   }
 
-  #scheduleReconcile(): void {
-    const { clock } = this.#backend.host;
-    this.#cancel = clock.wake(clock.now() + reconcileMs, () => {
+  #reconcileRegularly(consensus: Consensus): Disposable {
+    const { host } = this.#backend;
+    const policy: MemberPolicy = {
+      next: () => this.#nextChange(),
+      ended: () => this.#turn++,
+      timeoutOf: ({ type }) => (type === "promote" ? reconcileMs : undefined),
+      addressOf: (id) => addressOf(this.#backend.shared.members.get(id)?.peerUrls[0]),
+    };
+    const voters = (): string[] => this.#wanting("voter", "restore");
+    try {
+      this.#votes = VoteKeeper.open(host, consensus, { ...policy, voters, group: consensus.status().group });
+    } catch {
+      // Another server of this store has the keeper's channel, and restores lost votes.
+    }
+    const reconciler = this.#votes ?? new Reconciler(consensus as never, policy);
+    return repeat(host.clock, reconcileMs, () => {
       this.#tellTransport();
-      void this.#reconcile().finally(() => {
-        if (!this.#isClosed) this.#scheduleReconcile();
-      });
+      return reconciler.step();
     });
   }
 
@@ -326,7 +347,7 @@ export class Members implements Disposable {
       if (id === own || url === undefined || this.#told.get(id) === url) continue;
       this.#told.set(id, url);
       try {
-        const address = `tcp://${urlOf(url).host}`;
+        const address = addressOf(url)!;
         transport.suggest?.(id, address);
         if (hasMoved) transport.connect(id, address);
       } catch {
@@ -335,33 +356,39 @@ export class Members implements Disposable {
     }
   }
 
-  /** If this member is the leader, carries out the next step of each requested change. Failed steps are tried again. */
-  async #reconcile(): Promise<void> {
-    const consensus = this.#consensus!;
-    for (const id of [...this.#backend.shared.members.keys()]) {
-      const record = this.#backend.shared.members.get(id);
-      if (record?.wanted !== undefined && consensus.status().leader === this.#backend.host.id)
-        await this.#step(consensus, id, record);
-    }
+  /** On the leader: brings the stored requests up to date, and returns the next step of one of them. */
+  async #nextChange(): Promise<MemberChange | undefined> {
+    const recordOf = (id: string): MemberRecord | undefined => this.#backend.shared.members.get(id);
+    const isOutdated = (id: string): boolean => this.#reviewed(id, recordOf(id)) !== recordOf(id);
+    for (const id of this.#known)
+      if (isOutdated(id)) await this.#update(id, (now) => this.#reviewed(id, now));
+    // A request may have arrived during these writes, and be fulfilled already.
+    const open = this.#wanting("voter", "learner", "gone").filter((id) => !isOutdated(id));
+    const node = open[this.#turn % open.length];
+    if (node === undefined) return undefined;
+    if (recordOf(node)!.wanted === "gone") return { type: "remove", node };
+    return { type: this.ids.includes(node) ? "promote" : "add", node };
   }
 
-  async #step(consensus: Consensus, id: string, { wanted, peerUrls }: MemberRecord): Promise<void> {
-    const { voters, learners } = consensus.status();
-    try {
-      if (wanted === "gone") {
-        if ([...voters, ...learners].includes(id)) await consensus.remove(id);
-        await this.#endRequest(id, wanted);
-      } else if (voters.includes(id) || (wanted === "learner" && learners.includes(id)))
-        await this.#endRequest(id, wanted);
-      else if (learners.includes(id)) await consensus.promote(id, { timeoutMs: reconcileMs });
-      else await consensus.addLearner(id, `tcp://${urlOf(peerUrls[0]!).host}`);
-    } catch {
-      // The new member is not running yet, or this member is no longer the leader.
-    }
+  /**
+   * Ends a request that is fulfilled. For a voter whose vote does not count, requests `restore`: such a member becomes a learner
+   * for a while, and the next leader must be able to tell it from the operator's learners.
+   */
+  #reviewed(id: string, known: MemberRecord | undefined): MemberRecord | undefined {
+    const consensus = this.#consensus!;
+    const { role, voters, learners } = consensus.status();
+    if (role !== "leader") return known;
+    let wanted = known?.wanted;
+    if (wanted === "gone") return this.ids.includes(id) ? known : undefined;
+    if (voters.includes(id)) wanted = consensus.inspect?.().isUncounted?.(id) ? "restore" : undefined;
+    // A recovery may have dropped a member that was waiting for its vote.
+    else if (wanted === (learners.includes(id) ? "learner" : "restore")) wanted = undefined;
+    return wanted === known?.wanted ? known : { clientUrls: [], peerUrls: [], ...known, wanted };
   }
 
   [Symbol.dispose](): void {
     this.#isClosed = true;
-    this.#cancel?.();
+    this.#timer?.[Symbol.dispose]();
+    this.#votes?.[Symbol.dispose]();
   }
 }
