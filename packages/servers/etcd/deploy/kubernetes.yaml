@@ -63,7 +63,7 @@ spec:
   serviceName: coterie-etcd-members
   # The members are also listed below. This number alone does not change the cluster.
   replicas: 3
-  # If the pods started one by one, the first would wait forever for a majority.
+  # If the pods started one by one, the first would wait forever for the others.
   podManagementPolicy: Parallel
   # With Parallel, a rolling update can stop a pod while another one is down. Delete the pods one at a time instead.
   updateStrategy: { type: OnDelete }

@@ -54,8 +54,10 @@ test.serial("a cluster on all interfaces grows as kubeadm grows it, and its memb
 
   const metrics = async () => (await fetch(`http://${a.address}/metrics`)).text();
   await until(async () => (await metrics()).match(/round_trip_time_seconds_count\S+ [1-9]/g)?.length === 2);
+  const failures = async () => String((await metrics()).match(/peer_sent_failures_total\S+ \d+/g));
+  const before = await failures();
   await c.stop();
-  await until(async () => /peer_sent_failures_total\S+ [1-9]/.test(await metrics()));
+  await until(async () => (await failures()) !== before);
   await t.throwsAsync(a.call("Cluster/MemberRemove", member), { message: /unhealthy cluster/ });
   await a.stop();
   // The second attempt shows that the first one has released the folder.

@@ -333,7 +333,8 @@ export class Members implements Disposable {
     const reconciler = this.#votes ?? new Reconciler(consensus as never, policy);
     return repeat(host.clock, reconcileMs, () => {
       this.#tellTransport();
-      return reconciler.step();
+      // Not awaited: a step may wait for a member that has moved. A failed step is tried again.
+      reconciler.step().catch(() => {});
     });
   }
 
