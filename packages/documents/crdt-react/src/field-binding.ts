@@ -21,7 +21,7 @@ export class FieldBinding {
   /** The field's value after the last edit or update. */
   #shown = "";
   #runs: Run[] = [];
-  /** The end of the user's last edit, unless this page has made another change since. */
+  /** The end of the user's last edit, unless this client has made another change since. */
   #lastEdit: { readonly end: number; readonly atMs: number } | undefined;
   /** The text index at which the last change from outside the field ended. */
   #changeEnd: number | undefined;

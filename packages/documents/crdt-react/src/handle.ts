@@ -59,7 +59,7 @@ export class Handle implements Shared {
     }));
     this.states = new Store<readonly object[]>([], () =>
       [...this.others.states]
-        // A page that has withdrawn its state sends an empty one, to which the server adds `user`.
+        // A client that has withdrawn its state sends an empty one, to which the server adds `user`.
         .filter(([, state]) => Object.keys(state).some((key) => key !== "user"))
         .map(([replica, state]) => ({ ...state, replica })),
     );

@@ -76,10 +76,10 @@ export function useRoom(shared: Shared): RetryableRoom | undefined {
   return useStore(handleOf(shared).room);
 }
 
-/** The state of another page. Only `user` comes from the server; the page can send any other fields. */
+/** The state of another client. Only `user` comes from the server; the client can send any other fields. */
 export type Other<State> = Partial<State> & { readonly replica: string; readonly user?: string };
 
-/** Returns the states of the other pages that have set one, or a selected part. */
+/** Returns the states of the other clients that have set one, or a selected part. */
 export function useOthers<State = Record<string, unknown>, R = readonly Other<State>[]>(
   shared: Shared,
   select?: (others: readonly Other<State>[]) => R,
@@ -87,7 +87,7 @@ export function useOthers<State = Record<string, unknown>, R = readonly Other<St
   return useStore(handleOf(shared).states, select as (others: readonly object[]) => R);
 }
 
-/** Shows a JSON state to the other pages while the component is mounted. The fields of several components are merged. */
+/** Shows a JSON state to the other clients while the component is mounted. The fields of several components are merged. */
 export function usePresence(shared: Shared, state: object | undefined): void {
   const { others } = handleOf(shared);
   const [owner] = useState(() => ({}));
@@ -99,12 +99,12 @@ export function usePresence(shared: Shared, state: object | undefined): void {
 export interface UndoControls {
   readonly canUndo: boolean;
   readonly canRedo: boolean;
-  /** Reverts this page's last change. Returns false if there is none. */
+  /** Reverts this client's last change. Returns false if there is none. */
   readonly undo: () => boolean;
   readonly redo: () => boolean;
 }
 
-/** Returns the undo history of this page's changes. All components, fields and editors of a document share it. */
+/** Returns the undo history of this client's changes. All components, fields and editors of a document share it. */
 export function useUndo(shared: Shared): UndoControls {
   const handle = handleOf(shared);
   useEffect(() => void handle.trackUndo(), [handle]);

@@ -2,7 +2,7 @@ import type { Presences } from "@coterie/crdt-sync/client";
 
 const none: ReadonlyMap<string, object> = new Map();
 
-/** The presences of a document, also while it has no room. This page's state is merged from the states of its components. */
+/** The presences of a document, also while it has no room. This client's state is merged from the states of its components. */
 export class MergedPresence implements Presences<object> {
   readonly #parts = new Map<unknown, object>();
   readonly #listeners = new Set<() => void>();

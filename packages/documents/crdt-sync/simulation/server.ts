@@ -4,7 +4,7 @@ import { Connection } from "../src/server/connection.ts";
 import { Copier } from "../src/server/copier.ts";
 import { DocumentStore } from "../src/server/document-store.ts";
 import { Documents } from "../src/server/documents.ts";
-import { pageMessages, serverMessages, type ToPage, type ToServer } from "../src/wire/messages.ts";
+import { clientMessages, serverMessages, type ToClient, type ToServer } from "../src/wire/messages.ts";
 import { Inbox, type Later } from "../src/wire/outbox.ts";
 
 /** A document server, with pages that visit it briefly. */
@@ -47,7 +47,7 @@ export async function startServer(host: Host, nodes: readonly string[]): Promise
         connection.close();
         finish();
       };
-      const hear = (message: ToPage): void => {
+      const hear = (message: ToClient): void => {
         if ("update" in message && message.update.length > 0) text.apply(message.update);
         if (message.kind === "refused") end(() => reject(new Error(message.reason)));
         if (message.kind === "stored") end(() => resolve(found));
@@ -69,7 +69,7 @@ export async function startServer(host: Host, nodes: readonly string[]): Promise
         },
         settings,
       );
-      const say = (message: ToServer): void => connection.receive(pageMessages.encode(message));
+      const say = (message: ToServer): void => connection.receive(clientMessages.encode(message));
       const version = encodeVersion(text.version());
       say({ kind: "join", room: 0, document: "words", replica: text.replica, token: "", version });
     });

@@ -16,7 +16,7 @@ export class DocumentsFullError extends Error {
   }
 }
 
-/** The server has closed a document for this page, and reconnecting will not help. The page keeps its changes. */
+/** The server has closed a document for this client, and reconnecting will not help. The client keeps its changes. */
 export class RefusedError extends Error {
   override readonly name = "RefusedError";
   readonly code: RefusedCode | (string & {});

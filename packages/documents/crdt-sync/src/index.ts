@@ -5,5 +5,9 @@ export type { DocumentHistory, SavedVersion, VersionRef } from "./history/interf
 export type { DocumentChange, Grant, HistoryOptions, ListOptions, ServeOptions, Visit } from "./options.ts";
 export type { SynchronizeOptions } from "./server/copier.ts";
 export type { DocumentInfo, DocumentsPage, ExportedDocument } from "./server/inventory.ts";
-export type { PageSelection } from "./server/peer-calls.ts";
+export type {
+  ClientSelection,
+  /** @deprecated Use `ClientSelection`. */
+  ClientSelection as PageSelection,
+} from "./server/peer-calls.ts";
 export { type DocumentServer, serveDocuments } from "./server/serve.ts";

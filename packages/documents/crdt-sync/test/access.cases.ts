@@ -2,7 +2,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { createText } from "@coterie/crdt";
 import test from "ava";
-import { attachmentsOf } from "../src/attachments/page.ts";
+import { attachmentsOf } from "../src/attachments/client.ts";
 import { connectDocuments } from "../src/client.ts";
 import { serve, temporary, until } from "./served.ts";
 

@@ -8,7 +8,7 @@ import { serveDocuments } from "../src/index.ts";
 import { Connection } from "../src/server/connection.ts";
 import { DocumentStore } from "../src/server/document-store.ts";
 import { Documents } from "../src/server/documents.ts";
-import { pageMessages, serverMessages } from "../src/wire/messages.ts";
+import { clientMessages, serverMessages } from "../src/wire/messages.ts";
 import { Inbox } from "../src/wire/outbox.ts";
 import { shortenJournal } from "./servers.ts";
 
@@ -34,7 +34,7 @@ function visit({ host, documents }, copy, word, name = "notes") {
   const later = (ms, run) => host.clock.wake(host.clock.now() + ms, run);
   const { promise, resolve, reject } = Promise.withResolvers();
   const inbox = new Inbox(1 << 26);
-  const say = (message) => connection.receive(pageMessages.encode({ room: 0, ...message }));
+  const say = (message) => connection.receive(clientMessages.encode({ room: 0, ...message }));
   const join = () =>
     say({
       kind: "join",

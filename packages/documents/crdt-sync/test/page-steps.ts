@@ -1,6 +1,6 @@
 // What tests do with the pages and servers of pages.ts.
 import { createText, encodeVersion } from "@coterie/crdt";
-import { pageMessages, serverMessages } from "../src/wire/messages.ts";
+import { clientMessages, serverMessages } from "../src/wire/messages.ts";
 import { Inbox } from "../src/wire/outbox.ts";
 import { Server } from "./pages.ts";
 
@@ -36,7 +36,7 @@ export function rawPage(world, server) {
     socket,
     /** Sends messages; resolves with the replies. */
     async say(...messages) {
-      for (const message of messages) connection.receive(pageMessages.encode(message));
+      for (const message of messages) connection.receive(clientMessages.encode(message));
       await world.runFor(20);
       return heard.splice(0);
     },

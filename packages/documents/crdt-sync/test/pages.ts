@@ -7,7 +7,7 @@ import { connectDocuments } from "../src/client.ts";
 import { Connection } from "../src/server/connection.ts";
 import { DocumentStore } from "../src/server/document-store.ts";
 import { Documents } from "../src/server/documents.ts";
-import { pageMessages, serverMessages } from "../src/wire/messages.ts";
+import { clientMessages, serverMessages } from "../src/wire/messages.ts";
 
 /** The page or server whose code is running. Everything that a killed one has begun stops. */
 const owner = new AsyncLocalStorage();
@@ -575,7 +575,7 @@ export class Server {
 function rejectQueries(connection, socket) {
   const { receive } = connection;
   connection.receive = (bytes) => {
-    const { kind, room, version } = pageMessages.decode(bytes);
+    const { kind, room, version } = clientMessages.decode(bytes);
     if (kind !== "join" || version.length > 0) return receive.call(connection, bytes);
     const refusal = {
       kind: "refused",

@@ -2,18 +2,18 @@
 import { getEventListeners } from "node:events";
 import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";
-import { attachmentsOf } from "../src/attachments/page.ts";
+import { attachmentsOf } from "../src/attachments/client.ts";
 import { requestIn } from "../src/client/requests.ts";
 import { OpenRoom } from "../src/client/room.ts";
 import { sourceOf } from "../src/content.ts";
 import { RefusedError } from "../src/errors.ts";
 import { historyOf } from "../src/history/index.ts";
-import { pageMessages } from "../src/wire/messages.ts";
+import { clientMessages } from "../src/wire/messages.ts";
 import { Pages } from "./pages.ts";
 
 function scripted(world, { content = createText({ replica: "page" }), token = () => "" } = {}) {
   const sent = [];
-  const send = (message) => sent.push(pageMessages.decode(pageMessages.encode(message)));
+  const send = (message) => sent.push(clientMessages.decode(clientMessages.encode(message)));
   const link = { isOpen: true, send, resetBackoff() {}, wake() {} };
   const room = new OpenRoom({ number: 0, name: "notes", content, token, link, closed() {} });
   const hear = (kind, fields) => room.receive({ kind, room: 0, ...fields });

@@ -10,7 +10,7 @@ import { Connection } from "../src/server/connection.ts";
 import { Copier } from "../src/server/copier.ts";
 import { DocumentStore } from "../src/server/document-store.ts";
 import { Documents } from "../src/server/documents.ts";
-import { pageMessages, serverMessages } from "../src/wire/messages.ts";
+import { clientMessages, serverMessages } from "../src/wire/messages.ts";
 import { Inbox } from "../src/wire/outbox.ts";
 
 export const upTo = (count, first = 0) => Array.from({ length: count }, (_, i) => first + i);
@@ -130,7 +130,7 @@ function connect(settings, pause) {
     /** Returns the kinds or codes of the messages since the last call. */
     heard: () => messages.splice(0).map(({ kind, code }) => code || kind),
     say(message) {
-      page.connection.receive(pageMessages.encode({ room: 0, ...message }));
+      page.connection.receive(clientMessages.encode({ room: 0, ...message }));
       return pause(30);
     },
     join(document = "d", content = page.content ?? createText({ replica: "page" })) {

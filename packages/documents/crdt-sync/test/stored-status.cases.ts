@@ -11,7 +11,7 @@ import { Connection } from "../src/server/connection.ts";
 import type { Documents } from "../src/server/documents.ts";
 import { PackedContent, Packer } from "../src/server/packing.ts";
 import { SharedDocument } from "../src/server/shared-document.ts";
-import { pageMessages, serverMessages, type ToServer } from "../src/wire/messages.ts";
+import { clientMessages, serverMessages, type ToServer } from "../src/wire/messages.ts";
 
 /** A room whose server is played by the test. */
 function room(text = createText({ replica: "page" })) {
@@ -135,7 +135,7 @@ test("the server replies to a joining page only when the whole document is on di
   });
   const version = encodeVersion(page.version());
   connection.receive(
-    pageMessages.encode({ kind: "join", room: 0, document: "notes", replica: "page", token: "", version }),
+    clientMessages.encode({ kind: "join", room: 0, document: "notes", replica: "page", token: "", version }),
   );
   await turn();
   t.deepEqual([told, writes.length, isSecondStored], [["present"], 1, false]);
@@ -201,7 +201,7 @@ test("a slow page gets one update for all that it missed", async (t) => {
   });
   const version = encodeVersion(page.version());
   const join = { kind: "join", room: 0, document: "notes", replica: "page", token: "", version } as const;
-  connection.receive(pageMessages.encode(join));
+  connection.receive(clientMessages.encode(join));
   await new Promise(setImmediate);
   socket.bufferedBytes = 1_000_000;
   for (let n = 0; n < 100; n++) written.insert(0, `${n} `);

@@ -73,7 +73,7 @@ export interface ObjectContext<State = unknown, ItemValue = unknown, Message = u
   readonly now: number;
   /** Aborted when the method is abandoned: after `methodTimeoutMs`, or when the node stops. */
   readonly signal: AbortSignal;
-  /** What the gateway's `authorize` granted to the calling page, or the call's option `caller`. Otherwise undefined. */
+  /** What the gateway's `authorize` granted to the calling client, or the call's option `caller`. Otherwise undefined. */
   readonly caller: Any;
   /** The time of the alarm, or null. It is null in `onAlarm` until the handler sets a new alarm. */
   readonly alarm: number | null;
@@ -131,7 +131,7 @@ export interface ObjectDefinition<
   readonly methods: Own & Methods<State, ItemValue, Message>;
   /** Runs at least once when the alarm is due. If it throws, it runs again after a delay. */
   onAlarm?(object: ObjectContext<State, ItemValue, Message>): unknown;
-  /** The methods that pages may call: a Standard Schema for the only argument, or `true` for no argument. */
+  /** The methods that clients may call: a Standard Schema for the only argument, or `true` for no argument. */
   readonly browser?: Browser;
 }
 

@@ -7,7 +7,7 @@ import type { Grant } from "../src/gateway/index.ts";
 import { testObjects } from "../src/testing.ts";
 import "./restore.cases.ts";
 import { client, definitions, rawPage, served, until } from "./support/gateway.ts";
-import "./page-values.cases.ts";
+import "./client-values.cases.ts";
 import "./pages.cases.ts";
 
 async function started(t: ExecutionContext, options = {}) {

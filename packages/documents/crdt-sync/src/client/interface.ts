@@ -3,20 +3,20 @@ import type { Presences } from "./presences.ts";
 
 /** The sync status of a document. */
 export interface Status {
-  /** Whether the page is connected to the server, and receives changes from other pages. */
+  /** Whether the client is connected to the server, and receives changes from other clients. */
   readonly isConnected: boolean;
   /**
    * Whether all changes made in this tab, and those received from other tabs, are on the server's disk. Also false if the
-   * server has rejected a change, for example because the page has lost the right to write.
+   * server has rejected a change, for example because the client has lost the right to write.
    */
   readonly isStored: boolean;
   /** Whether this browser has a complete copy of the document; false without `keep`. */
   readonly isKept: boolean;
-  /** False if the page may only read; undefined until the server has replied. */
+  /** False if the client may only read; undefined until the server has replied. */
   readonly mayWrite: boolean | undefined;
-  /** Why the server has closed the document. The page does not try again by itself, except after the code `origin`. */
+  /** Why the server has closed the document. The client does not try again by itself, except after the code `origin`. */
   readonly error: Error | undefined;
-  /** What does not work at the moment, while the page keeps trying. Being offline is not reported here. */
+  /** What does not work at the moment, while the client keeps trying. Being offline is not reported here. */
   readonly problem?: SyncProblemError | undefined;
   /** Whether the browser has promised not to delete its copies by itself; undefined without `keep`, and until it has answered. */
   readonly isPersistent?: boolean | undefined;
@@ -29,7 +29,7 @@ export interface Room extends Disposable {
   onStatus(listener: (status: Status) => void): () => void;
   /** Resolves once the document is loaded from this browser's copy or from the server. */
   readonly loaded: Promise<void>;
-  /** The other pages that have the document open. */
+  /** The other clients that have the document open. */
   // biome-ignore lint/suspicious/noExplicitAny: each application has its own type of state.
   readonly others: Presences<any>;
 }

@@ -2,7 +2,7 @@ import { CrdtError } from "@coterie/crdt";
 import { type LinkProblem, later, WebSocketLink } from "@coterie/node-kit/web-client";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { CHECKED_PROTOCOL, EARLIER_PROTOCOL, PROTOCOL } from "../wire/handshake.ts";
-import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
+import { clientMessages, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, Outbox, PART_BYTES } from "../wire/outbox.ts";
 
 const MESSAGE_BYTES_MAX = 1 << 28;
@@ -12,7 +12,7 @@ export interface LinkEvents {
   closed(): void;
   /** The connection could not be opened. */
   unreachable(): void;
-  received(message: ToPage & { readonly room: number }): void;
+  received(message: ToClient & { readonly room: number }): void;
   /** The server rejects this program's messages. */
   failed(reason: string): void;
   /** `problem` has changed. */
@@ -84,7 +84,7 @@ export class Link {
   /** Sends a message. Drops it while disconnected, because rooms send missing changes when they join again. */
   send(message: ToServer): void {
     if (this.#outbox === undefined) return;
-    const bytes = pageMessages.encode(message);
+    const bytes = clientMessages.encode(message);
     if ("room" in message && bytes.length > (this.#longest?.bytes ?? PART_BYTES))
       this.#longest = { room: message.room, bytes: bytes.length };
     this.#outbox.send(bytes);
@@ -137,7 +137,7 @@ export class Link {
   }
 
   #receive(bytes: Uint8Array): void {
-    let message: ToPage | undefined;
+    let message: ToClient | undefined;
     try {
       const whole = this.#inbox?.receive(bytes);
       message = whole && serverMessages.decode(whole);

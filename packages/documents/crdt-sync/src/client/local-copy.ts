@@ -12,7 +12,7 @@ const areDifferentUsers = (owner: User | undefined, user: User | undefined): boo
 
 /**
  * One tab's view of a document in the browser's store. The store of an account holds only that account's documents. In a store
- * without an account, each update is stored with its user's name, and withheld until the server has named the page's user.
+ * without an account, each update is stored with its user's name, and withheld until the server has named the client's user.
  */
 export class LocalCopy {
   readonly #store: BrowserStore;
@@ -38,7 +38,7 @@ export class LocalCopy {
     this.#isUserDecided = isOfAccount;
   }
 
-  /** Whether updates wait for the server to name the page's user. */
+  /** Whether updates wait for the server to name the client's user. */
   get isWithheld(): boolean {
     return this.#withheld.length > 0;
   }

@@ -32,7 +32,7 @@ export class LocalSync {
   readonly writer: LocalCopyWriter;
   /** Resolves once the copy has been read, or has taken too long. */
   readonly ready: Promise<unknown>;
-  /** This page's user, once the server has named it. */
+  /** This client's user, once the server has named it. */
   user: User | undefined;
   readonly #parts: LocalParts;
   readonly #copy: LocalCopy;
@@ -61,7 +61,7 @@ export class LocalSync {
     this.writer.add(update);
   }
 
-  /** Called when the server has named this page's user. Returns false if the page already shows another user's copy. */
+  /** Called when the server has named this client's user. Returns false if the client already shows another user's copy. */
   identify(user: User): boolean {
     this.user = user;
     if (this.#copy.isWithheld) return true;

@@ -1,10 +1,10 @@
 import { addListener, notify } from "@coterie/node-kit/web-client";
 
-/** State that pages share apart from the document, such as names and carets. A page's state disappears when it disconnects. */
+/** State that clients share apart from the document, such as names and carets. A client's state disappears when it disconnects. */
 export interface Presences<State> {
-  /** States of the other pages by replica id. `user` is the name given by the server. */
+  /** States of the other clients by replica id. `user` is the name given by the server. */
   readonly states: ReadonlyMap<string, State & { readonly user?: string }>;
-  /** Sends this page's state to the other pages. */
+  /** Sends this client's state to the other clients. */
   set(state: State): void;
   /** Calls `listener` whenever `states` changes; returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
@@ -15,7 +15,7 @@ export class RemotePresences implements Presences<object> {
   readonly states: Map<string, object> = new Map();
   readonly #send: () => void;
   readonly #listeners = new Set<() => void>();
-  /** This page's state as JSON; empty if it has none. */
+  /** This client's state as JSON; empty if it has none. */
   own = "";
 
   /** Calls `send` when `own` has changed. */

@@ -1,23 +1,23 @@
 import { RequestError } from "../errors.ts";
-import type { ToPage } from "../wire/messages.ts";
+import type { ToClient } from "../wire/messages.ts";
 import type { Room } from "./interface.ts";
 import type { OpenRoom } from "./room.ts";
 
 export interface RequestWait {
   readonly signal?: AbortSignal | undefined;
-  /** Includes the time that the page waits for a connection. Default: 60,000. */
+  /** Includes the time that the client waits for a connection. Default: 60,000. */
   readonly timeoutMs?: number | undefined;
 }
 
 interface Call {
-  /** Sends the request, unless the page is disconnected. */
+  /** Sends the request, unless the client is disconnected. */
   send(): void;
   isSent: boolean;
   readonly mayRepeat: boolean;
   finish(result: Uint8Array | { readonly error: unknown }): void;
 }
 
-/** Later requests wait in the page, so that many large requests do not exceed the server's limit. */
+/** Later requests wait in the client, so that many large requests do not exceed the server's limit. */
 const SENT_MAX = 2;
 
 /** The unfinished requests of a room, oldest first. */
@@ -51,7 +51,7 @@ class Calls {
         });
   }
 
-  #receive({ id, code, reason, body }: ToPage & { readonly kind: "reply" }): void {
+  #receive({ id, code, reason, body }: ToClient & { readonly kind: "reply" }): void {
     this.byId.get(id)?.finish(code === "" ? body : { error: new RequestError(code, reason) });
     this.update();
   }
@@ -60,7 +60,7 @@ class Calls {
 const callsByRoom = new WeakMap<Room, Calls>();
 
 /**
- * Calls a method of the server for a room's document, once the page is connected. With `mayRepeat`, the request is sent again
+ * Calls a method of the server for a room's document, once the client is connected. With `mayRepeat`, the request is sent again
  * after a lost connection. Throws `RequestError`, the room's error, or the signal's reason.
  */
 export function requestIn(

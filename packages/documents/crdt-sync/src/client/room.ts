@@ -2,7 +2,7 @@ import type { SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
 import { type Content, onOwnChange, sourceOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
-import type { ToPage, ToServer } from "../wire/messages.ts";
+import type { ToClient, ToServer } from "../wire/messages.ts";
 import type { User } from "./browser-store.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
@@ -26,7 +26,7 @@ export interface RoomParts {
 
 /** Delay before joining again when updates are missing, because the updates often arrive by themselves. */
 const REJOIN_MS = 500;
-/** Sent in place of a version to ask only whether the page may open the document, and who the page's user is. */
+/** Sent in place of a version to ask only whether the client may open the document, and who the client's user is. */
 const ACCESS_QUERY = new Uint8Array();
 
 /** Synchronizes one document with the server. */
@@ -34,7 +34,7 @@ export class OpenRoom implements RetryableRoom {
   readonly loaded: Promise<void>;
   readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence());
   /** Receives the server's replies, and undefined when the room is closed. Set by `requestIn`. */
-  onReply: ((reply: (ToPage & { readonly kind: "reply" }) | undefined) => void) | undefined;
+  onReply: ((reply: (ToClient & { readonly kind: "reply" }) | undefined) => void) | undefined;
   /** Undefined if the browser keeps no copy. */
   readonly local: LocalSync | undefined;
   readonly #parts: RoomParts;
@@ -43,9 +43,9 @@ export class OpenRoom implements RetryableRoom {
   readonly #unstored = new UnstoredUpdates();
   readonly #joiner: Joiner;
   readonly #stop: () => void;
-  /** `joining`: the page fetches a token, or waits for the reply. `refused`: the server has closed the room. */
+  /** `joining`: the client fetches a token, or waits for the reply. `refused`: the server has closed the room. */
   #phase: "idle" | "joining" | "joined" | "refused" = "idle";
-  /** Stays true while a connected page joins again. */
+  /** Stays true while a connected client joins again. */
   #isConnected = false;
   #mayWrite: boolean | undefined;
   #error: Error | undefined;
@@ -58,7 +58,7 @@ export class OpenRoom implements RetryableRoom {
   #isBehind = true;
   #isSendScheduled = false;
   #isRejoinScheduled = false;
-  /** Whether the page has joined again because the last reply to joining could not be applied yet. */
+  /** Whether the client has joined again because the last reply to joining could not be applied yet. */
   #hasRejoined = false;
   /** Whether an update from another tab waits for updates that it depends on. */
   #isTabUpdatePending = false;
@@ -147,7 +147,7 @@ export class OpenRoom implements RetryableRoom {
     this.local?.serverUnreachable();
   }
 
-  receive(message: ToPage): void {
+  receive(message: ToClient): void {
     if (this.#error !== undefined) return;
     if (message.kind === "joined") {
       // A refusal may have overtaken a long reply.
@@ -190,7 +190,7 @@ export class OpenRoom implements RetryableRoom {
     queueMicrotask(() => this.onReply?.(reply));
   }
 
-  /** Closes the room on the server. The page still keeps its changes in the browser. */
+  /** Closes the room on the server. The client still keeps its changes in the browser. */
   fail(error: Error): void {
     this.#error ??= error;
     this.#joinProblem = undefined;
@@ -238,7 +238,7 @@ export class OpenRoom implements RetryableRoom {
 
   #sendJoin(token: string): void {
     const { link, number, name, content, copy } = this.#parts;
-    // The server closes the connection of a page that joins twice.
+    // The server closes the connection of a client that joins twice.
     this.#leave();
     this.#phase = "joining";
     this.#isAccessQuery = copy?.isWithheld === true;
@@ -256,7 +256,7 @@ export class OpenRoom implements RetryableRoom {
     this.#hasSentJoin = false;
   }
 
-  /** Called when the server has let this page open the document. Applies the user's copy, and joins. */
+  /** Called when the server has let this client open the document. Applies the user's copy, and joins. */
   #accessGranted(): void {
     this.#isAccessQuery = false;
     this.local?.showOwn();
@@ -270,7 +270,7 @@ export class OpenRoom implements RetryableRoom {
     this.fail(new RefusedError("account", reason));
   }
 
-  #joined({ mayWrite, version, update }: ToPage & { readonly kind: "joined" }): void {
+  #joined({ mayWrite, version, update }: ToClient & { readonly kind: "joined" }): void {
     this.#parts.link.resetBackoff();
     const applied = update.length > 0 ? this.#receiveUpdate(update, "server") : "known";
     // A listener may have closed the room.
@@ -292,7 +292,7 @@ export class OpenRoom implements RetryableRoom {
       const missing = mayWrite ? this.#source.since(version) : undefined;
       if (missing !== undefined) this.#write(missing);
     } catch (error) {
-      // The page has discarded history that the server lacks.
+      // The client has discarded history that the server lacks.
       this.#isBehind = true;
       return this.fail(error as Error);
     }
@@ -329,7 +329,7 @@ export class OpenRoom implements RetryableRoom {
   }
 
   #write(update: Uint8Array): void {
-    // While the page joins again, its rights are unknown.
+    // While the client joins again, its rights are unknown.
     if (this.#phase === "joined" && this.#mayWrite) {
       const number = this.#unstored.add(update);
       this.#parts.link.send({ kind: "update", room: this.#parts.number, number, update });
@@ -338,7 +338,7 @@ export class OpenRoom implements RetryableRoom {
   }
 
   #receiveFromTab(update: Uint8Array): void {
-    // A page that may only read could never learn that the change is stored. It gets the change from the server instead.
+    // A client that may only read could never learn that the change is stored. It gets the change from the server instead.
     if (!this.#isForbidden && (!this.#isConnected || this.#mayWrite)) this.#receiveUpdate(update, "tab");
   }
 
@@ -399,10 +399,10 @@ export class OpenRoom implements RetryableRoom {
     }, REJOIN_MS);
   }
 
-  #refused({ isFinal, code, reason }: ToPage & { readonly kind: "refused" }): void {
+  #refused({ isFinal, code, reason }: ToClient & { readonly kind: "refused" }): void {
     // Servers of earlier versions reject an access query.
     if (this.#isAccessQuery && code === "invalid") return this.#accessGranted();
-    // They also close the room because of a large presence state. The page joins again without that state.
+    // They also close the room because of a large presence state. The client joins again without that state.
     const presenceMax = /presence state may have at most (\d+)/.exec(code === "too-large" ? reason : "")?.[1];
     if (presenceMax !== undefined) this.#parts.link.presenceBytesMax = Number(presenceMax);
     if (!isFinal || presenceMax !== undefined) {

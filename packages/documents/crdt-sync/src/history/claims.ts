@@ -1,11 +1,11 @@
 import type { Credit, UserOf } from "@coterie/crdt/history";
 
 /**
- * A server's record that it first received some operations from a user. A page can send operations under any replica id, so
+ * A server's record that it first received some operations from a user. A client can send operations under any replica id, so
  * the replica id alone never decides who wrote them.
  */
 export interface Claim extends Credit {
-  /** Whether the page had joined with this replica id. Otherwise it relayed the operations, usually from another tab. */
+  /** Whether the client had joined with this replica id. Otherwise it relayed the operations, usually from another tab. */
   readonly isOwn: boolean;
   readonly timeMs: number;
 }
@@ -33,8 +33,8 @@ export function usersFrom(claims: Iterable<Claim>): UserOf {
 }
 
 /**
- * The claims on one replica, best first. After a crash or a change of servers, a page may relay the operations of another user's
- * page. Such a claim does not count.
+ * The claims on one replica, best first. After a crash or a change of servers, a client may relay the operations of another user's
+ * client. Such a claim does not count.
  */
 function trusted(claims: readonly Claim[]): Claim[] {
   const owners = new Set(claims.filter(({ isOwn }) => isOwn).map(({ user }) => user));

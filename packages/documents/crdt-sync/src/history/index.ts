@@ -1,4 +1,4 @@
-/** Versions of a served document, for pages. */
+/** Versions of a served document, for clients. */
 import type { Room } from "../client/interface.ts";
 import { requestIn } from "../client/requests.ts";
 import type { OpenRoom } from "../client/room.ts";
@@ -10,7 +10,7 @@ export type { AuthoredText, Difference, TextPiece, ValuePath } from "@coterie/cr
 export { RequestError } from "../errors.ts";
 export type { DocumentHistory, HistoryWait, SavedVersion, VersionRef } from "./interface.ts";
 
-/** The history of a room's document. The server needs the option `history`. Calls wait until the page is connected. */
+/** The history of a room's document. The server needs the option `history`. Calls wait until the client is connected. */
 export function historyOf<Value = unknown>(room: Room): DocumentHistory<Value> {
   return historyFrom({
     model: () => (room as OpenRoom).content,

@@ -20,7 +20,7 @@ export type VersionRef = string | Date | Version | DocumentVersion;
 
 export interface HistoryWait {
   readonly signal?: AbortSignal | undefined;
-  /** Default: 60,000 in a page, and no limit on the server. */
+  /** Default: 60,000 in a client, and no limit on the server. */
   readonly timeoutMs?: number | undefined;
 }
 

@@ -144,7 +144,7 @@ export class Keeper {
     });
   }
 
-  /** The companion stays open for `idleMs`, so that each write is only an append to the journal while pages type. */
+  /** The companion stays open for `idleMs`, so that each write is only an append to the journal while clients type. */
   #writeClaims(name: string, claims: Iterable<Claim>): Promise<void> {
     return this.#documents.use(companionName(name, "authors"), (shared) => {
       (shared.content as Document<ClaimsSchema>).transact((root) => {

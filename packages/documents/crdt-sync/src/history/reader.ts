@@ -7,7 +7,7 @@ import { usersFrom } from "./claims.ts";
 import type { DocumentHistory, HistoryWait, SavedVersion, VersionRef } from "./interface.ts";
 import { decodeJson, decodeState, momentOf, type Reference, type Requests } from "./wire.ts";
 
-/** How a page or the server's own program reaches the history of a document. */
+/** How a client or the server's own program reaches the history of a document. */
 export interface HistorySource {
   /** Any replica of the document, for its schema. */
   model(): Content;

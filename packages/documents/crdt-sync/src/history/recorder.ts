@@ -35,7 +35,7 @@ export interface RecorderParts {
 /** Watches an open document: notes who changes it, and decides when an automatic version is due. */
 export class Recorder {
   readonly witness: Witness;
-  /** When this server's pages or program last changed the document; undefined if a version has that change. */
+  /** When this server's clients or program last changed the document; undefined if a version has that change. */
   changedMs: number | undefined;
   /** The number of restores since the document was opened. */
   restores = 0;
@@ -65,11 +65,11 @@ export class Recorder {
     this.#changed("");
   }
 
-  /** Runs `apply`, which applies an update of a page or of another server, and returns the number of new operations. */
+  /** Runs `apply`, which applies an update of a client or of another server, and returns the number of new operations. */
   observe(sender: Sender | undefined, apply: () => number): number {
     const applied = this.witness.observe(sender, apply);
     if (applied === 0) return applied;
-    // The server that has received a change from a page saves the versions for it.
+    // The server that has received a change from a client saves the versions for it.
     if (sender === undefined) this.#opened = undefined;
     else this.#changed(sender.user);
     if (this.#cancelClaims === undefined) this.#storeClaims();
@@ -103,7 +103,7 @@ export class Recorder {
     return content.encode({ history: true });
   }
 
-  /** The whole document with its history, if a page at this version is new and could not rebuild the history from an update. */
+  /** The whole document with its history, if a client at this version is new and could not rebuild the history from an update. */
   wholeFor(version: Uint8Array): Uint8Array | undefined {
     const content = this.#content;
     if (!("root" in content)) return undefined;

@@ -14,7 +14,7 @@ import { RequestError } from "../errors.ts";
 import { chooseHistoryOptions, type HistoryOptions } from "../options.ts";
 import type { Documents } from "../server/documents.ts";
 import { checkedName } from "../server/names.ts";
-import type { Handlers, PageRequest } from "../server/requests.ts";
+import type { ClientRequest, Handlers } from "../server/requests.ts";
 import type { SharedDocument } from "../server/shared-document.ts";
 import { timedCall } from "../server/timed-call.ts";
 import { savedVersionOf } from "./archive.ts";
@@ -41,7 +41,7 @@ interface Call {
   readonly shared: SharedDocument;
   readonly recorder: Recorder;
   readonly user: string;
-  /** Sent by a page, so it may contain anything. */
+  /** Sent by a client, so it may contain anything. */
   readonly body: Readonly<Record<string, unknown>>;
 }
 
@@ -53,7 +53,7 @@ const methods: Record<keyof Requests, { readonly writes: boolean; run(call: Call
   remove: { writes: true, run: remove },
 };
 
-/** Answers the history requests of pages and of the server's own program. */
+/** Answers the history requests of clients and of the server's own program. */
 export class Histories {
   readonly #host: Host;
   readonly #documents: Documents;
@@ -92,7 +92,7 @@ export class Histories {
 
   async #handle(
     method: keyof Requests,
-    { document, user, mayWrite, body }: PageRequest,
+    { document, user, mayWrite, body }: ClientRequest,
     opened?: (shared: SharedDocument) => void,
   ): Promise<Uint8Array> {
     const keeper = this.#keeper;
@@ -171,9 +171,9 @@ async function restoreVersion(call: Call): Promise<Uint8Array> {
   recorder.saveNow();
   await call.keeper.settled(shared.name);
   demandOpen(shared);
-  // Pages may have changed the document in the meantime.
+  // Clients may have changed the document in the meantime.
   if (recorder.changedMs !== undefined) recorder.saveNow();
-  // The restore has its own replica id, so that it is credited to its user like an update of a page.
+  // The restore has its own replica id, so that it is credited to its user like an update of a client.
   const replica = `${shared.content.replica}.${recorder.restores++}`;
   const copy = decodeLike(shared.content, shared.content.encode(), { replica });
   restore(copy, earlier);

@@ -10,7 +10,7 @@ export interface Reference {
   readonly version?: readonly number[];
 }
 
-/** The requests of pages. The method is `history.` and the key; the body is the value as JSON. */
+/** The requests of clients. The method is `history.` and the key; the body is the value as JSON. */
 export interface Requests {
   readonly list: Record<string, never>;
   readonly save: { readonly name: string };

@@ -2,7 +2,7 @@ import { operationCount, operationCounts } from "@coterie/crdt/history";
 import type { Content } from "../content.ts";
 import type { Claim } from "./claims.ts";
 
-/** The page that has sent an update. */
+/** The client that has sent an update. */
 export interface Sender {
   readonly replica: string;
   readonly user: string;

@@ -1,27 +1,27 @@
 import { CrdtError, HistoryForgottenError } from "@coterie/crdt";
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
 import { DocumentDeletedError } from "../errors.ts";
-import { pageMessages, serverMessages, type ToPage, type ToServer } from "../wire/messages.ts";
+import { clientMessages, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
 import type { Documents } from "./documents.ts";
 import { faultOfName } from "./names.ts";
 import { type Handlers, RequestQueue } from "./requests.ts";
 import type { Member, SharedDocument } from "./shared-document.ts";
 
-/** A page's rights to a document, and its user. */
+/** A client's rights to a document, and its user. */
 export interface AccessRights {
   readonly mayWrite: boolean;
   readonly user: string;
   /** Whether the server has no `authorize`, and therefore no users. */
   readonly isOpenToAll?: boolean;
-  /** After this time, the page must join again. */
+  /** After this time, the client must join again. */
   readonly expiresInMs?: number | undefined;
 }
 
 export interface ConnectionSettings {
   readonly later: Later;
   readonly documents: Documents;
-  /** Returns the page's rights to a document; undefined if it may not open it. */
+  /** Returns the client's rights to a document; undefined if it may not open it. */
   readonly authorize: (document: string, token: string) => Promise<AccessRights | undefined>;
   readonly handlers?: Handlers;
   readonly messageBytesMax: number;
@@ -40,7 +40,7 @@ interface Room {
   open?: { readonly shared: SharedDocument; readonly member: Member; readonly mayWrite: boolean };
 }
 
-/** One page's connection. */
+/** One client's connection. */
 export class Connection {
   readonly #socket: Socket;
   readonly #settings: ConnectionSettings;
@@ -48,7 +48,7 @@ export class Connection {
   readonly #outbox: Outbox;
   #requests: RequestQueue | undefined;
   readonly #rooms = new Map<number, Room>();
-  /** Rooms that get no updates for now because the page reads too slowly, with the last version sent to each room. */
+  /** Rooms that get no updates for now because the client reads too slowly, with the last version sent to each room. */
   readonly #behind = new Map<number, Uint8Array>();
   /** Rooms that were sent discarded history, and have not joined again since. */
   readonly #sentHistory = new Set<number>();
@@ -68,7 +68,7 @@ export class Connection {
     );
   }
 
-  /** Only for pages that have offered a subprotocol. */
+  /** Only for clients that have offered a subprotocol. */
   sendLimits(): void {
     this.#send({ kind: "limits", presenceBytesMax: this.#settings.presenceBytesMax });
   }
@@ -83,14 +83,14 @@ export class Connection {
     this.markAlive();
     try {
       const whole = this.#inbox.receive(bytes);
-      if (whole !== undefined) this.#handle(pageMessages.decode(whole));
+      if (whole !== undefined) this.#handle(clientMessages.decode(whole));
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
       this.close(POLICY, "Invalid message.");
     }
   }
 
-  /** Closes the connection, unless the page has closed it already. */
+  /** Closes the connection, unless the client has closed it already. */
   close(code?: number, reason?: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -106,8 +106,8 @@ export class Connection {
   }
 
   /**
-   * Asks `authorize` again for the selected rooms. If the answer differs, the page must join again. It then brings a new token,
-   * so a token that has only expired does not cost the page its rights.
+   * Asks `authorize` again for the selected rooms. If the answer differs, the client must join again. It then brings a new token,
+   * so a token that has only expired does not cost the client its rights.
    */
   async reauthorize(isSelected: (document: string, user: string | undefined) => boolean): Promise<void> {
     for (const [number, room] of [...this.#rooms]) {
@@ -170,7 +170,7 @@ export class Connection {
 
   /** Rejects only what a message beyond the limit belongs to: a presence state, a request or a room. */
   #tooLarge(start: Uint8Array, bytes: number): void {
-    const { kind, room, id = 0 } = pageMessages.decodeStart(start);
+    const { kind, room, id = 0 } = clientMessages.decodeStart(start);
     const what =
       kind === "join"
         ? "The name, token and version have"
@@ -234,13 +234,13 @@ export class Connection {
             version: shared.source.version(),
             update,
           } as const;
-          // Waits for the disk, because the page treats everything in the server's version as stored.
+          // Waits for the disk, because the client treats everything in the server's version as stored.
           const storing = shared.whenStored();
           if (storing === undefined) this.#send(joined);
           else
             storing.then(
               () => isOpen() && this.#send(joined),
-              // The document was closed, and the page has been notified.
+              // The document was closed, and the client has been notified.
               () => {},
             );
         },
@@ -270,7 +270,7 @@ export class Connection {
     }
   }
 
-  /** Sends discarded history to a page, which then joins again. */
+  /** Sends discarded history to a client, which then joins again. */
   #sendDiscardedHistory(room: number, history: readonly Uint8Array[]): void {
     this.#sentHistory.add(room);
     for (const update of history) this.#send({ kind: "update", room, update });
@@ -299,14 +299,14 @@ export class Connection {
       if (!(error instanceof CrdtError)) throw error;
       return this.#refuse(room, true, "invalid", contentMismatch(error));
     }
-    // If storing fails, the document is closed for all pages. They join again, and send what the server lacks.
+    // If storing fails, the document is closed for all clients. They join again, and send what the server lacks.
     await stored.then(
       () => this.#send({ kind: "stored", room, number }),
       () => {},
     );
   }
 
-  /** Forwards an update from others. A page that reads too slowly gets all missed changes later, as one update. */
+  /** Forwards an update from others. A client that reads too slowly gets all missed changes later, as one update. */
   #forward(room: number, shared: SharedDocument, update: Uint8Array): void {
     if (this.#behind.has(room)) return;
     this.#send({ kind: "update", room, update });
@@ -337,12 +337,12 @@ export class Connection {
     this.#send({ kind: "refused", room, isFinal, code, reason });
   }
 
-  #send(message: ToPage): void {
+  #send(message: ToClient): void {
     if (!this.#isClosed) this.#outbox.send(serverMessages.encode(message));
   }
 }
 
-/** Explains why a document could not be read. Usually, the page, the server and the stored data disagree on the schema. */
+/** Explains why a document could not be read. Usually, the client, the server and the stored data disagree on the schema. */
 function contentMismatch({ message }: CrdtError): string {
   return `The server cannot read this page's data or the stored document. Check that the server's option content matches what this page has opened. If it does, the data on the server or in this browser may have been stored with an incompatible schema. (${message})`;
 }

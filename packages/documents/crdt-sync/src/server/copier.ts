@@ -11,7 +11,7 @@ import { isDamage } from "@coterie/storage";
 import { DocumentDeletedError } from "../errors.ts";
 import type { Documents } from "./documents.ts";
 import { isCompanion } from "./names.ts";
-import { type ChangesResponse, type PageSelection, PeerCalls } from "./peer-calls.ts";
+import { type ChangesResponse, type ClientSelection, PeerCalls } from "./peer-calls.ts";
 import type { CopySources } from "./repairs.ts";
 import { timedCall } from "./timed-call.ts";
 
@@ -49,7 +49,7 @@ interface Source {
   isSilent: boolean;
 }
 
-/** Copies documents from other servers, whether or not pages have them open. */
+/** Copies documents from other servers, whether or not clients have them open. */
 export class Copier implements CopySources {
   readonly #host: Host;
   readonly #documents: Documents;
@@ -69,7 +69,7 @@ export class Copier implements CopySources {
     documents: Documents,
     peers: () => readonly string[],
     keepAll: boolean,
-    reauthorize: (pages: PageSelection) => Promise<void> = async () => {},
+    reauthorize: (clients: ClientSelection) => Promise<void> = async () => {},
   ) {
     this.#host = host;
     this.#documents = documents;
@@ -160,14 +160,14 @@ export class Copier implements CopySources {
     await endsWithin(this.#host.clock, told, { timeoutMs: PATIENCE_MS });
   }
 
-  /** Resolves once all peers have checked their pages' rights again. */
+  /** Resolves once all peers have checked their clients' rights again. */
   async spreadReauthorization(
-    pages: PageSelection,
+    clients: ClientSelection,
     { signal, timeoutMs = REAUTHORIZE_MS }: Wait,
   ): Promise<void> {
     const missing = new Set(this.#peers());
     const ask = (peer: string): Promise<boolean> =>
-      this.#calls.askToReauthorize(peer, pages).then(() => missing.delete(peer));
+      this.#calls.askToReauthorize(peer, clients).then(() => missing.delete(peer));
     await timedCall(this.#host.clock, { signal, timeoutMs }, "", () =>
       Promise.allSettled([...missing].map(ask)),
     ).catch(() => signal?.throwIfAborted());

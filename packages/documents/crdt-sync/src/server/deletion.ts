@@ -19,7 +19,7 @@ const tombstone = schema.map({ document: schema.lwwRegister<string>() });
 
 /**
  * Deletes documents. A deleted document leaves a tombstone: a companion that holds its name. The tombstone reaches other servers
- * and backups like any document. Without it, a page or a server that was offline would bring the document back.
+ * and backups like any document. Without it, a client or a server that was offline would bring the document back.
  */
 export class Deletion {
   readonly #host: Host;

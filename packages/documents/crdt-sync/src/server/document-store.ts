@@ -45,7 +45,7 @@ export class DocumentStore implements AsyncDisposable {
   readonly #damagedHistory = new Set<string>();
   readonly #journal: Journal;
   readonly #unsaved: Unsaved;
-  /** Limits the open files when thousands of pages arrive or leave at once. */
+  /** Limits the open files when thousands of clients arrive or leave at once. */
   readonly #reads = new Turns(32);
   readonly #saves = new Turns(8);
   /** The folders of discarded history, by the folder of their document. */
@@ -162,7 +162,7 @@ export class DocumentStore implements AsyncDisposable {
     return (await this.#listPast()).get(folderOf(name))?.toSorted((a, b) => a - b) ?? [];
   }
 
-  /** Returns the discarded history in order, as updates for pages that were offline. */
+  /** Returns the discarded history in order, as updates for clients that were offline. */
   async history(name: string): Promise<readonly Uint8Array[]> {
     const found: Uint8Array[] = [];
     for (const changes of await this.historyLengths(name)) {

@@ -22,7 +22,7 @@ const JOURNAL_BYTES = 1 << 26;
 const CLOSING_SAVES_MS = 500;
 /** Beyond this number of open documents that are not in use, the oldest are closed before `idleMs` is over. */
 const IDLE_MAX = 1_000;
-/** Without pages, a document is not synchronized. So the peers are asked again if their answer is older than this. */
+/** Without clients, a document is not synchronized. So the peers are asked again if their answer is older than this. */
 const FETCHED_MS = 1_000;
 
 type Settings = Pick<Chosen<ServeOptions>, "content" | "idleMs" | "openMax" | "peers" | "forgetAfter">;
@@ -47,9 +47,9 @@ export class Documents {
   readonly #open = new Map<string, Open>();
   /** The open documents that are not in use, oldest first. */
   readonly #idle = new Set<string>();
-  readonly #withPages = new Set<string>();
+  readonly #withClients = new Set<string>();
   readonly #vacancies: Vacancies;
-  /** Limits how many documents the server's own work opens at a time, so that pages do not wait behind all of them. */
+  /** Limits how many documents the server's own work opens at a time, so that clients do not wait behind all of them. */
   readonly #ownOpenings = new Turns(16);
   readonly #peers: Peers;
   readonly #reports: ChangeReports | undefined;
@@ -109,16 +109,16 @@ export class Documents {
     return !isTombstone(name) && this.catalog.has(tombstoneOf(name));
   }
 
-  /** Opens a document and passes it to `act`. The document stays open while `act` runs or pages use it. */
-  async use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>, isPage = false): Promise<T> {
+  /** Opens a document and passes it to `act`. The document stays open while `act` runs or clients use it. */
+  async use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>, isClient = false): Promise<T> {
     if (this.loss.error) await this.repairs.whenComplete();
-    const open = await this.#hold(name, isPage);
+    const open = await this.#hold(name, isClient);
     try {
       await this.#fetchOnce(name, open, await open.shared);
       // The server may have stopped, or a write may have failed, while the peers were asked.
       if (this.#isClosed) throw new DocumentsFullError();
       const shared = await open.shared;
-      return await (this.#isCurrent(name, open) ? act(shared) : this.use(name, act, isPage));
+      return await (this.#isCurrent(name, open) ? act(shared) : this.use(name, act, isClient));
     } finally {
       open.holders--;
       void this.#released(name, open);
@@ -157,9 +157,9 @@ export class Documents {
     return open.fetched;
   }
 
-  #hold(name: string, isPage: boolean): Promise<Open> {
+  #hold(name: string, isClient: boolean): Promise<Open> {
     // Companions are opened while their document is held. If they had to wait, they could wait for each other.
-    if (isPage || isCompanion(name) || this.#open.has(name)) return this.#holdWhenFree(name, isPage);
+    if (isClient || isCompanion(name) || this.#open.has(name)) return this.#holdWhenFree(name, isClient);
     return this.#ownOpenings.run(async () => {
       const open = await this.#holdWhenFree(name, false);
       await open.shared.catch(() => {});
@@ -167,14 +167,14 @@ export class Documents {
     });
   }
 
-  async #holdWhenFree(name: string, isPage: boolean): Promise<Open> {
+  async #holdWhenFree(name: string, isClient: boolean): Promise<Open> {
     const { openMax } = this.#settings;
     for (;;) {
       if (this.#isClosed) throw new DocumentsFullError();
       if (this.isDeleted(name)) throw new DocumentDeletedError(name);
       if (this.#open.has(name) || this.#open.size < openMax || isCompanion(name)) break;
-      // Documents with pages stay open, so waiting for them is of no use.
-      const isFree = this.#withPages.size < openMax && this.#vacancies.wait(isPage);
+      // Documents with clients stay open, so waiting for them is of no use.
+      const isFree = this.#withClients.size < openMax && this.#vacancies.wait(isClient);
       this.#closeIdle();
       if (!(await isFree) && !this.#isClosed) throw new DocumentsFullError(openMax);
     }
@@ -186,7 +186,7 @@ export class Documents {
     return open;
   }
 
-  /** Called when a caller or the last page has left a document. */
+  /** Called when a caller or the last client has left a document. */
   async #released(name: string, open: Open): Promise<void> {
     const shared = await open.shared.catch(() => undefined);
     if (shared === undefined || this.#open.get(name) !== open || open.holders > 0 || shared.members > 0)
@@ -208,13 +208,13 @@ export class Documents {
   #drop(name: string): boolean {
     this.#open.get(name)?.cancelIdle?.();
     this.#idle.delete(name);
-    this.#withPages.delete(name);
+    this.#withClients.delete(name);
     if (!this.#open.delete(name)) return false;
     this.#vacancies.freed();
     return true;
   }
 
-  /** Closes a deleted document for all pages, and removes its files. */
+  /** Closes a deleted document for all clients, and removes its files. */
   async discard(name: string): Promise<void> {
     const open = this.#open.get(name);
     const shared = await open?.shared.catch(() => undefined);
@@ -333,8 +333,8 @@ export class Documents {
       membersChanged: () => {
         this.#peers.membersChanged(shared);
         const current = this.#open.get(name);
-        if (shared.members > 0) this.#withPages.add(name);
-        else if (this.#withPages.delete(name) && current !== undefined) void this.#released(name, current);
+        if (shared.members > 0) this.#withClients.add(name);
+        else if (this.#withClients.delete(name) && current !== undefined) void this.#released(name, current);
       },
     };
     const shared = new SharedDocument(name, source, hooks, recorder);
@@ -361,7 +361,7 @@ export class Documents {
     this.#isSavingOldest = false;
   }
 
-  /** Closes a document after a failed write. Pages join again, and send the changes that were not stored. */
+  /** Closes a document after a failed write. Clients join again, and send the changes that were not stored. */
   #closeFailed(shared: SharedDocument, error: unknown): void {
     // The state of the disk is unknown until the process restarts and reads it.
     if (error instanceof JournalFailedError) this.#host.fail(error);
@@ -382,7 +382,7 @@ export class Documents {
     });
   }
 
-  /** Returns a document's discarded history, for a page that was offline. */
+  /** Returns a document's discarded history, for a client that was offline. */
   discardedHistory(name: string): Promise<readonly Uint8Array[]> {
     return this.#store.history(name);
   }
@@ -399,16 +399,16 @@ export class Documents {
     if (shared === undefined || this.#open.get(name) !== open || this.#isClosed) return;
     const isNeeded = (): boolean =>
       open.holders > 0 || shared.members > 0 || this.#peers.isOpenElsewhere(shared);
-    // The last page calls `released` when it leaves.
+    // The last client calls `released` when it leaves.
     if (shared.members > 0) return;
     if (isNeeded()) return this.#scheduleUnload(name, open);
     if (this.#store.unsaved.has(name)) await open.saver.save(shared).catch(() => undefined);
     await open.saver.saving;
     if (this.#open.get(name) !== open) return;
-    // A page may have opened the document during the save.
+    // A client may have opened the document during the save.
     if (isNeeded()) return this.#scheduleUnload(name, open);
     if (this.#settings.forgetAfter > 0 && !isCompanion(name)) {
-      // Pages that open the document now wait until its history has been discarded.
+      // Clients that open the document now wait until its history has been discarded.
       open.shared = open.saver.discardHistory(shared, this.#settings.forgetAfter).then(() => shared);
       await open.shared.catch((error: unknown) => this.#closeFailed(shared, error));
       if (this.#open.get(name) !== open) return;

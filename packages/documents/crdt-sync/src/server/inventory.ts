@@ -9,7 +9,7 @@ export interface DocumentInfo {
   readonly name: string;
   /** The size on this server's disk: the last saved state, and the changes in the journal. */
   readonly bytes: number;
-  /** The number of pages that have the document open on this server. */
+  /** The number of clients that have the document open on this server. */
   readonly clients: number;
 }
 

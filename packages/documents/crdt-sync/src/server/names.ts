@@ -11,7 +11,7 @@ const PREFIX_LENGTH = COMPANIONS.length + HASH_LENGTH + 1;
 
 export const isCompanion = (name: string): boolean => name.startsWith(COMPANIONS);
 
-/** Explains why pages and programs cannot use a name; undefined if they can. */
+/** Explains why clients and programs cannot use a name; undefined if they can. */
 export function faultOfName(name: unknown): string | undefined {
   if (typeof name !== "string" || name === "" || Buffer.byteLength(name) > NAME_BYTES_MAX)
     return `A document's name must have 1 to ${NAME_BYTES_MAX} bytes.`;

@@ -6,7 +6,7 @@ import { type Content, onOwnChange, sourceOf } from "../content.ts";
 const QUIET_MS = 5_000;
 /** This many documents stay unpacked however quiet they are. */
 const UNPACKED_MIN = 64;
-/** Beyond this number of unpacked documents, as when all pages reconnect at once, a shorter pause is enough. */
+/** Beyond this number of unpacked documents, as when all clients reconnect at once, a shorter pause is enough. */
 const UNPACKED_MANY = 512;
 const SHORT_QUIET_MS = 500;
 /** Larger documents stay unpacked, because decoding one would noticeably delay the next edit. */

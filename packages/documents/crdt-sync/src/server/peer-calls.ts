@@ -45,18 +45,18 @@ interface UpdateResponse {
   readonly damaged?: Pick<SnapshotCorruptError, "file" | "sequence" | "offset">;
 }
 
-/** Selects the pages whose rights are checked again. */
-export interface PageSelection {
-  /** Only pages that have this document open. Default: all documents. */
+/** Selects the clients whose rights are checked again. */
+export interface ClientSelection {
+  /** Only clients that have this document open. Default: all documents. */
   readonly document?: string | undefined;
-  /** Only pages of this user, as named by `authorize`. Default: all users. */
+  /** Only clients of this user, as named by `authorize`. Default: all users. */
   readonly user?: string | undefined;
 }
 
 /** What a server does when a peer asks for it. */
 export interface PeerActions {
   copyFrom(peer: string): Promise<void>;
-  reauthorize(pages: PageSelection): Promise<void>;
+  reauthorize(clients: ClientSelection): Promise<void>;
 }
 
 function method<Request, Response>(name: string): Method<Request, Response> {
@@ -69,7 +69,7 @@ const methods = {
   /** Asks a server to copy the caller's documents. */
   copy: method<object, object>("Copy"),
   delete: method<{ readonly name: string }, object>("Delete"),
-  reauthorize: method<PageSelection, object>("Reauthorize"),
+  reauthorize: method<ClientSelection, object>("Reauthorize"),
 };
 
 const PAGE_MAX = 100;
@@ -117,7 +117,7 @@ export class PeerCalls {
     serve(methods.update, (request, from) => this.#readUpdate(from, request).catch(describeDamage));
     serve(methods.copy, (_, from) => actions.copyFrom(from).then(() => ({})));
     serve(methods.delete, ({ name }) => documents.deletion.delete(name).then(() => ({})));
-    serve(methods.reauthorize, (pages) => actions.reauthorize(pages).then(() => ({})));
+    serve(methods.reauthorize, (clients) => actions.reauthorize(clients).then(() => ({})));
   }
 
   changes(peer: string, request: ChangesRequest): Promise<ChangesResponse> {
@@ -158,8 +158,8 @@ export class PeerCalls {
     await this.#call(peer, methods.delete, { name });
   }
 
-  async askToReauthorize(peer: string, pages: PageSelection): Promise<void> {
-    await this.#call(peer, methods.reauthorize, pages);
+  async askToReauthorize(peer: string, clients: ClientSelection): Promise<void> {
+    await this.#call(peer, methods.reauthorize, clients);
   }
 
   #call<Request, Response>(

@@ -4,7 +4,7 @@ import type { Presence, SharedDocument } from "./shared-document.ts";
 
 const EXCHANGE = 0;
 const PRESENT = 1;
-/** How often a server announces which documents its pages have open, and their presence states. */
+/** How often a server announces which documents its clients have open, and their presence states. */
 const ANNOUNCE_MS = 5_000;
 const EXPIRY_MS = 3 * ANNOUNCE_MS;
 const NO_PRESENCE: Presence = { state: "", user: "" };
@@ -13,13 +13,13 @@ interface SyncedDocument {
   readonly shared: SharedDocument;
   readonly exchange: AntiEntropy;
   receive: (from: string, message: Uint8Array) => void;
-  /** Pages on other servers, and when they were last announced. An empty replica id stands for the server itself. */
-  readonly remotePages: Map<string, { readonly replica: string; readonly heardMs: number }>;
+  /** Clients on other servers, and when they were last announced. An empty replica id stands for the server itself. */
+  readonly remoteClients: Map<string, { readonly replica: string; readonly heardMs: number }>;
 }
 
 /**
- * Synchronizes documents between servers. While a page on any server has a document open, all servers open, store and
- * synchronize the document. Documents without pages cause no traffic.
+ * Synchronizes documents between servers. While a client on any server has a document open, all servers open, store and
+ * synchronize the document. Documents without clients cause no traffic.
  */
 export class Peers {
   readonly #host: Host;
@@ -46,7 +46,7 @@ export class Peers {
 
   add(shared: SharedDocument): void {
     if (this.#channel === undefined) return;
-    const synced: Omit<SyncedDocument, "exchange"> = { shared, receive: () => {}, remotePages: new Map() };
+    const synced: Omit<SyncedDocument, "exchange"> = { shared, receive: () => {}, remoteClients: new Map() };
     const exchange = createAntiEntropy(this.#host, {
       channel: {
         send: (to, message) => this.#send(to, EXCHANGE, shared.name, (writer) => writer.raw(message)),
@@ -69,7 +69,7 @@ export class Peers {
     this.#documents.get(name)?.exchange.changed();
   }
 
-  /** Called when the first page has joined, or the last page has left. */
+  /** Called when the first client has joined, or the last client has left. */
   membersChanged(shared: SharedDocument): void {
     const synced = this.#documents.get(shared.name);
     if (synced === undefined) return;
@@ -82,9 +82,9 @@ export class Peers {
     this.#sendPresence(shared.name, replica, shared.presences.get(replica) ?? NO_PRESENCE);
   }
 
-  /** Whether pages on another server have the document open. */
+  /** Whether clients on another server have the document open. */
   isOpenElsewhere({ name }: SharedDocument): boolean {
-    return (this.#documents.get(name)?.remotePages.size ?? 0) > 0;
+    return (this.#documents.get(name)?.remoteClients.size ?? 0) > 0;
   }
 
   close(): void {
@@ -94,8 +94,8 @@ export class Peers {
     this.#channel?.[Symbol.dispose]();
   }
 
-  #updatePeers({ shared, exchange, remotePages }: SyncedDocument): void {
-    exchange.peers = shared.members > 0 || remotePages.size > 0 ? this.#servers() : [];
+  #updatePeers({ shared, exchange, remoteClients }: SyncedDocument): void {
+    exchange.peers = shared.members > 0 || remoteClients.size > 0 ? this.#servers() : [];
   }
 
   #scheduleAnnouncement(): void {
@@ -109,7 +109,7 @@ export class Peers {
     });
   }
 
-  /** Tells the other servers that this server's pages have the document open, and sends the pages' presence states. */
+  /** Tells the other servers that this server's clients have the document open, and sends the clients' presence states. */
   #announce({ name, presences }: SharedDocument): void {
     this.#sendPresence(name, "", NO_PRESENCE);
     for (const [replica, presence] of presences) this.#sendPresence(name, replica, presence);
@@ -152,17 +152,17 @@ export class Peers {
   #receivePresence(server: string, name: string, replica: string, presence: Presence): void {
     const synced = this.#documents.get(name);
     if (synced === undefined) return;
-    const { remotePages, shared } = synced;
-    remotePages.set(`${server} ${replica}`, { replica, heardMs: this.#host.clock.now() });
+    const { remoteClients, shared } = synced;
+    remoteClients.set(`${server} ${replica}`, { replica, heardMs: this.#host.clock.now() });
     if (replica !== "" && !shared.hasMember(replica)) shared.setPresence(replica, presence);
     this.#updatePeers(synced);
   }
 
   #removeExpired(synced: SyncedDocument): void {
     const before = this.#host.clock.now() - EXPIRY_MS;
-    for (const [key, { replica, heardMs }] of synced.remotePages) {
+    for (const [key, { replica, heardMs }] of synced.remoteClients) {
       if (heardMs > before) continue;
-      synced.remotePages.delete(key);
+      synced.remoteClients.delete(key);
       if (replica !== "" && !synced.shared.hasMember(replica))
         synced.shared.setPresence(replica, NO_PRESENCE);
     }
@@ -170,7 +170,7 @@ export class Peers {
   }
 }
 
-/** Returns a source that treats changes by this server's pages as its own, so that other servers get them at once. */
+/** Returns a source that treats changes by this server's clients as its own, so that other servers get them at once. */
 function sinceLastTaken(shared: SharedDocument): SyncSource {
   const { source } = shared;
   let taken = source.version();

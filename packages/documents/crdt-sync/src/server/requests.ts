@@ -1,16 +1,16 @@
 import { RequestError } from "../errors.ts";
 import type { Later } from "../wire/outbox.ts";
 
-/** A request from a page that has the document open. */
-export interface PageRequest {
+/** A request from a client that has the document open. */
+export interface ClientRequest {
   readonly document: string;
   readonly user: string;
   readonly mayWrite: boolean;
   readonly body: Uint8Array;
 }
 
-/** The methods that pages may call. A handler rejects a request with `RequestError`. */
-export type Handlers = Record<string, (request: PageRequest) => Promise<Uint8Array>>;
+/** The methods that clients may call. A handler rejects a request with `RequestError`. */
+export type Handlers = Record<string, (request: ClientRequest) => Promise<Uint8Array>>;
 
 interface Reply {
   readonly code: string;
@@ -19,7 +19,7 @@ interface Reply {
 }
 
 interface Caller {
-  /** False once the room was closed, for example because the page has lost its rights. */
+  /** False once the room was closed, for example because the client has lost its rights. */
   isWanted(): boolean;
   send(reply: Reply): void;
 }
@@ -29,7 +29,7 @@ interface Settings {
   readonly handlers: Handlers;
   /** Maximum size of all waiting requests. */
   readonly bytesMax: number;
-  /** Whether the page has read enough of the earlier replies. */
+  /** Whether the client has read enough of the earlier replies. */
   readonly hasRoom: () => boolean;
   readonly warn: (document: string, error: unknown) => void;
 }
@@ -39,7 +39,7 @@ const POLL_MS = 20;
 
 const failure = (code: string, reason: string): Reply => ({ code, reason, body: new Uint8Array() });
 
-/** Runs the requests of one connection, one at a time, so that a page cannot make the server buffer many large replies. */
+/** Runs the requests of one connection, one at a time, so that a client cannot make the server buffer many large replies. */
 export class RequestQueue {
   readonly #settings: Settings;
   #last = Promise.resolve();
@@ -51,7 +51,7 @@ export class RequestQueue {
     this.#settings = settings;
   }
 
-  add(method: string, request: PageRequest, caller: Caller): void {
+  add(method: string, request: ClientRequest, caller: Caller): void {
     if (this.#waiting >= WAITING_MAX || this.#bytes + request.body.length > this.#settings.bytesMax)
       return caller.send(
         failure(
@@ -75,7 +75,7 @@ export class RequestQueue {
     this.#isClosed = true;
   }
 
-  async #run(method: string, request: PageRequest): Promise<Reply> {
+  async #run(method: string, request: ClientRequest): Promise<Reply> {
     const { handlers, warn } = this.#settings;
     if (!Object.hasOwn(handlers, method))
       return failure("invalid", "This server does not know the request. Upgrade the server.");

@@ -67,7 +67,7 @@ export class Saver {
     return saving;
   }
 
-  /** Discards the document's history if it has at least `changesMin` changes. No page may have it open, or its undo is lost. */
+  /** Discards the document's history if it has at least `changesMin` changes. No client may have it open, or its undo is lost. */
   async discardHistory(shared: SharedDocument, changesMin: number): Promise<void> {
     const { name, content, source } = shared;
     if (!("root" in content) || source.pendingBytes > 0) return;

@@ -11,28 +11,28 @@ import { DocumentStore } from "./document-store.ts";
 import { Documents, otherServers } from "./documents.ts";
 import { type DocumentsPage, type ExportedDocument, Inventory } from "./inventory.ts";
 import { checkedName } from "./names.ts";
-import type { PageSelection } from "./peer-calls.ts";
+import type { ClientSelection } from "./peer-calls.ts";
 import type { Handlers } from "./requests.ts";
 import { timedCall } from "./timed-call.ts";
-import { PageSockets } from "./upgrade.ts";
+import { ClientSockets } from "./upgrade.ts";
 
-/** Serves shared documents to pages. */
+/** Serves shared documents to clients. */
 export interface DocumentServer extends AsyncDisposable {
-  /** Accepts a page's WebSocket: `server.on("upgrade", documents.upgrade)`. */
+  /** Accepts a client's WebSocket: `server.on("upgrade", documents.upgrade)`. */
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
   /**
    * Opens a document for server-side code, which can read and modify it while `act` runs. Resolves with the
-   * result of `act` once the changes have been queued for the disk and for the pages. Annotate the parameter of `act` with the
+   * result of `act` once the changes have been queued for the disk and for the clients. Annotate the parameter of `act` with the
    * type of the content, such as `Text` or `Document<typeof schema>`.
    */
   use<T, C extends Content = Content>(document: string, act: (content: C) => T | Promise<T>): Promise<T>;
   /**
-   * Calls `authorize` again for connected pages on all servers: those of a document, of a user, or all. Call it after rights have
+   * Calls `authorize` again for connected clients on all servers: those of a document, of a user, or all. Call it after rights have
    * changed. Once it resolves, the new rights are enforced. Throws `TimeoutError` if a peer does not confirm.
    */
-  reauthorize(pages?: string | PageSelection, wait?: Wait): Promise<void>;
+  reauthorize(clients?: string | ClientSelection, wait?: Wait): Promise<void>;
   /**
-   * Deletes a document with its versions and attachments, on all servers. Its pages get the error `deleted`. The name cannot be
+   * Deletes a document with its versions and attachments, on all servers. Its clients get the error `deleted`. The name cannot be
    * used again. Throws `OptionError` and disk errors.
    */
   delete(document: string, wait?: Wait): Promise<void>;
@@ -63,7 +63,7 @@ export interface DocumentServer extends AsyncDisposable {
 }
 
 /**
- * Serves documents to pages: stores them on the host's disk, forwards changes, and synchronizes with other servers over the
+ * Serves documents to clients: stores them on the host's disk, forwards changes, and synchronizes with other servers over the
  * host's transport. Rejects with `OptionError`, with `ChannelInUseError` if this host already serves documents, and with disk
  * errors.
  */
@@ -80,23 +80,23 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
   const handlers: Handlers = {};
   const attachments = new Attachments(host.clock, documents, handlers, chosen);
   const histories = new Histories(host, documents, handlers, chosen.history);
-  const pages = new PageSockets(host, documents, handlers, chosen, options.authorize === undefined);
-  const reauthorize = async ({ document, user }: PageSelection): Promise<void> => {
+  const clients = new ClientSockets(host, documents, handlers, chosen, options.authorize === undefined);
+  const reauthorize = async ({ document, user }: ClientSelection): Promise<void> => {
     const isSelected = (name: string, own: string | undefined): boolean =>
       (document ?? name) === name && (own === undefined || (user ?? own) === own);
-    await Promise.all([...pages.connections].map((connection) => connection.reauthorize(isSelected)));
+    await Promise.all([...clients.connections].map((connection) => connection.reauthorize(isSelected)));
   };
   const copier =
     documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll, reauthorize);
   const inventory = new Inventory(host.clock, documents);
 
   const server: DocumentServer = {
-    upgrade: (request, socket, head) => pages.upgrade(request, socket, head),
+    upgrade: (request, socket, head) => clients.upgrade(request, socket, head),
     // The program may keep the content, for example to listen to its changes.
     use: async (document, act) =>
       documents.use(checkedName(document, true), ({ source }) => act(source.pin() as never)),
     async reauthorize(which = {}, wait = {}) {
-      const selected = pageSelection(which);
+      const selected = clientSelection(which);
       await Promise.all([
         timedCall(host.clock, wait, "The check of rights", () => reauthorize(selected)),
         copier?.spreadReauthorization(selected, wait),
@@ -114,10 +114,10 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     export: (wait) => inventory.export(wait),
     import: (document, wait) => inventory.import(document, wait),
     synchronize: async (wait) => copier?.synchronize(wait),
-    metrics: () => ({ connections: pages.connections.size, documents: documents.count }),
+    metrics: () => ({ connections: clients.connections.size, documents: documents.count }),
     async [Symbol.asyncDispose]() {
       stop?.();
-      pages.close();
+      clients.close();
       await histories.close();
       copier?.close();
       await documents.close().finally(() => claim[Symbol.dispose]());
@@ -127,7 +127,7 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
   return server;
 }
 
-function pageSelection(which: string | PageSelection): PageSelection {
+function clientSelection(which: string | ClientSelection): ClientSelection {
   const { document, user, ...unknown } = typeof which === "string" ? { document: which } : which;
   if (Object.keys(unknown).length > 0 || typeof which === "number" || typeof (document ?? "") !== "string")
     throw new OptionError("reauthorize takes a document's name, or { document, user }.");

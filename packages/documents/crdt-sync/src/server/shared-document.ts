@@ -4,14 +4,14 @@ import type { Recorder } from "../history/recorder.ts";
 import type { Sender } from "../history/witness.ts";
 import type { PackedContent } from "./packing.ts";
 
-/** A page that has the document open. */
+/** A client that has the document open. */
 export interface Member {
   readonly replica: string;
   /** User name returned by `authorize`. */
   readonly user: string;
   /** Receives an update from others. */
   update(update: Uint8Array): void;
-  /** Receives the presence state of another page; empty when that page has left. */
+  /** Receives the presence state of another client; empty when that client has left. */
   presence(replica: string, state: string, user: string): void;
   /** Called when the document has been closed. `isFinal`: joining again will not help. */
   refuse(isFinal: boolean, code: string, reason: string): void;
@@ -26,11 +26,11 @@ export interface Presence {
 export interface DocumentHooks {
   /** Resolves once the update is on disk. If that fails, the document is closed. */
   store(update: Uint8Array): Promise<void>;
-  /** Called when a page, with its user, or this process has changed the document. */
+  /** Called when a client, with its user, or this process has changed the document. */
   changed(user?: string): void;
-  /** Called when a page's presence state has changed. */
+  /** Called when a client's presence state has changed. */
   presenceChanged(replica: string): void;
-  /** Called when the first page has joined, or the last page has left. */
+  /** Called when the first client has joined, or the last client has left. */
   membersChanged(): void;
 }
 
@@ -73,11 +73,11 @@ export class SharedDocument {
     return new Map([...this.#presences].filter(([replica]) => this.hasMember(replica)));
   }
 
-  /** Adds a page, and returns the changes that it lacks. Throws if the version is invalid, or older than the kept history. */
+  /** Adds a client, and returns the changes that it lacks. Throws if the version is invalid, or older than the kept history. */
   join(member: Member, version: Uint8Array): Uint8Array | undefined {
     const missing = this.#missingSince(version);
     const { replica } = member;
-    // Usually this is the same page, whose old connection has not timed out yet.
+    // Usually this is the same client, whose old connection has not timed out yet.
     this.#members
       .get(replica)
       ?.refuse(true, "replaced", `Another page uses the replica id ${replica}. Give each page its own.`);
@@ -88,13 +88,13 @@ export class SharedDocument {
     return missing;
   }
 
-  /** Returns the changes after a version, or the whole document for a new page if the early history was discarded. */
+  /** Returns the changes after a version, or the whole document for a new client if the early history was discarded. */
   #missingSince(version: Uint8Array): Uint8Array | undefined {
     try {
       return this.recorder?.wholeFor(version) ?? this.source.since(version);
     } catch (error) {
       const isNew = error instanceof HistoryForgottenError && decodeDocumentVersion(version).seen.size === 0;
-      // The encoding includes lengths, so that a page with an older schema can skip unknown fields.
+      // The encoding includes lengths, so that a client with an older schema can skip unknown fields.
       if (isNew) return this.content.encode({ lengths: true, history: true });
       throw error;
     }
@@ -137,7 +137,7 @@ export class SharedDocument {
     this.#hooks.presenceChanged(replica);
   }
 
-  /** Sets the presence state of a page on this or another server. */
+  /** Sets the presence state of a client on this or another server. */
   setPresence(replica: string, { state, user }: Presence): void {
     const known = this.#presences.get(replica);
     if ((known?.state ?? "") === state) return;

@@ -10,8 +10,8 @@ import { type AccessRights, Connection, type ConnectionSettings } from "./connec
 import type { Documents } from "./documents.ts";
 import type { Handlers } from "./requests.ts";
 
-/** Accepts the WebSockets of pages. */
-export class PageSockets {
+/** Accepts the WebSockets of clients. */
+export class ClientSockets {
   readonly connections: Set<Connection> = new Set();
   readonly #options: Chosen<ServeOptions>;
   readonly #isOpenToAll: boolean;

@@ -3,10 +3,10 @@ import type { Clock } from "@coterie/node-kit";
 /** A caller gives up when no document was closed for this long. */
 const PATIENCE_MS = 10_000;
 
-/** Callers that wait until a document is closed, because `openMax` documents are open. Pages go first. */
+/** Callers that wait until a document is closed, because `openMax` documents are open. Clients go first. */
 export class Vacancies {
   readonly #clock: Clock;
-  readonly #pages = new Set<(isFree: boolean) => void>();
+  readonly #clients = new Set<(isFree: boolean) => void>();
   readonly #others = new Set<(isFree: boolean) => void>();
 
   constructor(clock: Clock) {
@@ -14,12 +14,12 @@ export class Vacancies {
   }
 
   get waiting(): number {
-    return this.#pages.size + this.#others.size;
+    return this.#clients.size + this.#others.size;
   }
 
   /** Resolves with false if the caller should give up. */
-  wait(isPage: boolean): Promise<boolean> {
-    const queue = isPage ? this.#pages : this.#others;
+  wait(isClient: boolean): Promise<boolean> {
+    const queue = isClient ? this.#clients : this.#others;
     return new Promise((resolve) => {
       const end = (isFree: boolean): void => {
         cancel();
@@ -33,11 +33,11 @@ export class Vacancies {
 
   /** Called when a document was closed. */
   freed(): void {
-    const [next] = this.#pages.size > 0 ? this.#pages : this.#others;
+    const [next] = this.#clients.size > 0 ? this.#clients : this.#others;
     next?.(true);
   }
 
   close(): void {
-    for (const end of [...this.#pages, ...this.#others]) end(false);
+    for (const end of [...this.#clients, ...this.#others]) end(false);
   }
 }

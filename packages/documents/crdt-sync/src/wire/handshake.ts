@@ -1,4 +1,4 @@
-/** A page offers this subprotocol first. Earlier servers select the first offer, whatever it is, and are recognized by that. */
+/** A client offers this subprotocol first. Earlier servers select the first offer, whatever it is, and are recognized by that. */
 export const EARLIER_PROTOCOL = "coterie";
 /** The server sends `limits` first, and answers requests. */
 export const PROTOCOL = "coterie.2";

@@ -1,9 +1,9 @@
 import { CorruptBytesError, Reader, Writer } from "@coterie/crdt";
 
-/** Messages from a page. `room` is a number that the page has chosen for a document on this connection. */
+/** Messages from a client. `room` is a number that the client has chosen for a document on this connection. */
 export type ToServer =
   /**
-   * Opens a document at the page's `version`. With an empty version, the page only asks for its rights and its user. The server
+   * Opens a document at the client's `version`. With an empty version, the client only asks for its rights and its user. The server
    * replies with `joined`, and the room stays closed. Earlier servers reject an empty version as invalid.
    */
   | {
@@ -15,7 +15,7 @@ export type ToServer =
       readonly version: Uint8Array;
     }
   | { readonly kind: "update"; readonly room: number; readonly number: number; readonly update: Uint8Array }
-  /** The page's presence state as JSON; empty to remove it. */
+  /** The client's presence state as JSON; empty to remove it. */
   | { readonly kind: "present"; readonly room: number; readonly state: string }
   | { readonly kind: "leave"; readonly room: number }
   | { readonly kind: "ping" }
@@ -29,8 +29,8 @@ export type ToServer =
     };
 
 /** Messages from a server. */
-export type ToPage =
-  /** The server's version, and an update with the changes that the page lacks; empty if there are none. */
+export type ToClient =
+  /** The server's version, and an update with the changes that the client lacks; empty if there are none. */
   | {
       readonly kind: "joined";
       readonly room: number;
@@ -42,7 +42,7 @@ export type ToPage =
   /** The update with this number is on disk, as are those that arrived before it. */
   | { readonly kind: "stored"; readonly room: number; readonly number: number }
   /**
-   * The presence state of a page; empty when the page has left. A message with the receiver's own replica id names the
+   * The presence state of a client; empty when the client has left. A message with the receiver's own replica id names the
    * receiver's user. An empty replica id means that the server has no `authorize`. Earlier clients ignore both.
    */
   | {
@@ -50,7 +50,7 @@ export type ToPage =
       readonly room: number;
       readonly replica: string;
       readonly state: string;
-      /** The page's user, as named by the server. */
+      /** The client's user, as named by the server. */
       readonly user: string;
     }
   /** The room was closed. `isFinal`: joining again will not help. */
@@ -62,7 +62,7 @@ export type ToPage =
       readonly reason: string;
     }
   | { readonly kind: "pong" }
-  /** The first message to a page that has offered a subprotocol. Earlier clients offer none, and cannot read it. */
+  /** The first message to a client that has offered a subprotocol. Earlier clients offer none, and cannot read it. */
   | { readonly kind: "limits"; readonly presenceBytesMax: number }
   /** The answer to a request. `code` and `reason` are empty unless the request has failed. */
   | {
@@ -111,7 +111,7 @@ const toServer: Shapes<ToServer> = {
   request: [6, { room: uint, id: uint, method: text, body: rest }],
 };
 
-const toPage: Shapes<ToPage> = {
+const toClient: Shapes<ToClient> = {
   joined: [1, { room: uint, mayWrite: flag, version: block, update: rest }],
   update: [2, { room: uint, update: rest }],
   stored: [3, { room: uint, number: uint }],
@@ -174,5 +174,5 @@ function wire<Message extends { readonly kind: string }>(shapes: Shapes<Message>
   };
 }
 
-export const pageMessages: Wire<ToServer> = wire<ToServer>(toServer);
-export const serverMessages: Wire<ToPage> = wire<ToPage>(toPage);
+export const clientMessages: Wire<ToServer> = wire<ToServer>(toServer);
+export const serverMessages: Wire<ToClient> = wire<ToClient>(toClient);

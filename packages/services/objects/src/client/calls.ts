@@ -1,6 +1,6 @@
 import { later } from "@coterie/node-kit/web-client";
 import { GatewayError } from "./error.ts";
-import type { PageCallOptions } from "./interface.ts";
+import type { ClientCallOptions } from "./interface.ts";
 import type { Invocation, Limits, Problem, ToGateway } from "./wire.ts";
 
 const PENDING_MAX = 10_000;
@@ -44,7 +44,7 @@ export class Calls {
     this.#timeoutMs = timeoutMs;
   }
 
-  add(target: Target, invocation: Invocation, options: PageCallOptions): Promise<unknown> {
+  add(target: Target, invocation: Invocation, options: ClientCallOptions): Promise<unknown> {
     const { signal, timeoutMs = this.#timeoutMs } = options;
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();

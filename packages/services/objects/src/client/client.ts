@@ -10,8 +10,8 @@ import {
   type Limits,
   PROTOCOL,
   type Problem,
+  type ToClient,
   type ToGateway,
-  type ToPage,
 } from "./wire.ts";
 
 const CLOSED: Problem = { code: "closed", message: "The client was closed." };
@@ -124,9 +124,9 @@ class Client implements Session {
   }
 
   #receive(text: string): void {
-    let message: ToPage;
+    let message: ToClient;
     try {
-      message = { ...(decode(text) as ToPage) };
+      message = { ...(decode(text) as ToClient) };
     } catch {
       return this.reconnect();
     }

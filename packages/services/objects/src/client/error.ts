@@ -1,6 +1,6 @@
 import type { Problem, ProblemCode } from "./wire.ts";
 
-/** A page's call has failed, or the page cannot use an object. */
+/** A client's call has failed, or the client cannot use an object. */
 export class GatewayError extends Error {
   override readonly name = "GatewayError";
   readonly code: ProblemCode;

@@ -3,7 +3,7 @@ import { copy } from "../core/json.ts";
 import type { AnyDefinition } from "../definition.ts";
 import type { Calls, Sender } from "./calls.ts";
 import { GatewayError } from "./error.ts";
-import type { ConnectOptions, OpenOptions, PageCallOptions, Status } from "./interface.ts";
+import type { ClientCallOptions, ConnectOptions, OpenOptions, Status } from "./interface.ts";
 import type { ChannelEvent, Invocation, Problem } from "./wire.ts";
 
 const RETRY_MS = 250;
@@ -25,7 +25,7 @@ export interface Session extends Sender {
   reconnect(): void;
 }
 
-/** An object that a page has open. It opens a new channel after each reconnect, and continues after its last broadcast. */
+/** An object that a client has open. It opens a new channel after each reconnect, and continues after its last broadcast. */
 export class OpenObject {
   status: Status = "connecting";
   error: GatewayError | undefined;
@@ -62,7 +62,7 @@ export class OpenObject {
     return this.status === "online" ? this.#channel : undefined;
   }
 
-  async call(method: string, argument?: unknown, options: PageCallOptions = {}): Promise<unknown> {
+  async call(method: string, argument?: unknown, options: ClientCallOptions = {}): Promise<unknown> {
     if (this.status === "closed") throw this.error;
     return this.#session.calls.add(this, invocation(method, argument), options);
   }

@@ -1,4 +1,4 @@
-// The messages between a page and the gateway. Each is one WebSocket text message, in the format of `core/json.ts`.
+// The messages between a client and the gateway. Each is one WebSocket text message, in the format of `core/json.ts`.
 
 export const PROTOCOL = "coterie.objects.1";
 /** Like `PROTOCOL`, but the page first proves its origin. */
@@ -91,21 +91,21 @@ export interface Invocation {
   readonly argument?: unknown;
 }
 
-/** A `channel` is one attempt to open an object. A page never reuses its number, so late messages cannot be mistaken. */
+/** A `channel` is one attempt to open an object. A client never reuses its number, so late messages cannot be mistaken. */
 export interface Open {
   readonly kind: "open";
   readonly channel: number;
   readonly type: string;
   readonly name: string;
   readonly token: string;
-  /** 128 random bits that only the page knows. They are part of the id of each call. */
+  /** 128 random bits that only the client knows. They are part of the id of each call. */
   readonly session: string;
-  /** The last broadcast that the page has. */
+  /** The last broadcast that the client has. */
   readonly after?: number | undefined;
-  /** The `historyId` of the store from which the page has its data. Earlier releases neither send nor read it. */
+  /** The `historyId` of the store from which the client has its data. Earlier releases neither send nor read it. */
   readonly history?: string | undefined;
   readonly load?: Invocation | undefined;
-  /** The page reads values that are not JSON. */
+  /** The client reads values that are not JSON. */
   readonly readsRich?: boolean;
 }
 
@@ -144,10 +144,10 @@ export type ChannelEvent =
   | { readonly kind: "presence"; readonly users: readonly string[]; readonly count: number }
   | { readonly kind: "result"; readonly id: number; readonly value: unknown }
   | { readonly kind: "error"; readonly id: number; readonly problem: Problem }
-  /** With the code `unavailable`, the page opens the object again. */
+  /** With the code `unavailable`, the client opens the object again. */
   | { readonly kind: "closed"; readonly problem: Problem };
 
-export type ToPage =
+export type ToClient =
   | (ChannelEvent & { readonly channel: number })
   | ({ readonly kind: "limits" } & Limits)
   | { readonly kind: "pong" };

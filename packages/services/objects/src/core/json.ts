@@ -22,7 +22,7 @@ export function encode(value: unknown, what: string, bytesMax: number = Number.P
 /** Like `encode`, for a value that will be stored inside another value. */
 export const encodePart = (value: unknown, what: string): string => textOf(value, what, depthMax);
 
-/** Like `encode`, for a message between a page and the gateway. It accepts every value that `encode` has accepted. */
+/** Like `encode`, for a message between a client and the gateway. It accepts every value that `encode` has accepted. */
 export const encodeMessage = (message: object): string =>
   textOf(message, "The message", depthMax + 2 * envelopeDepth);
 

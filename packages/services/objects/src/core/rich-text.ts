@@ -1,5 +1,5 @@
 // The text of a value that JSON cannot represent: `~`, followed by JSON in which an object with a single key that begins with
-// `~` is a tag, such as `{"~bigint":"7"}`. Pages use this file too.
+// `~` is a tag, such as `{"~bigint":"7"}`. Clients use this file too.
 import { kindOfValue, type ValueKind } from "@coterie/host";
 import { ObjectLimitError, ObjectValueError } from "../errors.ts";
 

@@ -3,21 +3,21 @@ import type { Invocation } from "../client/wire.ts";
 import { copy, encode } from "../core/json.ts";
 import { demandName } from "../core/keys.ts";
 import type { BrowserMethods } from "../definition.ts";
-import type { Grant, PageCaller } from "./options.ts";
-import { demandSafeArgument, demandStorableOutput } from "./page-values.ts";
+import { demandSafeArgument, demandStorableOutput } from "./client-values.ts";
+import type { GatewayCaller, Grant } from "./options.ts";
 
 const USER_LENGTH_MAX = 256;
 const ISSUES_MAX = 5;
 
 /** A grant that has been checked. */
 export interface Access {
-  readonly caller: PageCaller;
+  readonly caller: GatewayCaller;
   /** Undefined: all methods of `browser`. */
   readonly methods: readonly string[] | undefined;
   readonly expiresInMs: number | undefined;
 }
 
-/** Checks the result of `authorize`. Returns undefined if the page has no rights. Throws if the result is not a grant. */
+/** Checks the result of `authorize`. Returns undefined if the client has no rights. Throws if the result is not a grant. */
 export function accessOf(result: Grant["rights"] | Grant | undefined): Access | undefined {
   if (!result) return undefined;
   const grant: Grant = typeof result === "string" ? { rights: result } : result;
@@ -30,7 +30,7 @@ export function accessOf(result: Grant["rights"] | Grant | undefined): Access | 
   if (!((expiresInMs ?? 1) > 0)) return undefined;
   if (user.length > USER_LENGTH_MAX)
     throw new TypeError(`authorize has returned a user with more than ${USER_LENGTH_MAX} characters.`);
-  const caller = copy({ user, rights, data }, "The grant") as PageCaller;
+  const caller = copy({ user, rights, data }, "The grant") as GatewayCaller;
   return { caller, methods: methods && [...methods], expiresInMs };
 }
 
@@ -47,7 +47,7 @@ export function isSameAccess(a: Access, b: Access): boolean {
   return encode([a.caller, a.methods], "The grant") === encode([b.caller, b.methods], "The grant");
 }
 
-/** Returns the arguments for the method. Throws `GatewayError` if the page may not call it, or if the schema rejects the argument. */
+/** Returns the arguments for the method. Throws `GatewayError` if the client may not call it, or if the schema rejects the argument. */
 export async function checkedArguments(
   browser: BrowserMethods,
   access: Access,

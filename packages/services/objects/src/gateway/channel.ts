@@ -5,7 +5,7 @@ import type { Chosen } from "@coterie/host";
 import { callAuthorize, type Later } from "@coterie/node-kit/web-server";
 import { historyId, StoreLimitError } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
-import type { Call, ChannelEvent, Invocation, Open, Problem, ToPage } from "../client/wire.ts";
+import type { Call, ChannelEvent, Invocation, Open, Problem, ToClient } from "../client/wire.ts";
 import type { BrowserMethods, Objects } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
 import { type Access, accessOf, checkedArguments, demandValidName, isSameAccess } from "./access.ts";
@@ -14,7 +14,7 @@ import { type PresenceLists, presencePrefix } from "./presence-lists.ts";
 import type { PresenceWriter } from "./presence-writer.ts";
 import { problemOf, UNAVAILABLE } from "./problems.ts";
 
-/** A user stays present for this long while the page brings a new token. */
+/** A user stays present for this long while the client brings a new token. */
 const RENEWAL_MS = 1_000;
 
 /** What the connections of a gateway share. */
@@ -28,18 +28,18 @@ export interface GatewayParts {
 }
 
 /** A channel's connection. */
-export interface Page {
+export interface Client {
   readonly request: IncomingMessage;
-  /** Whether too many bytes wait for the page. */
+  /** Whether too many bytes wait for the client. */
   readonly isFull: boolean;
-  send(message: ToPage): void;
+  send(message: ToClient): void;
   /** Resolves when the outbox has room again, or when the signal is aborted. */
   whenDrained(signal: AbortSignal): Promise<void>;
 }
 
-/** One object that a page has open: its rights, calls, broadcasts and presence. */
+/** One object that a client has open: its rights, calls, broadcasts and presence. */
 export class Channel {
-  readonly #page: Page;
+  readonly #client: Client;
   readonly #open: Open;
   readonly #parts: GatewayParts;
   readonly #closed = new AbortController();
@@ -50,9 +50,9 @@ export class Channel {
   /** Schemas may be asynchronous. Calls are validated one after another, so that they keep their order. */
   #validated: Promise<unknown> = Promise.resolve();
 
-  constructor(page: Page, open: Open, parts: GatewayParts, onClose: () => void) {
+  constructor(client: Client, open: Open, parts: GatewayParts, onClose: () => void) {
     const { definitions } = parts.objects;
-    this.#page = page;
+    this.#client = client;
     this.#open = open;
     this.#parts = parts;
     this.#browser = Object.hasOwn(definitions, open.type) ? definitions[open.type]!.browser : undefined;
@@ -100,7 +100,7 @@ export class Channel {
       const args = await validated;
       this.#signal.throwIfAborted();
       const value = await this.#parts.objects.call(type, name, method, args, {
-        // Other pages do not know the session, so they cannot ask for this call's result.
+        // Other clients do not know the session, so they cannot ask for this call's result.
         id: `page-${createHash("sha256").update(`${session} ${id} ${method}`).digest("base64url").slice(0, 22)}`,
         ageMs,
         caller: access.caller,
@@ -142,16 +142,16 @@ export class Channel {
   async #authorize(): Promise<Access | undefined> {
     const { type, name, token } = this.#open;
     const { later, options } = this.#parts;
-    const visit = { type, name, token, request: this.#page.request };
+    const visit = { type, name, token, request: this.#client.request };
     return accessOf(await callAuthorize(later, async () => options.authorize(visit)));
   }
 
-  /** Reads broadcasts only as fast as the page does, so those of a slow page stay in the store. */
+  /** Reads broadcasts only as fast as the client does, so those of a slow client stay in the store. */
   async #follow(access: Access): Promise<void> {
     const { type, name, load } = this.#open;
     let { after } = this.#open;
     const history = await this.#history();
-    // After a restore, the page may have data that the store has lost, and the same numbers name other broadcasts.
+    // After a restore, the client may have data that the store has lost, and the same numbers name other broadcasts.
     if (history !== undefined && history !== (this.#open.history ?? history)) {
       this.#send({ kind: "gap" });
       after = undefined;
@@ -177,14 +177,14 @@ export class Channel {
       } catch (error) {
         if (!(error instanceof BroadcastsLostError)) throw error;
         this.#send({ kind: "gap" });
-        // The object is faster than a load. The page tries again after a pause.
+        // The object is faster than a load. The client tries again after a pause.
         if (isAfterGap) return;
         after = undefined;
       }
     }
   }
 
-  /** Undefined if the store is too full to record its history id. Pages must still be able to read and delete data. */
+  /** Undefined if the store is too full to record its history id. Clients must still be able to read and delete data. */
   async #history(): Promise<string | undefined> {
     try {
       return await historyId(this.#parts.objects, { signal: this.#signal });
@@ -195,7 +195,7 @@ export class Channel {
     }
   }
 
-  /** Sends the result of the page's `load`. Returns the number of the last broadcast that the result includes. */
+  /** Sends the result of the client's `load`. Returns the number of the last broadcast that the result includes. */
   async #load(access: Access, load: Invocation, history: string | undefined): Promise<number> {
     const { type, name } = this.#open;
     const args = await checkedArguments(this.#browser!, access, load);
@@ -211,7 +211,7 @@ export class Channel {
     return sequence;
   }
 
-  /** Returns a function that removes the user again. A slow page gets only the latest list. */
+  /** Returns a function that removes the user again. A slow client gets only the latest list. */
   #joinPresence(user: string): () => void {
     const { objects, presenceLists, presenceWriter } = this.#parts;
     const prefix = presencePrefix(objects.prefix, this.#open.type, this.#open.name);
@@ -229,12 +229,12 @@ export class Channel {
   }
 
   async #sendInTurn(event: () => ChannelEvent): Promise<void> {
-    while (this.#page.isFull && !this.#signal.aborted) await this.#page.whenDrained(this.#signal);
+    while (this.#client.isFull && !this.#signal.aborted) await this.#client.whenDrained(this.#signal);
     this.#send(event());
   }
 
   #send(event: ChannelEvent): void {
-    if (!this.#signal.aborted) this.#page.send({ ...event, channel: this.#open.channel });
+    if (!this.#signal.aborted) this.#client.send({ ...event, channel: this.#open.channel });
   }
 
   #problemOf(error: unknown): Problem {

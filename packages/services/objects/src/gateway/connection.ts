@@ -1,12 +1,12 @@
 import type { IncomingMessage } from "node:http";
 import { Heartbeat, POLICY, RESTART, SILENCE_MS_MAX } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
-import type { Call, Open, Problem, ToPage } from "../client/wire.ts";
+import type { Call, Open, Problem, ToClient } from "../client/wire.ts";
 import { encodeMessage, isRich } from "../core/json.ts";
-import { Channel, type GatewayParts, type Page } from "./channel.ts";
+import { Channel, type Client, type GatewayParts } from "./channel.ts";
 import { parseMessage } from "./parse.ts";
 
-/** How long a page has to confirm that the connection is closed. */
+/** How long a client has to confirm that the connection is closed. */
 const CLOSE_MS = 1_000;
 const TRY_AGAIN: Problem = {
   code: "unavailable",
@@ -17,14 +17,14 @@ const JSON_ONLY: Problem = {
   message: "The object has sent a value that is not JSON, and this page reads only JSON. Reload the page.",
 };
 
-/** One page's WebSocket. It bounds what the page can make the server hold. */
-export class Connection implements Page {
+/** One client's WebSocket. It bounds what the client can make the server hold. */
+export class Connection implements Client {
   readonly channels: Map<number, Channel> = new Map();
   readonly request: IncomingMessage;
   readonly #socket: WebSocket;
   readonly #parts: GatewayParts;
   readonly #heartbeat: Heartbeat;
-  /** Channels and calls count until their work has ended, even if the page has closed them. */
+  /** Channels and calls count until their work has ended, even if the client has closed them. */
   #runningChannels = 0;
   #runningCalls = 0;
   readonly #waitingForRoom = new Set<() => void>();
@@ -62,10 +62,10 @@ export class Connection implements Page {
     return this.bufferedBytes > this.#parts.options.outboxBytesMax;
   }
 
-  send(message: ToPage): void {
+  send(message: ToClient): void {
     if (this.#isClosed) return;
     const text = encodeMessage(message);
-    // An older page would reconnect, and get the same message again.
+    // An older client would reconnect, and get the same message again.
     if (isRich(text) && !this.#readsRich && "channel" in message)
       return this.channels.get(message.channel)?.close(JSON_ONLY);
     this.#socket.send(text, this.#written);
@@ -90,7 +90,7 @@ export class Connection implements Page {
 
   readonly #written = (): void => {
     if (!this.#socket.isPaused || this.isFull) return;
-    // A paused socket receives no pongs, but the page has read data.
+    // A paused socket receives no pongs, but the client has read data.
     this.#heartbeat.markAlive();
     this.#socket.resume();
     for (const done of [...this.#waitingForRoom]) done();
@@ -130,7 +130,7 @@ export class Connection implements Page {
     if (this.#runningCalls >= this.#parts.options.callsMax)
       return this.send({ kind: "error", channel, id, problem: TRY_AGAIN });
     this.#runningCalls++;
-    // If the channel has been closed in the meantime, the page sends the call again on its next channel.
+    // If the channel has been closed in the meantime, the client sends the call again on its next channel.
     await this.channels.get(channel)?.call(call);
     this.#runningCalls--;
   }

@@ -1,3 +1,10 @@
-export type { GatewayOptions, Grant, PageCaller, Visit } from "./options.ts";
+export type {
+  GatewayCaller,
+  /** @deprecated Use `GatewayCaller`. */
+  GatewayCaller as PageCaller,
+  GatewayOptions,
+  Grant,
+  Visit,
+} from "./options.ts";
 export { RefusedError } from "./refused.ts";
 export { type Gateway, serveObjects } from "./serve.ts";

@@ -26,7 +26,7 @@ export interface Grant {
 }
 
 /** `object.caller` in a method that a client has called. */
-export interface PageCaller {
+export interface GatewayCaller {
   readonly user: string;
   readonly rights: Grant["rights"];
   readonly data?: unknown;

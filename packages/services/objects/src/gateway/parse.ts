@@ -4,7 +4,7 @@ import { decode } from "../core/json.ts";
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 const isText = (value: unknown): value is string => typeof value === "string";
 
-/** Reads a page's message; undefined if it is malformed. */
+/** Reads a client's message; undefined if it is malformed. */
 export function parseMessage(text: string): ToGateway | undefined {
   try {
     const message = decode(text) as ReturnType<typeof JSON.parse>;

@@ -17,7 +17,7 @@ export function presencePrefix(prefix: string, type: string, name: string): stri
   return `${prefix}presence/${JSON.stringify([type, name])}/`;
 }
 
-/** Follows which users are connected to objects, through any gateway. All pages of an object share one watch. */
+/** Follows which users are connected to objects, through any gateway. All clients of an object share one watch. */
 export class PresenceLists {
   readonly #watches = new Map<string, PresenceWatch>();
   readonly #create: (prefix: string) => PresenceWatch;

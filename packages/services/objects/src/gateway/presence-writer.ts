@@ -8,7 +8,7 @@ const REVOKE_MS = 1_000;
 interface Presence {
   readonly prefix: string;
   readonly user: string;
-  pages: number;
+  clients: number;
   /** The lease under which the key was written. */
   lease?: Lease;
 }
@@ -37,13 +37,13 @@ export class PresenceWriter {
     this.#ttlMs = ttlMs;
   }
 
-  /** Adds a page of a user. Returns a function that removes it. */
+  /** Adds a client of a user. Returns a function that removes it. */
   add(prefix: string, user: string): () => void {
-    const presence = this.#present.get(prefix + user) ?? { prefix, user, pages: 0 };
+    const presence = this.#present.get(prefix + user) ?? { prefix, user, clients: 0 };
     this.#present.set(prefix + user, presence);
-    if (presence.pages++ === 0) this.#change(presence);
+    if (presence.clients++ === 0) this.#change(presence);
     return () => {
-      if (--presence.pages === 0) this.#change(presence);
+      if (--presence.clients === 0) this.#change(presence);
     };
   }
 
@@ -56,7 +56,7 @@ export class PresenceWriter {
   }
 
   #change(presence: Presence): void {
-    if (presence.pages === 0 && presence.lease === undefined) {
+    if (presence.clients === 0 && presence.lease === undefined) {
       this.#present.delete(presence.prefix + presence.user);
       this.#changed.delete(presence);
     } else this.#changed.add(presence);
@@ -83,12 +83,12 @@ export class PresenceWriter {
     const steps = [];
     for (const presence of this.#changed) {
       if (steps.length === KEYS_PER_TRANSACTION) break;
-      const { prefix, user, pages } = presence;
+      const { prefix, user, clients } = presence;
       const key = `${prefix}${lease.id}/${user}`;
       this.#changed.delete(presence);
       presence.lease = lease;
-      if (pages === 0) this.#present.delete(prefix + user);
-      steps.push(pages === 0 ? { delete: key } : { put: key, value: user, lease });
+      if (clients === 0) this.#present.delete(prefix + user);
+      steps.push(clients === 0 ? { delete: key } : { put: key, value: user, lease });
     }
     await this.#store.txn({ do: steps }, { signal: this.#closed.signal });
   }

@@ -9,7 +9,7 @@ export const UNAVAILABLE: Problem = {
   message: "The object is not available at the moment.",
 };
 
-/** What a page may know about an error. Only messages that were written for pages are passed on. */
+/** What a client may know about an error. Only messages that were written for clients are passed on. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof GatewayError) return { code: error.code, message: error.message };
   const mayCommit = (error as { readonly mayCommit?: unknown } | undefined)?.mayCommit === true;

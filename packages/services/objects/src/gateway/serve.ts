@@ -14,12 +14,12 @@ import { PresenceWriter } from "./presence-writer.ts";
 const OVERLOADED = 1013;
 const WARN_EVERY_MS = 1_000;
 
-/** Serves objects to pages. */
+/** Serves objects to clients. */
 export interface Gateway extends AsyncDisposable {
   /** Handles the event `upgrade` of an HTTP server. It needs no `this`. */
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
   /**
-   * Calls `authorize` again for this gateway's pages that match all given fields. If a page's grant has changed, the page must
+   * Calls `authorize` again for this gateway's clients that match all given fields. If a client's grant has changed, the client must
    * open the object again, with a new token.
    */
   reauthorize(select?: {
@@ -30,7 +30,7 @@ export interface Gateway extends AsyncDisposable {
   metrics(): { readonly connections: number; readonly openObjects: number; readonly bufferedBytes: number };
 }
 
-/** Lets pages call the methods that definitions list in `browser`, and follow broadcasts. Other types stay hidden. */
+/** Lets clients call the methods that definitions list in `browser`, and follow broadcasts. Other types stay hidden. */
 export function serveObjects<Types extends Definitions>(
   objects: Objects<Types>,
   options: GatewayOptions = {},

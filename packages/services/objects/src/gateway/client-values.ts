@@ -4,7 +4,7 @@ import { encodePart } from "../core/json.ts";
 /** A recursive schema would overflow the stack on a deeper argument. */
 const DEPTH_MAX = 200;
 
-/** Checks what a page has sent, before a schema sees it. Throws `GatewayError`. */
+/** Checks what a client has sent, before a schema sees it. Throws `GatewayError`. */
 export function demandSafeArgument(argument: unknown): void {
   demandSafe(argument, "The argument", true);
 }
@@ -20,10 +20,10 @@ export function demandStorableOutput(output: unknown): void {
 }
 
 /**
- * Refuses `NaN` and `Infinity`, which many schemas take for numbers. In a page's message, an object occurs twice only through
+ * Refuses `NaN` and `Infinity`, which many schemas take for numbers. In a client's message, an object occurs twice only through
  * a reference. References are refused, because a few of them can stand for a value of any size.
  */
-function demandSafe(root: unknown, what: string, isFromPage: boolean): void {
+function demandSafe(root: unknown, what: string, isFromClient: boolean): void {
   const seen = new Set<object>();
   const path: unknown[] = [];
   const refuse = (found: string): never => {
@@ -36,7 +36,7 @@ function demandSafe(root: unknown, what: string, isFromPage: boolean): void {
   const visit = (value: unknown): void => {
     if (typeof value === "number" && !Number.isFinite(value)) refuse(String(value));
     if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
-    if (seen.has(value)) return isFromPage ? refuse("a cycle") : undefined;
+    if (seen.has(value)) return isFromClient ? refuse("a cycle") : undefined;
     seen.add(value);
     if (path.length >= DEPTH_MAX) refuse(`more than ${DEPTH_MAX} levels`);
     const members = Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value;

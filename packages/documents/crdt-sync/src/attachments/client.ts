@@ -1,11 +1,11 @@
-/** Attachments of a document, for pages. */
+/** Attachments of a document, for clients. */
 
 import { InvalidArgumentError } from "@coterie/crdt";
 import { isBytes } from "@coterie/node-kit";
 import type { Room } from "../client/interface.ts";
 import { type RequestWait, requestIn } from "../client/requests.ts";
 
-/** Files that the server stores next to a document. A page fetches one only when it asks for it. */
+/** Files that the server stores next to a document. A client fetches one only when it asks for it. */
 export interface RoomAttachments {
   /**
    * Uploads a file, and resolves with its id once it is on the server's disk. Write the id into the document. The id is the
