@@ -13,12 +13,11 @@ const stamp = join(root, "node_modules/.coterie-ready");
 /** A hash of everything that the installation and the generated code depend on. */
 function fingerprint() {
   const hash = createHash("sha256").update(readFileSync(join(root, "pnpm-lock.yaml")));
-  for (const folder of projectFolders()) {
-    const proto = join(root, folder, "proto");
-    if (!existsSync(proto)) continue;
-    hash.update(`${folder} ${existsSync(join(proto, "../src/gen"))}`);
-    for (const file of readdirSync(proto).sort()) hash.update(readFileSync(join(proto, file)));
-  }
+  for (const folder of projectFolders())
+    for (const inputs of [join(root, folder, "proto"), join(root, folder, "src/script")].filter(existsSync)) {
+      hash.update(`${folder} ${existsSync(join(root, folder, "src/gen"))}`);
+      for (const file of readdirSync(inputs).sort()) hash.update(readFileSync(join(inputs, file)));
+    }
   return hash.digest("hex");
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Answer } from "../answer.ts";
-import { script } from "./script.ts";
+import { script } from "../gen/script.ts";
 import { style } from "./style.ts";
 
 const icon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">
