@@ -41,3 +41,24 @@ test("a bundle for the browser drives a core where there is no Node.js", async (
   });
   t.like(heard, { type: "heard", from: "b", n: 3 });
 });
+
+// If a module is also imported dynamically, esbuild initializes it in the module that has `export *` for it. That module must
+// be listed under `sideEffects` in its manifest, because esbuild would drop it otherwise.
+test("a bundle for Node.js initializes the names that an entry only re-exports", async (t) => {
+  const contents = `
+    import { OptionError } from "@coterie/host";
+    import { FOREIGN_ORIGIN } from "@coterie/service-kit/page-server";
+    export const found = [new OptionError("no").message, FOREIGN_ORIGIN.code];
+    export const load = () => import("@coterie/node-kit/web-server");`;
+  const { outputFiles } = await build({
+    stdin: { contents, resolveDir: `${import.meta.dirname}/../../service-kit` },
+    bundle: true,
+    write: false,
+    platform: "node",
+    external: ["zeromq"],
+    conditions: ["@coterie/source"],
+    format: "esm",
+  });
+  const { found } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0]!.text)}`);
+  t.deepEqual(found, ["no", "FOREIGN_ORIGIN"]);
+});
