@@ -5,5 +5,6 @@ import "./on-disk.cases.ts";
 import "./repairs.cases.ts";
 import "./replica.cases.ts";
 import "./simple.cases.ts";
+import "./snapshot-records.cases.ts";
 import "./topics.cases.ts";
 import "./values.cases.ts";

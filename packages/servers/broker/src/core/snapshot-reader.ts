@@ -1,4 +1,4 @@
-import { values } from "@coterie/state-machine";
+import { snapshotRecords, values } from "@coterie/state-machine";
 import { Reader } from "../amqp/reader.ts";
 import { readTable, type Table } from "../amqp/table.ts";
 import { Exchange } from "./exchange.ts";
@@ -22,7 +22,7 @@ import type {
 } from "./snapshot-records.ts";
 import type { State } from "./state.ts";
 
-const records = values<StoredRecord>();
+const { read } = snapshotRecords(values<StoredRecord>(), "big-endian");
 
 /** Restores the state from a snapshot or from a node's own checkpoint. Throws if the bytes are neither. */
 export async function readSnapshot(
@@ -187,25 +187,4 @@ function restoreSegments(state: State, record: StoredSegments, overflow: Durable
     const [count, bytes] = [reader.u32(), reader.u64()];
     queue.addSegment(record.lane, { segment: overflow.readLocation(reader), count, bytes });
   }
-}
-
-async function* read(chunks: AsyncIterable<Uint8Array>): AsyncIterable<StoredRecord> {
-  let parts: Uint8Array[] = [];
-  let length = 0;
-  for await (const chunk of chunks) {
-    parts.push(new Uint8Array(chunk));
-    length += chunk.length;
-    // Joins the chunks of a long record only once, when all of them have arrived.
-    if (parts[0]!.length >= 4 && length < 4 + Buffer.from(parts[0]!).readUInt32BE(0)) continue;
-    const whole = Buffer.concat(parts);
-    let at = 0;
-    while (length - at >= 4 && length - at - 4 >= whole.readUInt32BE(at)) {
-      const end = at + 4 + whole.readUInt32BE(at);
-      yield records.decode(whole.subarray(at + 4, end));
-      at = end;
-    }
-    parts = at === length ? [] : [whole.subarray(at)];
-    length -= at;
-  }
-  if (length > 0) throw new Error("The snapshot ends in the middle of a record: it is damaged.");
 }

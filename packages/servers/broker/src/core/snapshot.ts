@@ -1,4 +1,4 @@
-import { values } from "@coterie/state-machine";
+import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { Writer } from "../amqp/writer.ts";
 import { bodyBytes, type PackedSegment, type Parts } from "./lane.ts";
 import { type Message, packMessages, sizeOf } from "./message.ts";
@@ -8,7 +8,7 @@ import { metadataRecords } from "./snapshot-metadata.ts";
 import type { StoredMessages, StoredRecord } from "./snapshot-records.ts";
 import type { State } from "./state.ts";
 
-const records = values<StoredRecord>();
+const { framed } = snapshotRecords(values<StoredRecord>(), "big-endian");
 
 /** A snapshot of the state as of this call. The state may change while the snapshot is being written. */
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
@@ -72,20 +72,12 @@ export function timedRecords(state: State): Iterable<StoredRecord> {
   );
   return (function* () {
     yield* mqtt;
-    for (const some of inBatches(delayed))
+    for (const some of batches(delayed, defaultSegmentBytes, sizeOf))
       yield { places: some.map(({ place }) => place), delayed: packMessages(some) };
     for (const { messages, ...queue } of queues)
-      for (const some of inBatches(messages)) yield { ...queue, early: packMessages(some) };
+      for (const some of batches(messages, defaultSegmentBytes, sizeOf))
+        yield { ...queue, early: packMessages(some) };
   })();
-}
-
-function* inBatches<Item extends Message>(messages: readonly Item[]): Iterable<Item[]> {
-  for (let at = 0; at < messages.length; ) {
-    const from = at;
-    for (let bytes = 0; at < messages.length && bytes < defaultSegmentBytes; at++)
-      bytes += sizeOf(messages[at]!);
-    yield messages.slice(from, at);
-  }
 }
 
 function locationsOf(packed: readonly PackedSegment[], overflow: DurableOverflow): Uint8Array {
@@ -116,11 +108,4 @@ function* messagesRecord(
   if (messages.length === 0) return;
   const size = { count: messages.length, bytes: bodyBytes(messages) };
   yield framed({ ...lane, isReturned, ...size, messages: packMessages(messages) });
-}
-
-function framed(record: StoredRecord): Uint8Array {
-  const bytes = records.encode(record);
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(bytes.length);
-  return Buffer.concat([length, bytes]);
 }

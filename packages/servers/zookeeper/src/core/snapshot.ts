@@ -1,5 +1,4 @@
-import { values } from "@coterie/state-machine";
-import { Frames, frameOf } from "../jute/frames.ts";
+import { snapshotRecords, values } from "@coterie/state-machine";
 import { type Session, Sessions } from "./sessions.ts";
 import { Tree } from "./tree.ts";
 import { noChildren, type StoredNode } from "./znode.ts";
@@ -22,7 +21,7 @@ interface Head {
 }
 
 const nodesInRecord = 1_000;
-const records = values<Head | readonly StoredNode[]>();
+const { framed, read } = snapshotRecords(values<Head | readonly StoredNode[]>(), "big-endian");
 
 /** A snapshot of the state as of this call. */
 export function writeSnapshot({ tree, sessions, zxid, sweptAt }: State): Iterable<Uint8Array> {
@@ -41,8 +40,6 @@ export function writeSnapshot({ tree, sessions, zxid, sweptAt }: State): Iterabl
   })();
 }
 
-const framed = (record: Head | readonly StoredNode[]): Uint8Array => frameOf(records.encode(record));
-
 export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<State> {
   const state: State = { tree: new Tree(), sessions: new Sessions(), zxid: 0, sweptAt: 0 };
   for await (const record of read(chunks))
@@ -53,13 +50,4 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<S
       for (const [id, session] of record.sessions) state.sessions.restore(id, session);
     } else for (const [path, node] of record) state.tree.put(path, { ...node, children: noChildren });
   return state;
-}
-
-async function* read(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Head | readonly StoredNode[]> {
-  const frames = new Frames(2 ** 31);
-  for await (const chunk of chunks) {
-    frames.add(Buffer.from(chunk));
-    for (let frame = frames.next(); frame !== undefined; frame = frames.next()) yield records.decode(frame);
-  }
-  if (!frames.isEmpty) throw new Error("The snapshot ends in the middle of a record: it is damaged.");
 }

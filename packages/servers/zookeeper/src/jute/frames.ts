@@ -19,10 +19,6 @@ export class Frames {
     return this.#length < 4 ? undefined : this.#whole().toString("latin1", 0, 4);
   }
 
-  get isEmpty(): boolean {
-    return this.#length === 0;
-  }
-
   add(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#length += chunk.length;

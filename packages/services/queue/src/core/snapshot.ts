@@ -1,4 +1,4 @@
-import { values } from "@coterie/state-machine";
+import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
 import { addConsumer } from "./dispatch.ts";
 import { type Message, sizeOf, unrelated } from "./message.ts";
@@ -64,7 +64,7 @@ type StoredRecord =
 const recordBytes = 262_144;
 const idBytes = 50;
 
-const records = values<StoredRecord>();
+const { framed, read } = snapshotRecords(values<StoredRecord>(), "little-endian");
 
 const usual: Omit<Message, "id" | "queue" | "body"> = {
   priority: 0,
@@ -113,29 +113,15 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
   return (function* () {
     yield Buffer.concat(frames);
     for (const [idsOf, generation, tree, shapes] of ids)
-      for (const batch of batches(tree.entries(), ([id]) => id.length + idBytes))
+      for (const batch of batches(tree.entries(), recordBytes, ([id]) => id.length + idBytes))
         yield framed({
           idsOf,
           generation,
           ids: batch.map(([id, root]) => (shapes.has(root) ? [id, root, shapes.get(root)!] : [id, root])),
         });
-    for (const batch of batches(messages.values(), (message) => sizeOf(message) + message.error.length))
+    for (const batch of batches(messages.values(), recordBytes, (one) => sizeOf(one) + one.error.length))
       yield framed({ messages: batch.map(storedMessage) });
   })();
-}
-
-function* batches<Item>(items: Iterable<Item>, sizeOfItem: (item: Item) => number): Iterable<Item[]> {
-  let batch: Item[] = [];
-  let bytes = 0;
-  for (const item of items) {
-    batch.push(item);
-    bytes += sizeOfItem(item);
-    if (bytes < recordBytes) continue;
-    yield batch;
-    batch = [];
-    bytes = 0;
-  }
-  if (batch.length > 0) yield batch;
 }
 
 function storedSession({ held: _, consumers, ...session }: Session): StoredSession {
@@ -150,14 +136,6 @@ function storedMessage(message: Message): StoredMessage {
   };
   for (const field of fields) if (message[field] !== usual[field]) stored[field] = message[field];
   return stored as StoredMessage;
-}
-
-function framed(record: StoredRecord): Uint8Array {
-  const bytes = records.encode(record);
-  const frame = new Uint8Array(4 + bytes.length);
-  new DataView(frame.buffer).setUint32(0, bytes.length, true);
-  frame.set(bytes, 4);
-  return frame;
 }
 
 /** Throws if the snapshot is invalid. */
@@ -213,20 +191,4 @@ function takeSession(state: State, stored: StoredSession): void {
   const session: Session = { ...stored, consumers: new Map(), held: new Set() };
   state.sessions.set(session.id, session);
   for (const consumer of stored.consumers) addConsumer(state, session, { ...consumer });
-}
-
-async function* read(chunks: AsyncIterable<Uint8Array>): AsyncIterable<StoredRecord> {
-  let rest: Uint8Array = new Uint8Array();
-  for await (const chunk of chunks) {
-    rest = rest.length === 0 ? new Uint8Array(chunk) : Buffer.concat([rest, chunk]);
-    let at = 0;
-    while (rest.length - at >= 4) {
-      const length = new DataView(rest.buffer, rest.byteOffset + at).getUint32(0, true);
-      if (rest.length - at - 4 < length) break;
-      yield records.decode(rest.subarray(at + 4, at + 4 + length));
-      at += 4 + length;
-    }
-    rest = rest.subarray(at);
-  }
-  if (rest.length > 0) throw new Error("The snapshot ends within a record.");
 }

@@ -1,3 +1,4 @@
+import { batches, snapshotRecords } from "@coterie/state-machine";
 import { compact } from "./codec.ts";
 import type { KeyValue, RevisionChanges } from "./keyspace.ts";
 import { type LeaseId, leaseFields, leaseOf } from "./lease-id.ts";
@@ -50,6 +51,7 @@ const leasesInRecord = 5_000;
 const keyBytes = 30;
 
 const records = compact<StoredRecord>();
+const { framed, read } = snapshotRecords({ encode, decode }, "little-endian");
 /** The first bytes of records that contain only a list of keys. The list follows these bytes. */
 const heads = { base: headOfKeys({ base: [] }), done: headOfKeys({ done: [] }) };
 
@@ -65,7 +67,8 @@ function encode(record: StoredRecord): Uint8Array {
   return bytes ?? records.encode(record);
 }
 
-function decode(bytes: Buffer): StoredRecord {
+function decode({ buffer, byteOffset, length }: Uint8Array): StoredRecord {
+  const bytes = Buffer.from(buffer, byteOffset, length);
   const base = readKeys(heads.base, bytes);
   if (base) return { base };
   const done = readKeys(heads.done, bytes);
@@ -87,13 +90,13 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
     );
     for (let i = 0; i < stored.length; i += leasesInRecord)
       yield framed({ leases: stored.slice(i, i + leasesInRecord) });
-    for (const batch of batches(base, ({ key, value }) => key.length + value.length + keyBytes))
+    for (const batch of batches(base, chunkBytes, ({ key, value }) => key.length + value.length + keyBytes))
       yield framed({ base: batch.map(storedKey) });
     for (const done of history) yield framed(storedDone(done));
   };
   return (function* () {
     // Most revisions are small, so several records are combined into one chunk.
-    for (const chunk of batches(frames(), ({ length }) => length)) yield Buffer.concat(chunk);
+    for (const chunk of batches(frames(), chunkBytes, ({ length }) => length)) yield Buffer.concat(chunk);
   })();
 }
 
@@ -124,20 +127,6 @@ function storedDone({ revision, changes, isQuiet }: RevisionChanges): StoredReco
   return isQuiet ? { done, quiet: revision } : { done };
 }
 
-function* batches<Item>(items: Iterable<Item>, bytesOf: (item: Item) => number): Iterable<Item[]> {
-  let batch: Item[] = [];
-  let bytes = 0;
-  for (const item of items) {
-    batch.push(item);
-    bytes += bytesOf(item);
-    if (bytes < chunkBytes) continue;
-    yield batch;
-    batch = [];
-    bytes = 0;
-  }
-  if (batch.length > 0) yield batch;
-}
-
 export function storedKey({
   key,
   value,
@@ -154,14 +143,6 @@ export function keyValue([key, value, created, revision, version, lease]: Stored
   return typeof lease === "number"
     ? { key, value, created, revision, version, lease }
     : { key, value, created, revision, version, ...leaseFields(lease) };
-}
-
-function framed(record: StoredRecord): Uint8Array {
-  const bytes = encode(record);
-  const frame = new Uint8Array(4 + bytes.length);
-  new DataView(frame.buffer).setUint32(0, bytes.length, true);
-  frame.set(bytes, 4);
-  return frame;
 }
 
 /** Reads a snapshot into a new state. Throws if the snapshot is invalid. */
@@ -214,31 +195,4 @@ export function begin(head: Head, state: State): void {
   state.migration = ofMany.gift ?? undefined;
   state.reach = ofMany.reach;
   for (const piece of ofMany.taken) state.received.set(piece[0], piece);
-}
-
-async function* read(chunks: AsyncIterable<Uint8Array>): AsyncIterable<StoredRecord> {
-  let rest: Uint8Array[] = [];
-  let length = 0;
-  let wanted = 4;
-  for await (const chunk of chunks) {
-    rest.push(new Uint8Array(chunk));
-    length += chunk.length;
-    if (length < wanted) continue;
-    const bytes = Buffer.concat(rest);
-    let at = 0;
-    wanted = frameLength(bytes, at);
-    while (wanted <= bytes.length - at) {
-      yield decode(bytes.subarray(at + 4, at + wanted));
-      at += wanted;
-      wanted = frameLength(bytes, at);
-    }
-    rest = [bytes.subarray(at)];
-    length = bytes.length - at;
-  }
-  if (length > 0) throw new Error("The snapshot of a store ends within a record.");
-}
-
-/** The length of the record at this index, including the length field; 4 if the length field itself is incomplete. */
-function frameLength(bytes: Buffer, at: number): number {
-  return bytes.length - at < 4 ? 4 : 4 + bytes.readUInt32LE(at);
 }
