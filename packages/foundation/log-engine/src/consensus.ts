@@ -38,6 +38,8 @@ export interface LeaderInspection {
   readonly strangerTo: readonly NodeId[];
   /** True while this member is not part of any quorum, because its folder was restored from a copy. */
   readonly isRestoring?: boolean;
+  /** Whether `recoverQuorum` has ever replaced the group's members. */
+  readonly isRecovered?: boolean;
   /** True until the voters have confirmed that this member has forgotten no vote. Until then, it is not part of any quorum. */
   readonly isUnconfirmed?: boolean;
   /**

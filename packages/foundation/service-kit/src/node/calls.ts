@@ -10,8 +10,8 @@ export interface NodeReport {
   readonly behind: number;
 }
 
-export function openCalls(host: Host): Rpc {
-  return createRpc(host, { channel: "cluster/calls" });
+export function openCalls(host: Host, channel: string = "cluster/calls"): Rpc {
+  return createRpc(host, { channel });
 }
 
 export function nodeCall<Request, Response>(name: string): Method<Request, Response> {

@@ -17,10 +17,10 @@ export function watchFounding(host: Host, group: Group, recovery: string): Cance
   let warnAt = clock.now() + warnAfterMs;
   let cancel: Cancel = () => {};
   const check = (): void => {
-    const { voters, leader, lostDiskSeenBy, isRestoring } = group.status();
+    const { voters, leader, lostDiskSeenBy, isRestoring, isRemoved } = group.status();
     if (!group.inspect().isUnconfirmed || isRestoring) return void host.foundCluster?.(voters);
     cancel = clock.wake(clock.now() + checkEveryMs, check);
-    if (leader !== null || voters.length === 0 || clock.now() < warnAt) return;
+    if (leader !== null || voters.length === 0 || isRemoved || clock.now() < warnAt) return;
     warnAt = clock.now() + warnEveryMs;
     const others = voters.filter((voter) => voter !== id).join(", ");
     const reason = lostDiskSeenBy

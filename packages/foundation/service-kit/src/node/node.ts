@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { createHost, type Host, type HostOptions, OptionError, OutdatedFolderError } from "@coterie/host";
 import { isDamage } from "@coterie/storage";
 import type { Rpc } from "@coterie/transport";
@@ -38,6 +38,8 @@ export class RunningNode implements AsyncDisposable {
   readonly #options: NodeOptions;
   readonly #rpc: Rpc;
   readonly #closers: (() => unknown)[] = [];
+  /** Set from the deletion of damaged data until the first group has a new log. */
+  #isDiscarded = false;
   #closed: Promise<void> | undefined;
 
   /**
@@ -58,6 +60,7 @@ export class RunningNode implements AsyncDisposable {
           );
         if (await discarding.isSet(disk)) await node.#discard();
         await openParts(node);
+        await node.#endDiscard();
         return node;
       } catch (error) {
         await using _node = node;
@@ -79,12 +82,16 @@ export class RunningNode implements AsyncDisposable {
 
   /** Wraps a function such as `createRaft`, so that the node knows the groups that it opens, and guards the cluster's founding. */
   logs<Open extends OpenLog>(open: Open): Open {
-    return (async (host: Host, options: { readonly group: string }) => {
+    return (async (host: Host, options: { readonly group: string; readonly voters?: readonly string[] }) => {
       const isFirst = options.group === this.#options.group;
       const guard = isFirst && !beginsWithMajority() && { needsAllFounders: true };
-      const group = (await open(host, { ...options, ...guard } as never)) as Group;
+      // The only founder asks nobody. If its cluster has grown and it has lost its data, it must not begin a second log.
+      const isSole = isFirst && options.voters?.join() === host.id;
+      const joins = isSole && (this.#isDiscarded || !(await this.host.beginCluster!())) && { voters: [] };
+      const group = (await open(host, { ...options, ...guard, ...joins } as never)) as Group;
       this.groups.set(options.group, group);
       if (isFirst) this.defer(watchFounding(this.host, group, this.#options.recovery));
+      if (isFirst) await this.#endDiscard();
       return group;
     }) as OpenLog as Open;
   }
@@ -128,11 +135,17 @@ export class RunningNode implements AsyncDisposable {
     const { disk, id } = this.host;
     const { host, replicated } = this.#options;
     for (const folder of replicated) await rm(join(host.directory, folder), { recursive: true, force: true });
-    await disk.syncFolder("");
-    await discarding.clear(disk);
+    for (const parent of new Set(replicated.map((path) => posix.dirname(path))))
+      await disk.syncFolder(parent === "." ? "" : parent);
+    this.#isDiscarded = true;
     this.host.warn?.(
       `Node ${id} has deleted its damaged data, and fetches a good copy from the other nodes.`,
     );
+  }
+
+  async #endDiscard(): Promise<void> {
+    if (this.#isDiscarded) await discarding.clear(this.host.disk);
+    this.#isDiscarded = false;
   }
 
   /** Closes every part even if one of them throws. */

@@ -29,7 +29,7 @@ import {
 import { flushProposals, onProposeRequest } from "./proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
 import { flushReads, freshAt, leaseIndex, onQuorumRead, onReadRequest, onReadResponse } from "./reads.ts";
-import { isFromBeforeRecovery } from "./recovered-group.ts";
+import { isFromBeforeRecovery, recoveredIn } from "./recovered-group.ts";
 import {
   advanceCommit,
   noteWhetherItCounts,
@@ -134,6 +134,7 @@ export abstract class LeaderCore<
       hardStateIsDurable: persistence.stateIsDurable,
       isQuiet: quiescence.quiet,
       isUnconfirmed: identity !== null && !identity.isConfirmed,
+      isRecovered: recoveredIn(members.configuration.firstMembers) > 0,
       isRestoring: Boolean(identity?.copies?.restored),
       lostDiskSeenBy,
       strangerTo: lostDiskSeenBy,

@@ -18,7 +18,7 @@ export function withoutRecovery(firstMembers: string | undefined): string | unde
 }
 
 /** The term of the last recovery; 0 if there was none. */
-function recoveredIn(firstMembers: string | undefined): number {
+export function recoveredIn(firstMembers: string | undefined): number {
   return firstMembers?.includes(separator) ? Number(firstMembers.split(separator)[1]) : 0;
 }
 
