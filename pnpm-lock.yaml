@@ -1501,6 +1501,9 @@ importers:
 
   packages/servers/broker:
     dependencies:
+      '@coterie/console':
+        specifier: workspace:^
+        version: link:../../services/console
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
@@ -1532,9 +1535,6 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
-      '@coterie/console':
-        specifier: workspace:^
-        version: link:../../services/console
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation

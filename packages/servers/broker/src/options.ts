@@ -42,8 +42,10 @@ export interface BrokerOptions {
    * additional options.
    */
   readonly log: OpenLog;
-  /** The ids of all nodes in the cluster. */
+  /** The ids of the nodes that begin the cluster. With `join`, the ids of its current nodes. */
   readonly voters: readonly NodeId[];
+  /** Whether a node with an empty folder asks a running cluster to add it, instead of beginning a cluster. Default: false. */
+  readonly join?: boolean;
   /** The port for AMQP clients. Use 0 to pick a free port. Default: 5672. */
   readonly port?: number;
   /** The address to listen on. Default: `127.0.0.1`. */
@@ -100,6 +102,7 @@ export const optionTable: OptionTable<BrokerOptions> = {
     is: [(value) => typeof value === "function", "be a function such as createRaft"],
   },
   voters: { is: [Array.isArray, "be a list of node ids"] },
+  join: { default: false },
   port: { default: 5_672, min: 0, max: 65_535, whole: true },
   address: { default: "127.0.0.1" },
   tls: { default: null, is: [(value) => value === null || isTls(value), "be { cert, key }, each as PEM"] },

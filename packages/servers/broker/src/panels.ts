@@ -1,7 +1,7 @@
-// Panels for @coterie/console. Only its types are imported, so the broker runs without it.
+// Panels for @coterie/console.
 import { isUtf8 } from "node:buffer";
 import { inspect } from "node:util";
-import type { Panel, Row } from "@coterie/console";
+import type { Cell, Panel, Row } from "@coterie/console";
 import type { State } from "./core/state.ts";
 import { BrokerOptionError } from "./errors.ts";
 import type { Broker, MessageReport, QueueReport } from "./node/broker.ts";
@@ -10,6 +10,8 @@ import { Server } from "./node/server.ts";
 /** Messages can only be read from the head of a queue, so each page also reads the pages before it. */
 const messagesMax = 10_000;
 const bodyBytesShown = 5_000;
+/** Rates cover the time between two views of the queues, and at least this time. */
+const sampleMs = 1_000;
 
 type Warning = () => string | undefined;
 
@@ -38,21 +40,39 @@ export function brokerPanels(broker: Broker): readonly Panel[] {
   }));
 }
 
-function queueRow(queue: QueueReport): Row {
-  const { name, vhost, messages, held, consumers, bytes, published } = queue;
+type Sample = { readonly at: number; readonly queues: ReadonlyMap<string, QueueReport> };
+type Samples = readonly [older: Sample, newer: Sample];
+
+function sampleOf(broker: Server): Sample {
+  return { at: broker.clock.now(), queues: new Map(broker.queues().map((queue) => [idOf(queue), queue])) };
+}
+
+function queueRow(queue: QueueReport, [older, newer]: Samples): Row {
+  const { name, vhost, messages, held, consumers, bytes } = queue;
+  const id = idOf(queue);
   const link = { panel: "Broker messages", within: nameOf(name, vhost) };
-  const numbers = [messages, held, consumers, published].map((text) => ({ text }));
-  return { id: idOf(queue), cells: [{ text: name, link }, vhost, ...numbers, { bytes }] };
+  const numbers = [messages, held, consumers].map((text) => ({ text }));
+  const totals = (["published", "acknowledged"] as const).map((total): Cell => {
+    const [from, to] = [older, newer].map(({ queues }) => queues.get(id)?.[total] ?? Number.NaN);
+    const rate = Math.round(((to! - from!) * 1_000) / (newer.at - older.at));
+    return { text: queue[total], note: rate > 0 ? `${rate}/s` : undefined };
+  });
+  return { id, cells: [{ text: name, link }, vhost, ...numbers, ...totals, { bytes }] };
 }
 
 function queuesPanel(broker: Server, warning: Warning): Panel {
+  let samples: Samples = [sampleOf(broker), sampleOf(broker)];
   return {
     title: "Broker queues",
     section: "Broker",
     tab: "Queues",
-    columns: ["queue", "vhost", "ready", "unacknowledged", "consumers", "published", "size"],
+    columns: ["queue", "vhost", "ready", "unacknowledged", "consumers", "published", "acknowledged", "size"],
     search: "Name of a queue",
-    rows: async ({ pageOf }) => pageOf(broker.queues(), ({ name, vhost }) => `${name} ${vhost}`, queueRow),
+    async rows({ pageOf }) {
+      if (broker.clock.now() - samples[1].at >= sampleMs) samples = [samples[1], sampleOf(broker)];
+      const keyOf = ({ name, vhost }: QueueReport): string => `${name} ${vhost}`;
+      return pageOf(broker.queues(), keyOf, (queue) => queueRow(queue, samples));
+    },
     nameOf: (id) => nameOf(...queueOf(id)),
     actions: [
       {

@@ -13,16 +13,18 @@ export const smallRaft: BrokerOptions["log"] = (host, options) =>
 /** The nodes of a broker in this process, on loopback, each with its own folder. */
 export class Brokers implements AsyncDisposable {
   readonly nodes: Broker[] = [];
-  readonly #options: Partial<BrokerOptions>;
+  readonly #options: BrokerOptions;
   readonly #directory: string;
-  readonly #ids: readonly string[];
+  readonly #ids: string[];
+  /** The options that differ on nodes that were added. */
+  readonly #own: Partial<BrokerOptions>[] = [];
   readonly #hosts: Host[] = [];
   readonly #stopped: Set<number> = new Set();
 
   private constructor(directory: string, count: number, options: Partial<BrokerOptions>) {
     this.#directory = directory;
     this.#ids = ["a", "b", "c"].slice(0, count);
-    this.#options = options;
+    this.#options = { log: smallRaft, voters: [...this.#ids], port: 0, ...options };
   }
 
   static async start(count: number, options: Partial<BrokerOptions> = {}): Promise<Brokers> {
@@ -42,8 +44,7 @@ export class Brokers implements AsyncDisposable {
     for (const host of this.#hosts)
       for (const other of this.#hosts)
         if (other !== host) host.transport.connect(other.id, other.transport.address);
-    const options = { log: smallRaft, voters: this.#ids, port: 0, ...this.#options };
-    const started = await Promise.all(this.#hosts.map((host) => createBroker(host, options)));
+    const started = await Promise.all(this.#hosts.map((host) => createBroker(host, this.#options)));
     this.nodes.splice(0, this.nodes.length, ...started);
   }
 
@@ -65,12 +66,14 @@ export class Brokers implements AsyncDisposable {
       host.transport.connect(other.id, other.transport.address);
       other.transport.connect(id, host.transport.address);
     }
-    this.nodes[index] = await createBroker(host, {
-      log: smallRaft,
-      voters: this.#ids,
-      port: 0,
-      ...this.#options,
-    });
+    this.nodes[index] = await createBroker(host, { ...this.#options, ...this.#own[index] });
+  }
+
+  /** Starts a node that asks to be added. */
+  async add(id: string): Promise<void> {
+    const index = this.#ids.push(id) - 1;
+    this.#own[index] = { voters: [...this.#ids], join: true };
+    await this.startAgain(index);
   }
 
   hostOf(index: number): Host {

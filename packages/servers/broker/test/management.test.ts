@@ -2,6 +2,6 @@
 import "./definitions.cases.ts";
 import "./flags.cases.ts";
 import "./management.cases.ts";
-import "./lost-disk.cases.ts";
+import "./members.cases.ts";
 import "./management-api.cases.ts";
 import "./management-routes.cases.ts";

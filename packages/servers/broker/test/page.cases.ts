@@ -1,11 +1,12 @@
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { request } from "node:http";
+import { createServer, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import test from "ava";
-import { showQueues } from "../src/run/page.ts";
+import { queuePages } from "../src/run/page.ts";
 import { Brokers, Client } from "./brokers.ts";
 
 const post = (url: string, body: object, headers = {}) =>
@@ -15,13 +16,19 @@ const post = (url: string, body: object, headers = {}) =>
     headers: { "content-type": "application/json", ...headers },
   });
 
+async function showQueues(t, broker) {
+  const server = createServer(await queuePages(broker)).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.teardown(() => server.close().closeAllConnections());
+  return { url: `http://127.0.0.1:${(server.address() as { port: number }).port}/` };
+}
+
 test.serial(
   "the page, the JSON and the metrics show the queues, and messages can be moved and purged",
   async (t) => {
     await using brokers = await Brokers.start(1);
     const [broker] = brokers.nodes;
-    const page = await showQueues(broker!, 0, "127.0.0.1");
-    t.teardown(() => page.close());
+    const page = await showQueues(t, broker!);
     await using client = await Client.connect(broker!.address);
     const name = "<b>jobs</b>";
     await client.channel.assertQueue(name);
@@ -31,7 +38,7 @@ test.serial(
     const totals = { published: 2, delivered: 1, acknowledged: 0 };
     t.deepEqual(queues, [{ vhost: "/", name, messages: 1, held: 1, consumers: 0, bytes: 2, ...totals }]);
     t.regex(await (await fetch(`${page.url}metrics`)).text(), /^coterie_broker_held 1$/m);
-    t.regex(await (await fetch(page.url)).text(), /<title>Queues/);
+    t.regex(await (await fetch(page.url)).text(), /within=%3Cb%3Ejobs/);
     t.is((await fetch(`${page.url}toString`)).status, 404);
 
     const messages = `${page.url}messages?queue=${encodeURIComponent(name)}`;
@@ -58,8 +65,7 @@ test.serial(
 
 test.serial("other web sites can neither read messages nor delete them", async (t) => {
   await using brokers = await Brokers.start(1);
-  const page = await showQueues(brokers.nodes[0]!, 0, "127.0.0.1");
-  t.teardown(() => page.close());
+  const page = await showQueues(t, brokers.nodes[0]!);
   const purge = { queue: "q" };
   t.is((await post(`${page.url}purge`, purge, { origin: "http://elsewhere.example" })).status, 403);
   t.is((await post(`${page.url}purge`, purge, { "content-type": "text/plain" })).status, 415);
@@ -71,6 +77,7 @@ test.serial("other web sites can neither read messages nor delete them", async (
       ).end(),
     );
   t.is(await statusOf("messages?queue=q"), 403);
+  t.is(await statusOf("?panel=Broker+messages&within=q"), 403);
   t.is(await statusOf("queues", { "user-agent": "Mozilla/5.0" }), 403);
   t.is(await statusOf("metrics", { "user-agent": "Prometheus/3.0" }), 200);
 });
@@ -90,7 +97,7 @@ test.serial("the command line names the invalid option", async (t) => {
     message: /--cert \S+ada-key\.pem cannot be used/,
   });
   const error = await t.throwsAsync<Error & { stdout: string }>(run("--http", taken), {
-    message: /--http \d+ is in use: stop the program/,
+    message: new RegExp(`in use .*:${taken}\\nStop the program .*--http`),
   });
   t.is(error?.stdout, "");
 });

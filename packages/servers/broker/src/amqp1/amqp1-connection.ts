@@ -130,9 +130,9 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   }
 
   get topology(): Topology {
-    const { machine, leader, settings } = this.#server;
+    const { machine, leader, members } = this.#server;
     const vhost = machine.state.vhosts.get(this.#vhost);
-    return { vhost, leader: leader && nodeName(leader), replicas: settings.voters.map(nodeName) };
+    return { vhost, leader: leader && nodeName(leader), replicas: members.voters.map(nodeName) };
   }
 
   #login(user: string, password: string): boolean {
@@ -371,6 +371,7 @@ export class Amqp1Connection implements ClientConnection, LinkConnection {
   // --- From the server -----------------------------------------------------------------------------------------------------
 
   refuse({ message: text }: AmqpError): void {
+    if (this.#phase === "closed") return;
     this.#leave();
     this.#end({ text });
   }

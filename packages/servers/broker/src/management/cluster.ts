@@ -3,7 +3,7 @@ import { delayedType, exchangeTypes, hashType } from "../core/exchange.ts";
 import { clusterName, rabbitVersion } from "../node/login.ts";
 import type { Server } from "../node/server.ts";
 import { channelsOf, connectionsOf } from "./clients.ts";
-import { notFound } from "./http-error.ts";
+import { badRequest, notFound } from "./http-error.ts";
 import { listed, shown } from "./listing.ts";
 import { queuesOf } from "./queues.ts";
 import {
@@ -97,9 +97,10 @@ function processJson(isOwn: boolean): object {
 }
 
 function nodesOf(server: Server): readonly { readonly name: string }[] {
-  const { voters, connectionsMax, bytesMax } = server.settings;
+  const { connectionsMax, bytesMax } = server.settings;
+  const { voters, learners } = server.members;
   const { bytes = 0 } = server.metrics();
-  return [...new Set([...voters, server.id])].map((id) => {
+  return [...new Set([...voters, ...learners, server.id])].map((id) => {
     const connections = server.machine.state.nodes.get(id)?.connections.size ?? 0;
     // Monitors warn by these ratios, so they show the limit that matters here. The listening socket counts too.
     const usage = ["sockets", "fd", "proc"].flatMap((name) => [
@@ -130,6 +131,14 @@ function nodesOf(server: Server): readonly { readonly name: string }[] {
   });
 }
 
+async function removeNode({ server, params, wait }: Request): Promise<Reply> {
+  const { voters, learners } = server.members;
+  const id = [...voters, ...learners].find((id) => [id, nodeName(id)].includes(params.name)) ?? notFound();
+  const membership = server.membership ?? badRequest("The broker's log cannot change its members.");
+  const refusal = await membership.remove(id, wait);
+  return refusal === null ? noContent : badRequest(refusal);
+}
+
 function listFeatureFlags(request: Request): Reply {
   const about = { doc_url: "", state: "enabled", stability: "required", provided_by: "rabbit" };
   return listed(
@@ -148,6 +157,7 @@ export const clusterRoutes: readonly Route[] = [
     (request) =>
       shown(request, nodesOf(request.server).find(({ name }) => name === request.params.name) ?? notFound()),
   ],
+  ["DELETE nodes/:name", "administrator", removeNode],
   ["GET feature-flags", "management", listFeatureFlags],
   [
     "PUT feature-flags/:name/enable",

@@ -3,7 +3,6 @@ import type { Server } from "../node/server.ts";
 import { badRequest } from "./http-error.ts";
 import { nodeName, ok, type Reply, type Request, type Route, splitAddress } from "./route.ts";
 
-const readyMs = 3_000;
 const unitDays: Readonly<Record<string, number>> = { days: 1, weeks: 7, months: 30, years: 365 };
 
 const passed = (details: object = {}): Reply => ok({ status: "ok", ...details });
@@ -12,16 +11,9 @@ const failed = (reason: string, details: object = {}): Reply => ({
   json: { status: "failed", reason, ...details },
 });
 
-/** Passes if a majority answers, and this node votes and has applied all that the majority has committed. */
 export async function readiness(server: Server): Promise<Reply> {
-  if (server.problems.length > 0) return failed(server.problems.join(" "));
-  if (server.leader === null) return failed("The cluster has no leader.");
-  try {
-    await server.admin.catchUp({ timeoutMs: readyMs });
-    return server.awaitsVote ? failed("This node has no vote until it has caught up.") : passed();
-  } catch {
-    return failed("This node does not reach a majority, or is still catching up.");
-  }
+  const reason = await server.whyNotReady();
+  return reason === undefined ? passed() : failed(reason);
 }
 
 function alarms({ server }: Request): Reply {
@@ -35,8 +27,8 @@ function belowConnectionLimit({ server }: Request): Reply {
 
 /** Fails if the cluster would lose its majority without this node. */
 function quorumCritical({ server }: Request): Reply {
-  const { voters } = server.settings;
-  if (voters.length === 1) return passed({ reason: "single node cluster" });
+  const { voters } = server.members;
+  if (voters.join() === server.id) return passed({ reason: "single node cluster" });
   const others = voters.filter((id) => id !== server.id && server.isVoting(id));
   if (server.leader !== null && 2 * others.length > voters.length) return passed();
   return failed("All queues would lose their majority if this node stopped.", { queues: [] });

@@ -36,11 +36,11 @@ export function queueDefinition({ name, vhost, flags, settings }: Queue): object
 /** The fields that RabbitMQ has only for replicated queues. */
 function replicaJson({ server }: Request, { settings: { type, deliveryLimit } }: Queue): object {
   if (type === "classic") return {};
-  const { voters } = server.settings;
+  const { voters } = server.members;
   return {
     leader: server.leader === null ? null : nodeName(server.leader),
     members: voters.map(nodeName),
-    online: voters.filter((id) => server.machine.state.nodes.get(id)?.isOver === false).map(nodeName),
+    online: voters.filter((id) => server.hasLease(id)).map(nodeName),
     ...(type === "quorum" && {
       delivery_limit: Number.isFinite(deliveryLimit) ? deliveryLimit : "unlimited",
     }),

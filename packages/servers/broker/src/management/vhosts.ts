@@ -34,9 +34,9 @@ export function visibleVhosts(request: Request): readonly VhostReport[] {
 
 function vhostJson({ server, rates, query }: Request, vhost: VhostReport): object {
   const { totals, message_stats } = rates.of(queuesOf([vhostOf(server, vhost.name)]), query);
-  const states = server.settings.voters.map((id) => [
+  const states = server.members.voters.map((id) => [
     nodeName(id),
-    server.machine.state.nodes.get(id)?.isOver === false ? "running" : "nodedown",
+    server.hasLease(id) ? "running" : "nodedown",
   ]);
   return {
     ...vhostDefinition(vhost),

@@ -1,7 +1,16 @@
 import type { Socket } from "node:net";
-import { type Cancel, type Chosen, type Clock, endsWithin, type Host, type Wait } from "@coterie/host";
-import { readmitVoters } from "@coterie/log-engine";
-import { LogClock, VoteKeeper } from "@coterie/service-kit";
+import {
+  type Cancel,
+  type Chosen,
+  type Clock,
+  endsWithin,
+  type Host,
+  type NodeId,
+  type Wait,
+} from "@coterie/host";
+import type { ConsensusStatus } from "@coterie/log-engine";
+import { LogClock } from "@coterie/service-kit";
+import { whyNotReady } from "@coterie/service-kit/node";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
@@ -27,6 +36,7 @@ import { DiskOverflow } from "./disk-overflow.ts";
 import { type Call, InternalClient, type Reply, type RequestOptions } from "./internal-client.ts";
 import { listen } from "./listen.ts";
 import { Logins } from "./logins.ts";
+import { Membership } from "./membership.ts";
 import { entriesMax, Proposer } from "./proposer.ts";
 import type { TemporaryOverflow } from "./temporary-overflow.ts";
 
@@ -59,7 +69,8 @@ export class Server implements BrokerHandle, ClientOutput {
   readonly #paused: Set<ClientConnection> = new Set();
   readonly #blocked: Set<ClientConnection> = new Set();
   #log: BrokerLog | undefined;
-  #votes: VoteKeeper | undefined;
+  /** Undefined if the log has no elected leader. */
+  membership: Membership | undefined;
   #proposer: Proposer | undefined;
   #logClock: LogClock<undefined> | undefined;
   /** By protocol. */
@@ -96,13 +107,13 @@ export class Server implements BrokerHandle, ClientOutput {
   async start(admit: (socket: Socket) => void): Promise<void> {
     try {
       await this.join();
-      const { voters } = this.settings;
-      if (voters.length > 1) {
-        this.#votes = VoteKeeper.open(this.#host, this.#log!, { group: "broker", voters: () => voters });
-        void readmitVoters(this.#host, this.#log!, () => voters);
-      }
+      // A single node lets its lease expire, so the first entry of a new node would end its clients' connections.
+      if ("changeMembers" in this.#log! && "inspect" in this.#log)
+        this.membership = new Membership(this.#host, this.#log as never, this.settings, () =>
+          this.#renewLease(),
+        );
       // A single node replays its whole log before it accepts clients.
-      if (voters.length === 1) await this.#raiseRules();
+      if (this.#isAlone) await this.#raiseRules();
       this.#listeners.set("amqp", await listen(this.settings, admit));
     } catch (error) {
       await this[Symbol.asyncDispose]();
@@ -112,10 +123,10 @@ export class Server implements BrokerHandle, ClientOutput {
 
   /** Joins the log. After that, the server can accept clients. */
   async join(): Promise<void> {
-    const { log, voters, messageBytesMax } = this.settings;
+    const { log, voters, join, messageBytesMax } = this.settings;
     const joined = await log(this.#host, {
       group: "broker",
-      voters,
+      voters: join ? [] : voters,
       stateMachine: this.machine,
       commandBytesMax: messageBytesMax + overheadBytes,
       pendingBytesMax: 2 * (messageBytesMax + overheadBytes),
@@ -123,23 +134,24 @@ export class Server implements BrokerHandle, ClientOutput {
       journalWritesMax: entriesMax,
     });
     const proposer = new Proposer(this.#host, joined, this.machine, () => this.#resumePaused());
-    const tick = async (): Promise<void> => {
-      proposer.keepAlive();
-      await proposer.settled();
-    };
-    const clockLog = { status: () => joined.status(), propose: tick };
+    const clockLog = { status: () => joined.status(), propose: () => this.#renewLease() };
+    this.#log = joined;
+    this.#proposer = proposer;
     const logClock = new LogClock(this.#host, clockLog, undefined, () => this.machine.state);
     this.machine.onChange = () => {
       if (proposer.isSuperseded) this.#startIncarnation();
       logClock.onChange();
     };
-    this.#log = joined;
-    this.#proposer = proposer;
     this.#logClock = logClock;
     proposer.keepAlive();
     this.#tick();
     this.#removeMetrics = this.#host.measure?.("broker", () => this.metrics()) ?? (() => {});
     this.#host.failed.addEventListener("abort", () => void this[Symbol.asyncDispose](), { once: true });
+  }
+
+  #renewLease(): Promise<void> {
+    this.#proposer!.keepAlive();
+    return this.#proposer!.settled();
   }
 
   /** Activates the latest rules. If some members do not know them yet during an upgrade, the next tick tries again. */
@@ -296,8 +308,13 @@ export class Server implements BrokerHandle, ClientOutput {
     this.#measure();
     if (this.machine.state.rules < latestRules && !this.#isRaising) void this.#raiseRules();
     this.#releaseRequests();
-    const isAlone = this.settings.voters.length === 1;
-    if (isAlone || clock.now() - this.#keptAliveAt < leaseMs / 4) return;
+    const { refusal } = this.membership ?? {};
+    if (refusal !== undefined) return this.#disconnectAll(refusal);
+    // The lease of a removed node ends only with a later entry.
+    const hasOthers = [...this.machine.state.nodes.values()].some(
+      ({ id, isOver }) => id !== this.id && !isOver,
+    );
+    if ((this.#isAlone && !hasOthers) || clock.now() - this.#keptAliveAt < leaseMs / 4) return;
     this.#keptAliveAt = clock.now();
     this.#proposer!.keepAlive();
   }
@@ -307,21 +324,29 @@ export class Server implements BrokerHandle, ClientOutput {
     return this.#log?.status().leader ?? null;
   }
 
-  /** Why this node cannot do its work at the moment, such as a hanging disk or a repair. */
-  get problems(): readonly string[] {
-    return this.#host.health?.problems ?? [];
+  /** The nodes that vote, and the nodes that still catch up. A log without an elected leader keeps its first voters. */
+  get members(): Pick<ConsensusStatus, "voters" | "learners"> {
+    const { voters = this.settings.voters, learners = [] } = this.#log!.status() as Partial<ConsensusStatus>;
+    return { voters, learners };
   }
 
-  /** Whether this node has no vote yet, after a start with an empty or a restored folder. */
-  get awaitsVote(): boolean {
-    return this.#votes?.awaitsVote === true;
+  get #isAlone(): boolean {
+    const { voters, learners } = this.members;
+    return [...voters, ...learners].join() === this.id;
+  }
+
+  /** Undefined if a majority answers, and this node votes and has applied all that the majority has committed. */
+  async whyNotReady(): Promise<string | undefined> {
+    return this.membership?.refusal ?? whyNotReady(this.#host, this.#log!, this.membership?.votes);
   }
 
   /** Whether a node runs and its vote counts. For a node that does not report this, its lease decides. */
   isVoting(id: string): boolean {
-    return (
-      this.#votes?.isVoting(id) ?? (id === this.id || this.machine.state.nodes.get(id)?.isOver === false)
-    );
+    return this.membership?.votes.isVoting(id) ?? (id === this.id || this.hasLease(id));
+  }
+
+  hasLease(id: NodeId): boolean {
+    return this.machine.state.nodes.get(id)?.isOver === false;
   }
 
   get isLeader(): boolean {
@@ -366,12 +391,13 @@ export class Server implements BrokerHandle, ClientOutput {
 
   /** Starts a new incarnation and disconnects all clients, because the other nodes may have dropped the clients' state. */
   #startIncarnation(): void {
-    for (const connection of this.#connections.values())
-      connection.refuse(
-        new AmqpError(320, "this node has lost its connection to the others for too long: connect again"),
-      );
+    this.#disconnectAll("this node has lost its connection to the others for too long: connect again");
     this.#internalClient.lost();
     this.#proposer!.startIncarnation();
+  }
+
+  #disconnectAll(reason: string): void {
+    for (const connection of this.#connections.values()) connection.refuse(new AmqpError(320, reason));
   }
 
   // --- Operating the broker ------------------------------------------------------------------------------------------------
@@ -451,7 +477,7 @@ export class Server implements BrokerHandle, ClientOutput {
   async #close(): Promise<void> {
     this.#cancelTick();
     this.#removeMetrics();
-    this.#votes?.[Symbol.dispose]();
+    this.membership?.[Symbol.dispose]();
     const stopping = [...this.#listeners.values()].map((listener) => listener[Symbol.asyncDispose]());
     await Promise.all([this.#closeConnections(), ...stopping]);
     this.#internalClient.close();

@@ -5,7 +5,8 @@ export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1]
                [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]
                [--message-bytes-max BYTES] [--http PORT] [--cert FILE --key FILE [--client-ca FILE]]
                [--id NAME --peers NAME=HOST:PORT,NAME=HOST:PORT,... [--secret-file FILE | --insecure]]
-               [--listen-peers HOST:PORT] [--advertise HOST:PORT] [--user-file FILE]
+               [--listen-peers HOST:PORT] [--advertise HOST:PORT] [--user-file FILE] [--join] [--console PORT]
+coterie-broker recover DIRECTORY [--accept-loss]
 
 Runs a message broker for RabbitMQ's clients. A single node needs only a data folder. In a cluster, start each node
 with its own --id and the same --peers, the addresses that the nodes use among themselves. --secret-file encrypts the
@@ -18,7 +19,9 @@ links between nodes with a secret that they share. --insecure turns that off; us
 --definitions         imports a definitions file in RabbitMQ's format at the start; if it has users, a new broker has no guest
 --mqtt                serves MQTT clients on this port, usually 1883
 --message-bytes-max   the largest message body, the same on all nodes; default: 16777216
---http                serves a page, on this machine only, that shows queues and messages, and moves or purges them
+--console             serves web pages, on this machine only, that show queues and messages, and move or purge them
+--http                serves the same pages, and also /queues and /metrics
+--join                adds this node to the running cluster that --peers names, if its folder is empty
 --cert --key          encrypt client connections (amqps) and the HTTP API; files in PEM
 --client-ca           requires client certificates signed by this CA
 --listen-peers        where this node listens for other nodes, such as 0.0.0.0:7100; default: its entry in --peers
@@ -38,11 +41,13 @@ const options = {
   mqtt: { type: "string" },
   "message-bytes-max": { type: "string" },
   http: { type: "string" },
+  console: { type: "string" },
   cert: { type: "string" },
   key: { type: "string" },
   "client-ca": { type: "string" },
   id: { type: "string", default: "default" },
   peers: { type: "string" },
+  join: { type: "boolean", default: false },
   "listen-peers": { type: "string" },
   advertise: { type: "string" },
   insecure: { type: "boolean", default: false },
@@ -63,6 +68,7 @@ export interface Flags extends Membership {
   readonly id: string;
   readonly data: string;
   readonly insecure: boolean;
+  readonly join: boolean;
   readonly port: number;
   readonly address: string;
   readonly users: Readonly<Record<string, string>>;
@@ -78,6 +84,7 @@ export interface Flags extends Membership {
   readonly definitions: string | undefined;
   readonly mqttPort: number | undefined;
   readonly httpPort: number | undefined;
+  readonly consolePort: number | undefined;
   readonly messageBytesMax: number | undefined;
   readonly cert: string | undefined;
   readonly key: string | undefined;
@@ -90,11 +97,13 @@ export interface Flags extends Membership {
 export function parseFlags(args: readonly string[]): Flags {
   const { values } = parseArgs({ args: [...args], options });
   const { id, data, address, insecure, definitions, cert, key, help = false, vhost: vhosts = ["/"] } = values;
-  const { "user-file": userFile, "secret-file": secretFile } = values;
+  const { "user-file": userFile, "secret-file": secretFile, join } = values;
   if (insecure && secretFile !== undefined) throw new Error("Give --secret-file or --insecure, not both.");
+  if (join && peersOf(values.peers ?? "").size < 2)
+    throw new Error("--join needs --peers with this node and the nodes of the cluster.");
   const size = values["message-bytes-max"];
   return {
-    ...{ help, id, data, address, insecure, vhosts, definitions, cert, key },
+    ...{ help, id, data, address, insecure, join, vhosts, definitions, cert, key },
     ...membershipOf(id, values.peers ?? "", values["listen-peers"], values.advertise),
     clientCa: values["client-ca"],
     port: portOf("--port", values.port),
@@ -105,6 +114,7 @@ export function parseFlags(args: readonly string[]): Flags {
     management: managementOf(values.management, values["management-address"], cert !== undefined),
     mqttPort: values.mqtt === undefined ? undefined : portOf("--mqtt", values.mqtt),
     httpPort: values.http === undefined ? undefined : portOf("--http", values.http),
+    consolePort: values.console === undefined ? undefined : portOf("--console", values.console),
     messageBytesMax: size === undefined ? undefined : messageBytesOf(size),
     notices: [
       ...Object.entries(usersOf("--user", values.user ?? [])).flatMap(([name, password]) =>

@@ -2,21 +2,22 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { createHost, dataFolderOf, keysFromSecretFile, StoppedError } from "@coterie/host";
-import { createRaft } from "@coterie/raft";
+import { dataFolderOf, keysFromSecretFile, sleep } from "@coterie/host";
+import { createRaft, recoverQuorum } from "@coterie/raft";
+import { runServer, type ServerProcess } from "@coterie/service-kit/node";
 import { type Management, serveManagement } from "../management/listener.ts";
-import type { Broker } from "../node/broker.ts";
+import type { Broker, BrokerHandle } from "../node/broker.ts";
 import { createBroker } from "../node/create-broker.ts";
 import type { Server } from "../node/server.ts";
 import type { TlsOptions } from "../options.ts";
 import { loadDefinitions, readDefinitions } from "./definitions.ts";
 import { type Flags, parseFlags, usage } from "./flags.ts";
 import { ignoredVariables } from "./ignored-variables.ts";
-import { showQueues } from "./page.ts";
+import { consoleOf, queuePages } from "./page.ts";
 import { configuredUsers, warnOfGuest } from "./users.ts";
 
-const emptyFolderAdvice =
-  'The folder was empty. If most nodes of an earlier cluster have lost their folders, stop and follow "Loss of a majority" in docs/management.md.';
+/** A single node may have got others since, and then lost its disk. They reconnect within this time, and it joins them. */
+const contactMs = 3_000;
 
 async function tlsOf(
   cert: string | undefined,
@@ -43,45 +44,28 @@ function readable(what: string, files: SecureContextOptions): void {
   }
 }
 
-/** Adds the option's name to the error if the port is in use. */
-async function listening<Result>(option: string, begun: Promise<Result>): Promise<Result> {
-  try {
-    return await begun;
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (code !== "EADDRINUSE") throw error;
-    throw new Error(
-      `${option} is in use: stop the program that listens there, or use another port. ${message}`,
-    );
-  }
-}
-
-const warn = (text: string): void => console.error(`coterie-broker: ${text}`);
-
-async function startManagement(broker: Broker, { management }: Flags): Promise<Management | undefined> {
+async function startManagement(
+  broker: Broker,
+  { management }: Flags,
+  warn: ServerProcess["warn"],
+): Promise<Management | undefined> {
   if (management === undefined) return undefined;
   const { port, address, isRequired } = management;
-  try {
-    return await listening(
-      `--management ${port}`,
-      serveManagement(broker, { port, address, onWarning: warn }),
-    );
-  } catch (error) {
+  return serveManagement(broker, { port, address, onWarning: warn }).catch((error: Error) => {
     // Several nodes may run on one machine without a flag for the API, and --http may have taken the port.
     if (isRequired) throw error;
-    warn(`the HTTP API is off. ${(error as Error).message}`);
-    return undefined;
-  }
+    return void warn(`the HTTP API is off. Set --management to a free port. ${error.message}`);
+  });
 }
 
-async function main(args: readonly string[]): Promise<void> {
+async function main(args: readonly string[], { warn, start }: ServerProcess): Promise<void> {
   const given = parseFlags(args);
   if (given.help) return console.log(usage);
   for (const text of [...given.notices, ...ignoredVariables(process.env)]) warn(text);
   const folder = dataFolderOf(given.data, warn);
   const flags = { ...given, data: folder.path };
-  const { id, listen, advertise, peers, insecure, voters, port, address, vhosts } = flags;
-  const { httpPort, mqttPort, messageBytesMax, secretFile } = flags;
+  const { id, listen, advertise, peers, insecure, voters, join, port, address, vhosts } = flags;
+  const { httpPort, consolePort, mqttPort, messageBytesMax, secretFile } = flags;
   const definitions = flags.definitions === undefined ? undefined : await readDefinitions(flags.definitions);
   const tls = await tlsOf(flags.cert, flags.key, flags.clientCa);
   const transport = {
@@ -89,49 +73,38 @@ async function main(args: readonly string[]): Promise<void> {
     ...(advertise !== undefined && { advertise }),
     ...(secretFile !== undefined && { security: await keysFromSecretFile(secretFile) }),
   };
-  const users = await configuredUsers(flags, definitions, warn);
-  const host = await createHost({ id, listen, directory: flags.data, peers, transport });
   const settings = {
-    ...{ log: createRaft, voters, port, address, tls, users, vhosts },
+    ...{ voters, join, port, address, tls, vhosts },
+    users: await configuredUsers(flags, definitions, warn),
     ...(messageBytesMax !== undefined && { messageBytesMax }),
     mqtt: mqttPort === undefined ? null : { port: mqttPort },
   };
-  const ports = mqttPort === undefined ? `--port ${port}` : `--port ${port} or --mqtt ${mqttPort}`;
-  const broker = await listening(ports, createBroker(host, settings));
-  const page =
-    httpPort === undefined
-      ? undefined
-      : await listening(`--http ${httpPort}`, showQueues(broker, httpPort, "127.0.0.1"));
-  const management = await startManagement(broker, flags);
-  const stop = async (): Promise<void> => {
-    page?.close();
-    for (const part of [management, broker, host]) await part?.[Symbol.asyncDispose]();
-  };
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void stop());
-  host.failed.addEventListener("abort", () => {
-    console.error(`coterie-broker: ${(host.failed.reason as Error).message}`);
-    process.exit(1);
+  let broker!: BrokerHandle;
+  const lines: string[] = [];
+  await start({ id, listen, directory: flags.data, peers, transport }, async (node) => {
+    if (folder.isNew && voters.length === 1 && !listen.endsWith("*")) await sleep(node.host.clock, contactMs);
+    broker = node.use(await createBroker(node.host, { ...settings, log: node.logs(createRaft) }));
+    lines.push(`RabbitMQ clients can connect to ${broker.address}.`);
+    if (broker.mqttAddress !== undefined) lines.push(`MQTT clients can connect to ${broker.mqttAddress}.`);
+    if (httpPort !== undefined)
+      lines.push(`The queues are shown at ${await node.serve(await queuePages(broker), httpPort)}`);
+    if (consolePort !== undefined)
+      lines.push(`The console is at ${await node.serve(await consoleOf(broker), consolePort)}`);
+    const management = await startManagement(broker, flags, warn);
+    if (management !== undefined) lines.push(`The HTTP API is at ${node.use(management).url}`);
   });
-  try {
-    if (definitions !== undefined)
-      for (const text of await loadDefinitions(broker as Server, definitions)) warn(text);
-  } catch (error) {
-    if (error instanceof StoppedError) return;
-    throw error;
+  if (definitions !== undefined) {
+    for (const text of await loadDefinitions(broker as Server, definitions)) warn(text);
+    if (!flags.hasUsers) warnOfGuest(broker.admin, warn);
   }
-  if (definitions !== undefined && !flags.hasUsers) warnOfGuest(broker.admin, warn);
-  console.log(`RabbitMQ clients can connect to ${broker.address}.`);
-  if (broker.mqttAddress !== undefined) console.log(`MQTT clients can connect to ${broker.mqttAddress}.`);
-  if (page !== undefined) console.log(`The queues are shown at ${page.url}`);
-  if (management !== undefined) console.log(`The HTTP API is at ${management.url}`);
-  console.log(`The data is in ${resolve(flags.data)}`);
-  if (folder.isNew && voters.length > 1) console.log(emptyFolderAdvice);
+  console.log([...lines, `The data is in ${resolve(flags.data)}`].join("\n"));
 }
 
-try {
-  await main(process.argv.slice(2));
-} catch (error) {
-  console.error(`coterie-broker: ${(error as Error).message}`);
-  // Resources that were opened before the error would keep the process alive.
-  process.exit(2);
-}
+await runServer(
+  {
+    ...{ name: "coterie-broker", group: "broker", recoverQuorum, main },
+    replicated: ["raft", "broker/checkpoints", "broker/waiting"],
+    ports: "--port, --mqtt, --management, --http, --console or --peers",
+  },
+  process.argv.slice(2),
+);

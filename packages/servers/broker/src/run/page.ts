@@ -1,8 +1,9 @@
-import { once } from "node:events";
-import { createServer, type IncomingMessage } from "node:http";
+import type { IncomingMessage, RequestListener } from "node:http";
+import type { ConsoleOptions } from "@coterie/console";
+import { MetricsText } from "@coterie/service-kit/node";
 import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/service-kit/page-server";
 import type { Broker, MessageReport } from "../node/broker.ts";
-import { pageHtml } from "./page-html.ts";
+import { brokerPanels } from "../panels.ts";
 
 type Reply = readonly [status: number, type: string, text: string];
 
@@ -19,26 +20,22 @@ class RequestError extends Error {
   }
 }
 
-/** Serves a page that shows the queues and manages their messages, the queues as JSON, and metrics for Prometheus. */
-export async function showQueues(
-  broker: Broker,
-  port: number,
-  address: string,
-): Promise<{ readonly url: string; close(): void }> {
-  const server = createServer(async (request, response) => {
+export async function consoleOf(broker: Broker, options: ConsoleOptions = {}): Promise<RequestListener> {
+  const { createConsole } = await import("@coterie/console");
+  return createConsole({ title: "Broker", panels: brokerPanels(broker), ...options });
+}
+
+/** Serves the console, which opens with the queues, and routes for scripts and for Prometheus. */
+export async function queuePages(broker: Broker): Promise<RequestListener> {
+  // The other routes give the same rights to the same callers, including a proxy.
+  const pages = await consoleOf(broker, {
+    authorize: (request) => (hasFixedHost(request as IncomingMessage) ? "write" : undefined),
+  });
+  return async (request, response) => {
+    if (request.url === "/") request.url = "/?panel=Broker+queues";
+    if (request.url?.startsWith("/?") && !refusalOf(request)) return pages(request, response);
     const [status, type, text] = await replyTo(broker, request).catch(errorReply);
     response.writeHead(status, { "content-type": type, "cache-control": "no-store" }).end(text);
-  });
-  server.listen(port, address);
-  await once(server, "listening");
-  const { port: given } = server.address() as { port: number };
-  const host = address.includes(":") ? `[${address}]` : address;
-  return {
-    url: `http://${host}:${given}/`,
-    close() {
-      server.close();
-      server.closeAllConnections();
-    },
   };
 }
 
@@ -56,7 +53,6 @@ async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply>
   if (refusal) throw new RequestError(403, `${refusal.message}\n`);
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://page");
   const routes: Readonly<Record<string, Readonly<Record<string, () => Reply | Promise<Reply>>>>> = {
-    "/": { GET: () => [200, "text/html; charset=utf-8", pageHtml] },
     "/queues": { GET: () => json(broker.queues()) },
     "/metrics": { GET: () => [200, "text/plain; version=0.0.4", metricsOf(broker)] },
     "/messages": {
@@ -81,7 +77,7 @@ async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply>
   };
   const methods = Object.hasOwn(routes, pathname) ? routes[pathname]! : undefined;
   if (methods === undefined)
-    throw new RequestError(404, `Not found. The paths are ${Object.keys(routes).join(", ")}.\n`);
+    throw new RequestError(404, `Not found. The paths are /, ${Object.keys(routes).join(", ")}.\n`);
   const { method = "" } = request;
   if (!Object.hasOwn(methods, method))
     throw new RequestError(405, `${pathname} accepts only ${Object.keys(methods)}.\n`);
@@ -124,7 +120,7 @@ function shown({ body, ...message }: MessageReport): object {
 }
 
 function metricsOf(broker: Broker): string {
-  return Object.entries(broker.metrics())
-    .map(([name, value]) => `coterie_broker_${name} ${value}\n`)
-    .join("");
+  const text = new MetricsText();
+  for (const [name, value] of Object.entries(broker.metrics())) text.add(`coterie_broker_${name}`, value);
+  return text.toString();
 }
