@@ -1,7 +1,5 @@
-import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { createServer, type RequestListener } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join, posix } from "node:path";
 import { createHost, type Host, type HostOptions, OptionError, OutdatedFolderError } from "@coterie/host";
 import { isDamage } from "@coterie/storage";
@@ -11,6 +9,7 @@ import { openCalls, serveGroups } from "./calls.ts";
 import { beginsWithMajority, watchFounding } from "./founding.ts";
 import { awaitGoodCopy } from "./good-copy.ts";
 import type { Group } from "./groups.ts";
+import { listenOn } from "./listen.ts";
 import { Marker } from "./marker.ts";
 import { recovering } from "./recovery.ts";
 
@@ -104,10 +103,9 @@ export class RunningNode implements AsyncDisposable {
 
   /** Serves HTTP on 127.0.0.1 until the node closes. Resolves with the URL. Throws the system's error if the port is in use. */
   async serve(handler: RequestListener, port: number): Promise<string> {
-    const server = createServer(handler).listen(port, "127.0.0.1");
-    await once(server, "listening");
+    const server = createServer(handler);
     this.defer(() => server.close().closeAllConnections());
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    return `http://${await listenOn(server, port, "127.0.0.1")}/`;
   }
 
   defer(close: () => unknown): void {

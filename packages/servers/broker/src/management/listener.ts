@@ -1,11 +1,11 @@
-import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import type { AddressInfo } from "node:net";
 import { BusyError, chooseOptions, type OptionTable, StoppedError, TimeoutError } from "@coterie/host";
+import { listenOn } from "@coterie/service-kit/node";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
 import { Server } from "../node/server.ts";
+import { secureOptions } from "../node/tls.ts";
 import { mqttSettingsOf } from "../options.ts";
 import { authenticate, checkSite, readFields } from "./guards.ts";
 import { readiness } from "./health.ts";
@@ -58,24 +58,12 @@ export async function serveManagement(broker: Broker, options: ManagementOptions
     onWarning: { default: () => {}, is: [(value) => typeof value === "function", "be a function"] },
   };
   const { port, address, onWarning } = chooseOptions("serveManagement", options, table, BrokerOptionError);
-  const ofClients = tls?.clientCa === undefined ? {} : { ca: tls.clientCa, requestCert: true };
   const http =
-    tls === null
-      ? createServer(timeouts)
-      : createSecureServer({
-          ...timeouts,
-          cert: tls.cert,
-          key: tls.key,
-          handshakeTimeout: 10_000,
-          ...ofClients,
-        });
+    tls === null ? createServer(timeouts) : createSecureServer({ ...timeouts, ...secureOptions(tls) });
   http.maxConnections = connectionsMax;
   http.keepAliveTimeout = keepAliveMs;
   http.setTimeout(2 * keepAliveMs);
-  http.listen(port, address);
-  await once(http, "listening");
-  const bound = http.address() as AddressInfo;
-  const at = bound.family === "IPv6" ? `[${bound.address}]:${bound.port}` : `${bound.address}:${bound.port}`;
+  const at = await listenOn(http, port, address);
   const rates = new Rates(broker.clock, broker.machine);
   const shared = { server: broker, rates, listeners: listenersOf(broker, at), warn: onWarning };
   http.on("request", (request, response) => void respond(shared, request, response));

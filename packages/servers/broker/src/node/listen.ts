@@ -1,20 +1,15 @@
-import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket } from "node:net";
+import { createServer, type Socket } from "node:net";
+import { createServer as createSecureServer } from "node:tls";
+import { listenOn } from "@coterie/service-kit/node";
 import type { ListenerOptions } from "../options.ts";
 import type { Listener } from "./broker.ts";
-import { createSecureServer } from "./tls.ts";
+import { secureOptions } from "./tls.ts";
 
 /** Calls `admit` for each client. Disposing of the listener leaves the accepted connections open. */
 export async function listen(
   { port, address, tls }: Required<ListenerOptions>,
   admit: (socket: Socket) => void,
 ): Promise<Listener> {
-  const tcp = tls === null ? createServer(admit) : createSecureServer(tls, admit);
-  tcp.listen(port, address);
-  await once(tcp, "listening");
-  const bound = tcp.address() as AddressInfo;
-  return {
-    address: `${bound.family === "IPv6" ? `[${bound.address}]` : bound.address}:${bound.port}`,
-    [Symbol.asyncDispose]: async () => void tcp.close(),
-  };
+  const tcp = tls === null ? createServer(admit) : createSecureServer(secureOptions(tls), admit);
+  return { address: await listenOn(tcp, port, address), [Symbol.asyncDispose]: async () => void tcp.close() };
 }

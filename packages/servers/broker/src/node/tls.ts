@@ -1,16 +1,13 @@
 import type { Socket } from "node:net";
-import { createServer, type Server, TLSSocket } from "node:tls";
+import { type TlsOptions as ServerOptions, TLSSocket } from "node:tls";
 import type { TlsOptions } from "../options.ts";
 
 /** How long a TLS handshake may take. */
 const handshakeTimeout = 10_000;
 
-export function createSecureServer(
-  { cert, key, clientCa }: TlsOptions,
-  admit: (socket: Socket) => void,
-): Server {
+export function secureOptions({ cert, key, clientCa }: TlsOptions): ServerOptions {
   const ofClients = clientCa === undefined ? {} : { ca: clientCa, requestCert: true };
-  return createServer({ cert, key, handshakeTimeout, ...ofClients }, admit);
+  return { cert, key, handshakeTimeout, ...ofClients };
 }
 
 /** The subject of the client's valid certificate as RabbitMQ writes it (`CN=app,O=Example`), and its common name. */

@@ -2,6 +2,7 @@ import type { IncomingMessage, RequestListener } from "node:http";
 import type { ConsoleOptions } from "@coterie/console";
 import { MetricsText } from "@coterie/service-kit/node";
 import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/service-kit/page-server";
+import { HttpError } from "../management/http-error.ts";
 import type { Broker, MessageReport } from "../node/broker.ts";
 import { brokerPanels } from "../panels.ts";
 
@@ -12,13 +13,7 @@ const requestBytesMax = 10_000;
 const textMax = 2_000;
 const messagesMax = 100;
 
-class RequestError extends Error {
-  readonly status: number;
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
+const refusal = (status: number, text: string): HttpError => new HttpError(status, "", text);
 
 export async function consoleOf(broker: Broker, options: ConsoleOptions = {}): Promise<RequestListener> {
   const { createConsole } = await import("@coterie/console");
@@ -40,7 +35,7 @@ export async function queuePages(broker: Broker): Promise<RequestListener> {
 }
 
 function errorReply(error: Error): Reply {
-  return [error instanceof RequestError ? error.status : 409, "text/plain; charset=utf-8", error.message];
+  return [error instanceof HttpError ? error.status : 409, "text/plain; charset=utf-8", error.message];
 }
 
 function json(value: unknown): Reply {
@@ -49,8 +44,8 @@ function json(value: unknown): Reply {
 }
 
 async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply> {
-  const refusal = refusalOf(request);
-  if (refusal) throw new RequestError(403, `${refusal.message}\n`);
+  const foreign = refusalOf(request);
+  if (foreign) throw refusal(403, `${foreign.message}\n`);
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://page");
   const routes: Readonly<Record<string, Readonly<Record<string, () => Reply | Promise<Reply>>>>> = {
     "/queues": { GET: () => json(broker.queues()) },
@@ -77,16 +72,16 @@ async function replyTo(broker: Broker, request: IncomingMessage): Promise<Reply>
   };
   const methods = Object.hasOwn(routes, pathname) ? routes[pathname]! : undefined;
   if (methods === undefined)
-    throw new RequestError(404, `Not found. The paths are /, ${Object.keys(routes).join(", ")}.\n`);
+    throw refusal(404, `Not found. The paths are /, ${Object.keys(routes).join(", ")}.\n`);
   const { method = "" } = request;
   if (!Object.hasOwn(methods, method))
-    throw new RequestError(405, `${pathname} accepts only ${Object.keys(methods)}.\n`);
+    throw refusal(405, `${pathname} accepts only ${Object.keys(methods)}.\n`);
   return methods[method]!();
 }
 
 /** Messages need no login, so they are protected from DNS rebinding on every interface, and not only on loopback. */
 function checkHost(request: IncomingMessage): void {
-  if (!hasFixedHost(request)) throw new RequestError(403, `${FOREIGN_HOST.message}\n`);
+  if (!hasFixedHost(request)) throw refusal(403, `${FOREIGN_HOST.message}\n`);
 }
 
 interface QueueRequest {
@@ -98,14 +93,14 @@ interface QueueRequest {
 async function readRequest(request: IncomingMessage): Promise<QueueRequest> {
   checkHost(request);
   if (!request.headers["content-type"]?.startsWith("application/json"))
-    throw new RequestError(415, "Send JSON, with its content-type.\n");
+    throw refusal(415, "Send JSON, with its content-type.\n");
   const body = await readBody(request, requestBytesMax);
-  if (body === undefined) throw new RequestError(413, "The request is too long.\n");
+  if (body === undefined) throw refusal(413, "The request is too long.\n");
   try {
     const { vhost = "/", queue, target = "" } = JSON.parse(body.toString());
     if ([vhost, queue, target].every((name) => typeof name === "string")) return { vhost, queue, target };
   } catch {}
-  throw new RequestError(400, 'Send {"queue": NAME}, with "target" to move, and "vhost" if it is not /.\n');
+  throw refusal(400, 'Send {"queue": NAME}, with "target" to move, and "vhost" if it is not /.\n');
 }
 
 /** A message as JSON. `text` is null if the body is not text. */
