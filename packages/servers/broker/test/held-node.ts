@@ -37,10 +37,10 @@ export class HeldNode {
       return () => node.timers.delete(timer);
     };
     const clock = { now: () => node.now, wall: () => node.now, wake };
-    const host = { id: "a", epoch: 1, clock, random: node.random, failed: new AbortController().signal };
+    node.host = { id: "a", epoch: 1, clock, random: node.random, failed: new AbortController().signal };
     const settings = settingsOf({ log: async (_, given) => node.#log(given), voters: ["a"], ...options });
     const overflow = { ...memoryOverflow, async [Symbol.asyncDispose]() {} };
-    node.server = new Server(host, { ...settings, heartbeatSeconds: 0 }, overflow);
+    node.server = new Server(node.host, { ...settings, heartbeatSeconds: 0 }, overflow);
     await node.server.join();
     await node.settle();
     return node;

@@ -40,7 +40,7 @@ test("each route needs the role that it needs in RabbitMQ, and no route hides an
   const roles = Object.entries({
     administrator: [
       / (users|(topic-)?permissions|user-limits|definitions)| vhosts\/:\w+(\/(topic-)?permissions)?$/,
-      /^(PUT|DELETE) (cluster-name|global-parameters|vhost-limits|feature-flags)| operator-policies\/:vhost\/:name/,
+      /^(PUT|DELETE) (cluster-name|global-parameters|vhost-limits|feature-flags|nodes)| operator-policies\/:vhost\/:name/,
     ],
     policymaker: [/ (global-)?parameters| policies\/:vhost\/:name/],
     monitoring: [/ nodes/],
@@ -394,7 +394,7 @@ test("health checks fail for their own reasons, and a request waits for the node
   await node.amqp();
   for (const name of ["ready-to-serve-clients", "below-node-connection-limit"]) await check(503, name);
   await check(200, "is-in-service");
-  Object.defineProperty(node.server, "problems", { value: ["The disk hangs."] });
+  node.host.health = { problems: ["The disk hangs."] };
   await check(503, "is-in-service");
   node.barrier = () => node.server.admin.deleteUser("guest");
   await api.expect(t, [401, "GET whoami"]);
