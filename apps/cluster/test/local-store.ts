@@ -59,7 +59,7 @@ export class LocalStore extends ReplicatedStore {
     return { id: "n1", role: "leader", term: 3, leader, isMember, isRestoring, ...indexes };
   }
 
-  override isCaughtUp(): Promise<boolean> {
-    return Promise.resolve(this.caughtUp);
+  override async whyNotReady() {
+    return this.caughtUp ? undefined : "This node is still catching up.";
   }
 }

@@ -2,14 +2,14 @@ import test, { type ExecutionContext } from "ava";
 import { StoreClient } from "../src/client/client.ts";
 import { add, members, remove } from "../src/commands/members.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
-import { type RunningNode, startNode } from "../src/node/node.ts";
+import { startNode } from "../src/node/node.ts";
 import { consensus } from "./consensus.ts";
 import { quiet, temporaryFolder, urlOf } from "./nodes.ts";
 
 /** Settings of five nodes, of which the first three are the initial members. */
 async function layOutFive(t: ExecutionContext) {
   const directory = await temporaryFolder(t);
-  const running = new Map<string, RunningNode>();
+  const running = new Map();
   t.teardown(() => Promise.all([...running.values()].map((node) => node[Symbol.asyncDispose]())));
   const all = await layOut({ nodes: 5, cluster: "test", directory, port: 0, consensus });
   const first = all.slice(0, 3);

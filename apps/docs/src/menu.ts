@@ -27,7 +27,7 @@ const contents: readonly Item[] = [
     "Operations",
     within(
       "operations",
-      "production security kubernetes monitoring backup membership upgrades troubleshooting",
+      "production security kubernetes monitoring backup membership nodes upgrades troubleshooting",
     ),
   ),
   group("Compatible servers", "#servers", "conformance", "containers"),

@@ -33,19 +33,20 @@ export async function node(flags: NodeFlags, signal: AbortSignal, extension: Nod
       const settings = parseSettings(given);
       const { path: directory, isNew } = dataFolderOf(settings.directory, (text) => logger.warn(text));
       if (isNew) logger.info({ directory: resolve(directory) }, "starting with a new data folder");
-      return startNode({ ...settings, directory }, logger, extension);
+      return startNode({ ...settings, directory }, logger, extension, signal);
     })
     .catch((error: Error) => {
       const reason = explainError(error);
       logger.fatal(`did not start: ${reason}`);
       throw new NodeStartError(`${flags.id} did not start: ${reason}`, { cause: error });
     });
+  const { failed } = running.host;
   process.send?.("listening");
-  await aborted(AbortSignal.any([signal, running.failed, supervisorEnded()]));
+  await aborted(AbortSignal.any([signal, failed, supervisorEnded()]));
   logger.info("stopping");
   await running[Symbol.asyncDispose]();
   if (process.connected) process.disconnect();
-  if (!running.failed.aborted) return;
-  logger.fatal({ err: running.failed.reason }, "failed");
-  throw running.failed.reason;
+  if (!failed.aborted) return;
+  logger.fatal({ err: failed.reason }, "failed");
+  throw failed.reason;
 }

@@ -1,7 +1,7 @@
 import { folderOwner, lockFolder } from "@coterie/host";
-import { noteRecovery } from "@coterie/host/clusters";
 import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft/leader";
+import { recoverNode } from "@coterie/service-kit/node";
 import { fileDisk } from "@coterie/storage";
 import { SettingsError } from "../errors.ts";
 import { groupName, locksGroupName, placeOf, protocols, storedConsensus } from "../node/consensus.ts";
@@ -20,8 +20,8 @@ const warning = `
 !! DANGER: use this only when a majority of the nodes is PERMANENTLY LOST.
 !! Acknowledged writes that have not reached this node are LOST.
 !! Writes that were never acknowledged may take effect.
-!! The lost nodes must NEVER start again, neither with their old folders nor with empty
-!! ones under the old list of peers: two clusters of one name would serve different data.
+!! The lost nodes must NEVER start again with their old folders: two clusters of one name
+!! would serve different data.
 `;
 
 async function recoverFolder(
@@ -45,21 +45,20 @@ async function recoverFolder(
   // Reports problems with the keys before anything is changed.
   const report = await recoverQuorum(disk, { ...recovery, group: groupName, acceptLoss: false });
   if (!acceptLoss) return report;
-  // A single survivor becomes a new cluster, which refuses lost nodes that come back. Several survivors must still recognise
-  // each other, so they keep the old identity, and only their groups refuse the lost nodes.
-  if (report.voters.length === 1) await noteRecovery(disk);
-  // All groups that share the keys have the same members, so they are recovered with the same voters.
-  if ((await disk.list(`${consensus}-groups/journal`)).length > 0) {
-    const { refused } = await recoverGroups(disk, { id, survivors: voters, acceptLoss });
-    for (const [group, error] of refused)
-      say(`The keys of group ${group} cannot be recovered here: ${error.message}`);
-  }
-  if ((await disk.list(`${placeOf(consensus, locksGroupName)}/journal`)).length > 0)
-    await recoverQuorum(disk, { ...recovery, group: locksGroupName }).catch((error: Error) => {
-      if (!(error instanceof GroupStateError)) throw error;
-      say(`Locks cannot be recovered here: ${error.message} Start the remaining nodes with --no-locks.`);
-    });
-  return await recoverQuorum(disk, { ...recovery, group: groupName });
+  return await recoverNode(disk, report.voters.length, async () => {
+    // All groups that share the keys have the same members, so they are recovered with the same voters.
+    if ((await disk.list(`${consensus}-groups/journal`)).length > 0) {
+      const { refused } = await recoverGroups(disk, { id, survivors: voters, acceptLoss });
+      for (const [group, error] of refused)
+        say(`The keys of group ${group} cannot be recovered here: ${error.message}`);
+    }
+    if ((await disk.list(`${placeOf(consensus, locksGroupName)}/journal`)).length > 0)
+      await recoverQuorum(disk, { ...recovery, group: locksGroupName }).catch((error: Error) => {
+        if (!(error instanceof GroupStateError)) throw error;
+        say(`Locks cannot be recovered here: ${error.message} Start the remaining nodes with --no-locks.`);
+      });
+    return recoverQuorum(disk, { ...recovery, group: groupName });
+  });
 }
 
 /**

@@ -1,4 +1,5 @@
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { Histogram, labelsOf, MetricsText } from "@coterie/service-kit/node";
+import { type Counter, collectDefaultMetrics, Registry } from "prom-client";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
 
 /** The transport's gauges. All other metrics of the transport are counters, although their names do not end in `_total`. */
@@ -8,6 +9,8 @@ const transportGauges: readonly string[] = [
   "transport_outbox_bytes",
   "transport_outbox_records",
 ];
+
+const requestSeconds: readonly number[] = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
 
 export interface Metrics {
   readonly contentType: string;
@@ -19,8 +22,9 @@ export interface Metrics {
   text(store: ReplicatedStore): Promise<string>;
 }
 
-/** Measuring the event loop's lag wakes the process 100 times a second, so this waits for the first request for metrics. */
-function addProcessMetrics(register: Registry): void {
+/** The metrics of the process are prom-client's. Measuring the event loop's lag wakes the process 100 times a second, so this waits for the first request for metrics. */
+function measureProcess(): Registry {
+  const register = new Registry();
   const { user, system } = process.cpuUsage();
   collectDefaultMetrics({ register });
   // These counters would otherwise begin now, and not at the start of the process.
@@ -30,58 +34,37 @@ function addProcessMetrics(register: Registry): void {
     cpu: user + system,
   }))
     (register.getSingleMetric(`process_${name}_seconds_total`) as Counter).inc(microseconds / 1e6);
+  return register;
 }
 
 /** Metrics of the process, of requests, of the disk and of the store's packages. */
 export function createMetrics(): Metrics {
-  const registry = new Registry();
-  const registers = [registry];
-  let isScraped = false;
-  const requests = new Histogram({
-    name: "coterie_http_request_seconds",
-    help: "Time from a request's headers to the end of its response.",
-    labelNames: ["method", "route", "status"],
-    buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5],
-    registers,
-  });
-  const syncs = new Histogram({
-    name: "coterie_disk_sync_seconds",
-    help: "Duration of a disk sync. Every write to the cluster waits for the disks of a majority.",
-    buckets: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5],
-    registers,
-  });
-  const gauges = new Map<string, Gauge>();
-  const counters = new Map<string, Counter>();
-  const named = <Metric>(all: Map<string, Metric>, name: string, make: () => Metric): Metric => {
-    const metric = all.get(name) ?? make();
-    all.set(name, metric);
-    return metric;
-  };
-  const set = (name: string, value: number): void => {
-    const about = { name: `coterie_${name}`, help: `${name} of this node.`, registers };
-    if (!name.endsWith("_total")) return named(gauges, name, () => new Gauge(about)).set(value);
-    const counter = named(counters, name, () => new Counter(about));
-    counter.reset();
-    counter.inc(value);
-  };
+  let ofProcess: Registry | undefined;
+  const requests = new Map<string, Histogram>();
+  const syncs = new Histogram([0.0005, ...requestSeconds]);
   return {
-    contentType: registry.contentType,
+    contentType: Registry.PROMETHEUS_CONTENT_TYPE,
     observe(method, route, status, seconds) {
-      requests.observe({ method, route, status }, seconds);
+      const labels = labelsOf({ method, route, status });
+      if (!requests.has(labels)) requests.set(labels, new Histogram(requestSeconds));
+      requests.get(labels)!.observe(seconds);
     },
-    synced(seconds) {
-      syncs.observe(seconds);
-    },
+    synced: (seconds) => syncs.observe(seconds),
     async text(store) {
-      if (!isScraped) addProcessMetrics(registry);
-      isScraped = true;
-      for (const [name, value] of Object.entries(store.metrics())) {
-        set(name, value);
-        // The counter is also set under its name without `_total`, because existing dashboards use this name.
-        if (name.startsWith("transport_") && !transportGauges.includes(name)) set(`${name}_total`, value);
-      }
-      set("keys", store.size());
-      return registry.metrics();
+      const text = new MetricsText();
+      const ofRequests = "Time from a request's headers to the end of its response.";
+      const ofSyncs =
+        "Duration of a disk sync. Every write to the cluster waits for the disks of a majority.";
+      text.histogram("coterie_http_request_seconds", requests, ofRequests);
+      text.histogram("coterie_disk_sync_seconds", syncs, ofSyncs);
+      const values: Record<string, number> = { ...store.metrics(), keys: store.size() };
+      // A counter is also set under its name without `_total`, because existing dashboards use this name.
+      for (const [name, value] of Object.entries(values))
+        if (name.startsWith("transport_") && !transportGauges.includes(name)) values[`${name}_total`] = value;
+      for (const [name, value] of Object.entries(values))
+        text.add(`coterie_${name}`, value, `${name} of this node.`);
+      ofProcess ??= measureProcess();
+      return `${text}${await ofProcess.metrics()}`;
     },
   };
 }

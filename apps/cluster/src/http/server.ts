@@ -109,9 +109,8 @@ async function unreadiness(
   const noLeader =
     "This node knows no leader yet. If other nodes do, this one is disconnected from them, or was removed.";
   if (leader === undefined) return ["NO_LEADER", advice ?? noLeader];
-  const isBehind =
-    "This node has not received all committed writes: it is catching up, disconnected, or was removed.";
-  if (!(await store.isCaughtUp())) return ["CATCHING_UP", isBehind];
+  const reason = await store.whyNotReady();
+  if (reason !== undefined) return ["CATCHING_UP", reason];
   return isRestoring ? ["RESTORING", restoringMessage] : undefined;
 }
 

@@ -2,6 +2,7 @@ import type { Host } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import * as paxos from "@coterie/paxos";
 import * as raft from "@coterie/raft";
+import type { Group } from "@coterie/service-kit/node";
 import type { Disk } from "@coterie/storage";
 import type { Query, Result } from "@coterie/store/face";
 import { type ConsensusName, consensusNames } from "../consensus.ts";
@@ -28,7 +29,7 @@ export const heartbeatIntervalMs = 200;
 export type StoreLog = Consensus<Command, Outcome, Query, Result>;
 
 /** A replicated group with any state machine. */
-export type GroupLog = Pick<StoreLog, "status" | "inspect" | "changeMembers" | "campaign" | "on">;
+export type GroupLog = Group;
 
 /** The functions of each consensus protocol. */
 export const protocols = {

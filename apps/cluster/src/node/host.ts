@@ -1,19 +1,22 @@
-import { createHost, type Disk, type Host } from "@coterie/host";
+import type { Disk, HostOptions } from "@coterie/host";
 import { readKeys } from "../keys/keyring.ts";
 import { chooseSockets } from "../sockets.ts";
 import type { NodeSettings } from "./settings.ts";
 
 /**
- * Opens the node's host. Without keys, links are neither encrypted nor authenticated. `synced` receives the duration of each
+ * The options of the node's host. Without keys, links are neither encrypted nor authenticated. `synced` receives the duration of each
  * disk sync in seconds, including the time spent waiting for writes.
  */
-export async function openHost(settings: NodeSettings, synced: (seconds: number) => void): Promise<Host> {
+export async function hostOptionsOf(
+  settings: NodeSettings,
+  synced: (seconds: number) => void,
+): Promise<HostOptions> {
   const { id, cluster, listen, directory, advertise, insecure, peers, keys } = settings;
   const security = keys === undefined ? undefined : await readKeys(keys, id);
   const sockets = await chooseSockets(settings.sockets, (text) =>
     process.emitWarning(text, "CoterieWarning"),
   );
-  return createHost({
+  return {
     id,
     cluster,
     listen,
@@ -26,7 +29,7 @@ export async function openHost(settings: NodeSettings, synced: (seconds: number)
       ...(advertise !== undefined && { advertise }),
       ...(security && { security }),
     },
-  });
+  };
 }
 
 function measured(disk: Disk, synced: (seconds: number) => void): Disk {

@@ -1,5 +1,7 @@
 import type { Host } from "@coterie/host";
-import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
+import { type Consensus, type ConsensusStatus, hastenFirstElection } from "@coterie/log-engine";
+import { VoteKeeper } from "@coterie/service-kit";
+import { type RunningNode, whyNotReady } from "@coterie/service-kit/node";
 import type { StateMachine } from "@coterie/state-machine";
 import type { OpenLog } from "@coterie/store";
 import { type Base, type Command, Machine, openStore, type Query, type Result } from "@coterie/store/face";
@@ -41,6 +43,8 @@ export interface Keys extends AsyncDisposable {
   readonly log: StoreLog;
   /** The state machine of the first group. */
   readonly migration: StoreMigration;
+  /** Why this node must get no clients; undefined if it is ready. */
+  whyNotReady(): Promise<string | undefined>;
 }
 
 export interface KeyGroup {
@@ -52,6 +56,7 @@ export interface KeyGroup {
 
 /** Opens this node's replica of each group. All groups have the same members as the first group. */
 export async function openKeys(
+  node: RunningNode,
   host: Host,
   { consensus, voters, groups: asked }: NodeSettings,
   logger: Logger,
@@ -68,7 +73,6 @@ export async function openKeys(
     { length: count },
     (_, i) => new Machine(storeLimits, count === 1 ? undefined : i),
   );
-  const logs = new Map<string, GroupLog>();
   let migration: StoreMigration | undefined;
   const open: OpenLog = async (on, { group, stateMachine }) => {
     const options = { voters, pendingBytesMax, uncommittedBytesMax };
@@ -76,7 +80,7 @@ export async function openKeys(
       migration = new StoreMigration(machines[0]!, stateMachine as DrivenStore);
       // `StoreMigration` accepts the store's commands as well as its own commands.
       const driven = migration as unknown as DrivenStore;
-      return protocols[consensus].open(on, {
+      return node.logs(protocols[consensus].open)(on, {
         ...options,
         group,
         commandBytesMax,
@@ -85,7 +89,7 @@ export async function openKeys(
       });
     };
     const log = group === groupName ? await first() : await others!.open(group, { ...options, stateMachine });
-    logs.set(group, log);
+    node.groups.set(group, log);
     logEvents(group, log, logger);
     return log;
   };
@@ -94,13 +98,22 @@ export async function openKeys(
 
   const groups = machines.map((machine, i) => ({
     name: keyGroup(i),
-    log: logs.get(keyGroup(i))!,
+    log: node.groups.get(keyGroup(i))!,
     get machine() {
       return i === 0 ? migration!.machine : machine;
     },
   }));
   const log = groups[0]!.log as unknown as StoreLog;
   for (const group of groups.slice(1)) parts.defer(followMembers(host, group.name, group.log, log, logger));
+  const keeper = parts.use(VoteKeeper.open(host, log, { group: groupName })!);
+  const votes = {
+    get awaitsVote() {
+      const awaits = ({ lostDiskSeenBy, learners }: ConsensusStatus): boolean =>
+        lostDiskSeenBy !== undefined || learners.includes(host.id);
+      const followers = [...node.groups].filter(([name]) => name !== groupName);
+      return keeper.awaitsVote || followers.some(([, group]) => awaits(group.status()));
+    },
+  };
   // Only the first group: the leaders of the other groups should be spread over the nodes.
   parts.defer(hastenFirstElection(host, log));
   const onRole = (listener: () => void): (() => void) => log.on("role", listener);
@@ -111,6 +124,7 @@ export async function openKeys(
     groups,
     log,
     migration: migration!,
+    whyNotReady: () => whyNotReady(host, log, votes),
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   };
 }

@@ -1,8 +1,10 @@
 import type { Clock, Host } from "@coterie/host";
+import { Reconciler, uncountedVoter } from "@coterie/service-kit";
 import type { Logger } from "pino";
 import type { GroupLog } from "./consensus.ts";
 
-/** How often a leader checks for work, and the time limit of that work. */
+const checkEveryMs = 1_000;
+/** The time limit of a leader's work. */
 export const checkMs = 5_000;
 
 /**
@@ -25,7 +27,7 @@ export function whileLeading(
     });
   };
   const repeat = (): void => {
-    cancel = clock.wake(clock.now() + checkMs, repeat);
+    cancel = clock.wake(clock.now() + checkEveryMs, repeat);
     void check();
   };
   repeat();
@@ -44,19 +46,22 @@ export function followMembers(
   followed: GroupLog,
   logger: Logger,
 ): () => void {
-  const onMembers = (listener: () => void): (() => void) => followed.on("members", listener);
-  return whileLeading(clock, group, onMembers, async () => {
-    const { voters, learners } = group.status();
-    const wanted = followed.status();
-    const isSame = [...voters].sort().join() === [...wanted.voters].sort().join() && learners.length === 0;
-    if (isSame || wanted.voters.length === 0) return;
-    const { configuration } = followed.inspect().members;
-    const addresses = Object.fromEntries(configuration.voters.map(({ id, address }) => [id, address]));
-    await group
-      .changeMembers({ voters: wanted.voters, addresses }, { timeoutMs: checkMs })
-      .then(() => logger.info({ group: name, voters: wanted.voters }, "members of a group changed"))
-      .catch((error: Error) =>
-        logger.info({ group: name, reason: error.message }, "members of a group not changed yet"),
-      );
+  const reconciler = new Reconciler(group, {
+    timeoutMs: checkMs,
+    addressOf: (id) => followed.inspect().members.configuration.voters.find((one) => one.id === id)?.address,
+    next: () => {
+      const { voters, learners } = group.status();
+      const wanted = followed.status().voters;
+      const isSame = [...voters].sort().join() === [...wanted].sort().join() && learners.length === 0;
+      if (!isSame && wanted.length > 0) return { type: "voters", voters: wanted, learners: [] };
+      const lost = uncountedVoter(group, wanted, clock.now());
+      return lost === undefined ? undefined : { type: "restore", node: lost };
+    },
+    ended: (_, error) =>
+      error
+        ? logger.info({ group: name, reason: error.message }, "members of a group not changed yet")
+        : logger.info({ group: name, voters: group.status().voters }, "members of a group changed"),
   });
+  const onMembers = (listener: () => void): (() => void) => followed.on("members", listener);
+  return whileLeading(clock, group, onMembers, () => reconciler.step());
 }

@@ -1,7 +1,9 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
 import type { Host } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
+import type { RunningNode } from "@coterie/service-kit/node";
 import type { Logger } from "pino";
+import { StoreUnavailableError } from "../errors.ts";
 import { type GroupLog, heartbeatIntervalMs, locksGroupName, protocols } from "./consensus.ts";
 import { followMembers } from "./leader-tasks.ts";
 import type { NodeSettings } from "./settings.ts";
@@ -10,13 +12,14 @@ export type NodeLocks = Pick<Coordination, "withLock"> & AsyncDisposable;
 
 /** Opens the locks. They are in a separate group, with the same members as the group that stores the keys. */
 export async function openLocks(
+  node: RunningNode,
   host: Host,
   { consensus, voters }: NodeSettings,
   keys: GroupLog,
   logger: Logger,
 ): Promise<NodeLocks> {
-  const { open } = protocols[consensus];
-  let group: (GroupLog & AsyncDisposable) | undefined;
+  const open = node.logs(protocols[consensus].open);
+  let group: GroupLog | undefined;
   const coordination = await createCoordination(host, {
     group: locksGroupName,
     voters,
@@ -29,7 +32,12 @@ export async function openLocks(
   const stopHastening = hastenFirstElection(host, group!);
   const stopFollowing = followMembers(host, locksGroupName, group!, keys, logger);
   return {
-    withLock: (name, work, options) => coordination.withLock(name, work, options),
+    // Nodes with --no-locks never join this group, so a majority begins it. That may be a majority that has lost its disks.
+    withLock: async (name, work, options) => {
+      if (keys.inspect().isUnconfirmed && keys.status().leader === null)
+        throw new StoreUnavailableError("This node is still waiting for its cluster.", false);
+      return coordination.withLock(name, work, options);
+    },
     // Closes the group first. If most nodes have already stopped, there is no leader that could end the session.
     [Symbol.asyncDispose]: async () => {
       stopHastening();

@@ -1,6 +1,7 @@
 import type { Membership } from "@coterie/gossip";
 import type { Host } from "@coterie/host";
 import { MembersChangeError, NotLeaderError, TimeoutError } from "@coterie/log-engine";
+import { changeMembers, type MemberChange } from "@coterie/service-kit";
 import {
   CallTimeoutError,
   createRpc,
@@ -125,7 +126,8 @@ export class Members implements Disposable {
   async #carryOut({ joining, leaving, address, force, timeoutMs }: MembersChange): Promise<void> {
     const { voters, learners } = this.#log.status();
     const all = [...voters, ...learners];
-    const wait = { timeoutMs, force };
+    const make = (change: MemberChange, at?: string): Promise<void> =>
+      changeMembers(this.#log, change, { timeoutMs, force, addressOf: () => at });
     if (leaving !== undefined && !all.includes(leaving)) {
       // The request is a retry, and the change has already been made.
       if (joining !== undefined && voters.includes(joining)) return;
@@ -134,7 +136,7 @@ export class Members implements Disposable {
         `${leaving} is not a member. The members are ${all.join(", ")}.`,
       );
     }
-    if (joining === undefined) return this.#log.remove(leaving!, wait);
+    if (joining === undefined) return make({ type: "remove", node: leaving! });
     if (leaving === undefined && voters.includes(joining)) return;
     const { cluster, consensus } = this.#settings;
     const known = this.#gossip?.member(joining);
@@ -152,10 +154,10 @@ export class Members implements Disposable {
         `The address of ${joining} is not known: say where it listens with its address, or start it first, with coterie node --id ${joining} --cluster ${cluster} --directory data/${joining} --http HOST:PORT --listen tcp://HOST:PORT --join ${this.#host.transport.address}${consensus === "raft" ? "" : ` --consensus ${consensus}`}`,
       );
     if (leaving !== undefined && voters.includes(leaving))
-      return this.#log.replace(leaving, joining, at, wait);
-    await this.#log.addLearner(joining, at, wait);
-    await this.#log.promote(joining, wait);
-    if (leaving !== undefined) await this.#log.remove(leaving, wait);
+      return make({ type: "replace", leaving, joining }, at);
+    await make({ type: "add", node: joining }, at);
+    await make({ type: "promote", node: joining });
+    if (leaving !== undefined) await make({ type: "remove", node: leaving });
   }
 
   #view(): MemberView[] {

@@ -1,10 +1,11 @@
+import { RunningNode } from "@coterie/service-kit/node";
 import type { Logger } from "pino";
 import { listen } from "../http/bare.ts";
-import { createMetrics } from "../http/metrics.ts";
+import { createMetrics, type Metrics } from "../http/metrics.ts";
 import { createServer } from "../http/server.ts";
-import { checkStored } from "./consensus.ts";
+import { checkStored, groupName } from "./consensus.ts";
 import type { NodeExtension } from "./extension.ts";
-import { openHost } from "./host.ts";
+import { hostOptionsOf } from "./host.ts";
 import { openKeys } from "./keys.ts";
 import { openLocks } from "./locks.ts";
 import { Members } from "./members.ts";
@@ -13,37 +14,43 @@ import { ProtocolMismatch } from "./protocol-mismatch.ts";
 import { ReplicatedStore } from "./replicated-store.ts";
 import type { NodeSettings } from "./settings.ts";
 
-/** A running node. Disposing of it stops the node cleanly. */
-export interface RunningNode extends AsyncDisposable {
-  /** Aborted when the node must stop because of a failure. The signal's reason is the error. */
-  readonly failed: AbortSignal;
-}
-
 /**
  * Starts one node. This function combines Coterie's packages. Start reading here if you want to build your own node. Each part
  * only uses the parts above it. The comment on a part names the flag that disables it. Parts close in reverse order.
  *
- * Rejects if a part cannot be opened, after closing the parts that are already open.
+ * `RunningNode` guards the founding of the cluster, and repairs damaged files, as it does for the servers. Rejects if a part cannot
+ * be opened, after closing the parts that are already open.
  */
 export async function startNode(
   settings: NodeSettings,
   logger: Logger,
   extension?: NodeExtension,
+  signal?: AbortSignal,
 ): Promise<RunningNode> {
-  const { cluster, consensus, directory, seeds } = settings;
   const metrics = createMetrics();
-  await using parts = new AsyncDisposableStack();
-
   // @coterie/host: the clock, the disk and the links to the other nodes. --keys encrypts the links.
-  const ownHost = parts.use(await openHost(settings, metrics.synced));
-  const host = extension?.wrapHost(ownHost) ?? ownHost;
+  const host = await hostOptionsOf(settings, metrics.synced);
+  const replicated = [settings.consensus, `${settings.consensus}-groups`];
+  const options = { host, group: groupName, replicated, recovery: "run coterie recover", signal };
+  return RunningNode.start(options, (node) => openParts(node, settings, logger, metrics, extension));
+}
+
+async function openParts(
+  parts: RunningNode,
+  settings: NodeSettings,
+  logger: Logger,
+  metrics: Metrics,
+  extension: NodeExtension | undefined,
+): Promise<void> {
+  const { cluster, consensus, directory, seeds } = settings;
+  const host = extension?.wrapHost(parts.host) ?? parts.host;
   await checkStored(host, consensus, directory);
 
   // @coterie/gossip: the other nodes' addresses and health. Disabled by --no-gossip, or if there are no --seeds.
   const gossip = seeds.length > 0 ? parts.use(openMembership(host, settings, logger)) : undefined;
 
   // @coterie/store: the keys, on @coterie/raft or, with --consensus paxos, on @coterie/paxos. On several groups with --groups.
-  const keys = parts.use(await openKeys(host, settings, logger));
+  const keys = parts.use(await openKeys(parts, host, settings, logger));
   const mismatch = parts.use(
     new ProtocolMismatch(host, consensus, (advice) =>
       logger.error(`another node uses a different consensus protocol: ${advice}`),
@@ -52,7 +59,9 @@ export async function startNode(
   const members = parts.use(new Members(settings, host, keys.log, gossip));
 
   // @coterie/coordination: locks, in a separate replicated log. Disabled by --no-locks.
-  const locks = settings.locks ? parts.use(await openLocks(host, settings, keys.log, logger)) : undefined;
+  const locks = settings.locks
+    ? parts.use(await openLocks(parts, host, settings, keys.log, logger))
+    : undefined;
 
   const extended = extension && parts.use(await extension.open({ settings, host, keys, gossip }));
   const server = createServer(new ReplicatedStore({ host, consensus, keys, mismatch }), {
@@ -68,6 +77,4 @@ export async function startNode(
   await listen(server, settings.http, "http");
 
   logger.info({ http: settings.http, listen: host.transport.address, directory }, "serving");
-  const running = parts.move();
-  return { failed: host.failed, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }

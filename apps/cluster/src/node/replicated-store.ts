@@ -4,7 +4,6 @@ import {
   MembersBehindError,
   OutcomeUnknownError,
   type ReadOptions,
-  StaleError,
   StoppedError,
   TimeoutError,
 } from "@coterie/log-engine";
@@ -62,9 +61,6 @@ export function memberStatus(log: StoreLog): MemberStatus {
 
 export const restoringMessage =
   "A backup is being restored and is not complete yet. If that was interrupted, run coterie restore again.";
-
-/** A readiness probe fails if this node is more than `maxStalenessMs` behind, or does not respond within `timeoutMs`. */
-const freshEnough = { consistency: "stale", maxStalenessMs: 10_000, timeoutMs: 500 } as const;
 
 /** Converts errors that mean no majority, no leader or overload to `StoreUnavailableError`. Any other error is a bug. */
 function unavailable(error: unknown): unknown {
@@ -185,15 +181,8 @@ export class ReplicatedStore {
     };
   }
 
-  /** Whether this node has applied everything that was committed up to a few seconds ago. */
-  async isCaughtUp(): Promise<boolean> {
-    try {
-      await this.#keys.log.read({ revision: 0, if: [], do: [], else: [] }, freshEnough);
-      return true;
-    } catch (error) {
-      if (error instanceof StaleError || error instanceof TimeoutError) return false;
-      throw unavailable(error);
-    }
+  whyNotReady(): Promise<string | undefined> {
+    return this.#keys.whyNotReady();
   }
 
   /** The latest entries that this node has applied, the newest first. */

@@ -14,6 +14,7 @@ export {
   type MemberPolicy,
   Reconciler,
 } from "./members/reconciler.ts";
+export { uncountedVoter } from "./members/uncounted.ts";
 export { hasLostVote, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
 export {
   type GroupOptions,

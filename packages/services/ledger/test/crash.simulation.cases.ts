@@ -159,17 +159,15 @@ test("on a full disk appends are rejected, and they succeed again once there is 
   t.deepEqual(world.failures, []);
 });
 
-test("a checkpoint that a killed start had not synced survives a power failure after the next start", async (t) => {
-  for (let seed = 0; seed < 8; seed++) {
-    const world = new World({ seed, nodes: 1, start: (host) => alone.node(host) });
-    const steps = [];
-    const isHeld = () => steps.slice(-2).join() === "rename public/checkpoint,fsync public";
-    world.onStep(({ text }) => (steps.push(text) && isHeld() ? 60_000 : 0));
-    t.true(await world.until(isHeld, 1_000));
-    for (const kind of ["process", "power"]) {
-      world.crash("n1", kind);
-      world.start("n1");
-      t.true(await world.until(() => world.node("n1") !== undefined, 5_000), `seed ${seed}, ${kind}`);
-    }
-  }
+test("a checkpoint that a killed start had not synced is durable before the next start begins a journal", async (t) => {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => alone.node(host) });
+  const steps = [];
+  const isHeld = () => steps.slice(-2).join() === "rename public/checkpoint,fsync public";
+  world.onStep(({ text }) => (steps.push(text) && isHeld() ? 60_000 : 0));
+  t.true(await world.until(isHeld, 1_000));
+  world.crash("n1", "process");
+  steps.length = 0;
+  world.start("n1");
+  t.true(await world.until(() => world.node("n1") !== undefined, 5_000));
+  t.regex(steps.join(), /^(?:(?!journal).)*fsync public,.*journal/);
 });

@@ -30,8 +30,8 @@ export function openReports(host: Host, group: string): Channel<State> {
 export interface VoteKeeperOptions extends Partial<MemberPolicy> {
   /** The name of the group. */
   readonly group: string;
-  /** The members that should vote. Other learners are never promoted. */
-  readonly voters: () => readonly NodeId[];
+  /** The members that should vote. Other learners are never promoted. Default: those that vote, or have lost their votes. */
+  readonly voters?: () => readonly NodeId[];
 }
 
 /**
@@ -45,6 +45,8 @@ export class VoteKeeper implements Disposable {
   readonly #options: VoteKeeperOptions;
   readonly #channel: Channel<State>;
   readonly #reports: Map<NodeId, { readonly state: State; readonly at: number }> = new Map();
+  /** The members that were seen to lose their votes. Each member keeps this list, in case it becomes the leader. */
+  readonly #returning: Set<NodeId> = new Set();
   readonly #reconciler: Reconciler;
   /** The changes that the options' policy has not asked for, each with the message for its success. */
   readonly #own: WeakMap<MemberChange, string> = new WeakMap();
@@ -70,8 +72,10 @@ export class VoteKeeper implements Disposable {
     });
     this.#channel = openReports(host, options.group);
     this.#channel.receive((from, state) => {
-      if (member.inspect().members.all.includes(from))
-        this.#reports.set(from, { state, at: host.clock.now() });
+      const { members } = member.inspect();
+      if (members.all.includes(from)) this.#reports.set(from, { state, at: host.clock.now() });
+      if (state === "emptied" && members.isVoter(from)) this.#returning.add(from);
+      else if (state === "voter" || !members.all.includes(from)) this.#returning.delete(from);
     });
     this.#stopListening = member.on("lost-disk", () =>
       this.#warn(
@@ -85,13 +89,17 @@ export class VoteKeeper implements Disposable {
   get awaitsVote(): boolean {
     const { id } = this.#host;
     if (this.#ownState() === "voter") return false;
-    return this.#member.inspect().members.isVoter(id) || this.#options.voters().includes(id);
+    return this.#member.inspect().members.isVoter(id) || this.#wanted().includes(id);
   }
 
   /** Whether a member runs and its vote counts. Undefined if it has never reported: earlier versions do not report. */
   isVoting(id: NodeId): boolean | undefined {
     const state = this.#stateOf(id);
     return state === undefined ? undefined : state === "voter";
+  }
+
+  #wanted(): readonly NodeId[] {
+    return this.#options.voters?.() ?? [...this.#returning];
   }
 
   #stateOf(id: NodeId): State | undefined {
@@ -109,7 +117,10 @@ export class VoteKeeper implements Disposable {
   #tick(): void {
     const { clock } = this.#host;
     this.#cancel = clock.wake(clock.now() + reportEveryMs, () => this.#tick());
-    this.#report(this.#ownState());
+    const state = this.#ownState();
+    if (state === "emptied") this.#returning.add(this.#host.id);
+    else if (state === "voter") this.#returning.delete(this.#host.id);
+    this.#report(state);
     void this.step();
   }
 
@@ -135,7 +146,7 @@ export class VoteKeeper implements Disposable {
         ? members.isVoter(id) && isUncounted?.(id) === true
         : this.#stateOf(id) === "learner" && members.learners.includes(id) && isUncounted?.(id) !== true;
     const found = members.all.filter(needsChange);
-    return found.length === 0 ? undefined : this.#options.voters().find((id) => found.includes(id));
+    return found.length === 0 ? undefined : this.#wanted().find((id) => found.includes(id));
   }
 
   async #next(): Promise<MemberChange | undefined> {

@@ -1,5 +1,5 @@
 import type { Cancel, Host } from "@coterie/host";
-import { changeMembers, type MemberChange } from "@coterie/service-kit";
+import { changeMembers, type MemberChange, uncountedVoter } from "@coterie/service-kit";
 import { type Candidate, placeReplicas } from "../core/placement.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 import { type Changeable, nextToLeave } from "./voters.ts";
@@ -15,8 +15,6 @@ const updateEveryMs = 250;
 const steadyMs = 5_000;
 /** How much time a member has to finish its own calls before it is removed from a shard. */
 const noticeMs = 2_000;
-/** A voter whose vote has not counted for this long has lost its disk. */
-const lostMs = 5_000;
 const changeMs = 120_000;
 
 /** Moves the replicas of the shards that this node leads to the planned nodes, one member at a time. */
@@ -112,23 +110,21 @@ export class ReplicaPlacement {
     // Learners that are no longer planned as members are removed first.
     const unwanted = learners.find((id) => !wanted.includes(id));
     if (unwanted !== undefined) return { type: "remove", node: unwanted };
-    // The voters confirm a member with a new folder within seconds, unless it has lost an earlier one.
-    const uncounted = wanted.find((id) => voters.includes(id) && log.inspect?.().isUncounted?.(id));
-    if (uncounted !== undefined)
-      return this.#hasNotice(log, uncounted, lostMs) ? { type: "restore", node: uncounted } : undefined;
+    const lost = uncountedVoter(log, wanted, this.#host.clock.now());
+    if (lost !== undefined) return { type: "restore", node: lost };
     const joining = wanted.find((id) => !voters.includes(id));
     if (joining !== undefined && !learners.includes(joining)) return { type: "add", node: joining };
     const leaving = nextToLeave(log, wanted);
     if (leaving === undefined) return joining === undefined ? undefined : { type: "promote", node: joining };
-    if (!this.#hasNotice(log, leaving, noticeMs)) return undefined;
+    if (!this.#hasNotice(log, leaving)) return undefined;
     return joining === undefined ? { type: "remove", node: leaving } : { type: "replace", leaving, joining };
   }
 
-  #hasNotice(log: Changeable, leaving: string, ms: number): boolean {
+  #hasNotice(log: Changeable, leaving: string): boolean {
     const now = this.#host.clock.now();
     const what = `${leaving} after ${log.status().membersIndex}`;
     const notice = this.#notices.get(log);
-    if (notice?.what === what) return now - notice.at >= ms;
+    if (notice?.what === what) return now - notice.at >= noticeMs;
     this.#notices.set(log, { what, at: now });
     return false;
   }
