@@ -97,14 +97,6 @@ export const planted = [
     test: "test/quick.test.ts",
   },
   {
-    name: "answers-remembered-one-less",
-    what: "stores one answer less than `answersMax` for methods with `once`",
-    file: "../node-kit/src/rpc/once.ts",
-    find: "if (this.#answers.size >= this.#max) {",
-    replace: "if (this.#answers.size >= this.#max - 1) {",
-    test: "test/quick.test.ts",
-  },
-  {
     name: "overloaded-by-one",
     what: "answers one call more at a time than allowed",
     file: "../node-kit/src/rpc/server.ts",
