@@ -40,6 +40,9 @@ test.serial("a node with another protocol is reported, and cannot become a membe
     voters: i < 3 ? voters : [],
     consensus: i < 2 ? ("paxos" as const) : ("raft" as const),
   }));
+  // The third founder never answers.
+  process.env.COTERIE_BEGIN_WITH_MAJORITY = "true";
+  t.teardown(() => delete process.env.COTERIE_BEGIN_WITH_MAJORITY);
   const said: string[] = [];
   const log = pino({ level: "error" }, { write: (line: string) => said.push(line) });
   await using running = new AsyncDisposableStack();

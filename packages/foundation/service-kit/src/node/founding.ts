@@ -1,12 +1,17 @@
-import type { Cancel, Host } from "@coterie/host";
+import { type Cancel, type Host, OptionError, plainValue } from "@coterie/host";
 import type { Group } from "./groups.ts";
 
 const checkEveryMs = 100;
 const warnAfterMs = 5_000;
 const warnEveryMs = 60_000;
 
-/** Whether the operator has allowed a majority of the founders to begin a cluster. */
-export const beginsWithMajority = (): boolean => process.env.COTERIE_BEGIN_WITH_MAJORITY?.trim() === "true";
+/** Whether the operator has allowed a majority of the founders to begin a cluster. Throws `OptionError`. */
+export function beginsWithMajority(): boolean {
+  const value = plainValue(process.env["COTERIE_BEGIN_WITH_MAJORITY"] ?? "");
+  if (!/^(true|false|1|0|)$/i.test(value))
+    throw new OptionError(`COTERIE_BEGIN_WITH_MAJORITY must be true or false, not ${JSON.stringify(value)}.`);
+  return /^(true|1)$/i.test(value);
+}
 
 /**
  * Accompanies a member until it is confirmed, which at the first start takes all founders (`needsAllFounders`). Until then, its
