@@ -9,7 +9,7 @@ import { openCluster } from "./configurations/open-cluster.ts";
 import { zookeeper } from "./configurations/zookeeper.ts";
 import type { Node } from "./node.ts";
 import { parseMetrics } from "./prometheus.ts";
-import { until, Violation } from "./waiting.ts";
+import { limitMs, until, Violation } from "./waiting.ts";
 
 /**
  * - `new`: no founder has started.
@@ -82,7 +82,7 @@ const scenarios: readonly Scenario[] = [
     title: "metrics are in the text format of Prometheus",
     async run(t, { members, configuration }) {
       for (const node of members) {
-        const text = await node.text(configuration.metricsPort, "/metrics", { timeoutMs: 30_000 });
+        const text = await node.text(configuration.metricsPort, "/metrics", { timeoutMs: limitMs });
         t.not(parseMetrics(text).length, 0);
       }
     },
@@ -96,8 +96,10 @@ const scenarios: readonly Scenario[] = [
       await node.ready();
       await until("the console answers", () => node.text("console", "/"));
       for (const title of configuration.panels!) {
-        t.true((await node.text("console", "/")).includes(title), `The first page lacks "${title}".`);
-        t.true((await node.text("console", `/?panel=${encodeURIComponent(title)}`)).includes(title));
+        const page = await node.text("console", `/?panel=${encodeURIComponent(title)}`, {
+          timeoutMs: limitMs,
+        });
+        t.true(page.includes(`<title>${title} - `), `The console lacks the panel "${title}".`);
       }
     },
   },

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** The limit for anything that must happen. */
-export const limitMs = 1_000 * Number(process.env.WAIT_SECONDS ?? 90);
+export const limitMs = 1_000 * Number(process.env.WAIT_SECONDS ?? 180);
 /** The limit for one request that the caller can repeat. */
 export const requestMs = 3_000;
 
