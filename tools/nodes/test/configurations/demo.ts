@@ -1,12 +1,15 @@
 import { join } from "node:path";
 import { type Configuration, flags, peerList } from "../configuration.ts";
 import type { Node } from "../node.ts";
-import { until } from "../waiting.ts";
+import { until, Violation } from "../waiting.ts";
 
-/** Runs a command of `coterie` against the node. */
-async function coterie(node: Node, ...args: string[]): Promise<void> {
-  const run = await node.command([...args, "--nodes", `http://${node.address("client")}`]).ended();
-  if (run.outcome !== 0) throw new Error(`coterie ${args.join(" ")} has failed: ${run.output}`);
+/** Runs a command of `coterie` that changes the members. If its outcome is unknown, follows its advice. */
+function change(node: Node, args: readonly string[], isDone: (voters: string[]) => boolean): Promise<void> {
+  return until(`coterie ${args.join(" ")} succeeds`, async () => {
+    if (isDone(await demo.voters(node))) return;
+    const run = await node.command([...args, "--nodes", `http://${node.address("client")}`]).ended();
+    if (run.outcome !== 0) throw new (/may have happened/.test(run.output) ? Error : Violation)(run.output);
+  });
 }
 
 /** Starts a node, and returns the arguments that name it in a command. */
@@ -46,7 +49,9 @@ export const demo: Configuration = {
     return members.filter(({ role }) => role !== "learner").map(({ id }) => id);
   },
   isLeader: async (node) => (await node.json("client", "/status")).leader === node.name,
-  add: async (node, joining) => coterie(node, "add", ...(await started(joining))),
-  remove: (node, { name }) => coterie(node, "remove", name),
-  replace: async (node, { name }, joining) => coterie(node, "replace", name, ...(await started(joining))),
+  add: async (node, joining) =>
+    change(node, ["add", ...(await started(joining))], (voters) => voters.includes(joining.name)),
+  remove: (node, { name }) => change(node, ["remove", name], (voters) => !voters.includes(name)),
+  replace: async (node, { name }, joining) =>
+    change(node, ["replace", name, ...(await started(joining))], (voters) => !voters.includes(name)),
 };
