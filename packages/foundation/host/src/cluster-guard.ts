@@ -89,6 +89,11 @@ export class ClusterGuard implements Greeting {
     return JSON.stringify(this.#isUndecided ? ({ ...said, undecided: true } satisfies Introduction) : said);
   }
 
+  /** @deprecated Use `onAnnouncement`. */
+  hear(peer: NodeId, said: string): void {
+    this.onAnnouncement(peer, said);
+  }
+
   /** Handles an announcement that a peer has sent over an existing link. */
   onAnnouncement(peer: NodeId, said: string): void {
     this.judge(peer, new TextEncoder().encode(said), "admits");

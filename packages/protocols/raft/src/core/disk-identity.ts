@@ -97,12 +97,7 @@ export class DiskIdentity {
 
   /** @deprecated Use `lostDiskSeenBy`. */
   get strangerTo(): NodeId[] {
-    return this.lostDiskSeenBy;
-  }
-
-  /** Members that know a different mark for this member. */
-  get lostDiskSeenBy(): NodeId[] {
-    return [...this.asked].filter(([, { answer }]) => answer === "stranger").map(([id]) => id);
+    return lostDiskSeenBy(this);
   }
 
   /**
@@ -219,4 +214,9 @@ export function noteWentBack(
 ): void {
   copies.wentBack = true;
   copies.restored = new Restored(2 ** 32 + random.uint32(), now, electionTimeoutMs);
+}
+
+/** Members that know a different mark for this member. */
+export function lostDiskSeenBy({ asked }: DiskIdentity): NodeId[] {
+  return [...asked].filter(([, { answer }]) => answer === "stranger").map(([id]) => id);
 }

@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
+import { lostDiskSeenBy } from "./disk-identity.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
 import {
   asksForReports,
@@ -135,7 +136,8 @@ export function tryToConfirm(s: ReplicationState): void {
   const voters = votersExcept(s.members, s.id);
   const welcomes = voters.filter((id) => identity.asked.get(id)?.answer === "welcome");
   const isKnownToAll = welcomes.length === voters.length && s.members.voters.length > 0;
-  const mayConfirm = isKnownToAll || (s.now >= identity.patientUntil && identity.lostDiskSeenBy.length === 0);
+  const mayConfirm =
+    isKnownToAll || (s.now >= identity.patientUntil && lostDiskSeenBy(identity).length === 0);
   const votes = new Map([s.id, ...welcomes].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
   const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);

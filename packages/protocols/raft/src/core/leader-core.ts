@@ -11,6 +11,7 @@ import type {
 } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer } from "../gen/leader.ts";
 import { applyCommitted } from "./applying.ts";
+import { lostDiskSeenBy } from "./disk-identity.ts";
 import { restartElectionTimer } from "./election-timeout.ts";
 import { hasOtherFirstMembers, mustStop } from "./first-members.ts";
 import { askForMarks, greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
@@ -120,7 +121,7 @@ export abstract class LeaderCore<
       quiescence,
       identity,
     } = this.s;
-    const lostDiskSeenBy = identity === null || identity.isConfirmed ? [] : identity.lostDiskSeenBy;
+    const seenBy = identity === null || identity.isConfirmed ? [] : lostDiskSeenBy(identity);
     return {
       id,
       role,
@@ -136,8 +137,8 @@ export abstract class LeaderCore<
       isUnconfirmed: identity !== null && !identity.isConfirmed,
       isRecovered: recoveredIn(members.configuration.firstMembers) > 0,
       isRestoring: Boolean(identity?.copies?.restored),
-      lostDiskSeenBy,
-      strangerTo: lostDiskSeenBy,
+      lostDiskSeenBy: seenBy,
+      strangerTo: seenBy,
       isUncounted: (member) => progress.get(member)?.isUnconfirmed === true,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
     };

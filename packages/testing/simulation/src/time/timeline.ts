@@ -37,7 +37,7 @@ export class Timeline {
     const sequence = this.#sequence++;
     // The order has 32 random bits above 21 bits of the sequence number. It is still a safe and unique integer.
     const order = this.#shuffle ? this.#shuffle.uint32() * 0x20_0000 + (sequence & 0x1f_ffff) : sequence;
-    const event = { at: Math.max(at, this.now), order, kind, machine, incarnation, salt, act };
+    const event = { at: Math.max(at, this.now), order, kind, machine, life: incarnation, salt, act };
     this.#queue.push(event);
     return event;
   }

@@ -60,7 +60,7 @@ export class Loop {
     const { machine, act } = event;
     if (act === undefined) return false;
     if (machine !== undefined) {
-      if (!machine.up || (event.incarnation !== machine.incarnation && event.incarnation >= 0)) return false;
+      if (!machine.up || (event.life !== machine.incarnation && event.life >= 0)) return false;
       if (machine.held) {
         machine.held.push(event);
         return false;

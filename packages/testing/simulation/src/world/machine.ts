@@ -14,7 +14,7 @@ export interface Event {
   /** The machine of the event. Undefined for events of the world itself. */
   readonly machine: Machine | undefined;
   /** The process that the event is for. `anyIncarnation`: the process that runs at that time. */
-  readonly incarnation: number;
+  readonly life: number;
   /** Distinguishes the event from others of its kind in the digest. */
   readonly salt: number;
   act: (() => void) | undefined;
@@ -67,6 +67,11 @@ export class Machine {
     this.id = id;
     this.index = index;
     this.platter = platter;
+  }
+
+  /** @deprecated Use `incarnation`. */
+  get life(): number {
+    return this.incarnation;
   }
 
   /** Announces a step of the process `incarnation`, and returns its fate. The process may have ended afterwards. */

@@ -298,7 +298,7 @@ export class World<Node> {
     held.forEach((event, i) => {
       // Held events keep their order, even with `shuffle`.
       const at = this.now + i * orderGapMs;
-      this.#timeline.schedule(at, event.kind, machine, event.incarnation, event.salt, () => {
+      this.#timeline.schedule(at, event.kind, machine, event.life, event.salt, () => {
         const { act } = event;
         event.act = undefined;
         act?.();
