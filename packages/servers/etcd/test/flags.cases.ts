@@ -3,7 +3,7 @@ import { configurationOf } from "../src/run/flags.ts";
 
 test("a server is configured by its own flags, etcd's flags, or etcd's environment variables", (t) => {
   const ours = configurationOf(["--port", "1", "--id", "b", "--members", "a=h:1,b=h:2", "--insecure"])!;
-  t.like(ours, { port: 1, id: "b", address: "127.0.0.1", joins: false });
+  t.like(ours, { ports: [{ port: 1, address: "127.0.0.1" }], id: "b", joins: false });
   t.deepEqual(
     [...ours.members],
     [
@@ -16,7 +16,7 @@ test("a server is configured by its own flags, etcd's flags, or etcd's environme
     ETCD_INSECURE: "true",
     ETCD_INITIAL_CLUSTER: "a=http://h:1,b=http://h:2",
   })!;
-  t.like(theirs, { port: 23, id: "b", address: "0.0.0.0", data: "b.etcd" });
+  t.like(theirs, { ports: { 0: { port: 23, address: "0.0.0.0" } }, id: "b", data: "b.etcd" });
   t.deepEqual(theirs.members, ours.members);
   // As `etcdctl member add` prints it.
   const joining = configurationOf([], {
@@ -94,7 +94,7 @@ test("flags may have one dash, and variables may be empty or come from a Service
     ETCD_AUTO_COMPACTION_RETENTION: "2",
   };
   const given = configurationOf(words("-name x -election-timeout=2500 -insecure=false"), variables)!;
-  t.like(given, { id: "x", address: "0.0.0.0", port: 80, ports: { length: 1 }, insecure: false });
+  t.like(given, { id: "x", ports: { length: 1, 0: { address: "0.0.0.0", port: 80 } }, insecure: false });
   t.deepEqual(
     [given.timing, given.server],
     [{ electionTimeoutMs: 2_500 }, { compaction: { retentionMs: 7_200_000 } }],
@@ -155,7 +155,7 @@ test("quotes around a value are dropped, unless a running cluster may depend on 
     ETCD_INITIAL_CLUSTER_TOKEN: '"one"',
   };
   const given = configurationOf(['--port="23"'], variables)!;
-  t.like(given, { id: "a", port: 23, advertise: ["http://h:1", "http://h:2"] });
+  t.like(given, { id: "a", ports: [{ port: 23 }], advertise: ["http://h:1", "http://h:2"] });
   t.like(given, { rootPassword: "s3cret\n", cluster: '"one"' });
   t.regex(given.notices.join(), /^--root-password has white space.*--initial-cluster-token has/);
   t.is(configurationOf(["--config-file", "f"], {}, () => "root-password: 0123")!.rootPassword, "0123");

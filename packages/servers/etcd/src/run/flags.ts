@@ -13,12 +13,8 @@ import { settingNotices } from "./setting-notices.ts";
 /** The configuration of a server. It comes from this command's own flags or from etcd's flags. */
 export interface Configuration extends PeerConfiguration {
   readonly data: string;
-  /** The first port for clients. */
-  readonly address: string;
-  readonly port: number;
+  /** The first port is for clients. */
   readonly ports: readonly [Port, ...Port[]];
-  /** The first port for metrics. */
-  readonly metrics: { readonly address: string; readonly port: number } | undefined;
   readonly advertise: readonly string[];
   readonly tls: TlsFiles | undefined;
   /** Further options of `serveEtcd`. */
@@ -67,7 +63,6 @@ export function configurationOf(
   const tls = tlsOf(flags);
   const ports = portsOf(flags, tls !== undefined);
   const peers = peersOf(flags);
-  const metrics = ports.find(({ isForMetrics }) => isForMetrics);
   const name = flags.text("name");
   const progressMs = flags.durationMs("watch-progress-notify-interval", "ns");
   const file = flags.text("initial-snapshot");
@@ -76,10 +71,7 @@ export function configurationOf(
   return {
     ...peers,
     data: flags.text("data") ?? flags.text("data-dir") ?? (name ? `${name}.etcd` : "etcd-data"),
-    address: ports[0].address,
-    port: ports[0].port,
     ports,
-    metrics: metrics && { address: metrics.address, port: metrics.port },
     advertise: flags.list("advertise-client-urls"),
     tls,
     server: defined({
