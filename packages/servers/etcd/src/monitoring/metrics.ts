@@ -1,5 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { MetricsText } from "@coterie/service-kit/node";
+import { MetricsText, processMetrics } from "@coterie/service-kit/node";
 import type { Listener } from "../listener.ts";
 import type { Backend } from "../service/backend.ts";
 import { type Members, memberIdOf } from "../service/members.ts";
@@ -33,7 +32,8 @@ const streamTypes: Readonly<Record<string, string>> = {
 export function metricsText(sources: MetricsSources): string {
   const text = new MetricsText();
   sources.sampler.sample();
-  for (const add of [addServer, addStore, addNetwork, addCalls, addProcess]) add(text, sources);
+  for (const add of [addServer, addStore, addNetwork, addCalls]) add(text, sources);
+  for (const [name, value] of Object.entries(processMetrics())) text.add(name, value);
   return String(text);
 }
 
@@ -127,18 +127,4 @@ function labelsOf(path: string): string {
   const owner = service === "Lock" ? "v3lockpb" : service === "Election" ? "v3electionpb" : "etcdserverpb";
   const name = service.includes(".") ? service : `${owner}.${service}`;
   return `grpc_method="${method}",grpc_service="${name}",grpc_type="${streamTypes[path] ?? "unary"}"`;
-}
-
-function addProcess(text: MetricsText): void {
-  const { user, system } = process.cpuUsage();
-  text.gauge("process_resident_memory_bytes", process.memoryUsage.rss());
-  text.counter("process_cpu_seconds_total", (user + system) / 1_000_000);
-  text.gauge("process_start_time_seconds", performance.timeOrigin / 1_000);
-  try {
-    const [, max] = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8")) ?? [];
-    text.gauge("process_open_fds", readdirSync("/proc/self/fd").length);
-    if (max !== undefined) text.gauge("process_max_fds", Number(max));
-  } catch {
-    // Only Linux has these files.
-  }
 }

@@ -1,5 +1,5 @@
 import { createServer, type Server as HttpServer, type IncomingMessage } from "node:http";
-import { MetricsText } from "@coterie/service-kit/node";
+import { MetricsText, processMetrics } from "@coterie/service-kit/node";
 import { refusalOf } from "@coterie/service-kit/page-server";
 import { commandNames, runCommand } from "./admin-commands.ts";
 import type { Server } from "./server.ts";
@@ -58,12 +58,7 @@ function jsonOf(value: unknown): string {
 export function prometheusListener(server: Server): HttpServer {
   return serve(server, (path) => {
     if (path !== "/metrics") return undefined;
-    const { user, system } = process.cpuUsage();
-    const values = {
-      ...monitoredValues(server),
-      process_cpu_seconds_total: (user + system) / 1e6,
-      process_resident_memory_bytes: process.memoryUsage.rss(),
-    };
+    const values = { ...monitoredValues(server), ...processMetrics() };
     const text = new MetricsText();
     for (const [name, value] of Object.entries(values)) text.add(name, value);
     return [200, "text/plain; version=0.0.4; charset=utf-8", text.toString()];

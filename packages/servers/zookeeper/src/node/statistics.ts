@@ -1,5 +1,5 @@
 // The values that the four-letter words, the admin server and the port for Prometheus report.
-import { readdirSync, readFileSync } from "node:fs";
+import { processMetrics } from "@coterie/service-kit/node";
 import { op } from "../core/codes.ts";
 import type { ClientConnection, Server } from "./server.ts";
 
@@ -68,15 +68,8 @@ export function monitoredValues(server: Server): Readonly<Record<string, number>
 
 /** The number of open files and sockets, and their limit, if the system reports them. */
 function descriptors(): Readonly<Record<string, number>> {
-  try {
-    const most = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
-    return {
-      open_file_descriptor_count: readdirSync("/proc/self/fd").length,
-      max_file_descriptor_count: Number(most),
-    };
-  } catch {
-    return {};
-  }
+  const { process_open_fds: open, process_max_fds: max = Number.NaN } = processMetrics();
+  return open === undefined ? {} : { open_file_descriptor_count: open, max_file_descriptor_count: max };
 }
 
 export function nameOf(type: number | undefined): string {

@@ -1,0 +1,19 @@
+import { readdirSync, readFileSync } from "node:fs";
+
+/** The metrics of this process, under the names that Prometheus' client libraries use. */
+export function processMetrics(): Record<string, number> {
+  const { user, system } = process.cpuUsage();
+  const values: Record<string, number> = {
+    process_resident_memory_bytes: process.memoryUsage.rss(),
+    process_cpu_seconds_total: (user + system) / 1_000_000,
+    process_start_time_seconds: performance.timeOrigin / 1_000,
+  };
+  try {
+    const [, max] = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8")) ?? [];
+    values.process_open_fds = readdirSync("/proc/self/fd").length;
+    if (max !== undefined) values.process_max_fds = Number(max);
+  } catch {
+    // Only Linux has these files.
+  }
+  return values;
+}
