@@ -6,7 +6,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const ofAnyPackage: ReadonlySet<string> = new Set(
   [
     "ID DATA CLUSTER LISTEN ADVERTISE SEEDS FOUNDERS SECRET RESTORE", // openCluster
-    "DIRECTORY HTTP PEERS JOIN KEYS CONSENSUS GROUPS", // coterie node
+    "DIRECTORY HTTP PEERS JOIN KEYS CONSENSUS GROUPS BEGIN_WITH_MAJORITY", // coterie node
     "NODES API_TOKEN TOKEN", // the command line's clients
     "SOCKETS MPI_RANK MPI_SIZE MPI_PATH",
     "REPOSITORY TEST_RUN PLANT", // this repository's tools
