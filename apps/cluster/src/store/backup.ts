@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
+import { SnapshotFormatError, SnapshotReader } from "@coterie/state-machine";
 import { BackupError } from "../errors.ts";
 import { BackupHeader, Entry, SnapshotHeader } from "../gen/store.ts";
 import { keyBytesMax, valueBytesMax } from "./limits.ts";
-import { ChunkReader, frame } from "./snapshot.ts";
+import { frame } from "./snapshot.ts";
 
 /*
  * A backup file has a line of text with the format's version, a frame with the `BackupHeader`, a snapshot, and the SHA-256 hash
@@ -72,40 +73,45 @@ function decode<Message>(codec: { decode(bytes: Uint8Array): Message }, bytes: U
 
 /** Reads the frames of a backup, and computes the checksum of the bytes read so far. */
 class Reader {
-  readonly #chunks: ChunkReader;
+  readonly #source: SnapshotReader;
   readonly #hash = createHash("sha256");
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.#chunks = new ChunkReader(chunks);
+    this.#source = new SnapshotReader(chunks);
   }
 
-  async #take(bytes: number): Promise<Buffer> {
-    const taken = await this.#chunks.take(bytes);
-    if (taken === undefined) throw new BackupError("truncated", "is truncated: use another copy");
-    return taken;
+  async #take(length: number): Promise<Buffer> {
+    try {
+      const bytes = Buffer.from(await this.#source.take(length));
+      this.#hash.update(bytes);
+      return bytes;
+    } catch (error) {
+      if (!(error instanceof SnapshotFormatError)) throw error;
+      throw new BackupError("truncated", "is truncated: use another copy");
+    }
   }
 
+  /** Undefined unless the file begins with a short line. */
   async line(): Promise<string | undefined> {
-    const length = (await this.#chunks.peek(titleBytesMax)).subarray(0, titleBytesMax).indexOf(10);
-    if (length < 0) return undefined;
-    const line = await this.#take(length + 1);
-    this.#hash.update(line);
-    return line.subarray(0, length).toString("latin1");
+    let line = "";
+    try {
+      while (!line.endsWith("\n") && line.length < titleBytesMax) line += await this.#take(1);
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+    }
+    return line.endsWith("\n") ? line.slice(0, -1) : undefined;
   }
 
   async message(): Promise<Uint8Array> {
-    const size = await this.#take(4);
-    const length = size.readUInt32LE(0);
+    const length = (await this.#take(4)).readUInt32LE();
     if (length > messageBytesMax) throw damaged();
-    const message = await this.#take(length);
-    this.#hash.update(size).update(message);
-    return message;
+    return this.#take(length);
   }
 
   async end(): Promise<void> {
-    const digest = await this.#take(digestBytes);
-    const isLonger = (await this.#chunks.peek(1)).length > 0;
-    if (isLonger || !this.#hash.digest().equals(digest)) throw damaged();
+    const expected = this.#hash.copy().digest();
+    if (!expected.equals(await this.#take(digestBytes))) throw damaged();
+    for await (const more of this.#source.rest()) if (more.length > 0) throw damaged();
   }
 }
 

@@ -1,4 +1,4 @@
-import type { ByteCodec, LogPosition, StateMachine } from "@coterie/state-machine";
+import { type ByteCodec, type LogPosition, SnapshotReader, type StateMachine } from "@coterie/state-machine";
 import {
   type Done,
   type KeyValue,
@@ -10,7 +10,7 @@ import {
   stateLimits,
 } from "@coterie/store/face";
 import { Command, type Fill, Outcome } from "../gen/store.ts";
-import { frame, openSnapshot, readEntries, type SnapshotState, writeSnapshot } from "./snapshot.ts";
+import { readEntries, readHeader, type SnapshotState, writeSnapshot } from "./snapshot.ts";
 import { entriesOf, entryIn, outcomeOf, transactionOf } from "./store-codec.ts";
 
 /** No API reads earlier revisions. The history is only needed for listings that are read in several pages. */
@@ -196,9 +196,10 @@ export class StoreMigration implements StateMachine<Command | StoreCommand, Outc
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { header, rest } = await openSnapshot(chunks);
-    if (header.moved) await this.#store.restore(framed(rest));
-    const entries = header.moved ? [] : await readEntries(header, rest);
+    const reader = new SnapshotReader(chunks);
+    const header = await readHeader(reader);
+    if (header.moved) await this.#store.restore(reader.rest());
+    const entries = header.moved ? [] : await readEntries(header, reader);
     this.#before.begin(header.revision, entries.map(entryIn));
     this.#restore = { restore: header.restore, part: header.part, restored: header.restored };
     this.isDone = header.moved;
@@ -209,9 +210,4 @@ async function* concatenated(
   ...parts: readonly (Iterable<Uint8Array> | AsyncIterable<Uint8Array>)[]
 ): AsyncGenerator<Uint8Array> {
   for (const part of parts) yield* part;
-}
-
-/** Writes messages as frames, which the store's snapshots use too. */
-async function* framed(messages: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  for await (const message of messages) yield frame(message);
 }

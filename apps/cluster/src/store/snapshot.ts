@@ -1,3 +1,10 @@
+import {
+  batches,
+  bytes,
+  SnapshotFormatError,
+  type SnapshotReader,
+  snapshotRecords,
+} from "@coterie/state-machine";
 import { SnapshotError } from "../errors.ts";
 import { Entry, SnapshotHeader } from "../gen/store.ts";
 
@@ -5,15 +12,11 @@ import { Entry, SnapshotHeader } from "../gen/store.ts";
  * A snapshot is a sequence of frames. Each frame has a length (uint32, little endian) and a message. The first message is the
  * header, and the others are the entries. A chunk may end anywhere in a frame.
  */
-const lengthBytes = 4;
-const chunkBytes = 262_144;
+export const { framed: frame } = snapshotRecords(bytes, "little-endian");
 
-export function frame(message: Uint8Array): Uint8Array {
-  const framed = new Uint8Array(lengthBytes + message.length);
-  new DataView(framed.buffer).setUint32(0, message.length, true);
-  framed.set(message, lengthBytes);
-  return framed;
-}
+const chunkBytes = 262_144;
+/** The approximate size of an entry's frame, in addition to its key and value. */
+const entryBytes = 30;
 
 /** The header of a snapshot, without the number of entries. */
 export type SnapshotState = Omit<SnapshotHeader, "entries">;
@@ -24,80 +27,35 @@ export function* writeSnapshot(
   count: number,
   entries: Iterable<Entry>,
 ): Generator<Uint8Array> {
-  let pending = [frame(SnapshotHeader.encode({ ...state, entries: count }).finish())];
-  let bytes = 0;
-  for (const entry of entries) {
-    const framed = frame(Entry.encode(entry).finish());
-    pending.push(framed);
-    bytes += framed.length;
-    if (bytes < chunkBytes) continue;
-    yield Buffer.concat(pending);
-    pending = [];
-    bytes = 0;
-  }
-  yield Buffer.concat(pending);
+  yield frame(SnapshotHeader.encode({ ...state, entries: count }).finish());
+  for (const batch of batches(
+    entries,
+    chunkBytes,
+    ({ key, value }) => key.length + value.length + entryBytes,
+  ))
+    yield Buffer.concat(batch.map((entry) => frame(Entry.encode(entry).finish())));
 }
 
-/** Reads bytes from chunks of any size. */
-export class ChunkReader {
-  readonly #chunks: AsyncIterator<Uint8Array>;
-  #held: Buffer = Buffer.alloc(0);
-
-  constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.#chunks = chunks[Symbol.asyncIterator]();
-  }
-
-  /** Buffers at least `bytes` bytes, and returns the whole buffer. It is only shorter at the end of the input. */
-  async peek(bytes: number): Promise<Buffer> {
-    const parts: Uint8Array[] = [this.#held];
-    for (let held = this.#held.length; held < bytes; held += parts.at(-1)!.length) {
-      const next = await this.#chunks.next();
-      if (next.done) break;
-      parts.push(next.value);
-    }
-    if (parts.length > 1) this.#held = Buffer.concat(parts);
-    return this.#held;
-  }
-
-  /** Returns exactly `bytes` bytes; undefined if fewer are left. */
-  async take(bytes: number): Promise<Buffer | undefined> {
-    const held = await this.peek(bytes);
-    if (held.length < bytes) return undefined;
-    this.#held = held.subarray(bytes);
-    return held.subarray(0, bytes);
+/** Reads the next message into a buffer of its own. Throws `SnapshotError`. */
+async function readMessage(reader: SnapshotReader): Promise<Uint8Array> {
+  try {
+    const length = Buffer.from(await reader.take(4)).readUInt32LE();
+    return new Uint8Array(await reader.take(length));
+  } catch (error) {
+    throw error instanceof SnapshotFormatError ? new SnapshotError("The snapshot is truncated.") : error;
   }
 }
 
-/** Yields the messages of a snapshot. Each message has its own buffer. */
-async function* frames(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const reader = new ChunkReader(chunks);
-  while ((await reader.peek(1)).length > 0) {
-    const length = await reader.take(lengthBytes);
-    const message = length && (await reader.take(length.readUInt32LE(0)));
-    if (message === undefined) throw new SnapshotError("The snapshot is truncated.");
-    yield new Uint8Array(message);
-  }
-}
-
-/** Reads the header of a snapshot; `rest` yields the messages after it. Throws `SnapshotError`. */
-export async function openSnapshot(
-  chunks: AsyncIterable<Uint8Array>,
-): Promise<{ readonly header: SnapshotHeader; readonly rest: AsyncGenerator<Uint8Array> }> {
-  const rest = frames(chunks);
-  const first = await rest.next();
-  if (first.done) throw new SnapshotError("The snapshot is empty.");
-  return { header: SnapshotHeader.decode(first.value), rest };
+/** Throws `SnapshotError`. */
+export async function readHeader(reader: SnapshotReader): Promise<SnapshotHeader> {
+  return SnapshotHeader.decode(await readMessage(reader));
 }
 
 /** Reads the entries after a header. Throws `SnapshotError`. */
-export async function readEntries(
-  header: SnapshotHeader,
-  rest: AsyncIterable<Uint8Array>,
-): Promise<readonly Entry[]> {
+export async function readEntries(header: SnapshotHeader, reader: SnapshotReader): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
-  for await (const message of rest) entries.push(Entry.decode(message));
-  if (header.entries === entries.length) return entries;
-  throw new SnapshotError(
-    `The snapshot has ${entries.length} entries, but its header says ${header.entries}.`,
-  );
+  while (entries.length < header.entries) entries.push(Entry.decode(await readMessage(reader)));
+  for await (const more of reader.rest())
+    if (more.length > 0) throw new SnapshotError("The snapshot has more entries than its header says.");
+  return entries;
 }
