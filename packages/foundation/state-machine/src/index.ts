@@ -1,3 +1,4 @@
+export { firstWhere } from "./binary-search.ts";
 export { decodeCommand, encodeCommand, type LoggedCommand } from "./command.ts";
 export * from "./errors.ts";
 export type * from "./on-disk.ts";

@@ -142,8 +142,8 @@ export const planted: readonly PlantedBug[] = [
     "A node without a vote gets the last command that it has applied again.",
     "../../../foundation/log-engine/src/follow/feed.ts",
     {
-      find: "if (this.#commands[middle]!.index <= index) from = middle + 1;",
-      replace: "if (this.#commands[middle]!.index < index) from = middle + 1;",
+      find: "(at) => this.#commands[at]!.index > index",
+      replace: "(at) => this.#commands[at]!.index >= index",
     },
     "coordination",
     20,

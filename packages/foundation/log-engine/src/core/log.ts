@@ -1,7 +1,7 @@
+import { firstWhere } from "@coterie/state-machine";
 import { InvariantError } from "../errors.ts";
 import type { Entry } from "../gen/log.ts";
 import type { LogErrors } from "../protocol.ts";
-import { firstWhere } from "./binary-search.ts";
 import { Column } from "./column.ts";
 import { Resident } from "./resident.ts";
 

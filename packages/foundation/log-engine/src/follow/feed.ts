@@ -1,4 +1,4 @@
-import type { LogPosition, StateMachine } from "@coterie/state-machine";
+import { firstWhere, type LogPosition, type StateMachine } from "@coterie/state-machine";
 import type { FollowedCommand } from "../gen/follow.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 
@@ -138,14 +138,7 @@ export class Feed<Command, Result, Query, Answer> {
   }
 
   #firstAfter(index: number): number {
-    let from = 0;
-    let to = this.#commands.length;
-    while (from < to) {
-      const middle = (from + to) >> 1;
-      if (this.#commands[middle]!.index <= index) from = middle + 1;
-      else to = middle;
-    }
-    return from;
+    return firstWhere(0, this.#commands.length, (at) => this.#commands[at]!.index > index);
   }
 
   /** Calls `act` once, when the log may have advanced. Returns a function that cancels this. */

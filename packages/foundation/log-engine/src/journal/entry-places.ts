@@ -1,4 +1,4 @@
-import { firstWhere } from "../core/binary-search.ts";
+import { firstWhere } from "@coterie/state-machine";
 
 /** A journal position at or after which the entry `index` and its successors follow in order. */
 export interface Place {

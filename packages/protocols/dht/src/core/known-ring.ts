@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { firstWhere } from "@coterie/state-machine";
 import type { Contact } from "../gen/dht.ts";
 import { type Identifier, identifierOf } from "./identifiers.ts";
 
@@ -71,12 +72,6 @@ export class KnownRing {
 
   /** The number of members below an identifier. O(log n). */
   #indexOf(id: Identifier): number {
-    let [low, high] = [0, this.members.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.members[middle]!.id < id) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstWhere(0, this.members.length, (at) => this.members[at]!.id >= id);
   }
 }

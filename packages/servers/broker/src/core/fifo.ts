@@ -1,3 +1,5 @@
+import { firstWhere } from "@coterie/state-machine";
+
 /** A first-in, first-out queue with constant time per operation. */
 export class Fifo<Item> {
   #items: Item[] = [];
@@ -32,16 +34,10 @@ export class Fifo<Item> {
 
   /** Inserts an item before the first item for which `isAfter` returns true. Fast if the new item belongs at the end. */
   insert(item: Item, isAfter: (other: Item, item: Item) => boolean): void {
-    let low = this.#at;
-    let high = this.#items.length;
-    if (high > low && !isAfter(this.#items[high - 1]!, item)) low = high;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isAfter(this.#items[middle]!, item)) high = middle;
-      else low = middle + 1;
-    }
-    if (low === this.#items.length) this.#items.push(item);
-    else this.#items.splice(low, 0, item);
+    const items = this.#items;
+    if (this.size === 0 || !isAfter(items.at(-1)!, item)) return this.push(item);
+    const place = firstWhere(this.#at, items.length, (at) => isAfter(items[at]!, item));
+    items.splice(place, 0, item);
   }
 
   remove(item: Item): void {

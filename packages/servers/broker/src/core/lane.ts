@@ -1,3 +1,4 @@
+import { firstWhere } from "@coterie/state-machine";
 import { Fifo } from "./fifo.ts";
 import { type Message, packMessages, sizeOf, unpackMessages } from "./message.ts";
 import type { Overflow, Segment } from "./overflow.ts";
@@ -124,13 +125,8 @@ export class Lane {
     if (behindFront < 0) return [this.#front.at(index)!];
     if (behindFront >= this.#packedCount) return [this.#back[behindFront - this.#packedCount]!];
     const wanted = this.#packed.first!.start + behindFront;
-    let [low, high] = [0, this.#packed.size - 1];
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if (this.#packed.at(middle)!.start > wanted) high = middle - 1;
-      else low = middle;
-    }
-    const { segment, start } = this.#packed.at(low)!;
+    const next = firstWhere(1, this.#packed.size, (at) => this.#packed.at(at)!.start > wanted);
+    const { segment, start } = this.#packed.at(next - 1)!;
     return unpackMessages(this.#overflow.read(segment)).slice(wanted - start);
   }
 

@@ -1,3 +1,4 @@
+import { firstWhere } from "@coterie/state-machine";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments } from "../amqp/methods.ts";
 import { readProperties } from "../amqp/properties.ts";
@@ -65,13 +66,8 @@ function startOf(state: State, queue: Queue, offset: Value): number | undefined 
 
 /** The position of the first message that was appended at this time or later. */
 function positionAt(queue: Queue, wall: number): number {
-  let [low, high] = [0, queue.size];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (queue.lanes[0]!.from(middle)[0]!.appended!.wall >= wall) high = middle;
-    else low = middle + 1;
-  }
-  return firstPosition(queue) + low;
+  const wallAt = (at: number): number => queue.lanes[0]!.from(at)[0]!.appended!.wall;
+  return firstPosition(queue) + firstWhere(0, queue.size, (at) => wallAt(at) >= wall);
 }
 
 /** The messages that a consumer reads next, at most a segment. This is a cache, and not part of the replicated state. */

@@ -1,3 +1,4 @@
+import { firstWhere } from "@coterie/state-machine";
 import { limits } from "./limits.ts";
 import { isWithin } from "./path.ts";
 import { type Caller, isOn } from "./rights.ts";
@@ -48,12 +49,5 @@ export function changedSince({ changes }: State, revision: number): readonly Kep
 }
 
 function firstAfter(changes: readonly KeptChange[], revision: number): number {
-  let from = 0;
-  let to = changes.length;
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if (changes[middle]!.revision <= revision) from = middle + 1;
-    else to = middle;
-  }
-  return from;
+  return firstWhere(0, changes.length, (at) => changes[at]!.revision > revision);
 }

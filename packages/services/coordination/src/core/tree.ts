@@ -1,3 +1,4 @@
+import { firstWhere } from "@coterie/state-machine";
 import { record } from "./history.ts";
 import { limits } from "./limits.ts";
 import { nameOf, parentOf } from "./path.ts";
@@ -29,14 +30,7 @@ function sizeOf(content: Content): number {
 
 /** The index of a name in a sorted list, or where to insert it. */
 function placeOf(names: readonly string[], name: string): number {
-  let from = 0;
-  let to = names.length;
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if (names[middle]! < name) from = middle + 1;
-    else to = middle;
-  }
-  return from;
+  return firstWhere(0, names.length, (at) => names[at]! >= name);
 }
 
 function conflict(file: FileState | undefined, expected: number | undefined): Refusal | undefined {

@@ -1,3 +1,4 @@
+import { firstWhere } from "@coterie/state-machine";
 import { type Bytes, contains, type KeyRange } from "./key-range.ts";
 
 /** A range that a shard owns or has owned. The shard made all changes to its keys after revision `since`, up to `until`. */
@@ -76,13 +77,7 @@ export class OwnedRanges {
 
   /** The index of the first range that starts after the key. */
   #firstBehind(key: Bytes): number {
-    let [low, high] = [0, this.now.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.now[middle]!.from > key) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstWhere(0, this.now.length, (at) => this.now[at]!.from > key);
   }
 }
 

@@ -1,3 +1,4 @@
+import { firstWhere } from "@coterie/state-machine";
 import { type Bytes, contains, type KeyRange } from "./key-range.ts";
 import type { KeyspaceSnapshot, KeyValue, RevisionChanges, Version, VersionStore } from "./keyspace.ts";
 import { withExactLease } from "./lease-id.ts";
@@ -125,16 +126,11 @@ export class MemoryVersionStore implements VersionStore {
   }
 
   after(revision: number): RevisionChanges | undefined {
-    let [low, high] = [this.#forgotten, this.#history.length];
+    const history = this.#history;
     // If no revision number was skipped, the index can be calculated.
-    const guess = this.#history[low + revision + 1 - (this.oldest ?? 0)];
+    const guess = history[this.#forgotten + revision + 1 - (this.oldest ?? 0)];
     if (guess?.revision === revision + 1) return guess;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#history[middle]!.revision > revision) high = middle;
-      else low = middle + 1;
-    }
-    return this.#history[low];
+    return history[firstWhere(this.#forgotten, history.length, (at) => history[at]!.revision > revision)];
   }
 
   isQuiet(revision: number): boolean {

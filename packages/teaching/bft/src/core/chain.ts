@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import type { Log, RecoveredLog } from "@coterie/log-engine";
+import { firstWhere } from "@coterie/state-machine";
 import { OptionError } from "../errors.ts";
 import { type Lock, State, type Validator, type Vote } from "../gen/bft.ts";
 import { entriesOf } from "./blocks.ts";
@@ -105,13 +106,7 @@ export class Chain {
 
   /** Returns the index of the first entry whose height is at least `height`, by binary search. */
   #firstOf(height: number): number {
-    let low = this.log.base.index + 1;
-    let high = this.log.lastIndex + 1;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.log.term(middle)! >= height) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    const { log } = this;
+    return firstWhere(log.base.index + 1, log.lastIndex + 1, (index) => log.term(index)! >= height);
   }
 }

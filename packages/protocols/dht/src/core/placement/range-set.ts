@@ -1,3 +1,4 @@
+import { firstWhere } from "@coterie/state-machine";
 import type { Span } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, straight } from "../identifiers.ts";
 
@@ -63,12 +64,6 @@ export class RangeSet {
 
   /** The number of spans that begin at or before an identifier. */
   #after(id: Identifier): number {
-    let [low, high] = [0, this.spans.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.spans[middle]!.from <= id) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstWhere(0, this.spans.length, (at) => this.spans[at]!.from > id);
   }
 }
