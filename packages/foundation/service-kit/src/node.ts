@@ -10,6 +10,7 @@ export {
   transfer,
 } from "./node/calls.ts";
 export { runServer, type ServerCommand, type ServerProcess } from "./node/command.ts";
+export { linkOptions, readTlsFiles } from "./node/encryption.ts";
 export { awaitGoodCopy, type GoodCopySearch } from "./node/good-copy.ts";
 export { type Group, type GroupStatus, type OpenGroups, statusOf, statusOfAll } from "./node/groups.ts";
 export { listenOn } from "./node/listen.ts";

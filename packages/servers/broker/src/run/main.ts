@@ -1,10 +1,8 @@
 #!/usr/bin/env node
-import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { dataFolderOf, keysFromSecretFile, sleep } from "@coterie/host";
+import { dataFolderOf, sleep } from "@coterie/host";
 import { createRaft, recoverQuorum } from "@coterie/raft";
-import { runServer, type ServerProcess } from "@coterie/service-kit/node";
+import { linkOptions, readTlsFiles, runServer, type ServerProcess } from "@coterie/service-kit/node";
 import { type Management, serveManagement } from "../management/listener.ts";
 import type { Broker, BrokerHandle } from "../node/broker.ts";
 import { createBroker } from "../node/create-broker.ts";
@@ -19,29 +17,10 @@ import { configuredUsers, warnOfGuest } from "./users.ts";
 /** A single node may have got others since, and then lost its disk. They reconnect within this time, and it joins them. */
 const contactMs = 3_000;
 
-async function tlsOf(
-  cert: string | undefined,
-  key: string | undefined,
-  clientCa: string | undefined,
-): Promise<TlsOptions | null> {
+async function tlsOf({ cert, key, clientCa }: Flags): Promise<TlsOptions | null> {
   if (cert === undefined && key === undefined && clientCa === undefined) return null;
   if (cert === undefined || key === undefined) throw new Error("--cert and --key must be given together.");
-  const files = { cert: await readFile(cert), key: await readFile(key) };
-  readable(`--cert ${cert}`, { cert: files.cert });
-  readable(`--key ${key}`, { key: files.key });
-  readable(`--cert ${cert} and --key ${key}`, files);
-  return { ...files, ...(clientCa !== undefined && { clientCa: await readFile(clientCa) }) };
-}
-
-/** Checks each certificate file on its own, because OpenSSL's errors do not name the file. */
-function readable(what: string, files: SecureContextOptions): void {
-  try {
-    createSecureContext(files);
-  } catch (error) {
-    throw new Error(
-      `${what} cannot be used: ${(error as Error).message}. Use a certificate and its private key, both in PEM.`,
-    );
-  }
+  return readTlsFiles({ cert, key, clientCa }, { cert: "--cert", key: "--key" });
 }
 
 async function startManagement(
@@ -64,15 +43,11 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   for (const text of [...given.notices, ...ignoredVariables(process.env)]) warn(text);
   const folder = dataFolderOf(given.data, warn);
   const flags = { ...given, data: folder.path };
-  const { id, listen, advertise, peers, insecure, voters, join, port, address, vhosts } = flags;
-  const { httpPort, consolePort, mqttPort, messageBytesMax, secretFile } = flags;
+  const { id, listen, peers, voters, join, port, address, vhosts } = flags;
+  const { httpPort, consolePort, mqttPort, messageBytesMax } = flags;
   const definitions = flags.definitions === undefined ? undefined : await readDefinitions(flags.definitions);
-  const tls = await tlsOf(flags.cert, flags.key, flags.clientCa);
-  const transport = {
-    insecure,
-    ...(advertise !== undefined && { advertise }),
-    ...(secretFile !== undefined && { security: await keysFromSecretFile(secretFile) }),
-  };
+  const tls = await tlsOf(flags);
+  const transport = await linkOptions(flags);
   const settings = {
     ...{ voters, join, port, address, tls, vhosts },
     users: await configuredUsers(flags, definitions, warn),

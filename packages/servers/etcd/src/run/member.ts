@@ -1,9 +1,13 @@
 import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { folderOwner, type HostOptions, keysFromSecretFile } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
-import type { NodeOptions, RunningNode, ServerProcess } from "@coterie/service-kit/node";
+import {
+  type NodeOptions,
+  type RunningNode,
+  readTlsFiles,
+  type ServerProcess,
+} from "@coterie/service-kit/node";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import { stateLimits } from "@coterie/store/face";
 import { generateKeys } from "@coterie/transport";
@@ -129,8 +133,6 @@ async function openStore(
 async function readTls({ cert, key, clientCa, ...rest }: TlsFiles): Promise<TlsOptions> {
   return {
     ...rest,
-    cert: await readFile(cert),
-    key: await readFile(key),
-    ...(clientCa && { clientCa: await readFile(clientCa) }),
+    ...(await readTlsFiles({ cert, key, clientCa }, { cert: "--cert-file", key: "--key-file" })),
   };
 }

@@ -3,9 +3,8 @@ import { readFile } from "node:fs/promises";
 import * as module from "node:module";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
-import { keysFromSecretFile } from "@coterie/host";
 import * as raft from "@coterie/raft";
-import { runServer, type ServerProcess } from "@coterie/service-kit/node";
+import { linkOptions, runServer, type ServerProcess } from "@coterie/service-kit/node";
 import * as zab from "@coterie/zab";
 import { ZooKeeperOptionError } from "../errors.ts";
 import { createZooKeeper } from "../node/create-zookeeper.ts";
@@ -40,11 +39,7 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   const options = { ...plan.options, ...protocols[flags.protocol] };
   // Checks the options before the folder is created.
   settingsOf(options);
-  const transport = {
-    insecure: flags.insecure,
-    ...(advertise !== undefined && { advertise }),
-    ...(flags.secretFile !== undefined && { security: await keysFromSecretFile(flags.secretFile) }),
-  };
+  const transport = await linkOptions({ ...flags, advertise });
   let server!: ZooKeeper;
   const node = await start({ id, listen, directory: data, peers, transport }, async (node) => {
     const open = node.logs(options.log);
