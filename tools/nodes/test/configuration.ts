@@ -20,6 +20,8 @@ export interface Configuration extends Program {
   /** Starts `joining`, and makes it a member of the cluster of `node`. */
   add(node: Node, joining: Node): Promise<unknown>;
   remove(node: Node, leaving: Node): Promise<unknown>;
+  /** For a survivor that expects the lost nodes to return under their names: tells it that they will not. */
+  forget?(survivor: Node, lost: readonly Node[]): Promise<unknown>;
   /** Default: `remove`, then `add`. */
   replace?(node: Node, lost: Node, joining: Node): Promise<unknown>;
 }

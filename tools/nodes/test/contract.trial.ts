@@ -196,7 +196,7 @@ const scenarios: readonly Scenario[] = [
     from: "survivor",
     async run(t, cluster) {
       const { configuration } = cluster;
-      const [survivor] = cluster.members;
+      const [survivor, ...lost] = cluster.members;
       const recover = (acceptsLoss: boolean) =>
         survivor.command(configuration.recover(survivor, acceptsLoss)).ended();
       const refused = await recover(true);
@@ -214,6 +214,7 @@ const scenarios: readonly Scenario[] = [
       cluster.members = [survivor];
       await cluster.startAll();
       await cluster.expectAllWrites();
+      await configuration.forget?.(survivor, lost);
       await cluster.expectVoters();
       await cluster.write(survivor, "alone");
 

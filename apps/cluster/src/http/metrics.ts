@@ -22,7 +22,10 @@ export interface Metrics {
   text(store: ReplicatedStore): Promise<string>;
 }
 
-/** The metrics of the process are prom-client's. Measuring the event loop's lag wakes the process 100 times a second, so this waits for the first request for metrics. */
+/**
+ * The metrics of the process are prom-client's. Measuring the event loop's lag wakes the process 100 times a second, so this
+ * waits for the first request for metrics.
+ */
 function measureProcess(): Registry {
   const register = new Registry();
   const { user, system } = process.cpuUsage();

@@ -31,12 +31,14 @@ async function inSession(node: Node, work, timeoutMs = requestMs) {
   return result;
 }
 
-async function reconfig(node: Node, joining: Node | undefined, leaving: Node | undefined): Promise<void> {
+async function reconfig(node: Node, joining: Node | undefined, ...leaving: Node[]): Promise<void> {
   if (joining) {
     joining.start();
     await until(`${joining.name} is live`, () => joining.probe("/livez"));
   }
-  const change = new JuteWriter().text(joining ? lineOf(joining) : "").text(leaving?.name ?? "");
+  const change = new JuteWriter()
+    .text(joining ? lineOf(joining) : "")
+    .text(leaving.map(({ name }) => name).join());
   const work = async (call) => {
     await call("auth", new JuteWriter().int(0).text("digest").text(superuser));
     await call("reconfig", change.text("").long(-1));
@@ -83,7 +85,8 @@ export const zookeeper: Configuration = {
       return [...text.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, id]) => id);
     }),
   isLeader: async (node) => (await node.json("admin", "/commands/leader")).is_leader === true,
-  add: (node, joining) => reconfig(node, joining, undefined),
+  add: (node, joining) => reconfig(node, joining),
   remove: (node, leaving) => reconfig(node, undefined, leaving),
+  forget: (survivor, lost) => reconfig(survivor, undefined, ...lost),
   replace: (node, lost, joining) => reconfig(node, joining, lost),
 };
