@@ -63,5 +63,11 @@ export function followMembers(
         : logger.info({ group: name, voters: group.status().voters }, "members of a group changed"),
   });
   const onMembers = (listener: () => void): (() => void) => followed.on("members", listener);
-  return whileLeading(clock, group, onMembers, () => reconciler.step());
+  // A listener replaces the group's own advice, which is to replace the member. Here the leader does that.
+  const stopReporting = group.on("lost-disk", () => logger.info({ group: name }, "waiting for a lost vote"));
+  const stopLeading = whileLeading(clock, group, onMembers, () => reconciler.step());
+  return () => {
+    stopReporting();
+    stopLeading();
+  };
 }

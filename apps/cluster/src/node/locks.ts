@@ -3,7 +3,6 @@ import type { Host } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
 import type { RunningNode } from "@coterie/service-kit/node";
 import type { Logger } from "pino";
-import { StoreUnavailableError } from "../errors.ts";
 import { type GroupLog, heartbeatIntervalMs, locksGroupName, protocols } from "./consensus.ts";
 import { followMembers } from "./leader-tasks.ts";
 import type { NodeSettings } from "./settings.ts";
@@ -32,12 +31,7 @@ export async function openLocks(
   const stopHastening = hastenFirstElection(host, group!);
   const stopFollowing = followMembers(host, locksGroupName, group!, keys, logger);
   return {
-    // Nodes with --no-locks never join this group, so a majority begins it. That may be a majority that has lost its disks.
-    withLock: async (name, work, options) => {
-      if (keys.inspect().isUnconfirmed && keys.status().leader === null)
-        throw new StoreUnavailableError("This node is still waiting for its cluster.", false);
-      return coordination.withLock(name, work, options);
-    },
+    withLock: (name, work, options) => coordination.withLock(name, work, options),
     // Closes the group first. If most nodes have already stopped, there is no leader that could end the session.
     [Symbol.asyncDispose]: async () => {
       stopHastening();

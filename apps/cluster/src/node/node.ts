@@ -5,6 +5,7 @@ import { createMetrics, type Metrics } from "../http/metrics.ts";
 import { createServer } from "../http/server.ts";
 import { checkStored, groupName } from "./consensus.ts";
 import type { NodeExtension } from "./extension.ts";
+import { afterFirstGroup } from "./founding.ts";
 import { hostOptionsOf } from "./host.ts";
 import { openKeys } from "./keys.ts";
 import { openLocks } from "./locks.ts";
@@ -32,7 +33,10 @@ export async function startNode(
   const host = await hostOptionsOf(settings, metrics.synced);
   const replicated = [settings.consensus, `${settings.consensus}-groups`];
   const options = { host, group: groupName, replicated, recovery: "run coterie recover", signal };
-  return RunningNode.start(options, (node) => openParts(node, settings, logger, metrics, extension));
+  return RunningNode.start(options, async (node) => {
+    const voters = await node.founders(settings.voters);
+    await openParts(node, { ...settings, voters }, logger, metrics, extension);
+  });
 }
 
 async function openParts(
@@ -43,7 +47,7 @@ async function openParts(
   extension: NodeExtension | undefined,
 ): Promise<void> {
   const { cluster, consensus, directory, seeds } = settings;
-  const host = extension?.wrapHost(parts.host) ?? parts.host;
+  const host = afterFirstGroup(extension?.wrapHost(parts.host) ?? parts.host, parts, consensus);
   await checkStored(host, consensus, directory);
 
   // @coterie/gossip: the other nodes' addresses and health. Disabled by --no-gossip, or if there are no --seeds.

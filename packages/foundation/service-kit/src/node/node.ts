@@ -84,15 +84,22 @@ export class RunningNode implements AsyncDisposable {
     return (async (host: Host, options: { readonly group: string; readonly voters?: readonly string[] }) => {
       const isFirst = options.group === this.#options.group;
       const guard = isFirst && !beginsWithMajority() && { needsAllFounders: true };
-      // The only founder asks nobody. If its cluster has grown and it has lost its data, it must not begin a second log.
-      const isSole = isFirst && options.voters?.join() === host.id;
-      const joins = isSole && (this.#isDiscarded || !(await this.host.beginCluster!())) && { voters: [] };
+      const joins = isFirst && options.voters && { voters: await this.founders(options.voters) };
       const group = (await open(host, { ...options, ...guard, ...joins } as never)) as Group;
       this.groups.set(options.group, group);
       if (isFirst) this.defer(watchFounding(this.host, group, this.#options.recovery));
       if (isFirst) await this.#endDiscard();
       return group;
     }) as OpenLog as Open;
+  }
+
+  /**
+   * Returns the initial voters of this node's groups. The only founder asks nobody. If its cluster has grown and it has lost its
+   * data, it must not begin a second log, so it gets no voters, like a node that joins.
+   */
+  async founders(voters: readonly string[]): Promise<readonly string[]> {
+    if (voters.join() !== this.host.id) return voters;
+    return this.#isDiscarded || !(await this.host.beginCluster!()) ? [] : voters;
   }
 
   /** Closes a part with the node. */
