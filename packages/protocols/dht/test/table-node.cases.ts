@@ -1,8 +1,8 @@
 // What a table promises its callers about disks, limits, timeouts and stopping.
 import { jsonCodec } from "@coterie/host";
 import test from "ava";
-import { HandHosts } from "../../gossip/test/hand-hosts.ts";
 import { idle, outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
+import { HandHosts } from "../../gossip/test/hand-hosts.ts";
 import { createDht, createKademlia } from "../src/index.ts";
 
 const kinds = {

@@ -1,8 +1,8 @@
 // The calls of one node: their limits, leases, the API for servers, and the id of the history.
 import { seededRandom, TimeoutError } from "@coterie/host";
 import test from "ava";
-import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { sleep } from "../../../testing/simulation/test/services.ts";
+import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { apiOf, leaseFields } from "../src/face.ts";
 import { historyId } from "../src/history-id.ts";

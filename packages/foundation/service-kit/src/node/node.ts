@@ -94,7 +94,7 @@ export class RunningNode implements AsyncDisposable {
   }
 
   /**
-   * Returns the initial voters of this node's groups. The only founder asks nobody. If its cluster has grown and it has lost its
+   * Returns the initial voters of this node's groups. The only founder asks no other node. If its cluster has grown and it has lost its
    * data, it must not begin a second log, so it gets no voters, like a node that joins.
    */
   async founders(voters: readonly string[]): Promise<readonly string[]> {
