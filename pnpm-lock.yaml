@@ -1651,6 +1651,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/objects':
         specifier: workspace:^
         version: link:../objects
@@ -1678,6 +1681,9 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../foundation/transport
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
@@ -1685,6 +1691,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.1
 
   packages/services/console:
     dependencies:

@@ -1,3 +1,5 @@
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
@@ -172,6 +174,11 @@ export interface ClusterHandle extends Cluster {
     definitions: Types,
     options?: ClusterObjectsOptions,
   ): Promise<Objects<Types>>;
+  /**
+   * Serves clients from your HTTP server. Call it for the server's event `upgrade`. Returns false, and leaves the socket alone, if
+   * the request is not from a client.
+   */
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean;
 }
 
 /** @deprecated Use `ClusterHandle`. */

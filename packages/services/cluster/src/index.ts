@@ -1,5 +1,6 @@
 export { type BackupHeader, checkBackup } from "./backup/backup-file.ts";
 export type { BackupSource } from "./backup/restore.ts";
+export type { ClientOptions } from "./client/connect.ts";
 export type * from "./cluster.ts";
 export type { Change } from "./core/next-change.ts";
 export * from "./errors.ts";

@@ -6,6 +6,7 @@ import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, warnOfUnknown } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
+import { type ClientOptions, connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
 import { ClusterBackupError } from "./errors.ts";
 import { inStep } from "./node/in-step.ts";
@@ -16,7 +17,12 @@ import type { ReportingOptions, VotingOptions } from "./options.ts";
 import { type NodeOptions, settingsAtStart } from "./settings.ts";
 
 /** Options of `openCluster`. */
-export interface ClusterOptions extends NodeOptions, VotingOptions, ReportingOptions, ServicesOptions {
+export interface ClusterOptions
+  extends NodeOptions,
+    ClientOptions,
+    VotingOptions,
+    ReportingOptions,
+    ServicesOptions {
   /** Keeps all data in memory, for tests and scripts. The node does not vote next to nodes with disks. Default: false. */
   readonly inMemory?: boolean;
   /** Aborts the wait for the cluster during startup. */
@@ -24,6 +30,8 @@ export interface ClusterOptions extends NodeOptions, VotingOptions, ReportingOpt
 }
 
 const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
+  url: true,
+  token: true,
   id: true,
   directory: true,
   cluster: true,
@@ -58,6 +66,9 @@ const secretAdvice =
  */
 export async function openCluster(options: ClusterOptions = {}): Promise<ClusterHandle> {
   warnOfUnknown("openCluster", options, optionNames);
+  // A test that asks for a node in memory must not reach the cluster of its environment.
+  const urls = options.inMemory && options.url === undefined ? [] : urlsOf(options);
+  if (urls.length > 0) return connectTo(urls, options);
   const { log = (line: string): void => console.error(`coterie: ${line}`) } = options;
   const settings = await settingsAtStart({ ...options, log });
   const { id, cluster, listen, advertise, secret, seeds, restore: backup } = settings;

@@ -71,6 +71,8 @@ const variables = [
   "FOUNDERS",
   "SECRET",
   "RESTORE",
+  "URL",
+  "TOKEN",
 ] as const;
 type Variable = (typeof variables)[number];
 

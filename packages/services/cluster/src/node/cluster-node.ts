@@ -1,10 +1,11 @@
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import {
   type Chosen,
-  type Clock,
-  Deadline,
+  type Deadline,
   Events,
   type Host,
   type NodeId,
@@ -34,7 +35,9 @@ import type {
   TransferOptions,
 } from "../cluster.ts";
 import type { ClusterRecord, RecordCommand } from "../core/record.ts";
-import { ClusterMemberError, ClusterOptionError } from "../errors.ts";
+import { ClusterMemberError } from "../errors.ts";
+import { NodeGateway } from "../gateway/node-gateway.ts";
+import { closeServices, deadlineOf, defaultWaitMs, openServices, timeToClose } from "../handle.ts";
 import type { VotingOptions } from "../options.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
@@ -49,13 +52,8 @@ import { prometheusText } from "./prometheus.ts";
 import { Readiness } from "./readiness.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
 
-const defaultWaitMs = 30_000;
 const leaveMs = 120_000;
 const proposeMs = 3_000;
-/** Container platforms kill a process 10 s after they have asked it to stop. */
-const closeMs = 8_000;
-/** The part of the time for closing that is not given to running jobs. */
-const afterJobsMs = 3_000;
 
 export interface ClusterNodeParts {
   readonly host: Host;
@@ -90,6 +88,7 @@ export class ClusterNode implements ClusterHandle {
   readonly #left: Set<string> = new Set();
   #record: ClusterRecord = { services: {}, leaving: {} };
   #tasks: Tasks | undefined;
+  #gateway: NodeGateway | undefined;
   #hasAllDocuments = false;
   #isRemoved = false;
   #closed: Promise<void> | undefined;
@@ -271,17 +270,26 @@ export class ClusterNode implements ClusterHandle {
     return this.#objects.open(store, definitions, options);
   }
 
-  async services<Name extends keyof ClusterServices>(
+  services<Name extends keyof ClusterServices>(
     names: readonly Name[],
     wait: Wait = {},
   ): Promise<Pick<ClusterServices, Name>> {
-    const known = ["coordination", "store", "queues", "tasks", "documents"];
-    if (!Array.isArray(names) || !names.every((name) => known.includes(name)))
-      throw new ClusterOptionError(
-        `services takes a list of ${known.join(", ")}, not ${JSON.stringify(names)}.`,
-      );
-    const opened = (names as readonly Name[]).map(async (name) => [name, await this[name](wait)]);
-    return Object.fromEntries(await Promise.all(opened));
+    return openServices(this, names, wait);
+  }
+
+  /** Created for the first client. */
+  get gateway(): NodeGateway {
+    const barrier = async (wait: Wait): Promise<void> => {
+      this.#demandMember();
+      await this.#parts.record.barrier(wait);
+    };
+    this.#gateway ??= new NodeGateway({ cluster: this, barrier });
+    if (this.#closed) this.#gateway[Symbol.dispose]();
+    return this.#gateway;
+  }
+
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
+    return this.gateway.upgrade(request, socket, head);
   }
 
   status(): ClusterStatus {
@@ -453,8 +461,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   async close(wait: Wait = {}): Promise<void> {
-    const defaultMs = Math.max(closeMs, (this.#objects.graceMs || 0) + afterJobsMs);
-    const deadline = deadlineOf(this.host.clock, { timeoutMs: wait.timeoutMs }, defaultMs);
+    const deadline = timeToClose(this.host.clock, wait, this.#objects);
     this.#closed ??= this.#close(deadline, wait.signal);
     return this.#closed;
   }
@@ -465,43 +472,19 @@ export class ClusterNode implements ClusterHandle {
 
   /** `signal` ends the time for running jobs. */
   async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
-    const { timeoutMs } = deadline;
-    const reserveMs = Math.min(afterJobsMs, timeoutMs / 2);
+    this.#gateway?.[Symbol.dispose]();
     this.#keeper[Symbol.dispose]();
     this.#problems[Symbol.dispose]();
     this.#parts.damagedLogs[Symbol.dispose]();
-    const closeServices = async (): Promise<void> => {
-      const { clock } = this.host;
-      const until = clock.now() + timeoutMs - reserveMs;
-      const left = (): Wait => ({ signal, timeoutMs: Math.max(0, until - clock.now()) });
-      // Tasks and steps may use each other and the queues until they have ended.
-      await Promise.all([this.#tasks?.drain?.(left()), this.#objects.drain(timeoutMs - reserveMs, signal)]);
-      await this.#tasks?.close(left());
-      await this.#services.closeQueues(left());
-      await this.#objects[Symbol.asyncDispose]();
-      await this.#services[Symbol.asyncDispose]();
-    };
     try {
-      // The rest of the time is for the transfer of leaderships.
-      await deadline
-        .step(timeoutMs - reserveMs / 2)
-        .race(closeServices(), "The services did not close in time.");
-    } catch (error) {
-      if (!(error instanceof TimeoutError)) throw error;
-      this.host.warn?.(
-        `Node ${this.host.id} stops before it could release all locks and messages. Other nodes get them when their leases end.`,
-      );
+      await closeServices(this.host, deadline, signal, {
+        tasks: this.#tasks,
+        objects: this.#objects,
+        closeQueues: (wait) => this.#services.closeQueues(wait),
+        closeOthers: () => this.#services[Symbol.asyncDispose](),
+      });
     } finally {
       await this.#parts.release();
     }
   }
-}
-
-/** Throws `ClusterOptionError`, or the signal's reason. */
-function deadlineOf(clock: Clock, wait: Wait, defaultMs: number): Deadline {
-  wait.signal?.throwIfAborted();
-  const timeoutMs = wait.timeoutMs ?? defaultMs;
-  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
-    throw new ClusterOptionError(`timeoutMs must be a number of milliseconds, not ${String(timeoutMs)}.`);
-  return new Deadline(clock, wait, defaultMs);
 }

@@ -1,0 +1,111 @@
+// The messages between a client and a gateway. A frame is a list of messages. Each has a header of 13 bytes, in big-endian order:
+// its kind (1), the call's number (4), the time limit in milliseconds (4), and the length of its value (4).
+import { values } from "@coterie/state-machine";
+
+/** A gateway serves clients of this version and of all earlier ones. */
+export const protocolVersion = 1;
+
+export const kinds = { call: 1, cancel: 2, result: 3, error: 4 } as const;
+export type Kind = (typeof kinds)[keyof typeof kinds];
+
+export const remoteLimits = {
+  /** The size of a call, and of a frame from a client. */
+  callBytesMax: 16_777_216,
+  /** The calls that a client sends at a time. It keeps the others, so that a renewal never waits behind them. */
+  window: 512,
+  windowBytes: 8_388_608,
+  /** The calls that a gateway runs for one client, not counting polls. */
+  callsMax: 2_048,
+  pollsMax: 20_000,
+  /** The longest time for which a gateway runs a call that is not a poll. The client then sends it again. */
+  callMsMax: 60_000,
+  /** Below the idle limit of common load balancers, which is 60 s. */
+  pingMs: 25_000,
+} as const;
+
+export interface Message {
+  readonly kind: Kind;
+  /** 0 in an error that ends the connection. */
+  readonly number: number;
+  readonly timeoutMs?: number;
+  /** `[method, argument]` in a call, otherwise the result or the error. */
+  readonly value?: Uint8Array;
+}
+
+/** The result of the call `hello`, with which every connection begins. */
+export interface Welcome {
+  /** The client's name in sessions. It is the same on every node. */
+  readonly id: string;
+  readonly node: string;
+  /** Gateways of one cluster have one of these texts in common. */
+  readonly cluster: readonly string[];
+}
+
+const codec = values<unknown>();
+export const encode: (value: unknown) => Uint8Array = codec.encode;
+export const decode: (bytes: Uint8Array) => unknown = codec.decode;
+
+const headerBytes = 13;
+const noLimit = 0xffff_ffff;
+/** A frame is sent when it has this size or this many messages, so that the receiver's event loop stays free. */
+const frameBytes = 256 * 1024;
+export const frameMessagesMax = 512;
+
+/** Collects messages, and sends them as one frame once the current promises have run. */
+export class FrameWriter {
+  readonly #send: (frame: Uint8Array) => void;
+  #messages: Message[] = [];
+  #bytes = 0;
+
+  constructor(send: (frame: Uint8Array) => void) {
+    this.#send = send;
+  }
+
+  add(message: Message): void {
+    const bytes = headerBytes + (message.value?.length ?? 0);
+    if (this.#bytes + bytes > frameBytes || this.#messages.length === frameMessagesMax) this.flush();
+    if (this.#messages.length === 0) queueMicrotask(() => this.flush());
+    this.#messages.push(message);
+    this.#bytes += bytes;
+  }
+
+  flush(): void {
+    if (this.#messages.length === 0) return;
+    const frame = new Uint8Array(this.#bytes);
+    const view = new DataView(frame.buffer);
+    let at = 0;
+    for (const { kind, number, timeoutMs = 0, value } of this.#messages) {
+      view.setUint8(at, kind);
+      view.setUint32(at + 1, number);
+      view.setUint32(at + 5, Math.min(Math.ceil(timeoutMs), noLimit));
+      view.setUint32(at + 9, value?.length ?? 0);
+      if (value) frame.set(value, at + headerBytes);
+      at += headerBytes + (value?.length ?? 0);
+    }
+    this.#messages = [];
+    this.#bytes = 0;
+    this.#send(frame);
+  }
+}
+
+/** Throws `RangeError` if the frame is malformed. */
+export function messagesIn(frame: Uint8Array): Required<Message>[] {
+  const view = new DataView(frame.buffer, frame.byteOffset, frame.length);
+  const messages: Required<Message>[] = [];
+  for (let at = 0; at < frame.length; ) {
+    const end = at + headerBytes + view.getUint32(at + 9);
+    if (end > frame.length || messages.length === frameMessagesMax) throw new RangeError("Malformed frame.");
+    const ms = view.getUint32(at + 5);
+    messages.push({
+      kind: view.getUint8(at) as Kind,
+      number: view.getUint32(at + 1),
+      timeoutMs: ms === noLimit ? Number.POSITIVE_INFINITY : ms,
+      value: frame.subarray(at + headerBytes, end),
+    });
+    at = end;
+  }
+  return messages;
+}
+
+/** The largest frame that a client sends. */
+export const frameBytesMax: number = remoteLimits.callBytesMax + headerBytes;

@@ -1,0 +1,109 @@
+import type { LogStatus, OnceOptions, ReadOptions, ReplicatedLog } from "@coterie/log-engine";
+import { SessionExpiredError } from "@coterie/state-machine";
+import type { Call, Caller, Methods } from "./connection.ts";
+import { type Check, fieldsOf, listOf, oneOf, optional, text, whole } from "./fields.ts";
+import { decode } from "./frames.ts";
+import type { Gateway } from "./gateway.ts";
+import type { LogReply, OpenedSession, Proposal, Reading } from "./remote-log.ts";
+
+/** What a service allows its clients to do with its log. The functions throw `OptionError` and `AccessDeniedError`. */
+export interface LogRules<Command, Query> {
+  /** Rebuilds a command from valid fields, and checks the client's access. A command that throws in a state machine stops every node. */
+  command(sent: unknown, call: Call): Command | Promise<Command>;
+  query(sent: unknown, call: Call): Query | Promise<Query>;
+  /** Whether the command only extends a lease. */
+  isRenewal?(command: Command): boolean;
+}
+
+export type ServedLog<Command, Result, Query, Answer> = Pick<
+  ReplicatedLog<Command, Result, Query, Answer>,
+  "propose" | "read" | "barrier" | "openSession" | "status"
+>;
+
+/** A new session may displace the session that was idle longest, so it counts as many calls. */
+const sessionCost = 2_500;
+
+const any: Check = (_, value) => value;
+const onceFields = { session: whole, sequence: whole, answered: whole };
+const proposalFields = {
+  command: any,
+  seen: whole,
+  once: optional((name, value) => fieldsOf<OnceOptions>(name, value, onceFields)),
+  signatures: optional(listOf(text(64), 32)),
+};
+const readingFields = {
+  query: any,
+  seen: whole,
+  consistency: optional(oneOf("linearizable", "lease", "stale")),
+  maxStalenessMs: any,
+};
+
+/** Waits until this node has applied what the client has seen, so that the client's reads never go back in time. */
+export function catchUp(
+  log: Pick<ServedLog<never, never, never, never>, "barrier" | "status">,
+  seen: number,
+  { timeoutMs }: Pick<Call, "timeoutMs">,
+): Promise<void> | undefined {
+  return log.status().appliedIndex < seen
+    ? log.barrier({ timeoutMs: Math.min(timeoutMs, 60_000) })
+    : undefined;
+}
+
+/** Adds this node's position to the result of a method that `RemoteLog.call` calls. */
+export function logReply<Value>(log: { status(): LogStatus }, value: Value): LogReply<Value> {
+  const { appliedIndex, leader } = log.status();
+  return { value, index: appliedIndex, leader };
+}
+
+/** The methods that a `RemoteLog` calls. */
+export function logMethods<Command, Result, Query, Answer>(
+  gateway: Gateway,
+  log: ServedLog<Command, Result, Query, Answer>,
+  rules: LogRules<Command, Query>,
+): Methods {
+  const { group } = log.status();
+  const reply = <Value>(value: Value): LogReply<Value> => logReply(log, value);
+  // The number of a session is easy to guess. So the gateway that opens it signs it for the client.
+  const signaturesOf = (session: number, { id }: Caller): readonly string[] =>
+    gateway.sign(`${group}/${session}/${id}`);
+  const verified = new WeakMap<Caller, number>();
+  const demandOwn = (session: number, signatures: readonly string[] = [], caller: Caller): void => {
+    if (verified.get(caller) === session) return;
+    if (!signaturesOf(session, caller).some((one) => signatures.includes(one)))
+      throw new SessionExpiredError(session);
+    verified.set(caller, session);
+  };
+  return {
+    session: {
+      async run(_, { caller, timeoutMs }): Promise<LogReply<OpenedSession>> {
+        caller.charge(sessionCost);
+        const { id } = await log.openSession({ timeoutMs });
+        return reply({ id, signatures: signaturesOf(id, caller) });
+      },
+    },
+    propose: {
+      async run(argument, call): Promise<LogReply<Result>> {
+        const { once, signatures, seen, ...sent } = fieldsOf<Proposal>("The call", argument, proposalFields);
+        if (once) demandOwn(once.session, signatures, call.caller);
+        // The rules may look at the state, such as at the owner of a session.
+        const catchingUp = catchUp(log, seen, call);
+        if (catchingUp) await catchingUp;
+        const checked = rules.command(decode(sent.command), call);
+        const command = checked instanceof Promise ? await checked : checked;
+        if (rules.isRenewal?.(command) && call.timeoutMs > 1_000) await gateway.gather();
+        return reply(await log.propose(command, { timeoutMs: call.timeoutMs, once }));
+      },
+    },
+    read: {
+      async run(argument, call): Promise<LogReply<Answer>> {
+        const { query, seen, ...options } = fieldsOf<Reading>("The call", argument, readingFields);
+        await catchUp(log, seen, call);
+        const valid = await rules.query(query, call);
+        return reply(await log.read(valid, { ...(options as ReadOptions), timeoutMs: call.timeoutMs }));
+      },
+    },
+    barrier: {
+      run: (_, { timeoutMs }): Promise<LogReply<null>> => log.barrier({ timeoutMs }).then(() => reply(null)),
+    },
+  };
+}

@@ -1,0 +1,135 @@
+// Clients and gateways on simulated hosts. A connection consists of numbered messages on a channel, so it suffers the world's
+// crashes, pauses and partitions. A lost message cuts it.
+import { bytesCodec, type Cancel, type Channel, type Host, type NodeId, processIdOf } from "@coterie/host";
+import { Access } from "./remote/access.ts";
+import type { Carrier, CarrierListener } from "./remote/carrier.ts";
+import { decode, encode } from "./remote/frames.ts";
+import type { Gateway } from "./remote/gateway.ts";
+import { Link } from "./remote/link.ts";
+
+/** Without a frame, it ends the connection. */
+type Segment = readonly [connection: string, sequence: number, frame?: Uint8Array];
+
+/** How long a segment may be overtaken before it counts as lost. */
+const gapMs = 100;
+
+class SimulatedCarrier implements Carrier {
+  readonly bufferedBytes = 0;
+  readonly #ends: Ends;
+  readonly #peer: NodeId;
+  readonly #name: string;
+  readonly #arrived: Map<number, Uint8Array | undefined> = new Map();
+  #listener: CarrierListener | undefined;
+  #sent = 0;
+  #next = 0;
+  #isPaused = false;
+
+  constructor(ends: Ends, peer: NodeId, name: string) {
+    this.#ends = ends;
+    this.#peer = peer;
+    this.#name = name;
+    ends.open.set(name, this);
+  }
+
+  get #isOpen(): boolean {
+    return this.#ends.open.has(this.#name);
+  }
+
+  listen(listener: CarrierListener): void {
+    this.#listener = listener;
+  }
+
+  send(frame: Uint8Array): void {
+    if (this.#isOpen) this.#ends.send(this.#peer, [this.#name, this.#sent++, frame]);
+  }
+
+  pause(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    this.#deliver();
+  }
+
+  close(): void {
+    if (this.#ends.open.delete(this.#name)) this.#ends.send(this.#peer, [this.#name, this.#sent]);
+  }
+
+  cut(): void {
+    if (!this.#isOpen) return;
+    this.close();
+    this.#listener?.closed("the connection was cut");
+  }
+
+  receive([, sequence, frame]: Segment): void {
+    if (sequence < 0) return this.cut();
+    if (sequence >= this.#next) this.#arrived.set(sequence, frame);
+    this.#deliver();
+    const { clock } = this.#ends.host;
+    if (this.#arrived.has(sequence))
+      clock.wake(clock.now() + gapMs, () => !this.#isPaused && this.#arrived.has(sequence) && this.cut());
+  }
+
+  #deliver(): void {
+    while (!this.#isPaused && this.#isOpen && this.#arrived.has(this.#next)) {
+      const frame = this.#arrived.get(this.#next);
+      this.#arrived.delete(this.#next++);
+      if (frame) this.#listener?.frame(frame);
+      else this.cut();
+    }
+  }
+}
+
+/** The connections of one host. */
+class Ends {
+  readonly host: Host;
+  readonly open: Map<string, SimulatedCarrier> = new Map();
+  readonly channel: Channel<Uint8Array>;
+  readonly #accepted: Set<string> = new Set();
+
+  constructor(host: Host, accept?: (carrier: Carrier, from: NodeId) => void) {
+    this.host = host;
+    this.channel = host.transport.open("simulated-clients", bytesCodec);
+    this.channel.receive((from, bytes) => {
+      const segment = decode(bytes.slice()) as Segment;
+      const [name, sequence, frame] = segment;
+      if (accept && sequence === 0 && !this.#accepted.has(name)) {
+        this.#accepted.add(name);
+        accept(new SimulatedCarrier(this, from, name), from);
+      }
+      const carrier = this.open.get(name);
+      if (carrier) carrier.receive(segment);
+      else if (frame) this.send(from, [name, -1]);
+    });
+  }
+
+  send(to: NodeId, segment: Segment): void {
+    this.channel.send(to, encode(segment));
+  }
+}
+
+/** Lets the clients of `simulatedLink` reach a gateway. By default they may do everything. Returns a function that stops this. */
+export function serveSimulated(
+  gateway: Gateway,
+  accessOf: (client: NodeId) => Access = (client) => new Access(client, "all"),
+): Cancel {
+  const { channel } = new Ends(gateway.host, (carrier, from) => gateway.accept(carrier, accessOf(from)));
+  return () => channel[Symbol.dispose]();
+}
+
+/** A link that connects to a random one of these nodes each time, as through a load balancer. `cut` ends its connection. */
+export function simulatedLink(host: Host, nodes: readonly NodeId[]): { link: Link; cut(): void } {
+  const ends = new Ends(host);
+  const process = processIdOf(host);
+  const random = host.random.fork(`client/${process}`);
+  let count = 0;
+  const dial = async (): Promise<Carrier> =>
+    new SimulatedCarrier(
+      ends,
+      nodes[random.between(0, nodes.length - 1)]!,
+      `${host.id}/${process}/${count++}`,
+    );
+  const link = new Link({ clock: host.clock, random, dial, warn: (text) => host.warn?.(text) });
+  link.stopped.addEventListener("abort", () => queueMicrotask(() => ends.channel[Symbol.dispose]()));
+  const cut = (): void => {
+    for (const carrier of ends.open.values()) carrier.cut();
+  };
+  return { link, cut };
+}

@@ -1,0 +1,54 @@
+import { type Host, MetricsRegistry, seededRandom, systemClock, withoutContext } from "@coterie/host";
+import { type Carrier, Link } from "@coterie/service-kit/remote";
+import { ClusterOptionError } from "../errors.ts";
+
+/** The error for a part of the API that needs a node in this thread. */
+export function onlyOnNodes(what: string): Error {
+  return new ClusterOptionError(
+    `${what} is only available on a node, and this process is a client. Use it in a process that has its own data folder, and neither url nor thread.`,
+  );
+}
+
+const warn = (text: string): void => withoutContext(() => process.emitWarning(text, "CoterieWarning"));
+
+/** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
+export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>): Link {
+  const timer = withoutContext(() => setInterval(() => {}, 2 ** 30).unref());
+  const link = new Link({
+    clock: systemClock({ keepAlive: false }),
+    random: seededRandom(crypto.randomUUID()),
+    dial,
+    keepAlive: (isNeeded) => void (isNeeded ? timer.ref() : timer.unref()),
+    warn,
+  });
+  link.stopped.addEventListener("abort", () => clearInterval(timer));
+  return link;
+}
+
+/** The host of a client's services. It has no disk and no transport, and fails when the link stops. */
+export function clientHost(link: Link): Host {
+  const metrics = new MetricsRegistry();
+  const failure = new AbortController();
+  const fail = (error: Error): void => withoutContext(() => failure.abort(error));
+  link.stopped.addEventListener("abort", () => fail(link.stopped.reason));
+  metrics.add("client", () => link.metrics());
+  return {
+    id: link.id,
+    epoch: 1,
+    clock: link.clock,
+    random: seededRandom(crypto.randomUUID()),
+    get transport(): never {
+      throw onlyOnNodes("host.transport");
+    },
+    get disk(): never {
+      throw onlyOnNodes("host.disk");
+    },
+    failed: failure.signal,
+    fail,
+    warn,
+    reach() {},
+    metrics: () => metrics.read(),
+    measure: (name, source) => metrics.add(name, source),
+    [Symbol.asyncDispose]: async () => link[Symbol.dispose](),
+  };
+}

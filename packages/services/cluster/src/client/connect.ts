@@ -1,0 +1,61 @@
+import { plainValue, splitList, type Wait } from "@coterie/host";
+import type { Link } from "@coterie/service-kit/remote";
+import { ClusterOptionError } from "../errors.ts";
+import { defaultWaitMs } from "../handle.ts";
+import type { ServicesOptions } from "../node/services.ts";
+import { clientHost, createLink } from "./client-host.ts";
+import { ClusterClient } from "./cluster-client.ts";
+import { webSocketDialer } from "./web-socket.ts";
+
+/** Where a client finds the cluster. */
+export interface ClientOptions {
+  /**
+   * Makes this process a client, without a folder, a port or a vote. The address of a gateway or of its load balancer, such as
+   * `http://coterie:7200`, or several of them. `COTERIE_URL`, separated by commas.
+   */
+  readonly url?: string | readonly string[] | undefined;
+  /** The client's token. Without one, only a gateway on this machine that has no tokens serves it. `COTERIE_TOKEN`. */
+  readonly token?: string | undefined;
+}
+
+/** The gateways of the option or of the variable; none if neither is set. Throws `ClusterOptionError`. */
+export function urlsOf({ url = process.env.COTERIE_URL ?? "" }: ClientOptions): readonly URL[] {
+  const texts: readonly unknown[] = typeof url === "string" ? splitList(plainValue(url)) : [url].flat();
+  return texts.map((text) => {
+    const parsed = URL.parse(String(text));
+    if (
+      parsed &&
+      /^(http|ws)s?:$/.test(parsed.protocol) &&
+      !parsed.username &&
+      !parsed.password &&
+      !parsed.hash
+    )
+      return parsed;
+    const shown = JSON.stringify(String(text).replace(/[^/]*@/, ""));
+    throw new ClusterOptionError(
+      `url (COTERIE_URL) must be the address of a gateway, such as http://coterie:7200, not ${shown}. Put a token into token (COTERIE_TOKEN).`,
+    );
+  });
+}
+
+/** Connects to one of these gateways. Throws `ClusterOptionError`, `AccessDeniedError`, `TimeoutError`, or the signal's reason. */
+export function connectTo(
+  urls: readonly URL[],
+  options: ClientOptions & ServicesOptions & Wait,
+): Promise<ClusterClient> {
+  const token = options.token ?? (plainValue(process.env.COTERIE_TOKEN ?? "") || undefined);
+  if (token !== undefined && (typeof token !== "string" || !/^[!-~]+$/.test(token)))
+    throw new ClusterOptionError("token (COTERIE_TOKEN) must be the text of a token, without spaces.");
+  return openClient(createLink(webSocketDialer(urls, token)), options);
+}
+
+/** Resolves once the link has connected. If it throws, the link is closed. */
+export async function openClient(link: Link, options: ServicesOptions & Wait): Promise<ClusterClient> {
+  try {
+    await link.call("ping", null, { signal: options.signal, timeoutMs: options.timeoutMs ?? defaultWaitMs });
+    return new ClusterClient(clientHost(link), link, options);
+  } catch (error) {
+    link[Symbol.dispose]();
+    throw error;
+  }
+}

@@ -1,0 +1,114 @@
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
+import { type Access, Gateway, type Methods, oneOf } from "@coterie/service-kit/gateway";
+import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
+import type { WebSocketServer } from "ws";
+import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
+import type { Cluster } from "../cluster.ts";
+import { authenticate } from "./authenticate.ts";
+
+export interface GatewayParts {
+  readonly cluster: Cluster;
+  /** Resolves if this node can reach a majority. */
+  readonly barrier: (wait: Wait) => Promise<void>;
+}
+
+const clientsMax = 50_000;
+/** A node that has not reached a majority for this long sends its clients to the other nodes. */
+const cutOffMs = 3_000;
+const checkEveryMs = 2_000;
+
+/** Serves this node's clients. */
+export class NodeGateway implements Disposable {
+  readonly gateway: Gateway;
+  readonly #parts: GatewayParts;
+  /** The connections that may find another node. */
+  readonly #remote: Set<Carrier> = new Set();
+  #sockets: Promise<WebSocketServer> | undefined;
+  #isCutOff = false;
+  #cancelCheck: Cancel | undefined;
+
+  constructor(parts: GatewayParts) {
+    const { cluster } = parts;
+    this.#parts = parts;
+    this.gateway = new Gateway(cluster.host, {
+      services: {
+        cluster: async () => clusterMethods(parts),
+      },
+    });
+  }
+
+  /** Takes over the socket if the request is a client's. */
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
+    if (!request.url?.split("?")[0]?.endsWith(connectPath)) return false;
+    // Node has removed its own listener, so a reset by the client would end the process.
+    socket.on("error", () => {});
+    this.#accept(request, socket, head).catch((error: unknown) => {
+      const status = error instanceof AccessDeniedError ? "401 Unauthorized" : "503 Service Unavailable";
+      const reason = errorText(error).replaceAll(/[^ -~]/g, " ");
+      const headers = `Coterie-Error: ${reason}\r\nConnection: close\r\nContent-Length: 0`;
+      socket.end(`HTTP/1.1 ${status}\r\n${headers}\r\n\r\n`, () => socket.destroy());
+    });
+    return true;
+  }
+
+  async #accept(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    const { gateway } = this;
+    gateway.closed.throwIfAborted();
+    if (this.#isCutOff) throw this.#cutOff();
+    if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
+    const access: Access = await authenticate(request);
+    this.#sockets ??= import("ws").then(({ WebSocketServer }) => {
+      const options = { noServer: true, clientTracking: false, perMessageDeflate: false };
+      return new WebSocketServer({
+        ...options,
+        maxPayload: frameBytesMax,
+        handleProtocols: () => subprotocol,
+      });
+    });
+    (await this.#sockets).handleUpgrade(request, socket, head, (opened) => {
+      const carrier = webSocketCarrier(opened);
+      this.#remote.add(carrier);
+      opened.once("close", () => this.#remote.delete(carrier));
+      gateway.accept(carrier, access);
+      this.#checkLater();
+    });
+  }
+
+  #cutOff(): Error {
+    return new StoppedError(`Node ${this.gateway.host.id} cannot reach a majority of the voters.`);
+  }
+
+  /** A node that is cut off from the others still answers pings, so its clients would stay. */
+  #checkLater(): void {
+    const { clock } = this.gateway.host;
+    if (this.gateway.closed.aborted || (this.#remote.size === 0 && !this.#isCutOff)) return;
+    this.#cancelCheck ??= clock.wake(clock.now() + (this.#isCutOff ? 100 : checkEveryMs), async () => {
+      const reading = this.#parts.barrier({ signal: this.gateway.closed, timeoutMs: cutOffMs });
+      this.#isCutOff = await reading.then(
+        () => false,
+        () => true,
+      );
+      if (this.#isCutOff) this.gateway.dismiss(this.#cutOff(), (carrier) => this.#remote.has(carrier));
+      this.#cancelCheck = undefined;
+      this.#checkLater();
+    });
+  }
+
+  [Symbol.dispose](): void {
+    this.#cancelCheck?.();
+    this.gateway[Symbol.dispose]();
+  }
+}
+
+function clusterMethods({ cluster, barrier }: GatewayParts): Methods {
+  const serviceName = oneOf("coordination", "store", "queues");
+  return {
+    open: {
+      run: async (name, { timeoutMs }) =>
+        void (await cluster[serviceName("service", name as never)]({ timeoutMs })),
+    },
+    barrier: { run: (_, { timeoutMs }) => barrier({ timeoutMs }) },
+  };
+}

@@ -1,0 +1,77 @@
+// What the handles of a node and of a client have in common.
+import { type Clock, Deadline, type Host, TimeoutError, type Wait } from "@coterie/host";
+import type { Tasks } from "@coterie/tasks";
+import type { Cluster, ClusterServices } from "./cluster.ts";
+import { ClusterOptionError } from "./errors.ts";
+import type { ClusterObjects } from "./node/cluster-objects.ts";
+
+export const defaultWaitMs = 30_000;
+/** Container platforms kill a process 10 s after they have asked it to stop. */
+const closeMs = 8_000;
+/** The part of the time for closing that is not given to running jobs. */
+const afterJobsMs = 3_000;
+
+/** Throws `ClusterOptionError`, or the signal's reason. */
+export function deadlineOf(clock: Clock, wait: Wait, defaultMs: number): Deadline {
+  wait.signal?.throwIfAborted();
+  const timeoutMs = wait.timeoutMs ?? defaultMs;
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
+    throw new ClusterOptionError(`timeoutMs must be a number of milliseconds, not ${String(timeoutMs)}.`);
+  return new Deadline(clock, wait, defaultMs);
+}
+
+export async function openServices<Name extends keyof ClusterServices>(
+  cluster: Pick<Cluster, keyof ClusterServices>,
+  names: readonly Name[],
+  wait: Wait,
+): Promise<Pick<ClusterServices, Name>> {
+  const known = ["coordination", "store", "queues", "tasks", "documents"];
+  if (!Array.isArray(names) || !names.every((name) => known.includes(name)))
+    throw new ClusterOptionError(
+      `services takes a list of ${known.join(", ")}, not ${JSON.stringify(names)}.`,
+    );
+  const opened = (names as readonly Name[]).map(async (name) => [name, await cluster[name](wait)]);
+  return Object.fromEntries(await Promise.all(opened));
+}
+
+export function timeToClose(clock: Clock, { timeoutMs }: Wait, objects: ClusterObjects): Deadline {
+  return deadlineOf(clock, { timeoutMs }, Math.max(closeMs, (objects.graceMs || 0) + afterJobsMs));
+}
+
+export interface OpenServices {
+  readonly tasks: Tasks | undefined;
+  readonly objects: ClusterObjects;
+  closeQueues(wait: Wait): Promise<void>;
+  closeOthers(): Promise<unknown>;
+}
+
+/** Lets running work end, and closes the services. `signal` ends the time for running jobs. */
+export async function closeServices(
+  host: Host,
+  deadline: Deadline,
+  signal: AbortSignal | undefined,
+  { tasks, objects, closeQueues, closeOthers }: OpenServices,
+): Promise<void> {
+  const { clock } = host;
+  const { timeoutMs } = deadline;
+  const reserveMs = Math.min(afterJobsMs, timeoutMs / 2);
+  const close = async (): Promise<void> => {
+    const until = clock.now() + timeoutMs - reserveMs;
+    const left = (): Wait => ({ signal, timeoutMs: Math.max(0, until - clock.now()) });
+    // Tasks and steps may use each other and the queues until they have ended.
+    await Promise.all([tasks?.drain?.(left()), objects.drain(timeoutMs - reserveMs, signal)]);
+    await tasks?.close(left());
+    await closeQueues(left());
+    await objects[Symbol.asyncDispose]();
+    await closeOthers();
+  };
+  try {
+    // A node needs the rest of the time for the transfer of leaderships.
+    await deadline.step(timeoutMs - reserveMs / 2).race(close(), "The services did not close in time.");
+  } catch (error) {
+    if (!(error instanceof TimeoutError)) throw error;
+    host.warn?.(
+      `Node ${host.id} stops before it could release all locks and messages. Other nodes get them when their leases end.`,
+    );
+  }
+}
