@@ -345,7 +345,7 @@ test("metrics are Prometheus text: the store's numbers, the keys, and requests b
   t.regex((await server.inject({ url: "/metrics" })).body, /^coterie_raft_elections_total 2$/m);
 });
 
-test("a server that closes answers the write under way, and refuses new requests", async (t) => {
+test.serial("a server that closes answers the write under way, and refuses new requests", async (t) => {
   const { store, server } = serve();
   const [begun, committed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const execute = store.execute.bind(store);

@@ -16,7 +16,7 @@ const parsers = {
       advertised: bare(parsed.peerUrls[0]),
       others: [...parsed.members].filter(([id]) => id !== parsed.id),
       open: parsed.ports,
-      probePort: parsed.metrics.port,
+      probePort: parsed.ports.find(({ isForMetrics }) => isForMetrics).port,
       secrets: [parsed.secretFile],
     };
   },
