@@ -37,3 +37,15 @@ jobs:
           node-version: 24
       - run: sudo apt-get update && sudo apt-get install -y spin
       - run: npm run nx -- run-many -t search spec --parallel=1 --outputStyle=stream
+
+  nodes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm run nx -- contract @coterie/nodes --outputStyle=stream
