@@ -1,5 +1,6 @@
 import type { Suite } from "@coterie/simulation";
 import { allKeys } from "../src/core/key-range.ts";
+import type { Shards } from "../src/node/shards.ts";
 import { groupsInvariants } from "./groups-invariants.ts";
 import type { Member } from "./member.ts";
 import { faults, groups, type Move, withMoves } from "./moves.ts";
@@ -23,7 +24,7 @@ export const suite: Suite<Member, Call | Move> = {
 
 /** No disk is lost in this suite, so a voter without a vote has deleted a replica too early. */
 function hasItsVotes({ store }: Member): boolean {
-  return store.base.all.every(({ log }) => {
+  return (store.base as Shards).all.every(({ log }) => {
     const view = log?.inspect?.();
     return !(view?.isUnconfirmed && view.leader !== null && view.members.isVoter(view.id));
   });
