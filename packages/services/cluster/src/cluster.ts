@@ -10,6 +10,7 @@ import type { GroupStatus, NodeReport } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
+import type { Tokens } from "./gateway/tokens.ts";
 
 export type { GroupStatus, NodeReport };
 
@@ -166,6 +167,8 @@ export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signa
  * fake, name the members that you use: `Pick<ClusterHandle, "store" | "tasks">`.
  */
 export interface ClusterHandle extends Cluster {
+  /** Creates, lists and revokes the tokens of clients. */
+  readonly tokens: Tokens;
   /**
    * Durable objects and workflows, in the cluster's store. This node runs its share of the objects of these types. A later call
    * returns the same objects, and throws `ClusterOptionError` if its definitions differ.

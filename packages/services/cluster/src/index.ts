@@ -4,6 +4,8 @@ export type { ClientOptions } from "./client/connect.ts";
 export type * from "./cluster.ts";
 export type { Change } from "./core/next-change.ts";
 export * from "./errors.ts";
+export type { DeclaredToken, GatewayOptions } from "./gateway/token-options.ts";
+export type { CreatedToken, TokenInfo, TokenOptions, Tokens } from "./gateway/tokens.ts";
 export { describeDecision } from "./node/decision-log.ts";
 export type { SeedAddresses } from "./node/seed-search.ts";
 export type { ServicesOptions } from "./node/services.ts";

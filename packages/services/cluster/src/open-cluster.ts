@@ -9,6 +9,7 @@ import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
 import { type ClientOptions, connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
 import { ClusterBackupError } from "./errors.ts";
+import { withTokenVariable } from "./gateway/token-options.ts";
 import { inStep } from "./node/in-step.ts";
 import { addressesOfSeeds } from "./node/seed-search.ts";
 import type { ServicesOptions } from "./node/services.ts";
@@ -41,6 +42,7 @@ const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   founders: true,
   secret: true,
   restore: true,
+  gateway: true,
   version: true,
   log: true,
   documents: true,
@@ -70,6 +72,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
   const urls = options.inMemory && options.url === undefined ? [] : urlsOf(options);
   if (urls.length > 0) return connectTo(urls, options);
   const { log = (line: string): void => console.error(`coterie: ${line}`) } = options;
+  const gateway = withTokenVariable(options.gateway);
   const settings = await settingsAtStart({ ...options, log });
   const { id, cluster, listen, advertise, secret, seeds, restore: backup } = settings;
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
@@ -120,7 +123,7 @@ export async function openCluster(options: ClusterOptions = {}): Promise<Cluster
       for (const text of early.splice(0)) write(text);
     };
     const more = { cluster, founders, restore, seedAddresses, log, hasFixedAddress, watchProblems };
-    return await startCluster(host, membership, { ...options, ...more }, close);
+    return await startCluster(host, membership, { ...options, ...more, gateway }, close);
   } catch (error) {
     await close();
     // The folder is now marked, so the next start catches up.

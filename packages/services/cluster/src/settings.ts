@@ -11,6 +11,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { ClusterOptionError } from "./errors.ts";
+import type { GatewayOptions } from "./gateway/token-options.ts";
 import { checkIds } from "./options.ts";
 import { addressesOf } from "./settings/addresses.ts";
 import { backupPathOf, checkDataFolder, dataFolderOf } from "./settings/paths.ts";
@@ -45,6 +46,8 @@ export interface NodeOptions {
   readonly secret?: string;
   /** The path of a backup from which to bootstrap a new cluster. Only used at a node's first start. `COTERIE_RESTORE`. */
   readonly restore?: string;
+  /** Tokens and limits for clients. */
+  readonly gateway?: GatewayOptions;
 }
 
 export interface NodeSettings {
@@ -73,6 +76,7 @@ const variables = [
   "RESTORE",
   "URL",
   "TOKEN",
+  "TOKENS",
 ] as const;
 type Variable = (typeof variables)[number];
 

@@ -11,7 +11,7 @@ export interface GatewayOptions {
   readonly limits?: Partial<GatewayLimits> | undefined;
 }
 
-const defaultLimits: GatewayLimits = { callsPerSecond: 50_000, bytesPerSecond: 128 * 1024 * 1024 };
+export const defaultLimits: GatewayLimits = { callsPerSecond: 50_000, bytesPerSecond: 128 * 1024 * 1024 };
 /** A client pings more often than this, unless its process is frozen or its machine is gone. */
 const silenceMs: number = 3 * remoteLimits.pingMs;
 const helloMs = 10_000;

@@ -2,6 +2,7 @@ import { createHash, type Hash } from "node:crypto";
 import { canRead, type DataFormat } from "@coterie/host/clusters";
 import type { StateCopy } from "@coterie/log-engine";
 import { SnapshotFormatError, SnapshotReader } from "@coterie/state-machine";
+import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
 
 /*
@@ -24,6 +25,8 @@ export interface BackupHeader {
   readonly services: readonly string[];
 }
 
+type FullHeader = BackupHeader & { readonly tokens?: TokenTable | undefined };
+
 /** The state of a replicated group, or one document. */
 export type BackupPart =
   | ({ readonly group: string } & StateCopy)
@@ -39,7 +42,7 @@ const jsonFrame = (value: object): Uint8Array => frame(Buffer.from(JSON.stringif
 const emptyFrame = (): Uint8Array => new Uint8Array(4);
 
 export async function* writeBackup(
-  header: BackupHeader,
+  header: FullHeader,
   parts: AsyncIterable<BackupPart>,
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash("sha256");
@@ -66,13 +69,13 @@ export async function* writeBackup(
 export async function readBackup(
   chunks: AsyncIterable<Uint8Array>,
   take: (part: BackupPart) => Promise<void>,
-): Promise<BackupHeader & { readonly bytes: number }> {
+): Promise<FullHeader & { readonly bytes: number }> {
   const source = new SnapshotReader(chunks);
   const reader = new Frames(source);
   try {
     const isNewer = !(await reader.title());
     const header = await reader
-      .json<BackupHeader & { readonly needs?: DataFormat }>()
+      .json<FullHeader & { readonly needs?: DataFormat }>()
       .catch((error: unknown) => {
         throw isNewer ? newerBackup() : error;
       });
@@ -96,10 +99,11 @@ export async function readBackup(
 }
 
 /** Reads a whole backup, and checks its checksum. Throws `ClusterBackupError`. */
-export function checkBackup(
+export async function checkBackup(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<BackupHeader & { readonly bytes: number }> {
-  return readBackup(chunks, async () => {});
+  const { tokens: _, ...header } = await readBackup(chunks, async () => {});
+  return header;
 }
 
 /** The error for a backup that this release cannot read. */

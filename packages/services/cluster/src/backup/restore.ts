@@ -30,7 +30,7 @@ export async function restoreBackup(
     }
   };
   const versions = new Map<string, number>();
-  const { services } = await readBackup(read(), async (part) => {
+  const { services, tokens } = await readBackup(read(), async (part) => {
     if ("group" in part) versions.set(part.group, part.version);
   });
   const unknown = unknownService(services);
@@ -39,7 +39,7 @@ export async function restoreBackup(
   for (const [service, version] of versions)
     if (version > (await versionOfService(host, service)))
       throw newerBackup(undefined, `The backup needs version ${version} of the service ${service}`);
-  await origin.update({ restored: services, isFromBackup: true });
+  await origin.update({ restored: services, restoredTokens: tokens, isFromBackup: true });
   await using documents = services.includes("documents")
     ? await serveDocuments(host, options.documents)
     : null;

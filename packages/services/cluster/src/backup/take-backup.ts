@@ -1,6 +1,7 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Clock, Deadline } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
+import type { TokenTable } from "../core/token-table.ts";
 import { type BackupPart, writeBackup } from "./backup-file.ts";
 import { type CutParts, copyGroups, discard } from "./consistent-cut.ts";
 
@@ -9,6 +10,8 @@ export interface BackupParts extends CutParts {
   readonly clock: Clock;
   /** Catches up with all services that any node has used, and returns their names. */
   readonly catchUp: () => Promise<readonly string[]>;
+  /** The tokens as of the last `catchUp`. */
+  readonly tokens: () => TokenTable | undefined;
   /** Gets all documents from the other nodes. Undefined if the cluster has no documents. */
   readonly documents: () => Promise<DocumentServer | undefined>;
 }
@@ -38,7 +41,7 @@ export async function* takeBackup(
       for await (const { name, bytes } of documents?.export({ signal }) ?? [])
         yield { document: name, chunks: [bytes] };
     };
-    for await (const chunk of writeBackup({ cluster, takenAt, services }, all())) {
+    for await (const chunk of writeBackup({ cluster, takenAt, services, tokens: parts.tokens() }, all())) {
       signal?.throwIfAborted();
       yield chunk;
     }

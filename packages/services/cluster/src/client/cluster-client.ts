@@ -17,6 +17,7 @@ import type {
   ReadyOptions,
   TransferOptions,
 } from "../cluster.ts";
+import { remoteTokens, type Tokens } from "../gateway/tokens.ts";
 import { closeServices, deadlineOf, defaultWaitMs, openServices, timeToClose } from "../handle.ts";
 import { ClusterObjects } from "../node/cluster-objects.ts";
 import type { ServicesOptions } from "../node/services.ts";
@@ -27,6 +28,7 @@ type RemoteName = "coordination" | "store" | "queues";
 /** The services of a cluster, through a link to one of its nodes. */
 export class ClusterClient implements ClusterHandle {
   readonly host: Host;
+  readonly tokens: Tokens;
   readonly #link: Link;
   readonly #options: ServicesOptions;
   readonly #services: { -readonly [Name in RemoteName]?: ClusterServices[Name] } = {};
@@ -38,6 +40,7 @@ export class ClusterClient implements ClusterHandle {
   /** The link must have connected, so that the host has its id. */
   constructor(host: Host, link: Link, options: ServicesOptions) {
     this.host = host;
+    this.tokens = remoteTokens(link);
     this.#link = link;
     this.#options = options;
     this.#objects = new ClusterObjects(host);

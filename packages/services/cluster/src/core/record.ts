@@ -1,5 +1,13 @@
 import { NewerDataError, type NodeId } from "@coterie/host";
+import type { Consensus } from "@coterie/log-engine";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
+import {
+  changeTokens,
+  noTokens,
+  type TokenCommand,
+  type TokenRefusal,
+  type TokenTable,
+} from "./token-table.ts";
 
 /** What all nodes of a cluster agree on. */
 export interface ClusterRecord {
@@ -9,6 +17,7 @@ export interface ClusterRecord {
   readonly releases?: Readonly<Record<string, string>>;
   /** Nodes that were told to leave, each with the number of its process. A node that starts again joins again. */
   readonly leaving: Readonly<Record<NodeId, number>>;
+  readonly tokens?: TokenTable;
 }
 
 export type RecordCommand =
@@ -20,20 +29,36 @@ export type RecordCommand =
       readonly release?: string;
     }
   /** A negative `epoch` removes the node from `leaving`. */
-  | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number };
+  | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number }
+  | TokenCommand;
+
+type RecordResult = TokenRefusal | null;
+export type RecordLog = Consensus<RecordCommand, RecordResult, null, ClusterRecord>;
 
 type Writable = {
   services: Record<string, readonly NodeId[]>;
   leaving: Record<NodeId, number>;
   releases?: Record<string, string>;
+  tokens?: TokenTable;
 };
 
+const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
+  ["addToken", "revokeToken", "restoreTokens"].includes(command.type);
+
 /** Calls `onChange` after each change, on every node. */
-export function clusterRecord(onChange: () => void): StateMachine<RecordCommand, null, null, ClusterRecord> {
-  return stateMachine<Writable, RecordCommand, null, null, ClusterRecord>({
+export function clusterRecord(
+  onChange: () => void,
+): StateMachine<RecordCommand, RecordResult, null, ClusterRecord> {
+  return stateMachine<Writable, RecordCommand, RecordResult, null, ClusterRecord>({
+    version: 1,
+    versionOf: (command) => Number(isAboutTokens(command)),
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {
-      if (command.type === "found") {
+      if (isAboutTokens(command)) {
+        const tokens = changeTokens(record.tokens ?? noTokens, command);
+        if (typeof tokens === "string") return tokens;
+        record.tokens = tokens;
+      } else if (command.type === "found") {
         record.services[command.service] ??= command.voters;
         if (command.release) record.releases = { ...record.releases, [command.service]: command.release };
       } else if (command.type !== "leave") {

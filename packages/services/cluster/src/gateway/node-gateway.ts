@@ -1,17 +1,21 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
-import { type Access, Gateway, type Methods, oneOf } from "@coterie/service-kit/gateway";
+import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
 import type { WebSocketServer } from "ws";
 import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
 import { authenticate } from "./authenticate.ts";
+import type { TokenKeeper } from "./token-keeper.ts";
+import { tokenMethods } from "./token-methods.ts";
 
 export interface GatewayParts {
   readonly cluster: Cluster;
   /** Resolves if this node can reach a majority. */
   readonly barrier: (wait: Wait) => Promise<void>;
+  readonly tokens: TokenKeeper;
+  readonly limits: GatewayLimits;
 }
 
 const clientsMax = 50_000;
@@ -33,7 +37,9 @@ export class NodeGateway implements Disposable {
     const { cluster } = parts;
     this.#parts = parts;
     this.gateway = new Gateway(cluster.host, {
+      limits: parts.limits,
       services: {
+        tokens: async () => tokenMethods(parts.tokens),
         cluster: async () => clusterMethods(parts),
       },
     });
@@ -58,7 +64,7 @@ export class NodeGateway implements Disposable {
     gateway.closed.throwIfAborted();
     if (this.#isCutOff) throw this.#cutOff();
     if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
-    const access: Access = await authenticate(request);
+    const access: Access = await authenticate(request, this.#parts.tokens);
     this.#sockets ??= import("ws").then(({ WebSocketServer }) => {
       const options = { noServer: true, clientTracking: false, perMessageDeflate: false };
       return new WebSocketServer({

@@ -13,7 +13,6 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
-import type { Consensus } from "@coterie/log-engine";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
@@ -34,9 +33,14 @@ import type {
   ServiceName,
   TransferOptions,
 } from "../cluster.ts";
-import type { ClusterRecord, RecordCommand } from "../core/record.ts";
+import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { ClusterMemberError } from "../errors.ts";
+import { localAccess } from "../gateway/authenticate.ts";
 import { NodeGateway } from "../gateway/node-gateway.ts";
+import { TokenKeeper } from "../gateway/token-keeper.ts";
+import { tokenCall } from "../gateway/token-methods.ts";
+import type { GatewaySettings } from "../gateway/token-options.ts";
+import { type Tokens, tokensThrough } from "../gateway/tokens.ts";
 import { closeServices, deadlineOf, defaultWaitMs, openServices, timeToClose } from "../handle.ts";
 import type { VotingOptions } from "../options.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
@@ -63,7 +67,8 @@ export interface ClusterNodeParts {
   readonly origin: Origin;
   readonly damagedLogs: DamagedLogs;
   readonly log: DecisionLog;
-  readonly record: Consensus<RecordCommand, null, null, ClusterRecord>;
+  readonly record: RecordLog;
+  readonly gateway: GatewaySettings;
   readonly options: ServicesOptions & { readonly cluster?: string | undefined };
   readonly voting: Chosen<VotingOptions>;
   readonly version: string;
@@ -74,6 +79,8 @@ export interface ClusterNodeParts {
 export class ClusterNode implements ClusterHandle {
   readonly host: Host;
   readonly membership: Membership;
+  readonly tokens: Tokens;
+  readonly tokenKeeper: TokenKeeper;
   readonly #parts: ClusterNodeParts;
   readonly #groups: Map<string, Group> = new Map();
   readonly #services: Services;
@@ -100,6 +107,8 @@ export class ClusterNode implements ClusterHandle {
     this.host = host;
     this.membership = membership;
     this.#parts = parts;
+    this.tokenKeeper = new TokenKeeper(host, record, parts.gateway.declared);
+    this.tokens = tokensThrough(tokenCall(this.tokenKeeper, localAccess));
     addGroup(groups, recordGroup, record);
     serveGroups(rpc, groups);
     const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
@@ -154,6 +163,7 @@ export class ClusterNode implements ClusterHandle {
   /** Reads the record, and opens the services that are new. */
   async #update(): Promise<void> {
     this.#record = await this.#parts.record.read(null, { consistency: "stale" });
+    this.tokenKeeper.update(this.#record);
     if (this.#closed || this.#parts.origin.earlierServices === undefined) return;
     for (const name of this.#used()) void this.#open(name);
   }
@@ -281,9 +291,14 @@ export class ClusterNode implements ClusterHandle {
   get gateway(): NodeGateway {
     const barrier = async (wait: Wait): Promise<void> => {
       this.#demandMember();
-      await this.#parts.record.barrier(wait);
+      await this.tokenKeeper.catchUp(wait);
     };
-    this.#gateway ??= new NodeGateway({ cluster: this, barrier });
+    this.#gateway ??= new NodeGateway({
+      cluster: this,
+      barrier,
+      tokens: this.tokenKeeper,
+      limits: this.#parts.gateway.limits,
+    });
     if (this.#closed) this.#gateway[Symbol.dispose]();
     return this.#gateway;
   }
@@ -425,6 +440,7 @@ export class ClusterNode implements ClusterHandle {
       cluster: options.cluster ?? "coterie",
       clock: this.host.clock,
       catchUp: () => this.#catchUpWithAll(deadline),
+      tokens: () => this.#record.tokens,
       documents: () => this.#synchronizeDocuments(deadline),
     };
     yield* takeBackup({ ...parts, ...source }, deadline, wait.signal);
@@ -473,6 +489,7 @@ export class ClusterNode implements ClusterHandle {
   /** `signal` ends the time for running jobs. */
   async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
     this.#gateway?.[Symbol.dispose]();
+    this.tokenKeeper[Symbol.dispose]();
     this.#keeper[Symbol.dispose]();
     this.#problems[Symbol.dispose]();
     this.#parts.damagedLogs[Symbol.dispose]();

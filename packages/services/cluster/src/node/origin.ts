@@ -1,12 +1,14 @@
 import { type Health, type Host, type NodeId, reportRepair } from "@coterie/host";
 import { type AtomicFile, type MirroredFile, openAtomicFile, openMirroredFile } from "@coterie/storage";
 import type { Charter } from "../core/founding.ts";
+import type { TokenTable } from "../core/token-table.ts";
 
 interface Stored {
   readonly disk: string;
   readonly charter?: Charter;
   readonly earlierServices?: readonly string[];
   readonly restored?: readonly string[];
+  readonly restoredTokens?: TokenTable;
   readonly isFromBackup?: boolean;
   /** Missing until the node has decided how it starts. */
   readonly firstVoters?: readonly NodeId[];
@@ -89,6 +91,11 @@ export class Origin {
   /** The services of a backup, from the start of its restore until they are in the cluster's record. */
   get restored(): readonly string[] | undefined {
     return this.#stored.restored;
+  }
+
+  /** The tokens of that backup. */
+  get restoredTokens(): TokenTable | undefined {
+    return this.#stored.restoredTokens;
   }
 
   /** Whether the node's cluster began from a backup. */

@@ -12,6 +12,7 @@ import { type BackupSource, restoreBackup } from "../backup/restore.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import { clusterRecord } from "../core/record.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
+import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.ts";
 import {
   checkIds,
   type ReportingOptions,
@@ -47,6 +48,8 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
    * the node's first start.
    */
   readonly founders: readonly NodeId[];
+  /** Tokens and limits for clients. */
+  readonly gateway?: GatewayOptions | undefined;
   /** The name of the cluster in its backups. Default: `coterie`. */
   readonly cluster?: string | undefined;
   /**
@@ -89,6 +92,7 @@ export async function startCluster(
     ClusterOptionError,
   );
   const founders = checkIds("founders", options.founders);
+  const gateway = gatewaySettings(options.gateway);
   const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
   if (options.inMemory) publishNoDisk(membership);
   await demandCompleteRecovery(host.disk);
@@ -144,9 +148,11 @@ export async function startCluster(
     // Before other nodes are added, because this node must be the only first voter of the restored groups.
     for (const service of origin.restored ?? [])
       await record.propose({ type: "found", service, voters: [host.id] }, { signal, timeoutMs: 2 ** 30 });
-    if (origin.restored) await origin.update({ restored: undefined });
+    const table = origin.restoredTokens;
+    if (table) await record.propose({ type: "restoreTokens", table }, { signal, timeoutMs: 2 ** 30 });
+    if (origin.restored) await origin.update({ restored: undefined, restoredTokens: undefined });
     const parts = { host, membership, raft, rpc, origin, damagedLogs, log, record, options, voting, version };
-    node = new ClusterNode({ ...parts, release: () => release().finally(closed) });
+    node = new ClusterNode({ ...parts, gateway, release: () => release().finally(closed) });
     await node.join(signal);
     return node;
   } catch (error) {

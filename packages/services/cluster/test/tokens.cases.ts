@@ -1,0 +1,210 @@
+import { carrierPair, Link } from "@coterie/service-kit/remote";
+import test from "ava";
+import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
+import { gatewaySettings } from "../src/gateway/token-options.ts";
+import { hashOf, remoteTokens } from "../src/gateway/tokens.ts";
+import { checkBackup } from "../src/index.ts";
+import { began, codeOf, founders, Nodes, sleep } from "./nodes.ts";
+
+const denied = "COTERIE_ACCESS_DENIED";
+const declared = "0123456789abcdef0123456789abcdef";
+const accessOf = (token?) => (node) => node.tokenKeeper.accessOf(token && hashOf(token));
+const create = (options) => (node) => node.tokens.create({ scopes: ["all"], ...options });
+
+/** The tokens as a client of node a with this token sees them. */
+async function asClient(nodes, token?) {
+  const access = await nodes.ask("a", accessOf(token));
+  const tokens = await nodes.ask("a", ({ host: { clock, random }, gateway }) => {
+    const dial = async () => {
+      const [near, far] = carrierPair(clock);
+      gateway.gateway.accept(far, access);
+      return near;
+    };
+    return remoteTokens(new Link({ clock, random: random.fork("link"), dial }));
+  });
+  const call = (method) => (argument?) => nodes.ask("a", () => tokens[method](argument));
+  return { create: call("create"), list: call("list"), revoke: call("revoke") };
+}
+
+async function alone(settings = {}) {
+  const nodes = new Nodes("tokens", ["a"]);
+  await nodes.start("a", { founders: ["a"], ...settings });
+  await nodes.up("a");
+  return nodes;
+}
+
+test("a token works on all nodes until it is revoked or expires, which also ends its connections", async (t) => {
+  const nodes = await began("tokens");
+  const anonymous = await nodes.ask("c", accessOf());
+  const mail = await nodes.ask("a", create({ name: "mail", scopes: ["jobs:write:mail", "store:read"] }));
+  const brief = await nodes.ask("a", create({ name: "brief", ttlMs: 30_000 }));
+  const [ofMail, ofBrief] = [
+    await nodes.ask("c", accessOf(mail.token)),
+    await nodes.ask("b", accessOf(brief.token)),
+  ];
+  t.deepEqual([ofMail.prefixes("queues", "write"), ofMail.prefixes("store", "write")], [["mail"], []]);
+  const listed = await nodes.ask("b", (node) => node.tokens.list());
+  t.deepEqual(
+    listed,
+    [mail, brief].map(({ token, ...info }) => info),
+  );
+  await nodes.ask("b", (node) => node.tokens.revoke("mail"));
+  await t.throwsAsync(nodes.ask("a", accessOf(mail.token)), { code: denied });
+  await nodes.world.runFor(25_000);
+  t.regex(ofMail.ended.reason.message, /mail was revoked/);
+  t.regex(anonymous.ended.reason.message, /has tokens/);
+  t.false(ofBrief.ended.aborted);
+  await nodes.world.runFor(5_100);
+  t.regex(ofBrief.ended.reason.message, /brief has expired/);
+  for (const token of [brief.token, undefined, "unknown"])
+    await t.throwsAsync(nodes.ask("c", accessOf(token)), { code: denied });
+  await t.throwsAsync(
+    nodes.ask("b", (node) => node.tokens.revoke("mail")),
+    { code: "CLUSTER_OPTION" },
+  );
+});
+
+test("a node that is cut off neither accepts a revoked token nor refuses a new one", async (t) => {
+  const nodes = await began("tokens while cut off");
+  const old = await nodes.ask("a", create({ name: "old" }));
+  const access = await nodes.ask("c", accessOf(old.token));
+  nodes.world.partition(["a", "b"], ["c"]);
+  await nodes.ask("a", (node) => node.tokens.revoke("old"));
+  const fresh = await nodes.ask("a", create({ name: "fresh" }));
+  for (const { token } of [old, fresh])
+    await t.throwsAsync(nodes.ask("c", accessOf(token)), { name: "TimeoutError" });
+  nodes.world.heal();
+  t.is((await nodes.ask("c", accessOf(fresh.token))).name, "fresh");
+  t.true(access.ended.aborted);
+});
+
+test("requests with unknown tokens share their reads of the record", async (t) => {
+  const nodes = await alone();
+  let reads = 0;
+  const codes = await nodes.ask("a", async (node) => {
+    const { record } = node.tokenKeeper;
+    const barrier = record.barrier.bind(record);
+    record.barrier = (wait) => {
+      reads++;
+      return barrier(wait);
+    };
+    const asked = [];
+    for (let i = 0; i < 200; i++, await sleep(node, 1)) asked.push(codeOf(accessOf(`wrong${i}`)(node)));
+    return Promise.all(asked);
+  });
+  t.deepEqual([...new Set(codes)], [denied]);
+  t.true(reads >= 2 && reads <= 5, `${reads} reads`);
+});
+
+test("a client creates only tokens within its own rights and lifetime", async (t) => {
+  const nodes = await alone();
+  const anonymous = await asClient(nodes);
+  await t.throwsAsync(anonymous.create({ scopes: ["store:read"] }), {
+    message: /first create one with the scope all/,
+  });
+  const admin = await asClient(nodes, (await anonymous.create({ name: "admin", scopes: ["all"] })).token);
+  const own = await admin.create({
+    name: "ci",
+    scopes: ["cluster:write:ci-", "store:write:a/", "locks:read"],
+    ttlMs: 60_000,
+  });
+  const ci = await asClient(nodes, own.token);
+  const child = await ci.create({ name: "ci-1", scopes: ["store:read:a/b", "coordination:read:x"] });
+  t.is(child.expiresAt, own.expiresAt);
+  const wider = ["all", "store:write", "store:read:a", "locks:write", "jobs:read", "cluster:write"];
+  for (const change of [...wider.map((scope) => ({ scopes: [scope] })), { ttlMs: 60_001 }, { name: "other" }])
+    await t.throwsAsync(ci.create({ name: "ci-2", scopes: ["locks:read"], ...change }), { code: denied });
+  t.deepEqual(
+    (await ci.list()).map(({ name }) => name),
+    ["ci-1"],
+  );
+  await t.throwsAsync(ci.revoke("admin"));
+  await t.throwsAsync((await asClient(nodes, child.token)).list(), { code: denied });
+  const invalid = [
+    { name: "ci" },
+    { name: "a.b" },
+    { name: "local" },
+    { scopes: [] },
+    { scopes: ["store"] },
+    { scopes: ["store:read:a*"] },
+    { ttlMs: 0 },
+    { expiresIn: 5 },
+  ];
+  for (const change of invalid)
+    await t.throwsAsync(admin.create({ scopes: ["all"], ...change }), { code: "CLUSTER_OPTION" });
+});
+
+test("tokens and revocations survive a restart and a backup, which has no token's text", async (t) => {
+  const gateway = { tokens: `${declared}, ${declared}2 jobs:write store:read:a` };
+  const old = await alone({ gateway });
+  await t.throwsAsync(old.ask("a", accessOf()), { code: denied });
+  const { name } = await old.ask("a", accessOf(declared));
+  const { token } = await old.ask("a", create({ name: "kept" }));
+  await old.ask("a", (node) => node.tokens.revoke(name));
+  old.world.crash("a");
+  await old.start("a");
+  await old.up("a");
+  const bytes = await old.ask("a", async (node) => Buffer.concat(await Array.fromAsync(node.backup())));
+  t.false(bytes.includes(token) || bytes.includes(declared));
+  const restore = async function* () {
+    yield bytes;
+  };
+  t.false("tokens" in (await checkBackup(restore())));
+  for (const nodes of [old, await alone({ gateway, restore })]) {
+    t.is((await nodes.ask("a", accessOf(token))).name, "kept");
+    t.deepEqual((await nodes.ask("a", accessOf(`${declared}2`))).token.scopes, [
+      "queues:write",
+      "store:read:a",
+    ]);
+    await t.throwsAsync(nodes.ask("a", accessOf(declared)), { code: denied });
+  }
+});
+
+test("the first token waits until all nodes know the command", async (t) => {
+  const nodes = await began("tokens of all members", founders);
+  const level = (node) => node.tokenKeeper.record.status().requiredVersion ?? 0;
+  t.is(await nodes.ask("a", level), 0, "a cluster without tokens can be rolled back");
+  await nodes.ask("a", create({}));
+  t.is(await nodes.ask("a", level), 1);
+});
+
+test("invalid declared tokens are refused, and no message quotes them", (t) => {
+  const texts = [
+    "short-secret",
+    "replace-me-with-a-token",
+    `${declared}:jobs:write`,
+    `${declared} ${declared}`,
+    `${declared} ${declared}:store`,
+  ];
+  for (const tokens of [
+    ...texts,
+    [undefined],
+    [{ token: declared, scope: ["store:read"] }],
+    [{ token: declared, scopes: [] }],
+  ]) {
+    const { message } = t.throws(() => gatewaySettings({ tokens }), { code: "CLUSTER_OPTION" });
+    t.notRegex(message, /0123456789|short-secret/);
+  }
+  t.throws(() => gatewaySettings({ callsPerSecond: 0 }), { code: "CLUSTER_OPTION" });
+});
+
+test("the table of tokens is bounded, drops expired tokens, and applies a repeated command once", (t) => {
+  const token = (i, more?) => ({
+    name: `t${i}`,
+    hash: `${i}`,
+    scopes: ["all"],
+    createdAt: 1,
+    expiresAt: 10,
+    ...more,
+  });
+  const add = (table, one) => changeTokens(table, { type: "addToken", token: one });
+  const full = add(
+    { ...noTokens, created: Array.from({ length: tokensMax - 1 }, (_, i) => token(i)) },
+    token("last"),
+  );
+  t.is(add(full, token("more")), "full");
+  t.is(add(full, token(1, { createdAt: 2 })), full);
+  t.is(add(noTokens, token(1, { scopes: ["x".repeat(600_000)] })), "full");
+  t.is(add(full, token(1, { createdAt: 10, hash: "new" })).created.length, 1);
+  t.is(changeTokens(full, { type: "revokeToken", name: "t1", createdAt: 0 }).created.length, tokensMax);
+});
