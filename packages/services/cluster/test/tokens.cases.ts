@@ -68,12 +68,12 @@ test("a node that is cut off neither accepts a revoked token nor refuses a new o
   const nodes = await began("tokens while cut off");
   const old = await nodes.ask("a", create({ name: "old" }));
   const access = await nodes.ask("c", accessOf(old.token));
-  nodes.world.partition(["a", "b"], ["c"]);
+  const mend = nodes.world.partition(["a", "b"], ["c"]);
   await nodes.ask("a", (node) => node.tokens.revoke("old"));
   const fresh = await nodes.ask("a", create({ name: "fresh" }));
   for (const { token } of [old, fresh])
     await t.throwsAsync(nodes.ask("c", accessOf(token)), { name: "TimeoutError" });
-  nodes.world.heal();
+  mend();
   t.is((await nodes.ask("c", accessOf(fresh.token))).name, "fresh");
   t.true(access.ended.aborted);
 });
