@@ -25,6 +25,7 @@ export {
 } from "./open-group.ts";
 export {
   type SessionCommands,
+  type SessionDemand,
   type SessionEvents,
   SessionKeeper,
   type SessionKeeperOptions,

@@ -39,6 +39,15 @@ export interface SessionKeeperOptions<Command, Result, Renewal> {
   readonly isFinal: (error: unknown) => boolean;
   /** Repeats a renewal at once if its outcome is unknown, instead of waiting for the next one. Default: false. */
   readonly repeatsLostRenewals?: boolean;
+  /** For clients. The keeper closes a session that is idle from one renewal to the next. `start` and `whenOpen` open another. */
+  readonly onDemand?: SessionDemand | undefined;
+}
+
+export interface SessionDemand {
+  /** Whether anything depends on the session. */
+  isNeeded(): boolean;
+  /** Keeps the process running until the returned function is called. */
+  hold(): Cancel;
 }
 
 /** The number of renewals in one lease. The session survives even if all but the last are lost. */
@@ -54,6 +63,8 @@ export class SessionKeeper<Command, Result, Renewal> {
   /** When the latest renewal was sent. */
   #renewedAt = Number.NEGATIVE_INFINITY;
   #isStarted = false;
+  /** Whether `start` was called since the latest scheduled renewal. */
+  #wasUsed = false;
   #isOpening = false;
   #isClosed = false;
   #failure: Error | undefined;
@@ -96,7 +107,8 @@ export class SessionKeeper<Command, Result, Renewal> {
 
   /** Opens a session, and keeps it from now on. */
   start(): void {
-    if (!this.#isStarted && !this.#isClosed) this.#keep();
+    this.#wasUsed = true;
+    if (!this.#isStarted && !this.#isClosed && !this.#failure) this.#keep();
   }
 
   /** Neither opens nor renews sessions until the next `start`. */
@@ -108,12 +120,15 @@ export class SessionKeeper<Command, Result, Renewal> {
   /** Resolves with the session once it is open. Throws `TimeoutError`, the signal's reason, or the keeper's failure. */
   async whenOpen(wait: Wait & { readonly timeoutMs: number }): Promise<number> {
     if (this.#failure) throw this.#failure;
+    const { onDemand } = this.#options;
+    if (onDemand) this.start();
     if (this.#session !== undefined) return this.#session;
     const timedOut = (): Error =>
       new TimeoutError(`No session within ${wait.timeoutMs} ms: is a majority of the group up?`, {
         mayCommit: false,
       });
-    return this.#waiting.wait(++this.#waits, wait, wait.timeoutMs, { timedOut });
+    const opened = this.#waiting.wait(++this.#waits, wait, wait.timeoutMs, { timedOut });
+    return onDemand ? opened.finally(onDemand.hold()) : opened;
   }
 
   /**
@@ -123,8 +138,19 @@ export class SessionKeeper<Command, Result, Renewal> {
   #keep(): void {
     const { clock, leaseMs } = this.#options;
     this.#isStarted = true;
-    this.#cancelRenewal = clock.wake(nextInstant(clock.now(), leaseMs / renewals), () => this.#keep());
+    this.#cancelRenewal = clock.wake(nextInstant(clock.now(), leaseMs / renewals), () => this.#onDue());
     void (this.#session === undefined ? this.#open() : this.#renew(this.#session));
+  }
+
+  #onDue(): void {
+    const isBusy = this.#wasUsed || this.#isOpening || this.#waiting.size > 0;
+    this.#wasUsed = false;
+    if (isBusy || this.#options.onDemand?.isNeeded() !== false) return this.#keep();
+    const session = this.#session;
+    this.#session = undefined;
+    this.#lease.end();
+    this.pause();
+    if (session !== undefined) void this.#closeSession(session);
   }
 
   async #open(): Promise<void> {

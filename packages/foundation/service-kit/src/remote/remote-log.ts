@@ -88,10 +88,21 @@ export class RemoteLog<Command, Result, Query, Answer> {
     return value;
   }
 
-  async propose(command: Command, { signal, timeoutMs }: Wait = {}): Promise<Result> {
+  /** `isBackground` applies only to a repeatable command. */
+  async propose(
+    command: Command,
+    options: Pick<CallOptions, keyof Wait | "isBackground"> = {},
+  ): Promise<Result> {
+    const { signal, timeoutMs, isBackground = false } = options;
     if (this.#options.isRepeatable?.(command)) {
       const proposal: Proposal = { command: encode(command), seen: this.#seen };
-      return this.call("propose", proposal, { signal, timeoutMs, isChange: true, isUrgent: true });
+      return this.call("propose", proposal, {
+        signal,
+        timeoutMs,
+        isBackground,
+        isChange: true,
+        isUrgent: true,
+      });
     }
     const deadline = new Deadline(this.link.clock, { signal, timeoutMs }, this.#options.timeoutMs);
     for (let wait: Wait = { signal, timeoutMs: timeoutMs ?? deadline.timeoutMs }; ; wait = deadline.left) {
