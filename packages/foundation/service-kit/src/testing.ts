@@ -129,7 +129,7 @@ export function simulatedLink(host: Host, nodes: readonly NodeId[]): { link: Lin
   const link = new Link({ clock: host.clock, random, dial, warn: (text) => host.warn?.(text) });
   link.stopped.addEventListener("abort", () => queueMicrotask(() => ends.channel[Symbol.dispose]()));
   const cut = (): void => {
-    for (const carrier of ends.open.values()) carrier.cut();
+    for (const carrier of [...ends.open.values()]) carrier.cut();
   };
   return { link, cut };
 }
