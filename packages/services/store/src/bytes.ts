@@ -14,7 +14,7 @@ interface Between {
   readonly to?: Data;
 }
 
-const keyBytesMax = 65_536;
+export const keyBytesMax = 65_536;
 
 /** Throws `StoreOptionError`. */
 export function bytesOf(data: Data, what: string): Bytes {

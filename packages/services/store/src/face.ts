@@ -7,11 +7,9 @@ import type { KeyspaceSnapshot } from "./core/keyspace.ts";
 import type { LeaseId } from "./core/lease-id.ts";
 import type { Lease } from "./core/leases.ts";
 import type { Kept } from "./core/state.ts";
-import { StoreOptionError } from "./errors.ts";
 import type { Base, Position } from "./node/base.ts";
-import { Group, type StoreLog } from "./node/group.ts";
-import { Shards } from "./node/shards.ts";
-import { StoreNode } from "./node/store-node.ts";
+import type { StoreLog } from "./node/group.ts";
+import { onlyGroupOf } from "./node/only-group.ts";
 import type { Store } from "./store.ts";
 
 export { fromLatin1, toLatin1 } from "./core/codec.ts";
@@ -76,11 +74,9 @@ export type Face = StoreApi;
 
 /** Throws `StoreOptionError` for a store with several groups. */
 export function apiOf(store: Store): ServerApi {
-  const node = store instanceof StoreNode ? store : undefined;
-  const base = node?.base instanceof Shards ? node.base.only : node?.base;
-  if (!node || !(base instanceof Group)) throw new StoreOptionError("This needs a store of one group.");
+  const { feed, group: base } = onlyGroupOf(store);
   return {
-    changes: node.feed,
+    changes: feed,
     follow: (keys, after) => base.followFromCompacted(keys, after),
     snapshot: () => base.state.keyspace.snapshot(),
     get bytesMax() {

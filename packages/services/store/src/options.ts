@@ -41,3 +41,13 @@ export function given<Options extends object>(call: Call, options: Options | und
     throw new StoreOptionError(`signal must be an AbortSignal, not ${String(signal)}.`);
   return options;
 }
+
+const ttlMsMin = 100;
+const ttlMsMax = 30 * 24 * 3_600_000;
+
+export function demandTtl(ttlMs: number): number {
+  if (Number.isSafeInteger(ttlMs) && ttlMs >= ttlMsMin && ttlMs <= ttlMsMax) return ttlMs;
+  throw new StoreOptionError(
+    `ttlMs must be a whole number from ${ttlMsMin} to ${ttlMsMax}, not ${String(ttlMs)}.`,
+  );
+}

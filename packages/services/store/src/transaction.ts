@@ -54,7 +54,7 @@ export type TxnResult<Do extends readonly Step[], Else extends readonly Step[]> 
   | { readonly succeeded: true; readonly revision: number; readonly results: StepResults<Do> }
   | { readonly succeeded: false; readonly revision: number; readonly results: StepResults<Else> };
 
-const partsMax = 4_096;
+export const partsMax = 4_096;
 export const pageMax = 1_000;
 
 const relations: readonly unknown[] = ["=", "!=", "<", ">"];
@@ -99,9 +99,13 @@ function comparisonOf(condition: Condition): Comparison {
   return { keys: range, target: target!, relation: relation!, operand: operand as number };
 }
 
-/** A transaction may change each key only once. */
 function operationsOf(steps: readonly Step[]): Operation[] {
-  const operations = steps.map(operationOf);
+  return demandDistinct(steps.map(operationOf));
+}
+
+/** A transaction may change each key only once. */
+export function demandDistinct(operations: Operation[]): Operation[] {
+  if (operations.length < 2) return operations;
   const keysPut = operations.flatMap((operation) => (operation.type === "put" ? operation.key : []));
   const put = new Set(keysPut);
   if (put.size < keysPut.length) throw new StoreOptionError("A transaction puts a key twice: put it once.");

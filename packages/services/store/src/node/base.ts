@@ -1,10 +1,10 @@
-import type { Wait } from "@coterie/host";
+import type { Cancel, Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
-import type { Command, Query, Result } from "../core/commands.ts";
+import type { Command, Done, Query, Result } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
 import type { Version } from "../core/keyspace.ts";
 
-/** The backend of a store: a single group, or several shards. */
+/** The backend of a store: a single group, several shards, or a gateway. */
 export interface Base extends AsyncDisposable {
   propose(command: Command, wait?: Wait): Promise<Result>;
   read(query: Query, options?: ReadOptions): Promise<Result>;
@@ -14,6 +14,15 @@ export interface Base extends AsyncDisposable {
   readonly revision: number;
   status(): LogStatus;
   metrics(): Readonly<Record<string, number>>;
+  /** Whether every call goes over a network. */
+  readonly isRemote?: boolean;
+  /** Called for each new lease, if its commands need more than `propose`. */
+  keepLease?(granted: Done): KeptLease;
+}
+
+export interface KeptLease extends Pick<Base, "propose"> {
+  /** Called when the lease is no longer renewed. */
+  release(): void;
 }
 
 /** A position in the history of some keys. */
@@ -22,6 +31,11 @@ export interface Position {
   readonly revision: number;
   /** Advances to the next change; returns undefined if this node does not know it yet. Throws `CompactedError`. */
   next(): Step | undefined;
+  /**
+   * Call it right after `next` has returned undefined. Calls `wake` later, when `next` may know more. The caller must call the
+   * returned function in any case. Without this method, the caller waits for any change of the store.
+   */
+  sleep?(wake: () => void): Cancel;
 }
 
 /** A revision and its changes to the followed keys. The list may be empty. */

@@ -4,6 +4,7 @@ import { fromLatin1 } from "../core/codec.ts";
 import type { KeyValue, Version } from "../core/keyspace.ts";
 import { Entry } from "../entry.ts";
 import type { Change } from "../store.ts";
+import type { Position } from "./base.ts";
 
 const cachedMax = 1_000;
 
@@ -12,6 +13,32 @@ export class ChangeFeed extends ChangeWaiter {
   readonly #revisions: Map<readonly Version[], readonly Change[]> = new Map();
   readonly #last: Map<Version, Change> = new Map();
   readonly #others: Map<Version, Change> = new Map();
+  readonly #sleeping: Set<() => void> = new Set();
+
+  override get size(): number {
+    return super.size + this.#sleeping.size;
+  }
+
+  /** Resolves when a position may have a next step, when a signal is aborted, or when the feed stops. */
+  nextFor(position: Position, signals: readonly AbortSignal[]): Promise<void> {
+    if (!position.sleep || signals.some(({ aborted }) => aborted)) return this.next(signals);
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        if (!this.#sleeping.delete(wake)) return;
+        cancel();
+        for (const signal of signals) signal.removeEventListener("abort", wake);
+        resolve();
+      };
+      const cancel = position.sleep!(wake);
+      this.#sleeping.add(wake);
+      for (const signal of signals) signal.addEventListener("abort", wake);
+    });
+  }
+
+  override stop(error: Error): void {
+    super.stop(error);
+    for (const wake of this.#sleeping) wake();
+  }
 
   /** The changes of one revision. All are created at once, because previous versions may be compacted later. */
   changesOf(versions: readonly Version[]): readonly Change[] {

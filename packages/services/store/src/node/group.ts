@@ -1,4 +1,4 @@
-import type { Host, Wait } from "@coterie/host";
+import type { Cancel, Host, Wait } from "@coterie/host";
 import type { FollowedLog, LogStatus, ReadOptions } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-kit";
 import type { LogPosition } from "@coterie/state-machine";
@@ -11,6 +11,8 @@ import type { State } from "../core/state.ts";
 import { CompactedError } from "../errors.ts";
 import type { Base, Position, Step } from "./base.ts";
 import { ifAvailable, isUnavailable } from "./disk/sqlite-file.ts";
+import { RecentRevisions } from "./recent-revisions.ts";
+import { SleepingWatches } from "./sleeping-watches.ts";
 import { type Changeable, isChangeable } from "./voters.ts";
 
 export type StoreLog = FollowedLog<Command, Result, Query, Result>;
@@ -28,6 +30,8 @@ export class Group implements Base {
   readonly log: StoreLog;
   readonly #followers: Disposable | undefined;
   readonly #logClock: LogClock<Command>;
+  readonly sleeping: SleepingWatches = new SleepingWatches(() => this.state.keyspace);
+  readonly recent: RecentRevisions;
 
   constructor(host: Host, { machine, log, followers }: GroupParts, onChange: (at?: LogPosition) => void) {
     this.#machine = machine;
@@ -37,8 +41,12 @@ export class Group implements Base {
       const { leases, time } = this.state;
       return { time, nextDue: leases.first?.deadline ?? Number.POSITIVE_INFINITY };
     });
+    this.recent = new RecentRevisions(host.clock);
+    this.recent.add(this.revision);
     machine.onChange = (at) => {
       this.#logClock.onChange();
+      this.recent.add(this.revision);
+      this.sleeping.onChange();
       onChange(at);
     };
   }
@@ -92,16 +100,38 @@ export class Group implements Base {
   }
 
   follow(keys: KeyRange, after: number = this.revision): Position {
-    const next = (): Step | undefined => {
-      const { keyspace } = this.state;
-      const { revision } = position;
-      if (revision < keyspace.compacted) throw new CompactedError(revision + 1, keyspace.compacted);
-      const done = ifAvailable(() => keyspace.changesAfter(revision));
-      if (!done) return undefined;
-      position.revision = done.revision;
-      return { revision: done.revision, changes: changesIn(keys, done) };
+    const { sleeping } = this;
+    let revision = after;
+    let isAsleep = false;
+    const position = {
+      get revision(): number {
+        return isAsleep ? Math.max(revision, sleeping.checked) : revision;
+      },
+      next: (): Step | undefined => {
+        const { keyspace } = this.state;
+        if (revision < keyspace.compacted) throw new CompactedError(revision + 1, keyspace.compacted);
+        const done = ifAvailable(() => keyspace.changesAfter(revision));
+        if (!done) return undefined;
+        revision = done.revision;
+        return { revision, changes: changesIn(keys, done) };
+      },
+      sleep: (wake: () => void): Cancel => {
+        // While a file is being repaired, `next` returns nothing although there are changes.
+        isAsleep = revision >= this.revision;
+        const settle = (): void => {
+          revision = position.revision;
+          isAsleep = false;
+        };
+        const cancel = sleeping.add(isAsleep ? keys : undefined, () => {
+          settle();
+          wake();
+        });
+        return () => {
+          settle();
+          cancel();
+        };
+      },
     };
-    const position = { revision: after, next };
     return position;
   }
 

@@ -155,6 +155,7 @@ export class Shards implements Base {
   }
 
   follow(keys: KeyRange, after?: number): Position {
+    if (this.only && !this.only.state.isSharded) return this.only.follow(keys, after);
     return new ShardsPosition(this.#map, keys, after);
   }
 

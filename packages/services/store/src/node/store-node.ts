@@ -1,4 +1,4 @@
-import { type Host, StoppedError, type Wait } from "@coterie/host";
+import { type Host, StoppedError, sleep, type Wait } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import { type Data, type Keys, keyOf, rangeOf } from "../bytes.ts";
 import { fromLatin1 } from "../core/codec.ts";
@@ -7,7 +7,7 @@ import { oneKey } from "../core/key-range.ts";
 import type { Page as StoredPage } from "../core/keyspace.ts";
 import { Entry } from "../entry.ts";
 import { done, FutureRevisionError, StoreOptionError } from "../errors.ts";
-import { given } from "../options.ts";
+import { demandTtl, given } from "../options.ts";
 import type {
   GetOptions,
   Lease,
@@ -35,8 +35,6 @@ import { LeaseKeeper } from "./lease.ts";
 import { Watcher } from "./watch.ts";
 
 const retryMs = 200;
-const ttlMsMin = 100;
-const ttlMsMax = 30 * 24 * 3_600_000;
 
 export class StoreNode implements Store {
   readonly #host: Host;
@@ -102,6 +100,8 @@ export class StoreNode implements Store {
       const page: Page = await this.range(rest, { ...options, revision });
       yield* page.entries;
       ({ rest, revision } = page);
+      // A node may answer from its own state, and the event loop would then not turn until the range ends.
+      if (rest !== null && !this.base.isRemote) await sleep(this.#host.clock, 0);
     }
   }
 
@@ -141,6 +141,7 @@ export class StoreNode implements Store {
           return this.#host.warn?.(
             `A watch skips all changes until revision ${revision + 1}. ${error.message}`,
           );
+        if (this.base.isRemote) return;
         // A watch waits for a leader without a time limit.
         this.feed.check();
         await this.feed.next([signal], this.#host.clock.now() + retryMs);
@@ -150,20 +151,21 @@ export class StoreNode implements Store {
 
   async lease(options: LeaseOptions): Promise<Lease> {
     const { ttlMs, ...wait } = given("lease", options);
-    if (!(Number.isSafeInteger(ttlMs) && ttlMs >= ttlMsMin && ttlMs <= ttlMsMax))
-      throw new StoreOptionError(
-        `ttlMs must be a whole number from ${ttlMsMin} to ${ttlMsMax}, not ${String(ttlMs)}.`,
-      );
+    demandTtl(ttlMs);
     const { clock } = this.#host;
     const askedAt = clock.now();
-    const { lease: id } = await this.#propose({ type: "grant", ttlMs }, wait);
+    const granted = await this.#propose({ type: "grant", ttlMs }, wait);
+    const kept = this.base.keepLease?.(granted);
     const lease = new LeaseKeeper({
       clock,
-      id,
+      id: granted.lease,
       ttlMs,
       askedAt,
-      propose: (command, wait) => this.#propose(command, wait),
-      closed: (closed) => this.#leases.delete(closed),
+      propose: async (command, wait) => done(await (kept ?? this.base).propose(command, wait)),
+      closed: (closed) => {
+        this.#leases.delete(closed);
+        kept?.release();
+      },
     });
     this.#leases.add(lease);
     return lease;

@@ -21,8 +21,8 @@ export class Watcher implements Watch {
   /** The number of calls that wait for earlier calls. */
   #waiting = 0;
   #last: Promise<unknown> = Promise.resolve();
-  /** All changes up to this revision were returned. */
-  revision: number;
+  /** Undefined while the reader waits. The position then tells the revision. */
+  #revision: number | undefined;
 
   constructor(
     feed: ChangeFeed,
@@ -33,8 +33,12 @@ export class Watcher implements Watch {
     this.#feed = feed;
     this.#position = position;
     this.#signal = signal;
-    this.revision = position.revision;
     this.#batches = this.#read(signal ? [signal, this.#ended.signal] : [this.#ended.signal], checkStart);
+  }
+
+  /** All changes up to this revision were returned. */
+  get revision(): number {
+    return this.#revision ?? this.#position.revision;
   }
 
   async *#read(
@@ -45,11 +49,12 @@ export class Watcher implements Watch {
     while (!this.#ended.signal.aborted) {
       this.#signal?.throwIfAborted();
       this.#feed.check();
+      this.#revision = this.#position.revision;
       const step = this.#position.next();
       if (step === undefined) {
-        this.revision = this.#position.revision;
-        await this.#feed.next(signals);
-      } else if (step.changes.length === 0) this.revision = step.revision;
+        this.#revision = undefined;
+        await this.#feed.nextFor(this.#position, signals);
+      } else if (step.changes.length === 0) this.#revision = step.revision;
       else yield this.#feed.changesOf(step.changes);
     }
     return undefined;
@@ -69,7 +74,7 @@ export class Watcher implements Watch {
     if (this.#returned === this.#batch.length || this.#ended.signal.aborted || this.#signal?.aborted)
       return undefined;
     const change = this.#batch[this.#returned++]!;
-    if (!change.more) this.revision = change.revision;
+    if (!change.more) this.#revision = change.revision;
     return change;
   }
 

@@ -1,0 +1,31 @@
+// What clients and gateways send each other, besides the store's commands, queries and results. Fields may only be added.
+import type { Done } from "../core/commands.ts";
+import type { KeyRange } from "../core/key-range.ts";
+import type { Version } from "../core/keyspace.ts";
+
+/** The id of a lease is easy to guess. So a client renews or revokes a lease with the signatures that came with it. */
+export interface Signed {
+  readonly signatures: readonly string[];
+}
+
+export type Granted = Done & Signed;
+
+/** The argument of the poll `changes`. */
+export interface Cursor {
+  readonly keys: KeyRange;
+  /** The client has all changes up to this revision. */
+  readonly after: number;
+  /** The client also has this many changes of the next revision that changed these keys. */
+  readonly skip: number;
+}
+
+export interface ChangeBatch {
+  /** In order. Those with a revision after `upTo` are the beginning of a revision that is too large for one batch. */
+  readonly changes: readonly Version[];
+  readonly upTo: number;
+  /** The oldest revision that can be read, if the next changes have been compacted. */
+  readonly compacted?: number;
+}
+
+/** The result of `recent`: the revisions that a node had reached some time ago, the latest first. */
+export type Samples = readonly (readonly [ageMs: number, revision: number])[];

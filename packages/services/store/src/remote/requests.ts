@@ -1,0 +1,71 @@
+// Rebuilds what a client has sent from valid fields. All functions throw `OptionError`.
+import { type Check, fieldsByType, fieldsOf, listOf, oneOf, text, whole } from "@coterie/service-kit/gateway";
+import { keyBytesMax } from "../bytes.ts";
+import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";
+import type { Bytes, KeyRange } from "../core/key-range.ts";
+import { StoreOptionError } from "../errors.ts";
+import { demandTtl } from "../options.ts";
+import { demandDistinct, limitOf, partsMax } from "../transaction.ts";
+import type { Cursor, Signed } from "./messages.ts";
+
+const bytes: Check<Bytes> = (name, value: unknown) => {
+  if (typeof value === "string" && !/[\u0100-\uffff]/.test(value)) return value;
+  throw new StoreOptionError(`${name} must be a text with one character per byte.`);
+};
+
+const key: Check<Bytes> = (name, value) => {
+  const valid = bytes(name, value);
+  if (valid.length > 0 && valid.length <= keyBytesMax) return valid;
+  throw new StoreOptionError(`A key must have 1 to ${keyBytesMax} bytes, not ${valid.length}.`);
+};
+
+const integer: Check<number> = (name, value: number) => {
+  if (Number.isSafeInteger(value)) return value;
+  throw new StoreOptionError(`${name} must be a whole number.`);
+};
+
+const rangeFields = { from: bytes, to: (name: string, value: never) => (value === null ? null : bytes(name, value)) };
+const keys: Check<KeyRange> = (name, value) => {
+  const range = fieldsOf<KeyRange>(name, value, rangeFields);
+  if (range.to === null || range.from <= range.to) return range;
+  throw new StoreOptionError("A range must not end before it begins.");
+};
+
+const comparisonFields = {
+  keys,
+  target: oneOf("value", "version", "created", "revision", "lease"),
+  relation: oneOf("=", "!=", "<", ">"),
+};
+const comparison: Check<Comparison> = (name, value: { readonly operand: never }) => {
+  const valid = fieldsOf<Comparison>(name, value, comparisonFields);
+  return { ...valid, operand: (valid.target === "value" ? bytes : integer)("operand", value.operand) };
+};
+
+const reads = { get: { keys, limit: (name: string, value: never) => limitOf(whole(name, value)) } };
+const operations = { ...reads, put: { key, value: bytes, lease: integer }, delete: { keys } };
+
+function transactionFields(known: typeof reads): Record<keyof Transaction, Check> {
+  const list = listOf((_, value) => fieldsByType<Operation>("step", value, known), partsMax);
+  const steps: Check = (name, value) => demandDistinct(list(name, value));
+  return { if: listOf(comparison, partsMax), do: steps, else: steps };
+}
+
+const signedLease = { lease: whole, signatures: listOf(text(64), 32) };
+/** The other commands are for nodes only. */
+const commands = {
+  transaction: transactionFields(operations),
+  grant: { ttlMs: (name: string, value: never) => demandTtl(whole(name, value)) },
+  renew: signedLease,
+  revoke: signedLease,
+  compact: { revision: whole },
+};
+const queryFields = { revision: whole, ...transactionFields(reads) };
+const cursorFields = { keys, after: whole, skip: whole };
+
+export type ClientCommand =
+  | Extract<Command, { readonly type: "transaction" | "grant" | "compact" }>
+  | (Extract<Command, { readonly type: "renew" | "revoke" }> & Signed);
+
+export const commandOf = (sent: unknown): ClientCommand => fieldsByType("command", sent, commands);
+export const queryOf = (sent: unknown): Query => fieldsOf("The query", sent, queryFields);
+export const cursorOf = (sent: unknown): Cursor => fieldsOf("The cursor", sent, cursorFields);
