@@ -36,8 +36,8 @@ export const planted = [
     name: "watch-skips-what-is-forgotten",
     what: "skips compacted changes without an error",
     file: "src/node/group.ts",
-    find: "const { revision } = position;\n      if (revision < keyspace.compacted) throw new CompactedError(revision + 1, keyspace.compacted);",
-    replace: "const revision = Math.max(position.revision, keyspace.compacted);",
+    find: "if (revision < keyspace.compacted) throw new CompactedError(revision + 1, keyspace.compacted);",
+    replace: "revision = Math.max(revision, keyspace.compacted);",
     test: "test/nodes.simulation.test.ts",
   },
   {

@@ -13,17 +13,7 @@ import {
   StoreOptionError,
 } from "../src/index.ts";
 import { run } from "./support/run.ts";
-
-/** Stores in virtual time. */
-async function stores(seed: number, nodes = 1): Promise<World<Store>> {
-  const world = new World<Store>({
-    seed,
-    nodes,
-    start: (host, voters) => createStore(host, { log: createRaft, voters }),
-  });
-  await world.until(() => world.node("n1")?.status().leader != null, 10_000);
-  return world;
-}
+import { bothWays, members } from "./support/stores.ts";
 
 type Calls = Pick<Store, "get" | "put" | "delete" | "range" | "txn" | "lease" | "compact">;
 
@@ -48,7 +38,7 @@ async function take(changes: AsyncIterator<Change>, count: number): Promise<stri
   return received;
 }
 
-test("puts, gets, deletes and lists text and bytes in the order of their bytes", async (t) => {
+bothWays("puts, gets, deletes and lists text and bytes in the order of their bytes", async (t, stores) => {
   const world = await stores(1);
   const store = callsOf(world);
   t.is(await store.get("schlüssel"), null);
@@ -75,7 +65,7 @@ test("puts, gets, deletes and lists text and bytes in the order of their bytes",
   t.is(world.node("n1")!.revision, 6);
 });
 
-test("a prefix can be combined with from and to", async (t) => {
+bothWays("a prefix can be combined with from and to", async (t, stores) => {
   const world = await stores(8);
   const store = callsOf(world);
   await store.txn({ do: ["a", "b/1", "b/2", "b/3", "c"].map((put) => ({ put, value: "" })) });
@@ -86,7 +76,7 @@ test("a prefix can be combined with from and to", async (t) => {
   t.is(await store.delete({ prefix: "b/", to: "b/2" }), 1);
 });
 
-test("all pages of a listing show the same revision", async (t) => {
+bothWays("all pages of a listing show the same revision", async (t, stores) => {
   const world = await stores(2);
   const names = Array.from({ length: 25 }, (_, i) => `item/${String(i).padStart(2, "0")}`);
   const seen = await run(world, async (store) => {
@@ -106,26 +96,29 @@ test("all pages of a listing show the same revision", async (t) => {
   );
 });
 
-test("reads old revisions until they are compacted, and refuses compacted and future ones", async (t) => {
-  const world = await stores(3);
-  const store = callsOf(world);
-  const first = await store.put("a", "1");
-  const second = await store.put("a", "2");
-  await store.delete("a");
-  t.is((await store.get("a", { revision: first }))?.value, "1");
-  await store.compact(second);
-  t.is((await store.get("a", { revision: second }))?.value, "2");
-  t.like(await t.throwsAsync(store.get("a", { revision: first }), { instanceOf: CompactedError }), {
-    compacted: second,
-  });
-  await t.throwsAsync(store.compact(first), { instanceOf: CompactedError });
-  await t.throwsAsync(store.get("a", { revision: 99 }), { instanceOf: FutureRevisionError });
-  await t.throwsAsync(
-    run(world, async (on) => on.watch("a", { from: second }).next()),
-    { instanceOf: CompactedError },
-  );
-  t.deepEqual(await run(world, (on) => take(on.watch("a", { from: second + 1 }), 1)), ["4 delete a 2 -"]);
-});
+bothWays(
+  "reads old revisions until they are compacted, and refuses compacted and future ones",
+  async (t, stores) => {
+    const world = await stores(3);
+    const store = callsOf(world);
+    const first = await store.put("a", "1");
+    const second = await store.put("a", "2");
+    await store.delete("a");
+    t.is((await store.get("a", { revision: first }))?.value, "1");
+    await store.compact(second);
+    t.is((await store.get("a", { revision: second }))?.value, "2");
+    t.like(await t.throwsAsync(store.get("a", { revision: first }), { instanceOf: CompactedError }), {
+      compacted: second,
+    });
+    await t.throwsAsync(store.compact(first), { instanceOf: CompactedError });
+    await t.throwsAsync(store.get("a", { revision: 99 }), { instanceOf: FutureRevisionError });
+    await t.throwsAsync(
+      run(world, async (on) => on.watch("a", { from: second }).next()),
+      { instanceOf: CompactedError },
+    );
+    t.deepEqual(await run(world, (on) => take(on.watch("a", { from: second + 1 }), 1)), ["4 delete a 2 -"]);
+  },
+);
 
 for (const groups of [1, 2])
   test(`a watch of ${groups} groups warns of a revision that the store lacks, but not of one that only its member lacks`, async (t) => {
@@ -172,7 +165,7 @@ for (const groups of [1, 2])
     t.false(warnings.some((text) => text.startsWith("A watch")));
   });
 
-test("a large history is compacted in steps", async (t) => {
+bothWays("a large history is compacted in steps", async (t, stores) => {
   const world = await stores(9);
   const store = callsOf(world);
   const names = Array.from({ length: 4_000 }, (_, i) => `${i}`);
@@ -186,7 +179,7 @@ test("a large history is compacted in steps", async (t) => {
   t.is((await store.get("1"))?.value, "5");
 });
 
-test("a transaction executes one of its branches, as one revision", async (t) => {
+bothWays("a transaction executes one of its branches, as one revision", async (t, stores) => {
   const world = await stores(4);
   const store = callsOf(world);
   const take = (from: string, to: string) =>
@@ -215,7 +208,7 @@ test("a transaction executes one of its branches, as one revision", async (t) =>
   t.is(world.node("n1")!.revision, 3);
 });
 
-test("refuses invalid arguments before they reach the log", async (t) => {
+bothWays("refuses invalid arguments before they reach the log", async (t, stores) => {
   const world = await stores(5);
   const store = callsOf(world);
   const wrong: (() => unknown)[] = [
@@ -247,7 +240,7 @@ test("refuses invalid arguments before they reach the log", async (t) => {
 });
 
 test.serial("warns of unknown options, and suggests similar ones", async (t) => {
-  const world = await stores(7);
+  const world = await members(7);
   const store = callsOf(world);
   const warned: string[] = [];
   const { emitWarning } = process;
@@ -263,32 +256,35 @@ test.serial("warns of unknown options, and suggests similar ones", async (t) => 
   ]);
 });
 
-test("a watch returns changes in order from the given revision, and ends when the loop is left", async (t) => {
-  const world = await stores(6);
-  const seen = await run(world, async (store) => {
-    await store.put("a/1", "x");
-    const watch = store.watch({ prefix: "a/" });
-    const waiting = take(watch, 3);
-    await store.txn({
-      do: [
-        { put: "a/1", value: "y" },
-        { put: "b", value: "" },
-        { put: "a/2", value: "z" },
-      ],
+bothWays(
+  "a watch returns changes in order from the given revision, and ends when the loop is left",
+  async (t, stores) => {
+    const world = await stores(6);
+    const seen = await run(world, async (store) => {
+      await store.put("a/1", "x");
+      const watch = store.watch({ prefix: "a/" });
+      const waiting = take(watch, 3);
+      await store.txn({
+        do: [
+          { put: "a/1", value: "y" },
+          { put: "b", value: "" },
+          { put: "a/2", value: "z" },
+        ],
+      });
+      await store.delete("a/1");
+      const live = await waiting;
+      const again = await take(store.watch({ prefix: "a/" }, { from: 2 }), 4);
+      const { revision } = watch;
+      const pending = watch.next();
+      await watch.return!();
+      return { live, again, revision, ended: (await pending).done };
     });
-    await store.delete("a/1");
-    const live = await waiting;
-    const again = await take(store.watch({ prefix: "a/" }, { from: 2 }), 4);
-    const { revision } = watch;
-    const pending = watch.next();
-    await watch.return!();
-    return { live, again, revision, ended: (await pending).done };
-  });
-  const expected = ["3 put a/1 x y", "3 put a/2 - z", "4 delete a/1 y -"];
-  t.deepEqual(seen, { live: expected, again: ["2 put a/1 - x", ...expected], revision: 4, ended: true });
-});
+    const expected = ["3 put a/1 x y", "3 put a/2 - z", "4 delete a/1 y -"];
+    t.deepEqual(seen, { live: expected, again: ["2 put a/1 - x", ...expected], revision: 4, ended: true });
+  },
+);
 
-test("concurrent calls for the next change resolve in order", async (t) => {
+bothWays("concurrent calls for the next change resolve in order", async (t, stores) => {
   const world = await stores(12);
   const told = await run(world, async (store) => {
     const watch = store.watch({});
@@ -301,24 +297,27 @@ test("concurrent calls for the next change resolve in order", async (t) => {
   t.deepEqual(told, { keys: ["a", "b", "c", "d"], revision: 3 });
 });
 
-test("a watch ends with its signal's reason, or with the store, and leaves nothing behind", async (t) => {
-  const world = await stores(11);
-  const aborted = run(world, async (store) => {
-    const controller = new AbortController();
-    const next = store.watch("a", { signal: controller.signal }).next();
-    controller.abort(new Error("enough"));
-    return next;
-  });
-  await t.throwsAsync(aborted, { message: "enough" });
-  t.is(world.node("n1")!.metrics().store_watches_waiting, 0);
-  const closed = run(world, async (store) => {
-    const next = store.watch("a").next();
-    return store[Symbol.asyncDispose]().then(() => next);
-  });
-  await t.throwsAsync(closed, { name: "StoppedError" });
-});
+bothWays(
+  "a watch ends with its signal's reason, or with the store, and leaves nothing behind",
+  async (t, stores) => {
+    const world = await stores(11);
+    const aborted = run(world, async (store) => {
+      const controller = new AbortController();
+      const next = store.watch("a", { signal: controller.signal }).next();
+      controller.abort(new Error("enough"));
+      return next;
+    });
+    await t.throwsAsync(aborted, { message: "enough" });
+    t.is(world.node("n1")!.metrics().store_watches_waiting, 0);
+    const closed = run(world, async (store) => {
+      const next = store.watch("a").next();
+      return store[Symbol.asyncDispose]().then(() => next);
+    });
+    await t.throwsAsync(closed, { name: "StoppedError" });
+  },
+);
 
-test("a watch continues across a leader change, on another member", async (t) => {
+bothWays("a watch continues across a leader change, on another member", async (t, stores) => {
   const world = await stores(7, 3);
   const told: string[] = [];
   const leader = world.node("n1")!.status().leader!;
@@ -334,26 +333,32 @@ test("a watch continues across a leader change, on another member", async (t) =>
   );
 });
 
-test("a lease is renewed while its holder is running, and its end deletes its keys", async (t) => {
-  const world = await stores(8, 3);
-  const lease = await run(world, async (store) => {
-    const received = await store.lease({ ttlMs: 1_000 });
-    await store.put("leader", "n1", { lease: received });
-    return received;
-  });
-  const held = () => run(world, async (store) => (await store.get("leader"))?.value, "n2");
-  await world.runFor(10_000);
-  t.is(await held(), "n1");
-  t.false(lease.lost.aborted);
+bothWays(
+  "a lease is renewed while its holder is running, and its end deletes its keys",
+  async (t, stores) => {
+    const world = await stores(8, 3);
+    const lease = await run(world, async (store) => {
+      const received = await store.lease({ ttlMs: 1_000 });
+      await store.put("leader", "n1", { lease: received });
+      return received;
+    });
+    const held = () => run(world, async (store) => (await store.get("leader"))?.value, "n2");
+    await world.runFor(10_000);
+    t.is(await held(), "n1");
+    t.false(lease.lost.aborted);
 
-  world.partition(["n1"], ["n2", "n3"]);
-  await world.until(() => lease.lost.aborted, 10_000);
-  t.true(lease.lost.reason instanceof LeaseLostError);
-  await world.runFor(10_000);
-  t.is(await held(), undefined);
-});
+    world.partition(
+      ["n1"],
+      world.ids.filter((id) => id !== "n1"),
+    );
+    await world.until(() => lease.lost.aborted, 10_000);
+    t.true(lease.lost.reason instanceof LeaseLostError);
+    await world.runFor(10_000);
+    t.is(await held(), undefined);
+  },
+);
 
-test("a revoked lease deletes its keys at once, and cannot be used any more", async (t) => {
+bothWays("a revoked lease deletes its keys at once, and cannot be used any more", async (t, stores) => {
   const world = await stores(9);
   const store = callsOf(world);
   const lease = await store.lease({ ttlMs: 60_000 });
@@ -367,11 +372,11 @@ test("a revoked lease deletes its keys at once, and cannot be used any more", as
   t.false(lease.lost.aborted);
 });
 
-test("all data survives a power failure of all nodes", async (t) => {
+bothWays("all data survives a power failure of all nodes", async (t, stores) => {
   const world = await stores(10, 3);
   await run(world, (store) => store.put("a", "1"));
-  for (const id of ["n1", "n2", "n3"]) world.crash(id);
-  for (const id of ["n1", "n2", "n3"]) world.start(id);
+  for (const id of world.ids) world.crash(id);
+  for (const id of world.ids) world.start(id);
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
   t.like(await run(world, (store) => store.get("a")), { value: "1", revision: 2 });
 });

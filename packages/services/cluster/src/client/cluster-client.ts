@@ -6,6 +6,7 @@ import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Link } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
+import { remoteStore } from "@coterie/store/remote";
 import { createTasks, type Tasks } from "@coterie/tasks";
 import type {
   ClusterEvents,
@@ -74,9 +75,7 @@ export class ClusterClient implements ClusterHandle {
   }
 
   store(wait: Wait = {}): Promise<Store> {
-    return this.#service("store", wait, () => {
-      throw onlyOnNodes("store");
-    });
+    return this.#service("store", wait, () => remoteStore(this.host, this.#link, this.#options.store));
   }
 
   queues(wait: Wait = {}): Promise<Queues> {

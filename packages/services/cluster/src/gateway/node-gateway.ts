@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
 import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
+import { storeMethods } from "@coterie/store/remote";
 import type { WebSocketServer } from "ws";
 import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
@@ -41,6 +42,7 @@ export class NodeGateway implements Disposable {
       services: {
         tokens: async () => tokenMethods(parts.tokens),
         cluster: async () => clusterMethods(parts),
+        store: async (gateway, wait) => storeMethods(gateway, await cluster.store(wait)),
       },
     });
   }

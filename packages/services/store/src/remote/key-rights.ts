@@ -38,6 +38,9 @@ export class KeyRights {
     for (const { keys } of transaction.if) this.demand("read", keys);
     for (const steps of [transaction.do, transaction.else])
       for (const step of steps as readonly Operation[])
-        this.demand(step.type === "get" ? "read" : "write", step.type === "put" ? oneKey(step.key) : step.keys);
+        this.demand(
+          step.type === "get" ? "read" : "write",
+          step.type === "put" ? oneKey(step.key) : step.keys,
+        );
   }
 }

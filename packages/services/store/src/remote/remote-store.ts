@@ -75,7 +75,10 @@ class RemoteBase implements Base {
     // The gateway has cut a page of large values short. The rest is read at the same revision.
     const from = oneKey(page.entries.at(-1)!.key).to!;
     const get = { type: "get", keys: { from, to: keys.to }, limit: limit - page.entries.length } as const;
-    const rest = await this.read({ ...query, revision: query.revision || first.revision, do: [get] }, options);
+    const rest = await this.read(
+      { ...query, revision: query.revision || first.revision, do: [get] },
+      options,
+    );
     if (rest.refused !== undefined) return rest;
     const { entries, more } = rest.answers[0] as Page;
     return { ...first, answers: [{ entries: [...page.entries, ...entries], more }] };

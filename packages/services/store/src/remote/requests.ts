@@ -24,7 +24,10 @@ const integer: Check<number> = (name, value: number) => {
   throw new StoreOptionError(`${name} must be a whole number.`);
 };
 
-const rangeFields = { from: bytes, to: (name: string, value: never) => (value === null ? null : bytes(name, value)) };
+const rangeFields = {
+  from: bytes,
+  to: (name: string, value: never) => (value === null ? null : bytes(name, value)),
+};
 const keys: Check<KeyRange> = (name, value) => {
   const range = fieldsOf<KeyRange>(name, value, rangeFields);
   if (range.to === null || range.from <= range.to) return range;

@@ -26,7 +26,11 @@ export interface StoreMethodsOptions {
 }
 
 /** The methods that `remoteStore` calls. Throws `StoreOptionError` unless this node is a member of a store with one group. */
-export function storeMethods(gateway: Gateway, store: Store, { prefixes }: StoreMethodsOptions = {}): Methods {
+export function storeMethods(
+  gateway: Gateway,
+  store: Store,
+  { prefixes }: StoreMethodsOptions = {},
+): Methods {
   const { group, feed } = onlyGroupOf(store);
   const name = group.status().group;
   const known = new WeakMap<Caller, KeyRights>();
@@ -35,7 +39,11 @@ export function storeMethods(gateway: Gateway, store: Store, { prefixes }: Store
   const signaturesOf = (lease: number, { id }: Caller): readonly string[] =>
     gateway.sign(`${name}/lease/${lease}/${id}`);
 
-  async function afford<Request extends Transaction>(request: Request, call: Call, at?: number): Promise<Request> {
+  async function afford<Request extends Transaction>(
+    request: Request,
+    call: Call,
+    at?: number,
+  ): Promise<Request> {
     const wait = { timeoutMs: call.timeoutMs };
     const count = await group.inspect(({ keyspace }) => keysTouchedBy(keyspace, request, at), wait);
     call.caller.charge(count / keysPerCall);
