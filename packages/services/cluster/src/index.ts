@@ -1,6 +1,7 @@
 export { type BackupHeader, checkBackup } from "./backup/backup-file.ts";
 export type { BackupSource } from "./backup/restore.ts";
 export type { ClientOptions } from "./client/connect.ts";
+export type { Client } from "./client/index.ts";
 export type * from "./cluster.ts";
 export type { Change } from "./core/next-change.ts";
 export * from "./errors.ts";
@@ -13,4 +14,5 @@ export { type StartOptions, startCluster } from "./node/start-cluster.ts";
 export { type ClusterOptions, openCluster } from "./open-cluster.ts";
 export type { ReportingOptions, VotingOptions } from "./options.ts";
 export { type RecoverOptions, recoverCluster } from "./recover-cluster.ts";
+export * from "./service-exports.ts";
 export type { NodeOptions } from "./settings.ts";
