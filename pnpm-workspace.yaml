@@ -88,6 +88,7 @@ catalog:
   react: 19.3.1
   react-dom: 19.3.1
   rolldown: 1.6.0
+  rolldown-plugin-dts: 0.31.0
   sorted-btree: ^2.1.0
   tar: 7.5.23
   ts-proto: 2.18.0

@@ -100,7 +100,8 @@ async function build(): Promise<void> {
     env: { GOGC: "400" },
   });
   await step("node", ["tools/bundle/main.ts", "--all"]);
-  // These two projects run more than `tsc -b` and the bundler to build.
+  // These three projects run more than `tsc -b` and the bundler to build.
+  await step("node", ["tools/bundle/client.ts"]);
   await step("node", ["bundle.ts"], placeOf("packages/servers/zookeeper"));
   await step("node", ["build.ts"], placeOf("packages/coterie"));
 }

@@ -1,6 +1,7 @@
 // Checks that every published package works after `npm install`. Packs each one, checks its links, runs publint and attw,
 // installs it into an empty folder, and runs the first example of its README there. For `coterie`, which depends on all
 // packages, also loads each package with the oldest supported Node, and with two versions of a library.
+// Compiles a program against the types of `@coterie/cluster` and `@coterie/client`.
 //
 //   node tools/release/check.ts [NAME...]      all packages, or only the named ones (`raft` or `@coterie/raft`)
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -16,6 +17,7 @@ import { inParallel } from "./parallel.ts";
 import { firstExample, installedPackages } from "./readme.ts";
 import { placeholderUrl, type Repository } from "./repository.ts";
 import { build, pack } from "./tarballs.ts";
+import { tryTypes } from "./types.ts";
 
 const repository: Repository = { url: placeholderUrl, commit: "HEAD" };
 
@@ -70,7 +72,9 @@ async function runExample(of: Package, folder: string): Promise<void> {
     throw new Error("README.md has no ```ts or ```js example: add one that runs without changes");
   const file = `example.${example.language}`;
   await writeFile(join(folder, file), example.code);
-  await run("node", [file], { cwd: folder, timeoutMs: 60_000 });
+  const withFixture = [join(workspace, "tools/doc-examples/src/child.ts"), join(folder, file)];
+  const args = example.fixture === undefined ? [file] : [...withFixture, example.fixture];
+  await run("node", args, { cwd: folder, timeoutMs: 60_000 });
 }
 
 async function check(
@@ -101,6 +105,8 @@ async function check(
   await report("attw", () => typeProblems(tarball));
   const installed = await attempt("install", () => install(of, packages, tarballs, folder));
   if (installed) await attempt("README example", () => runExample(of, folder));
+  if (installed && ["@coterie/client", "@coterie/cluster"].includes(name))
+    await attempt("TypeScript", () => tryTypes(name, folder));
   // `coterie` depends on all other packages, so all packages are installed now.
   if (installed && name === "coterie") {
     await attempt("oldest Node", async () => failures.push(...(await tryOldestNode(packages, folder))));

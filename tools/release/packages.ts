@@ -55,6 +55,12 @@ export async function waitingChangesets(root: string): Promise<string[]> {
   return names.filter((name) => name.endsWith(".md") && name !== "README.md");
 }
 
+/** Whether one of these changesets names a package whose code the build of `@coterie/client` may copy. */
+export function changesClient(changesets: readonly string[], packages: readonly Package[]): boolean {
+  const copied = ["@coterie/cluster", ...closure("@coterie/cluster", packages)];
+  return changesets.some((text) => copied.some((name) => new RegExp(`^["']${name}["']:`, "m").test(text)));
+}
+
 /** The direct and indirect runtime dependencies of `name` among `packages`. */
 export function closure(name: string, packages: readonly Package[]): string[] {
   const byName = new Map(packages.map((p) => [p.manifest.name, p.manifest]));

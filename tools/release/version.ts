@@ -5,16 +5,29 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { run } from "./command.ts";
-import { publishedPackages, waitingChangesets, workspace } from "./packages.ts";
+import { changesClient, publishedPackages, waitingChangesets, workspace } from "./packages.ts";
 
 async function replaceIn(file: string, pattern: RegExp, replacement: string): Promise<void> {
   await writeFile(file, (await readFile(file, "utf8")).replace(pattern, replacement));
 }
 
-if ((await waitingChangesets(workspace)).length === 0) {
+/** The client has no dependency on the packages that it contains, so changesets would leave it with their old code. */
+async function includeClient(waiting: readonly string[]): Promise<void> {
+  const folder = join(workspace, ".changeset");
+  const texts = await Promise.all(waiting.map((name) => readFile(join(folder, name), "utf8")));
+  if (!changesClient(texts, await publishedPackages(workspace))) return;
+  await writeFile(
+    join(folder, "client-follows-services.md"),
+    '---\n"@coterie/client": patch\n---\n\nContains the changes of this release to the clients of the services. See their changelogs.\n',
+  );
+}
+
+const waiting = await waitingChangesets(workspace);
+if (waiting.length === 0) {
   console.log("version: no changesets are waiting");
 } else {
   const before = new Map((await publishedPackages(workspace)).map((p) => [p.folder, p.manifest.version]));
+  await includeClient(waiting);
   await run("changeset", ["version"], { cwd: workspace });
   for (const { manifest, folder } of await publishedPackages(workspace)) {
     if (before.get(folder) === manifest.version) continue;

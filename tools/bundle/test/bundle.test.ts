@@ -8,6 +8,7 @@ import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import { packageFolders, root } from "../../launch/projects.mjs";
 import { bundle } from "../main.ts";
+import "./client.cases.ts";
 
 const entry = (name: string) => ({ node: `./dist/${name}.bundle.js`, default: `./dist/${name}.js` });
 
@@ -86,7 +87,7 @@ test("a command is bundled, old chunks are removed, and the files of tsc stay", 
 test("every entry of every package has a bundle, and its build writes it", (t) => {
   for (const folder of packageFolders().values()) {
     const { name, exports, scripts } = JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
-    if (name === "coterie") continue;
+    if (name === "coterie" || name === "@coterie/client") continue;
     t.regex(scripts.build, /tools\/bundle\/main\.ts/, name);
     for (const [path, target] of Object.entries<Record<string, string>>(exports)) {
       if (path === "./package.json") continue;

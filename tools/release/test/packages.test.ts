@@ -3,7 +3,7 @@ import { join } from "node:path";
 import test from "ava";
 import { metadataProblems } from "../metadata.ts";
 import "./finish.cases.ts";
-import { closure, type Package, publishedPackages, workspace } from "../packages.ts";
+import { changesClient, closure, type Package, publishedPackages, workspace } from "../packages.ts";
 
 const packages = (needs: Record<string, readonly string[]>): Package[] =>
   Object.entries(needs).map(([name, dependencies]) => ({
@@ -19,6 +19,13 @@ test("the closure includes indirect dependencies, but no packages from outside",
 
 test("cyclic dependencies are handled, and a package is not in its own closure", (t) => {
   t.deepEqual(closure("a", packages({ a: ["b"], b: ["a"] })), ["b"]);
+});
+
+test("a change of a package that the client contains also releases the client", (t) => {
+  const all = packages({ "@coterie/cluster": ["@coterie/tasks"], "@coterie/tasks": [], "@coterie/etcd": [] });
+  const changeset = (name) => `---\n"${name}": patch\n---\n\nSee "@coterie/tasks": it has more.\n`;
+  t.true(changesClient([changeset("@coterie/etcd"), changeset("@coterie/tasks")], all));
+  t.false(changesClient([changeset("@coterie/etcd")], all));
 });
 
 test("every published package is found, and has the name of its folder", async (t) => {

@@ -1,0 +1,150 @@
+// Builds `@coterie/client`: one file of code and one of types, with the parts of the workspace's packages that a client uses.
+//
+//   node tools/bundle/client.ts
+//
+// The code is CommonJS, so that `import`, `require` and Jest all load the same file, and each error class exists once.
+import { mkdirSync, readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { isAbsolute, join, relative, sep } from "node:path";
+import { type BuildOptions, build, type OutputChunk } from "rolldown";
+import { dts } from "rolldown-plugin-dts";
+import { packagePath, root } from "../launch/projects.mjs";
+
+const folder = packagePath("client");
+
+/** The size of the package and its dependencies. */
+export const installedBytesMax = 5_000_000;
+
+/** Matches `PACKAGE/FILE`, where FILE is relative to the package's `src`. */
+const serverCode: readonly RegExp[] = [
+  // Every package that is not named here, such as the transport, the storage and Raft.
+  /^(?!(client|cluster|coordination|hashing|host|log-engine|node-kit|objects|options|ports|queue|service-kit|state-machine|store|tasks)\/)/,
+  /\/gen\//,
+  /^host\/(?!errors)/,
+  /^log-engine\/(?!errors|consensus-errors|options)/,
+  /^state-machine\/(replica|sessions|simple|snapshot)/,
+  /^service-kit\/(node\/|members\/|open-group|remote\/(connection|gateway|served-log))/,
+  /^cluster\/(core|backup|gateway|settings|local|thread|node\/(?!cluster-objects))/,
+  /^(store|queue|coordination)\/(core\/(machine|state|snapshot|version-store)|node\/(open\.|disk\/))/,
+];
+
+/** A client has no disk, listens on no port, and starts no process or thread. */
+const serverBuiltins = /^node:(fs|fs\/promises|sqlite|net|dgram|child_process|worker_threads)$/;
+
+export interface Contents {
+  /** The source files that have left code in the bundle, as `PACKAGE/FILE`. */
+  readonly files: readonly string[];
+  /** The packages and Node's own modules that the code loads. */
+  readonly imports: readonly string[];
+  readonly typeImports: readonly string[];
+  readonly dependencies: readonly string[];
+  readonly installedBytes: number;
+}
+
+export function problemsOf({
+  files,
+  imports,
+  typeImports,
+  dependencies,
+  installedBytes,
+}: Contents): string[] {
+  const isBuiltin = (name: string): boolean => name.startsWith("node:");
+  return [
+    ...files
+      .filter((file) => serverCode.some((pattern) => pattern.test(file)))
+      .map(
+        (file) => `it contains ${file}, which is server code: move what the client needs into its own file`,
+      ),
+    ...imports
+      .filter((name) => (isBuiltin(name) ? serverBuiltins.test(name) : !dependencies.includes(name)))
+      .map((name) => `it loads ${name}, which a client must not need`),
+    ...dependencies
+      .filter((name) => !imports.includes(name))
+      .map((name) => `it does not load ${name}: remove the dependency`),
+    ...typeImports
+      .filter((name) => !isBuiltin(name))
+      .map((name) => `its types import ${name}, but they must be self-contained`),
+    ...(installedBytes > installedBytesMax
+      ? [`it installs ${installedBytes} bytes, but the limit is ${installedBytesMax}`]
+      : []),
+  ];
+}
+
+const dependenciesOf = (path: string): string[] =>
+  Object.keys(JSON.parse(readFileSync(join(path, "package.json"), "utf8")).dependencies ?? {});
+
+/** The size of an installed package and its dependencies, which pnpm puts next to it. */
+function bytesOf(link: string): number {
+  const path = realpathSync(link);
+  const files = readdirSync(path, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  return [
+    ...files.map((file) => statSync(join(file.parentPath, file.name)).size),
+    ...dependenciesOf(path).map((name) => bytesOf(join(path.replace(/(?<=.*node_modules).*/, ""), name))),
+  ].reduce((sum, bytes) => sum + bytes, 0);
+}
+
+async function oneFile(options: BuildOptions): Promise<OutputChunk> {
+  const { output } = await build({
+    input: join(folder, "src/index.ts"),
+    cwd: root,
+    platform: "node",
+    external: (name) => !/^([.#\0]|@coterie\/|@oxc-project\/runtime)/.test(name) && !isAbsolute(name),
+    resolve: { conditionNames: ["@coterie/source", "node", "import"] },
+    tsconfig: false,
+    // The packages' index files also re-export the code of a node. A file counts only if the client uses one of its exports.
+    treeshake: { moduleSideEffects: false },
+    checks: { bundlerTimings: false },
+    write: false,
+    ...options,
+  });
+  if (output.length > 1)
+    throw new Error(`The client has several files: ${output.map((one) => one.fileName)}`);
+  return output[0];
+}
+
+/** Writes `dist`, and resolves with what it contains. */
+export async function bundleClient(): Promise<Contents> {
+  const code = await oneFile({
+    transform: { target: "node22" },
+    output: {
+      format: "cjs",
+      strict: true,
+      codeSplitting: false,
+      // Jest supports `import()` only with a flag.
+      dynamicImportInCjs: false,
+      keepNames: true,
+      comments: { jsdoc: false },
+    },
+  });
+  const types = await oneFile({
+    plugins: [
+      dts({ dtsOnly: true, generator: "oxc", cwd: root, tsconfig: "tsconfig.base.json", sourcemap: false }),
+    ],
+  });
+  mkdirSync(join(folder, "dist"), { recursive: true });
+  writeFileSync(join(folder, "dist/index.cjs"), code.code);
+  // Private members would make these classes incompatible with the same classes of `@coterie/cluster`.
+  writeFileSync(join(folder, "dist/index.d.cts"), types.code.replaceAll(/^ *#private;\n/gm, ""));
+  const dependencies = dependenciesOf(folder);
+  const namesIn = (text: string, pattern: RegExp): string[] => [
+    ...new Set(Array.from(text.matchAll(pattern), ([, name]) => name!)),
+  ];
+  return {
+    files: Object.entries(code.modules)
+      .filter(([id, { renderedLength }]) => renderedLength > 0 && !id.startsWith("\0"))
+      .map(([id]) => relative(root, id).replaceAll(sep, "/"))
+      .map((path) => path.replace(/^packages\/[^/]+\/([^/]+)\/src\//, "$1/")),
+    imports: namesIn(code.code, /\b(?:require|import)\("(node:[^"]+|(?:@[^/"]+\/)?[^/"]+)/g),
+    typeImports: namesIn(types.code, /(?:^import .*?|^export .* from |\bimport\()"([^"]+)"/gm),
+    dependencies,
+    installedBytes: dependencies.reduce(
+      (sum, name) => sum + bytesOf(join(folder, "node_modules", name)),
+      Buffer.byteLength(code.code + types.code),
+    ),
+  };
+}
+
+if (import.meta.main) {
+  const problems = problemsOf(await bundleClient());
+  for (const problem of problems) console.error(`@coterie/client: ${problem}`);
+  process.exitCode = problems.length > 0 ? 1 : 0;
+}
