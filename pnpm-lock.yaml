@@ -1787,6 +1787,9 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../foundation/transport
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/services/ledger:
     dependencies:

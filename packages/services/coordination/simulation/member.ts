@@ -4,6 +4,8 @@ import { values } from "@coterie/state-machine";
 import type { Machine } from "../src/core/machine.ts";
 import type { State } from "../src/core/state.ts";
 import { type Cache, ConflictError, type Coordination, createCoordination } from "../src/index.ts";
+import { remoteCoordination } from "../src/remote.ts";
+import { serveClients, unsteadyLink } from "./gateways.ts";
 
 /** What a node's clients did or saw, in its order. */
 export type Act =
@@ -27,9 +29,9 @@ export type Act =
 
 export interface Member {
   readonly coordination: Coordination;
-  readonly cache: Cache;
+  readonly cache: Pick<Cache, "read">;
   /** Of what only some may read. */
-  readonly privateCache: Cache;
+  readonly privateCache: Pick<Cache, "read">;
   readonly isMember: boolean;
   readonly host: Host;
   readonly acts: Act[];
@@ -73,13 +75,41 @@ export async function startMember(
   const isMember = voters.includes(host.id);
   const privateCache = rights && !isMember ? coordination.files.cache("/private") : cache;
   const member: Member = { coordination, cache, privateCache, isMember, host, acts: [], state };
-  coordination.on("expired", ({ session }) => void member.acts.push({ type: "expired", session }));
-  const up = `/up/${host.id}.${host.epoch}`;
-  coordination.files.write(up, "", { ephemeral: true, timeoutMs: 60_000 }).catch(() => {});
   // Clients do not see all that members do, and are compared in what all see.
-  follow(member, rights ? "/data" : "/").catch(() => {});
+  begin(member, rights ? "/data" : "/");
   if (rights && host.id === voters[0]) rule(member).catch(() => {});
   return member;
+}
+
+/** The voters are gateways, and the other nodes are their clients. The last client needs its session only for locks. */
+export async function startWithClients(
+  host: Host,
+  nodes: readonly NodeId[],
+  leaseMs: number,
+): Promise<Member> {
+  const voters = nodes.slice(0, votersMax);
+  if (voters.includes(host.id)) {
+    const member = await startMember(host, nodes, leaseMs);
+    serveClients(host, member.coordination);
+    return member;
+  }
+  const coordination = remoteCoordination(host, unsteadyLink(host, voters, 700), { leaseMs });
+  const keepsSession = host.id !== nodes.at(-1);
+  const cache = keepsSession ? coordination.files.cache("/config") : coordination.files;
+  const state = (): undefined => undefined;
+  const client: Member = { coordination, cache, privateCache: cache, isMember: false, host, acts: [], state };
+  begin(client, "/", keepsSession);
+  return client;
+}
+
+/** Notes the ends of sessions and the changes in a folder. */
+function begin(member: Member, folder: string, hasEphemeralFile = true): void {
+  const { coordination, host, acts } = member;
+  coordination.on("expired", ({ session }) => void acts.push({ type: "expired", session }));
+  const up = `/up/${host.id}.${host.epoch}`;
+  if (hasEphemeralFile)
+    coordination.files.write(up, "", { ephemeral: true, timeoutMs: 60_000 }).catch(() => {});
+  follow(member, folder).catch(() => {});
 }
 
 /** Lets clients do everything but read and write the box when they are not on its list, and notes who writes there. */

@@ -5,7 +5,13 @@ function bug(
   what: string,
   file: string,
   change: { readonly find: string; readonly replace: string },
-  suite: "coordination" | "caches" | "exclusion" | "fail-over" | "rights",
+  suite:
+    | "coordination"
+    | "caches"
+    | "exclusion"
+    | "fail-over"
+    | "rights"
+    | `${"coordination" | "exclusion"}-clients`,
   withinSeeds: number,
 ): PlantedBug {
   return { name, what, file: new URL(`../src/${file}`, import.meta.url), ...change, withinSeeds, suite };
@@ -158,5 +164,21 @@ export const planted: readonly PlantedBug[] = [
     },
     "coordination",
     60,
+  ),
+  bug(
+    "holder-counts-as-idle",
+    "A client closes its session while it holds a lock.",
+    "node/coordination.ts",
+    { find: "this.#works.size > 0 || ", replace: "" },
+    "exclusion-clients",
+    10,
+  ),
+  bug(
+    "client-keeps-old-files",
+    "A client confirms a change, and still reads the old file from its cache.",
+    "node/caches.ts",
+    { find: "this.#readAt !== revision || ", replace: "" },
+    "coordination-clients",
+    10,
   ),
 ];

@@ -59,6 +59,29 @@ export interface CoordinationOptions {
 /** The limits of `leaseMs`. */
 export const leaseBounds = { min: 100, max: 3_600_000 } as const;
 
+/** The options that a client has too. */
+export type TimeOptions = Pick<CoordinationOptions, "leaseMs" | "clockDriftMax" | "timeoutMs">;
+
+export interface Times extends Chosen<TimeOptions> {
+  /** The default wait for a lock. */
+  readonly lockTimeoutMs: number;
+}
+
+export const timeTable: OptionTable<TimeOptions> = {
+  leaseMs: { default: 10_000, ...leaseBounds },
+  clockDriftMax: { default: 0.1, min: 0, max: 0.5 },
+  timeoutMs: { default: 10_000 },
+};
+
+export function timesOf(
+  given: TimeOptions,
+  { leaseMs, clockDriftMax, timeoutMs }: Chosen<TimeOptions>,
+): Times {
+  // A waiting caller must outlast the lease of a holder that has crashed, and an election.
+  const lockTimeoutMs = given.timeoutMs ?? Math.max(timeoutMs, 2 * leaseMs);
+  return { leaseMs, clockDriftMax, timeoutMs, lockTimeoutMs };
+}
+
 export const coordinationTable: OptionTable<CoordinationOptions> = {
   log: {
     is: [
@@ -76,9 +99,7 @@ export const coordinationTable: OptionTable<CoordinationOptions> = {
     ],
   },
   group: { default: "coordination" },
-  leaseMs: { default: 10_000, ...leaseBounds },
-  clockDriftMax: { default: 0.1, min: 0, max: 0.5 },
-  timeoutMs: { default: 10_000 },
+  ...timeTable,
 };
 
 /** Which nodes may have the whole state; undefined if all may. Throws `OptionError`. */

@@ -1,35 +1,38 @@
 import test from "ava";
 import { type Change, ConflictError, type Coordination, createGuard, StaleTokenError } from "../src/index.ts";
-import { Group } from "./group.ts";
+import { contract, Group } from "./group.ts";
 
-test("a watch sees every change once and in order, and resumes from a revision elsewhere", async (t) => {
-  const group = await Group.open("watch");
-  const follow =
-    (seen: Change[], from?: number, enough = Number.POSITIVE_INFINITY) =>
-    async (node: Coordination) => {
-      for await (const change of node.files.watch("/config", { from })) {
-        seen.push(change);
-        if (seen.length >= enough) break;
-      }
-    };
-  const seen: Change[] = [];
-  group.start("n1", follow(seen));
-  await group.ask("n1", (node) => node.files.write("/config/a", "1"));
-  const { revision } = await group.ask("n2", (node) => node.files.write("/config/a", "2"));
-  await group.ask("n3", (node) => node.files.write("/configuration", "another"));
-  await group.ask("n3", (node) => node.files.remove("/config/a"));
-  await group.world.until(() => seen.length === 4, 10_000);
-  t.deepEqual(
-    seen.map(({ path, type }) => `${type} ${path}`),
-    ["created /config", "created /config/a", "written /config/a", "removed /config/a"],
-  );
-  const resumed: Change[] = [];
-  await group.ask("n2", follow(resumed, seen[1]!.revision, 2));
-  t.deepEqual(resumed, seen.slice(2));
-  t.is(resumed[0]!.revision, revision);
-});
+contract(
+  "a watch sees every change once and in order, and resumes from a revision elsewhere",
+  async (t, Group) => {
+    const group = await Group.open("watch");
+    const follow =
+      (seen: Change[], from?: number, enough = Number.POSITIVE_INFINITY) =>
+      async (node: Coordination) => {
+        for await (const change of node.files.watch("/config", { from })) {
+          seen.push(change);
+          if (seen.length >= enough) break;
+        }
+      };
+    const seen: Change[] = [];
+    group.start("n1", follow(seen));
+    await group.ask("n1", (node) => node.files.write("/config/a", "1"));
+    const { revision } = await group.ask("n2", (node) => node.files.write("/config/a", "2"));
+    await group.ask("n3", (node) => node.files.write("/configuration", "another"));
+    await group.ask("n3", (node) => node.files.remove("/config/a"));
+    await group.world.until(() => seen.length === 4, 10_000);
+    t.deepEqual(
+      seen.map(({ path, type }) => `${type} ${path}`),
+      ["created /config", "created /config/a", "written /config/a", "removed /config/a"],
+    );
+    const resumed: Change[] = [];
+    await group.ask("n2", follow(resumed, seen[1]!.revision, 2));
+    t.deepEqual(resumed, seen.slice(2));
+    t.is(resumed[0]!.revision, revision);
+  },
+);
 
-test("of two concurrent read-modify-writes, one gets a conflict", async (t) => {
+contract("of two concurrent read-modify-writes, one gets a conflict", async (t, Group) => {
   const group = await Group.open("compare and set");
   const { revision } = await group.ask("n1", (node) => node.files.write("/x", "0", { ifRevision: 0 }));
   await group.ask("n2", (node) => node.files.write("/x", "1", { ifRevision: revision }));
@@ -38,7 +41,7 @@ test("of two concurrent read-modify-writes, one gets a conflict", async (t) => {
   t.like(await group.ask("n3", (node) => node.files.read("/x")), { content: "1", revision: found });
 });
 
-test("an ephemeral file is removed when its node stops", async (t) => {
+contract("an ephemeral file is removed when its node stops", async (t, Group) => {
   const group = await Group.open("ephemeral");
   await group.ask("n1", (node) => node.files.write("/up/n1", "", { ephemeral: true }));
   const names = () => group.ask("n2", async (node) => (await node.files.list("/up")).names);
@@ -50,7 +53,7 @@ test("an ephemeral file is removed when its node stops", async (t) => {
   t.deepEqual(await names(), []);
 });
 
-test("invalid arguments cause errors that say what to do", async (t) => {
+contract("invalid arguments cause errors that say what to do", async (t, Group) => {
   const group = await Group.open("arguments");
   for (const path of ["x", "/a//b", "/a/", "/a/../b", `/${"x".repeat(1_100)}`, "/\ud800", 7 as never])
     await t.throwsAsync(

@@ -561,7 +561,8 @@ export class CoordinationModel {
         (open.caches.size > 0 && after < forgotten && after < revision) ||
         this.concerns(open, this.changesAfter(after));
       const isNews = isOutdated || held.some(([request]) => !told.includes(request));
-      const news = this.isOpen(session, as) ? { revision, held, isOutdated, isNews } : null;
+      const revoked = open.isRevoked && { isRevoked: true };
+      const news = this.isOpen(session, as) ? { revision, held, isOutdated, isNews, ...revoked } : null;
       deepStrictEqual(ask({ type: "news", session, after, told }), news, `session ${session}`);
     }
     deepStrictEqual(

@@ -3,6 +3,7 @@ import "./barrier.simulation.cases.ts";
 import "./caches.simulation.cases.ts";
 import "./clients.simulation.cases.ts";
 import "./files.simulation.cases.ts";
+import "./gateway.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./leftovers.simulation.cases.ts";
 import "./lock-list.simulation.cases.ts";

@@ -1,6 +1,6 @@
 import test from "ava";
 import type { Coordination, Holding } from "../src/index.ts";
-import { Group } from "./group.ts";
+import { contract, Group } from "./group.ts";
 
 // Answers in docs/questions.md that no other test covers. Leases are 3 seconds long.
 
@@ -21,7 +21,7 @@ async function followers(group: Group): Promise<[string, string]> {
   return ["n1", "n2", "n3"].filter((id) => id !== group.leader) as [string, string];
 }
 
-test("a lock is not used if its lease was over before it arrived", async (t) => {
+contract("a lock is not used if its lease was over before it arrived", async (t, Group) => {
   const group = await Group.open("late lock");
   const [holder, waiter] = await followers(group);
   const first: Holding[] = [];
@@ -62,7 +62,7 @@ test("disks that take seconds for a write end no session", async (t) => {
   t.truthy(await group.ask("n2", (node) => node.files.read("/up", { timeoutMs: 60_000 })));
 });
 
-test("a request for a lock survives a network outage", async (t) => {
+contract("a request for a lock survives a network outage", async (t, Group) => {
   const group = await Group.open("away");
   const [holder, waiter] = await followers(group);
   const holdings: Holding[] = [];
@@ -70,7 +70,7 @@ test("a request for a lock survives a network outage", async (t) => {
   await group.world.until(() => holdings.length === 1, 20_000);
   const waiting = group.start(waiter, (node) => node.withLock("x", () => "mine", { timeoutMs: 120_000 }));
   await group.world.runFor(500);
-  const heal = group.world.partition(["n1"], ["n2"], ["n3"], ["n4"]);
+  const heal = group.world.partition(...group.world.ids.map((id) => [id]));
   await group.world.until(() => "settled" in first, 20_000);
   await group.world.runFor(20_000);
   heal();
@@ -78,17 +78,20 @@ test("a request for a lock survives a network outage", async (t) => {
   t.is(waiting.settled, "mine");
 });
 
-test("the lock of a dead process is free after its lease, at most a third of a lease later", async (t) => {
-  const group = await Group.open("free again");
-  const [holder, rival] = await followers(group);
-  const holdings: Holding[] = [];
-  group.start(holder, hold(holdings));
-  await group.world.until(() => holdings.length === 1, 20_000);
-  await group.world.runFor(4_000);
-  group.start(rival, hold(holdings));
-  await group.world.runFor(100);
-  group.world.crash(holder, "process");
-  const died = group.world.now;
-  await group.world.until(() => holdings.length === 2, 20_000);
-  t.true(group.world.now - died <= 4_100, `${group.world.now - died} ms`);
-});
+contract(
+  "the lock of a dead process is free after its lease, at most a third of a lease later",
+  async (t, Group) => {
+    const group = await Group.open("free again");
+    const [holder, rival] = await followers(group);
+    const holdings: Holding[] = [];
+    group.start(holder, hold(holdings));
+    await group.world.until(() => holdings.length === 1, 20_000);
+    await group.world.runFor(4_000);
+    group.start(rival, hold(holdings));
+    await group.world.runFor(100);
+    group.world.crash(holder, "process");
+    const died = group.world.now;
+    await group.world.until(() => holdings.length === 2, 20_000);
+    t.true(group.world.now - died <= 4_100, `${group.world.now - died} ms`);
+  },
+);

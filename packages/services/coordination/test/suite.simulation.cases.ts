@@ -2,8 +2,11 @@ import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite as caches } from "../simulation/caches.suite.ts";
 import { suite } from "../simulation/coordination.suite.ts";
+import { suite as clients } from "../simulation/coordination-clients.suite.ts";
 import { suite as exclusion } from "../simulation/exclusion.suite.ts";
+import { suite as exclusionClients } from "../simulation/exclusion-clients.suite.ts";
 import { suite as failOver } from "../simulation/fail-over.suite.ts";
+import { suite as failOverClients } from "../simulation/fail-over-clients.suite.ts";
 import { suite as rights } from "../simulation/rights.suite.ts";
 
 /** Shorter worlds than those of `npm run simulate`. */
@@ -38,3 +41,9 @@ test("repeated loss of leaders ends no session", async (t) => {
   const report = await simulate({ ...failOver, seed: 1 });
   t.true(report.ok, report.story);
 });
+
+for (const one of [clients, exclusionClients, failOverClients])
+  test(`the invariants of ${one.name} hold`, async (t) => {
+    const report = await simulate({ ...one, ...short, seed: 1 });
+    t.true(report.ok, report.story);
+  });

@@ -1,4 +1,5 @@
 import type { Coordination } from "@coterie/coordination";
+import { remoteCoordination } from "@coterie/coordination/remote";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { type Deadline, Events, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
@@ -69,9 +70,9 @@ export class ClusterClient implements ClusterHandle {
   }
 
   coordination(wait: Wait = {}): Promise<Coordination> {
-    return this.#service("coordination", wait, () => {
-      throw onlyOnNodes("coordination");
-    });
+    return this.#service("coordination", wait, () =>
+      remoteCoordination(this.host, this.#link, this.#options.coordination),
+    );
   }
 
   store(wait: Wait = {}): Promise<Store> {

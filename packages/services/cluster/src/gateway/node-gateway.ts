@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
+import { coordinationMethods } from "@coterie/coordination/remote";
 import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
 import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
@@ -43,6 +44,7 @@ export class NodeGateway implements Disposable {
         tokens: async () => tokenMethods(parts.tokens),
         cluster: async () => clusterMethods(parts),
         store: async (gateway, wait) => storeMethods(gateway, await cluster.store(wait)),
+        coordination: async (gateway, wait) => coordinationMethods(gateway, await cluster.coordination(wait)),
       },
     });
   }

@@ -132,6 +132,8 @@ export interface Listener {
   readonly awaited: Awaited;
   /** A session can no longer be renewed. */
   readonly revoked?: (session: number) => void;
+  /** A command was applied. The listener must not change the state. */
+  readonly applied?: (state: State) => void;
 }
 
 export type Machine = StateMachine<Command, Result, Query, Answer>;
@@ -155,6 +157,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
       if (revision + settled !== known) changed(revision);
       known = revision + settled;
       const isAwaited = awaitCopies(state, before, awaited);
+      listener.applied?.(state);
       forgetOld(state);
       return isAwaited ? { ...result, unseen: revision } : result;
     },

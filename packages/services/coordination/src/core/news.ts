@@ -12,6 +12,8 @@ export interface News {
   readonly isOutdated: boolean;
   /** Whether there is anything new: outdated caches, or locks that the client does not know of yet. */
   readonly isNews: boolean;
+  /** Set if the session can no longer be renewed. Clients of earlier releases ignore it, so it does not count for `isNews`. */
+  readonly isRevoked?: true;
 }
 
 /** Idempotent: if a response is lost, the next response contains the same information. */
@@ -24,12 +26,13 @@ export function newsOf(
   }: { readonly session: number; readonly after: number; readonly told: readonly number[] },
 ): News {
   const held: (readonly [number, number])[] = [];
-  for (const [request, name] of state.sessions.get(session)!.requests) {
+  const { requests, isRevoked } = state.sessions.get(session)!;
+  for (const [request, name] of requests) {
     const token = tokenOf(state.locks.get(name)!, { session, request });
     if (token > 0) held.push([request, token]);
   }
   const known = new Set(told);
   const outdated = isOutdated(state, session, after);
   const isNews = outdated || held.some(([request]) => !known.has(request));
-  return { revision: state.revision, held, isOutdated: outdated, isNews };
+  return { revision: state.revision, held, isOutdated: outdated, isNews, ...(isRevoked && { isRevoked }) };
 }

@@ -53,8 +53,11 @@ export interface SessionsPage {
  * Lists locks or sessions. This is not part of `Query`, because that type is public: programs may pass logs with the types of
  * an earlier release.
  */
-export type OverviewQuery = { readonly limit: number; readonly as?: Caller } & (
-  | { readonly type: "locks"; readonly after: string }
+export type OverviewQuery = {
+  readonly limit: number;
+  readonly as?: Caller;
+} /** With `prefixes`, only the locks whose names begin with one of them. */ & (
+  | { readonly type: "locks"; readonly after: string; readonly prefixes?: readonly string[] }
   | { readonly type: "sessions"; readonly after: number }
 );
 
@@ -65,7 +68,9 @@ export function overview(state: State, query: OverviewQuery, time: number): Lock
   const { as: caller, limit } = query;
   if (query.type === "locks") {
     const isWanted = (name: string): boolean =>
-      name > query.after && denied(state, caller, "read", `${locksFolder}/${name}`) === undefined;
+      name > query.after &&
+      query.prefixes?.some((prefix) => name.startsWith(prefix)) !== false &&
+      denied(state, caller, "read", `${locksFolder}/${name}`) === undefined;
     const { keys: names, next } = sortedPage(state.locks.keys(), limit, isWanted);
     return { names, locks: names.map((name) => lockInfo(state, name, time)), next };
   }

@@ -7,6 +7,11 @@ const folder = "/barriers";
 /** The name of the file that marks an open barrier. No node can have this name. */
 const open = "(open)";
 
+/** Removes the file with which a node has reached a barrier. */
+export function leaveBarrier(files: Files, id: NodeId, name: string): Promise<void> {
+  return removeLater(files, `${folder}/${name}/${id}`, () => false);
+}
+
 /**
  * Resolves once `count` nodes have reached the barrier. The first node that sees this opens the barrier permanently. So all
  * nodes pass, even if some have left or stopped by then.
@@ -37,7 +42,7 @@ export async function passBarrier(
     }
   } catch (error) {
     // This node has not passed the barrier, so the others must not count it.
-    void removeLater(files, `${at}/${id}`, () => false);
+    void leaveBarrier(files, id, name);
     throw error;
   }
 }

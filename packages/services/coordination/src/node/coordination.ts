@@ -1,6 +1,5 @@
 import {
   BusyError,
-  type Chosen,
   type Clock,
   Events,
   errorText,
@@ -11,7 +10,7 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
-import { ChangeWaiter, SessionKeeper, waitForGroup } from "@coterie/service-kit";
+import { ChangeWaiter, type SessionDemand, SessionKeeper, waitForGroup } from "@coterie/service-kit";
 import type { Listener } from "../core/machine.ts";
 import type { LocksPage, SessionsPage } from "../core/overview.ts";
 import type { Renewal } from "../core/sessions.ts";
@@ -19,10 +18,10 @@ import { FullError, LockLostError } from "../errors.ts";
 import type { Files, ListOptions } from "../files.ts";
 import {
   type CoordinationLog,
-  type CoordinationOptions,
   checkLock,
   type LockOptions,
   type Sessions,
+  type Times,
   warnOfUnknownOptions,
 } from "../options.ts";
 import { anySignal } from "./any-signal.ts";
@@ -95,6 +94,18 @@ export interface Coordination extends AsyncDisposable {
   ): () => void;
 }
 
+/** How the session of a gateway's client differs from a node's: it exists only while something needs it. */
+export interface ClientSession extends SessionDemand {
+  /** Whether an error of the log is final. */
+  isFinal(error: unknown): boolean;
+}
+
+/** What a gateway learns from the node's state machine. */
+export interface Observer extends Partial<Omit<Listener, "changed">> {
+  /** The service has stopped on this node. */
+  readonly stopped?: () => void;
+}
+
 const warningLengthMax = 8_000;
 
 export class CoordinationNode implements Coordination {
@@ -113,6 +124,7 @@ export class CoordinationNode implements Coordination {
   readonly #events: Events<CoordinationEvents> = new Events();
   readonly #works: Set<Promise<unknown>> = new Set();
   readonly #followers: Disposable | undefined;
+  readonly #observers: Set<Observer> = new Set();
   #closing: Promise<void> | undefined;
 
   /** `followers` serves nodes without a vote. */
@@ -120,8 +132,9 @@ export class CoordinationNode implements Coordination {
     host: Host,
     log: CoordinationLog,
     longPoll: LongPoll,
-    options: Chosen<CoordinationOptions> & { readonly lockTimeoutMs: number },
+    options: Times,
     followers?: Disposable,
+    client?: ClientSession,
   ) {
     this.#followers = followers;
     this.#longPoll = longPoll;
@@ -159,15 +172,20 @@ export class CoordinationNode implements Coordination {
         failed: (error) => {
           this.#locker.stop(error);
           this.#longPoll.stop(error);
+          for (const observer of this.#observers) observer.stopped?.();
         },
       },
-      isFinal,
+      isFinal: client?.isFinal ?? isFinal,
       repeatsLostRenewals: true,
+      onDemand: client && {
+        isNeeded: () => this.#works.size > 0 || this.#caches.seen !== undefined || client.isNeeded(),
+        hold: client.hold,
+      },
     });
     this.#locker = new Locker(log, clock, options, this.#sessions);
     const caches = new Caches(log, timeoutMs, this.#sessions, () => this.#locker.newNumber());
     this.#caches = caches;
-    this.#sessions.start();
+    if (!client) this.#sessions.start();
     this.files = new FileTree({ log, sessions: this.#sessions, clock, timeoutMs, longPoll, caches });
     this.names = new ServiceNames(host.id, this.files);
     this.rights = new FileRights(log, this.files);
@@ -182,17 +200,31 @@ export class CoordinationNode implements Coordination {
     granted: (grant) => {
       this.#locker.onGrant(grant);
       this.#longPoll.onChange();
+      for (const observer of this.#observers) observer.granted?.(grant);
     },
     changed: (revision) => {
       this.#caches.revision = revision;
       this.#longPoll.onChange();
     },
-    awaited: (session) => this.#caches.onAwaited(session),
+    awaited: (session) => {
+      this.#caches.onAwaited(session);
+      for (const observer of this.#observers) observer.awaited?.(session);
+    },
     revoked: (session) => {
       // The group refuses the renewal, which ends the session on this node.
       if (session === this.session) this.#sessions.renewNow();
+      for (const observer of this.#observers) observer.revoked?.(session);
+    },
+    applied: (state) => {
+      for (const observer of this.#observers) observer.applied?.(state);
     },
   };
+
+  /** Calls the observer until the signal is aborted. */
+  observe(observer: Observer, signal: AbortSignal): void {
+    this.#observers.add(observer);
+    signal.addEventListener("abort", () => this.#observers.delete(observer));
+  }
 
   #renewal(): Renewal {
     const { live, upTo } = this.#locker.current;
@@ -211,6 +243,7 @@ export class CoordinationNode implements Coordination {
   async #withLock<Result>(name: string, work: Work<Result>, options: LockOptions): Promise<Result> {
     checkLock(name, work, options);
     if (this.#closing) throw new StoppedError();
+    this.#sessions.start();
     const held = await this.#locker.acquire(name, options);
     try {
       return await this.#perform(held, work, options.signal);

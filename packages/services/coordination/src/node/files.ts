@@ -100,7 +100,8 @@ export class FileTree implements Files {
       return { type: "write", path, content, isEphemeral: ephemeral, expected } as const;
     });
     const isEphemeral = changes.some(({ ephemeral }) => ephemeral);
-    const paths = changes.map(({ path }) => path);
+    // A client confirms only changes of its cached files, so the call must not wait for the caches of other files.
+    const paths = changes.filter(({ content }) => content !== undefined).map(({ path }) => path);
     const result = await this.change(paths, isEphemeral, wait, (session) => ({
       type: "together",
       changes: ordered,
@@ -205,6 +206,7 @@ export class FileTree implements Files {
 
   cache(folder: string): Cache {
     checkPath(folder);
+    this.#parts.sessions.start();
     return this.#parts.caches.open(folder, this);
   }
 }

@@ -118,7 +118,11 @@ export class Locker {
     const { name, mayWait, places, delayMs } = request;
     const command = { type: "acquire", session, request: number, name, mayWait, places, delayMs } as const;
     const wait = { timeoutMs: this.#timeoutMs };
-    let result = await this.#log.propose(command, wait);
+    let result = await this.#log.propose(command, wait).catch((error: Error) => {
+      // A gateway would refuse the request again.
+      if (error.name === "AccessDeniedError") this.#tokens.refuse(number, error);
+      throw error;
+    });
     // Only requests beyond the first limit need all members to have this release.
     if (isFull(result) && this.#requests.get(number))
       result = await this.#log.propose({ ...command, isOneOfMany: true }, wait);

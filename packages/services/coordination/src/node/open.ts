@@ -1,7 +1,7 @@
 import { chooseOptions, type Host } from "@coterie/host";
 import { openGroup } from "@coterie/service-kit";
 import { coordinationMachine } from "../core/machine.ts";
-import { type CoordinationOptions, coordinationTable, membersOf } from "../options.ts";
+import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";
 import { clientRequests } from "./client-requests.ts";
 import { type Coordination, CoordinationNode } from "./coordination.ts";
 import { LocalLongPoll, type LongPoll } from "./long-poll.ts";
@@ -14,9 +14,7 @@ import { RemoteLog } from "./remote-log.ts";
 export async function createCoordination(host: Host, options: CoordinationOptions): Promise<Coordination> {
   const chosen = chooseOptions("createCoordination", options, coordinationTable);
   const { log: openLog, voters, votes, group, timeoutMs } = chosen;
-  // A waiting caller must outlast the lease of a holder that has crashed, and an election.
-  const lockTimeoutMs = options.timeoutMs ?? Math.max(timeoutMs, 2 * chosen.leaseMs);
-  const settings = { ...chosen, lockTimeoutMs };
+  const settings = timesOf(options, chosen);
   const isMember = membersOf(host.id, chosen);
   if (isMember?.(host.id) === false) {
     const log = new RemoteLog(host, group, voters, timeoutMs);
@@ -36,6 +34,7 @@ export async function createCoordination(host: Host, options: CoordinationOption
       changed: (revision) => node?.listener.changed(revision),
       awaited: (session) => node?.listener.awaited(session),
       revoked: (session) => node?.listener.revoked?.(session),
+      applied: (state) => node?.listener.applied?.(state),
     },
     () => host.clock.now(),
   );

@@ -1,12 +1,13 @@
 import type { Host, NodeId, Wait } from "@coterie/host";
 import { LogClient, type LogStatus, type ProposeOptions, type ReadOptions } from "@coterie/log-engine";
-import { ChangeWaiter } from "@coterie/service-kit";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import type { News } from "../core/news.ts";
 import { DeniedError } from "../errors.ts";
 import type { CoordinationLog } from "../options.ts";
 import { type ClientQuery, codecs } from "./client-requests.ts";
 import type { LongPoll, Until } from "./long-poll.ts";
+import { NewsReader } from "./news-reader.ts";
+import { WatchStarts } from "./watch-starts.ts";
 
 /** The log of a client that may not have the whole state. Members execute its commands and queries, and check its rights. */
 export class RemoteLog implements CoordinationLog, LongPoll {
@@ -15,16 +16,14 @@ export class RemoteLog implements CoordinationLog, LongPoll {
   readonly #timeoutMs: number;
   readonly #client: LogClient;
   readonly #counts = { proposals: 0, reads: 0 };
-  /** How many watches are requesting their first revision. Reads wait for these requests, and so return no older state. */
-  #beginning = 0;
-  readonly #begun: ChangeWaiter;
+  readonly #starts: WatchStarts;
 
   constructor(host: Host, group: string, members: readonly NodeId[], timeoutMs: number) {
     this.#host = host;
     this.#group = group;
     this.#timeoutMs = timeoutMs;
     this.#client = new LogClient(host, group, members);
-    this.#begun = new ChangeWaiter(host.clock);
+    this.#starts = new WatchStarts(host.clock);
   }
 
   async propose(
@@ -43,16 +42,9 @@ export class RemoteLog implements CoordinationLog, LongPoll {
     const isFresh = consistency !== "stale" || maxStalenessMs !== undefined;
     const deadline = this.#host.clock.now() + timeoutMs;
     const request = { query, isFresh, waits: false };
-    if (query.type !== "revision") {
-      if (this.#beginning > 0) await this.#begun.next([signal], deadline);
-      return this.#ask(request, { signal, deadline });
-    }
-    this.#beginning++;
-    try {
-      return await this.#ask(request, { signal, deadline });
-    } finally {
-      if (--this.#beginning === 0) this.#begun.onChange();
-    }
+    if (query.type === "revision") return this.#starts.add(this.#ask(request, { signal, deadline }));
+    if (this.#starts.arePending) await this.#starts.ended({ signal, deadline });
+    return this.#ask(request, { signal, deadline });
   }
 
   async barrier({ signal, timeoutMs = this.#timeoutMs }: Wait = {}): Promise<void> {
@@ -81,25 +73,14 @@ export class RemoteLog implements CoordinationLog, LongPoll {
   }
 
   /** Reports granted locks and outdated caches, which members see in their own copies of the state. */
-  listen(session: () => number | undefined, { granted, changed, awaited }: Listener): void {
-    let after = 0;
-    let told: readonly number[] = [];
-    let asked = 0;
-    const next = (): Uint8Array => {
-      // There is no session 0. Without a session, the response only shows that the member is up.
-      asked = session() ?? 0;
-      const query: Question = { type: "news", session: asked, after, told };
-      return codecs.query.encode({ query, isFresh: false, waits: true });
-    };
+  listen(session: () => number | undefined, listener: Listener): void {
+    const reader = new NewsReader(listener);
+    // There is no session 0. Without a session, the response only shows that the member is up.
+    const next = (): Uint8Array =>
+      codecs.query.encode({ query: reader.next(session() ?? 0), isFresh: false, waits: true });
     void this.#client.listen(next, (bytes) => {
       const news = codecs.answer.decode(bytes) as News | null;
-      if (news === null) return;
-      after = news.revision;
-      told = news.held.map(([request]) => request);
-      for (const [request, token] of news.held) granted({ session: asked, request, token });
-      if (!news.isOutdated) return;
-      changed(news.revision);
-      awaited(asked);
+      if (news !== null) reader.take(news);
     });
   }
 
