@@ -41,7 +41,7 @@ export async function startJobs(
 ): Promise<JobsMember> {
   const prefetch = Number(settings.prefetch);
   const member: JobsMember = {
-    ...(await openMember(host, nodes)),
+    ...(await openMember(host, nodes, settings)),
     prefetch,
     consumer: undefined,
     faults: [],

@@ -4,6 +4,7 @@ import type { Settings } from "@coterie/simulation";
 import { Machine } from "../src/core/machine.ts";
 import type { Delivery, Queue, QueueOptions, Queues } from "../src/index.ts";
 import { openQueues } from "../src/node/queues.ts";
+import { connect, serve } from "./clients.ts";
 
 /** The body of a message, and what happens to its consumer. */
 export interface Body {
@@ -28,7 +29,9 @@ export type Act =
 
 export interface Member {
   readonly queues: Queues;
+  /** Stays empty in a client. */
   readonly machine: Machine;
+  readonly isClient: boolean;
   readonly host: Host;
   readonly acts: Act[];
   /** Undefined until the group has answered. */
@@ -42,37 +45,41 @@ const small = {
   messageBytesMax: 1_000,
 } as const;
 
-/** More nodes than these have no vote. */
+/** Further nodes have no vote. With the setting `others: "clients"`, they are clients. */
 const votersMax = 3;
 
-export async function startMember(
-  host: Host,
-  nodes: readonly NodeId[],
-  { prefetch }: Settings,
-): Promise<Member> {
-  const member = await openMember(host, nodes);
-  const options = { concurrency: 2, prefetch: Number(prefetch) };
+export async function startMember(host: Host, nodes: readonly NodeId[], settings: Settings): Promise<Member> {
+  const member = await openMember(host, nodes, settings);
+  const options = { concurrency: 2, prefetch: Number(settings.prefetch) };
   void openWork(member, { attemptsMax: 4, backoffMs: 100 }).then((queue) =>
     queue.notify((message) => handle(member, message), options),
   );
   return member;
 }
 
-export async function openMember(host: Host, nodes: readonly NodeId[]): Promise<Member> {
+export async function openMember(
+  host: Host,
+  nodes: readonly NodeId[],
+  { others }: Settings,
+): Promise<Member> {
   const voters = nodes.slice(0, votersMax);
   const machine = new Machine();
-  const queues = await openQueues(
-    host,
-    {
-      log: (on, options) => createRaft(on, { ...options, ...small }),
-      voters,
-      votes: voters.includes(host.id),
-      leaseMs: 3_000,
-      timeoutMs: 10_000,
-    },
-    machine,
-  );
-  return { queues, machine, host, acts: [], queue: undefined };
+  const times = { leaseMs: 3_000, timeoutMs: 10_000 };
+  const isClient = others === "clients" && !voters.includes(host.id);
+  const queues = isClient
+    ? connect(host, voters, times, 1_700)
+    : await openQueues(
+        host,
+        {
+          log: (on, options) => createRaft(on, { ...options, ...small }),
+          voters,
+          votes: voters.includes(host.id),
+          ...times,
+        },
+        machine,
+      );
+  if (others === "clients" && !isClient) serve(host, queues);
+  return { queues, machine, isClient, host, acts: [], queue: undefined };
 }
 
 /** Opens the queue once there is a majority. */

@@ -20,10 +20,12 @@ export const suite: Suite<Member, Call> = {
   isChief: ({ queues, host }) => queues.log.status().leader === host.id,
   // In the end all was done or is among the dead letters, and all members hold the same messages. Sessions may come and go.
   converged: (members) =>
-    members.every(
-      ({ machine: { state } }) =>
-        state.lastId === members[0]!.machine.state.lastId &&
-        state.bytes === members[0]!.machine.state.bytes &&
-        [...state.queues].every(([name, { bytes }]) => name === "work.dead" || bytes === 0),
-    ),
+    members
+      .filter(({ isClient }) => !isClient)
+      .every(
+        ({ machine: { state } }) =>
+          state.lastId === members[0]!.machine.state.lastId &&
+          state.bytes === members[0]!.machine.state.bytes &&
+          [...state.queues].every(([name, { bytes }]) => name === "work.dead" || bytes === 0),
+      ),
 };

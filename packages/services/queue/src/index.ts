@@ -11,10 +11,11 @@ export {
   QueueFullError,
   QueueInUseError,
 } from "./errors.ts";
+export type { Queues } from "./node/base-queues.ts";
 export type { ChildOutcome, Delivery } from "./node/delivery.ts";
 export type { Counts, MessageInfo, MessagesPage, QueueInfo, QueuesPage } from "./node/inspector.ts";
 export type { Queue, WaitingMessage } from "./node/named-queue.ts";
-export { createQueues, type Queues } from "./node/queues.ts";
+export { createQueues } from "./node/queues.ts";
 export { reasonOf, rejectionOf } from "./node/reason.ts";
 export type { Consumer, Handler } from "./node/worker.ts";
 export type {

@@ -13,7 +13,7 @@ import type * as kit from "@coterie/service-kit";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import type { MessageState } from "./core/inspection.ts";
 import { limits } from "./core/limits.ts";
-import { type QueueSettings, unlimited } from "./core/queue.ts";
+import { type QueueSettings, unlimited } from "./core/settings.ts";
 import { lostAttemptsMaxDefault } from "./node/lost-attempts.ts";
 
 /** The replicated log of the queues. */

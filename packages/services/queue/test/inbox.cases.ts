@@ -2,6 +2,7 @@ import { StoppedError, TimeoutError, Waiting } from "@coterie/host";
 import test from "ava";
 import { DeliveryLostError } from "../src/index.ts";
 import { Inbox } from "../src/node/inbox.ts";
+import { LocalView } from "../src/node/local-view.ts";
 import { NamedQueue } from "../src/node/named-queue.ts";
 import { ManualClock, tick } from "./manual-clock.ts";
 import { Scene } from "./scene.ts";
@@ -30,7 +31,10 @@ class Node {
       },
     };
     const host = { id: "n1", epoch: 1, clock: this.clock };
-    this.inbox = new Inbox(host, machine, log, { leaseMs, timeoutMs: 1_000 });
+    this.inbox = new Inbox(host, new LocalView(log, machine, this.clock, 1_000), log, {
+      leaseMs,
+      timeoutMs: 1_000,
+    });
     machine.onDelivered = (message) => this.inbox.onDelivered(message);
     const gets = new Waiting(this.clock);
     this.queue = new NamedQueue("q", { log, gets, inbox: this.inbox, timeoutMs: 1_000 });

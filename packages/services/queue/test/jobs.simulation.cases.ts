@@ -1,4 +1,4 @@
-import test from "ava";
+import { test, testOnNodes } from "./roles.ts";
 import { run } from "./two-nodes.ts";
 
 const codeOf = (promise) =>
@@ -24,10 +24,10 @@ test("a holder that exceeds holdMsMax is told, and its late acknowledgement is r
   }));
 
 test("an acknowledgement that reaches the group after the time limit is refused", (context) =>
-  run(context, async ({ t, a, b, sleep, world }) => {
+  run(context, async ({ t, a, b, sleep, world, member }) => {
     await (await a.open("q", { holdMsMax: 1_000, backoffMs: 60_000 })).put("x");
     const message = await (await b.open("q")).get();
-    const heal = world.partition(["n1"], ["n2"]);
+    const heal = world.partition([member], ["n2"]);
     const code = codeOf(message.acknowledge({ timeoutMs: 30_000 }));
     await sleep(1_500);
     heal();
@@ -258,7 +258,7 @@ test("many calls that open a new queue share one command", (context) =>
     t.is(a.log.status().lastIndex, before + 1);
   }));
 
-test("an acknowledgement shares its disk write with the next put or get", (context) =>
+testOnNodes("an acknowledgement shares its disk write with the next put or get", (context) =>
   run(context, async ({ t, a }) => {
     const queue = await a.open("q");
     const syncsOf = async (act) => {
@@ -275,4 +275,5 @@ test("an acknowledgement shares its disk write with the next put or get", (conte
       t.is(syncs, 1);
     }
     t.like(await queue.counts(), { acknowledged: 2 });
-  }));
+  }),
+);

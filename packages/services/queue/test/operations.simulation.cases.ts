@@ -1,4 +1,4 @@
-import test from "ava";
+import { test } from "./roles.ts";
 import { run } from "./two-nodes.ts";
 
 const bodies = ({ messages }) => messages.map(({ body }) => body);
@@ -30,7 +30,7 @@ test("single messages can be listed, inspected, rescheduled, retried and deleted
     await queue.get();
     await (await queue.get()).reject({ reason: "no such address" });
     await sleep(2_000);
-    t.like(await a.inspect(held), { state: "held", heldBy: "n1", body: "k1" });
+    t.like(await a.inspect(held), { state: "held", heldBy: a.log.status().id, body: "k1" });
     const { dueInMs, ...info } = await a.inspect(bad);
     t.like(info, { state: "delayed", failures: 1, reason: "no such address" });
     t.true(dueInMs > 57_000 && dueInMs <= 58_000);

@@ -1,6 +1,7 @@
 import { SessionExpiredError } from "@coterie/state-machine";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
+import { LocalView } from "../src/node/local-view.ts";
 import { Producer } from "../src/node/producer.ts";
 import { ManualClock, tick } from "./manual-clock.ts";
 import { Scene } from "./scene.ts";
@@ -18,8 +19,10 @@ class Puts {
 
   constructor() {
     const { machine } = this.scene;
-    this.producer = new Producer({ openSession: (wait) => this.open(wait) }, machine, this.clock, 1_000);
-    machine.onChange = () => this.producer.onChange();
+    const log = { openSession: (wait) => this.open(wait) };
+    const view = new LocalView(log, machine, this.clock, 1_000);
+    this.producer = new Producer(log, view, this.clock, 1_000);
+    machine.onChange = () => view.room.onChange();
   }
 
   async open(wait) {

@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 import type { Clock, NodeId } from "@coterie/host";
 import { World } from "@coterie/simulation";
-import test from "ava";
+import { connect, serve } from "../simulation/clients.ts";
 import {
   createQueues,
   type Delivery,
@@ -13,29 +13,37 @@ import {
   type Queues,
 } from "../src/index.ts";
 import { calmRaft } from "./calm-raft.ts";
+import { test, testOnNodes } from "./roles.ts";
 
 const ids = ["n1", "n2", "n3"];
+const gateways = ["n5", "n6", "n7"];
 
-/** Three nodes in virtual time, and `n4`, which has no vote. */
+/** Three nodes in virtual time, and `n4`, which has no vote. Or four clients of three further nodes. */
 class Group {
   readonly world: World<Queues>;
+  readonly voters: readonly NodeId[];
   readonly #clocks: Map<NodeId, Clock> = new Map();
 
-  static async open(seed: string, warn?: (text: string) => void): Promise<Group> {
-    const group = new Group(seed, warn);
-    await group.world.until(() => ids.every((id) => group.world.node(id) !== undefined), 10_000);
+  static async open(t, seed: string, warn?: (text: string) => void): Promise<Group> {
+    const group = new Group(seed, t.context.isClient, warn);
+    await group.world.until(() => group.world.ids.every((id) => group.world.node(id) !== undefined), 10_000);
     return group;
   }
 
-  private constructor(seed: string, warn?: (text: string) => void) {
+  private constructor(seed: string, isClient: boolean, warn?: (text: string) => void) {
+    const voters = isClient ? gateways : ids;
+    this.voters = voters;
     this.world = new World({
       seed,
-      nodes: 4,
-      start: (host) => {
+      nodes: isClient ? 7 : 4,
+      start: async (host) => {
         this.#clocks.set(host.id, host.clock);
         if (warn) Object.assign(host, { warn });
-        const votes = ids.includes(host.id);
-        return createQueues(host, { log: calmRaft, voters: ids, votes, leaseMs: 3_000 });
+        const votes = voters.includes(host.id);
+        if (isClient && !votes) return connect(host, voters, { leaseMs: 3_000 }, 1_370);
+        const queues = await createQueues(host, { log: calmRaft, voters, votes, leaseMs: 3_000 });
+        if (isClient) serve(host, queues);
+        return queues;
       },
     });
   }
@@ -68,7 +76,7 @@ class Group {
 }
 
 test("a message that one node puts is received by another, also without a vote", async (t) => {
-  const group = await Group.open("put and get");
+  const group = await Group.open(t, "put and get");
   await group.ask("n1", async (node) => {
     const queue = await node.open("q");
     await queue.putAll([{ n: 1, at: new Date(0) }, "two", new Uint8Array([3])]);
@@ -94,7 +102,7 @@ test("a message that one node puts is received by another, also without a vote",
 });
 
 test("a message includes its body when it is printed, copied or converted to JSON", async (t) => {
-  const group = await Group.open("shown");
+  const group = await Group.open(t, "shown");
   const message = await group.ask("n1", async (node) => {
     const queue = await node.open("q");
     await queue.put({ to: "ada" }, { key: "k" });
@@ -114,7 +122,7 @@ test("a message includes its body when it is printed, copied or converted to JSO
 });
 
 test("a caller of get that gives up leaves nothing behind, and the next caller gets the message", async (t) => {
-  const group = await Group.open("giving up");
+  const group = await Group.open(t, "giving up");
   const none = (node: Queues) => node.open("q").then((queue) => queue.get({ timeoutMs: 500 }));
   await t.throwsAsync(group.ask("n1", none), { name: "TimeoutError", message: /The queue q had no message/ });
   const stop = new AbortController();
@@ -129,7 +137,7 @@ test("a caller of get that gives up leaves nothing behind, and the next caller g
 });
 
 test("a delayed message is delivered in time, even if nothing else is written", async (t) => {
-  const group = await Group.open("delay");
+  const group = await Group.open(t, "delay");
   await group.ask("n1", async (node) => (await node.open("q")).put("x", { delayMs: 300 }));
   await t.throwsAsync(
     group.ask("n1", async (node) => (await node.open("q")).get({ timeoutMs: 200 })),
@@ -140,7 +148,7 @@ test("a delayed message is delivered in time, even if nothing else is written", 
 
 for (const fault of ["stopped", "dead"] as const)
   test(`a consumer that is ${fault} loses its messages to others within its lease`, async (t) => {
-    const group = await Group.open(`consumer ${fault}`);
+    const group = await Group.open(t, `consumer ${fault}`);
     await group.ask("n1", async (node) => (await node.open("q")).put("x"));
     // Without a vote: no election comes in between.
     const first = await group.ask("n4", async (node) => (await node.open("q")).get());
@@ -161,7 +169,7 @@ for (const fault of ["stopped", "dead"] as const)
   });
 
 test("a worker respects its concurrency, rejects failed messages, and requeues those that it has not begun", async (t) => {
-  const group = await Group.open("worker");
+  const group = await Group.open(t, "worker");
   const done: number[] = [];
   const errors: string[] = [];
   let most = 0;
@@ -198,7 +206,7 @@ test("a worker respects its concurrency, rejects failed messages, and requeues t
 
 test("an error of a handler without onError causes one warning", async (t) => {
   const warnings: string[] = [];
-  const group = await Group.open("warned", (text) => warnings.push(text));
+  const group = await Group.open(t, "warned", (text) => warnings.push(text));
   let calls = 0;
   await group.ask("n1", async (node) => {
     const queue = await node.open("q", { backoffMs: 0 });
@@ -214,7 +222,7 @@ test("an error of a handler without onError causes one warning", async (t) => {
 });
 
 test("a caller that was suspended does not get a message that others have processed since", async (t) => {
-  const group = await Group.open("stood still");
+  const group = await Group.open(t, "stood still");
   const waiting = group.start("n4", async (node) => (await node.open("q")).get());
   await group.world.runFor(2_000);
   group.world.pause("n4");
@@ -235,7 +243,7 @@ test("a caller that was suspended does not get a message that others have proces
 });
 
 test("a node that was cut off does not start prefetched messages that others have got", async (t) => {
-  const group = await Group.open("cut off");
+  const group = await Group.open(t, "cut off");
   const begun: string[] = [];
   const work = (id: NodeId, takesMs: number) => (node: Queues) =>
     node.open("q").then((queue) => {
@@ -248,7 +256,7 @@ test("a node that was cut off does not start prefetched messages that others hav
   await group.ask("n4", work("n4", 10_000));
   await group.ask("n1", async (node) => (await node.open("q")).putAll(["a", "b"]));
   await group.world.until(() => begun.length === 1, 5_000);
-  const heal = group.world.partition(["n4"], ids);
+  const heal = group.world.partition(["n4"], group.voters);
   await group.ask("n1", work("n1", 0));
   await group.world.until(() => begun.length === 3, 6_000);
   heal();
@@ -258,7 +266,7 @@ test("a node that was cut off does not start prefetched messages that others hav
 });
 
 test("a loop acknowledges each message at the next step, and rejects the last one when it is left", async (t) => {
-  const group = await Group.open("loop");
+  const group = await Group.open(t, "loop");
   const seen: unknown[] = [];
   const counts = await group.ask("n1", async (node) => {
     const queue = await node.open("q", { backoffMs: 0 });
@@ -275,7 +283,7 @@ test("a loop acknowledges each message at the next step, and rejects the last on
 });
 
 test("a put waits for room, or fails at once, or after its timeout", async (t) => {
-  const group = await Group.open("room");
+  const group = await Group.open(t, "room");
   const put = (text: string, options = {}) =>
     group.start("n1", async (node) => (await node.open("q", { bytesMax: 650 })).put(text, options));
   const settled = async (ending: { settled?: unknown }) => {
@@ -301,7 +309,7 @@ test("a put waits for room, or fails at once, or after its timeout", async (t) =
 });
 
 test("when the queues are closed on a node, its calls fail, and its messages are redelivered at once", async (t) => {
-  const group = await Group.open("closing");
+  const group = await Group.open(t, "closing");
   await group.ask("n1", async (node) => (await node.open("q")).put("x"));
   let queue: Queue | undefined;
   let held: Delivery | undefined;
@@ -319,8 +327,8 @@ test("when the queues are closed on a node, its calls fail, and its messages are
   t.deepEqual([next.body, next.attempt], ["x", 2]);
 });
 
-test("the last node to stop does not wait long for nodes that have stopped", async (t) => {
-  const group = await Group.open("all stop");
+testOnNodes("the last node to stop does not wait long for nodes that have stopped", async (t) => {
+  const group = await Group.open(t, "all stop");
   const worker = await group.ask("n1", async (node) => (await node.open("q")).notify(() => {}));
   await group.world.runFor(1_000);
   for (const id of ["n2", "n3"]) group.world.crash(id, "process");
@@ -338,7 +346,7 @@ test("the last node to stop does not wait long for nodes that have stopped", asy
 });
 
 test("calls on missing, used or removed queues fail with a specific error", async (t) => {
-  const group = await Group.open("removed");
+  const group = await Group.open(t, "removed");
   let queue: Queue | undefined;
   let held: Delivery | undefined;
   await group.ask("n1", async (node) => {

@@ -1,7 +1,7 @@
 import type { Command, Ending, Put, Result } from "../src/core/commands.ts";
 import { Machine } from "../src/core/machine.ts";
 import type { Message } from "../src/core/message.ts";
-import type { QueueSettings } from "../src/core/queue.ts";
+import type { QueueSettings } from "../src/core/settings.ts";
 
 const defaults: QueueSettings = {
   attemptsMax: 3,

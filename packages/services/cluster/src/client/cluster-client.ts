@@ -5,6 +5,7 @@ import type { Membership } from "@coterie/gossip";
 import { type Deadline, Events, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
+import { remoteQueues } from "@coterie/queue/remote";
 import type { Link } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
 import { remoteStore } from "@coterie/store/remote";
@@ -80,9 +81,7 @@ export class ClusterClient implements ClusterHandle {
   }
 
   queues(wait: Wait = {}): Promise<Queues> {
-    return this.#service("queues", wait, () => {
-      throw onlyOnNodes("queues");
-    });
+    return this.#service("queues", wait, () => remoteQueues(this.host, this.#link, this.#options.queues));
   }
 
   async tasks(wait: Wait = {}): Promise<Tasks> {

@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { coordinationMethods } from "@coterie/coordination/remote";
 import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
+import { queuesMethods } from "@coterie/queue/remote";
 import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
 import { storeMethods } from "@coterie/store/remote";
@@ -9,6 +10,7 @@ import type { WebSocketServer } from "ws";
 import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
 import { authenticate } from "./authenticate.ts";
+import { guardReservedQueues } from "./reserved-queues.ts";
 import type { TokenKeeper } from "./token-keeper.ts";
 import { tokenMethods } from "./token-methods.ts";
 
@@ -42,6 +44,8 @@ export class NodeGateway implements Disposable {
       limits: parts.limits,
       services: {
         tokens: async () => tokenMethods(parts.tokens),
+        queues: async (gateway, wait) =>
+          queuesMethods(gateway, await cluster.queues(wait), { guard: guardReservedQueues }),
         cluster: async () => clusterMethods(parts),
         store: async (gateway, wait) => storeMethods(gateway, await cluster.store(wait)),
         coordination: async (gateway, wait) => coordinationMethods(gateway, await cluster.coordination(wait)),

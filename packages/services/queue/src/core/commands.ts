@@ -1,5 +1,6 @@
 import type { Death, Message } from "./message.ts";
-import type { QueueSettings, Totals } from "./queue.ts";
+import type { Totals } from "./queue.ts";
+import type { QueueSettings } from "./settings.ts";
 
 /** A message to put. The queue's settings apply to omitted fields. */
 export interface Put {

@@ -2,7 +2,8 @@ import { sortedPage } from "@coterie/state-machine";
 import type { BasicCounts } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, type Place, placeOf } from "./message.ts";
-import type { Queue, QueueSettings } from "./queue.ts";
+import type { Queue } from "./queue.ts";
+import type { QueueSettings } from "./settings.ts";
 import type { State } from "./state.ts";
 
 /** `delayed`: waits for its delay or for a retry. `blocked`: waits for an earlier message with the same key, or for its children. */
@@ -67,15 +68,7 @@ export function isInspection(query: { readonly type: string }): query is Inspect
 }
 
 export function inspect(state: State, query: Inspection): Findings[keyof Findings] {
-  if (query.type === "list-queues") {
-    const { after, limit, search } = query;
-    const { keys, next } = sortedPage(
-      state.queues.keys(),
-      limit,
-      (name) => name > after && name.includes(search),
-    );
-    return { queues: keys.map((name) => describe(state, state.queues.get(name)!)), next };
-  }
+  if (query.type === "list-queues") return listQueues(state, query);
   if (query.type === "inspect") {
     const message = state.messages.get(query.id);
     return message === undefined ? null : inspected(state, message);
@@ -86,6 +79,16 @@ export function inspect(state: State, query: Inspection): Findings[keyof Finding
   const { wanted, key, after, limit } = query;
   const all = wanted ? inStates(queue, wanted, after) : byId(state, queue, after);
   return pageOf(state, key === undefined ? all : withKey(all, key), limit);
+}
+
+export function listQueues(
+  state: State,
+  { after, limit, search }: Extract<Inspection, { readonly type: "list-queues" }>,
+  isShown: (name: string) => boolean = () => true,
+): Findings["list-queues"] {
+  const isListed = (name: string): boolean => name > after && name.includes(search) && isShown(name);
+  const { keys, next } = sortedPage(state.queues.keys(), limit, isListed);
+  return { queues: keys.map((name) => describe(state, state.queues.get(name)!)), next };
 }
 
 function* withKey(all: Iterable<Message>, key: string): Iterable<Message> {

@@ -2,46 +2,8 @@ import { byKey, byTurn, holdsKey, type Message, type Place, placeOf, sizeOf } fr
 import { PutIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
 import type { Consumer } from "./sessions.ts";
+import { type QueueSettings, unlimited } from "./settings.ts";
 import { type Tree, tree } from "./tree.ts";
-
-/** The settings of a queue. Durations are in milliseconds of log time. Snapshots contain these field names. */
-export interface QueueSettings {
-  readonly attemptsMax: number;
-  readonly backoffMs: number;
-  readonly backoffMsMax: number;
-  readonly holdMsMax: number;
-  readonly ttlMs: number;
-  readonly bytesMax: number;
-  readonly deadLetters: string | null;
-  readonly rememberMs: number;
-  /** For a queue of another cluster: the name by which that cluster recognises the messages of this queue. */
-  readonly forwards?: string | undefined;
-  /** Subject patterns. The queue gets a copy of each message that is published under a matching subject. */
-  readonly subjects?: readonly string[] | undefined;
-  /** Consumers apply this limit, and no command depends on it. */
-  readonly lostAttemptsMax?: number | undefined;
-  // Only commands of version 3 have the following settings.
-  readonly concurrencyMax?: number | undefined;
-  readonly rateMax?: number | undefined;
-  readonly rateWindowMs?: number | undefined;
-  readonly ageingMs?: number | undefined;
-  /** The log time at which the queue got its ageing. */
-  readonly ageingSince?: number | undefined;
-}
-
-/** The settings of version 3, with the values that apply if a queue does not have them. */
-export const unlimited: Readonly<Record<"concurrencyMax" | "rateMax" | "rateWindowMs" | "ageingMs", number>> =
-  {
-    concurrencyMax: Number.POSITIVE_INFINITY,
-    rateMax: Number.POSITIVE_INFINITY,
-    rateWindowMs: 1_000,
-    ageingMs: Number.POSITIVE_INFINITY,
-  };
-
-/** Whether the settings limit deliveries over all consumers. */
-export function hasLimits({ concurrencyMax, rateMax }: QueueSettings): boolean {
-  return Number.isFinite(concurrencyMax) || Number.isFinite(rateMax);
-}
 
 /** Totals since the queue was created. */
 export interface Totals {

@@ -2,9 +2,10 @@ import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
 import { addConsumer } from "./dispatch.ts";
 import { type Message, sizeOf, unrelated } from "./message.ts";
-import type { QueueSettings, Totals } from "./queue.ts";
+import type { Totals } from "./queue.ts";
 import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
+import type { QueueSettings } from "./settings.ts";
 import { State } from "./state.ts";
 import type { Tree } from "./tree.ts";
 

@@ -13,8 +13,9 @@ import {
   sizeOf,
   unheld,
 } from "./message.ts";
-import { hasLimits, Queue, type QueueSettings, unlimited } from "./queue.ts";
+import { Queue } from "./queue.ts";
 import type { Session } from "./sessions.ts";
+import { hasLimits, type QueueSettings, unlimited } from "./settings.ts";
 import { type Tree, tree } from "./tree.ts";
 
 /** The replicated state. Queues, sessions, consumers and messages are records. Everything else is an index of these records. */

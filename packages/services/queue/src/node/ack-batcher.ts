@@ -85,6 +85,11 @@ export class AckBatcher {
     return settled;
   }
 
+  /** Whether the group has answered all endings. */
+  get isIdle(): boolean {
+    return this.#waiting.length === 0 && this.#inFlight === undefined;
+  }
+
   get #canSend(): boolean {
     return this.#waiting.length > 0 && this.#inFlight === undefined && this.#closed === undefined;
   }

@@ -3,7 +3,7 @@ import { values } from "@coterie/state-machine";
 import { bytesCodec, createRpc, type Method, type Rpc } from "@coterie/transport";
 import type { Passed } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import type { QueueSettings } from "../core/queue.ts";
+import type { QueueSettings } from "../core/settings.ts";
 import { valuesOf } from "../errors.ts";
 import {
   checkName,
@@ -12,6 +12,7 @@ import {
   type QueuesLog,
   type QueuesOptions,
 } from "../options.ts";
+import { clusterOf, nameIn } from "./cluster-names.ts";
 
 /** Messages that one cluster forwards to another. */
 export interface ForwardedMessages {
@@ -20,12 +21,6 @@ export interface ForwardedMessages {
   /** The name by which the receiver recognises the messages of this queue. */
   readonly origin: string;
   readonly messages: readonly Passed[];
-}
-
-/** The cluster in a queue's name: `berlin` in `mails@berlin`. */
-export function clusterOf(queue: string): string | undefined {
-  const at = queue.lastIndexOf("@");
-  return at < 1 ? undefined : queue.slice(at + 1);
 }
 
 const pass: Method<Uint8Array, Uint8Array> = { name: "Pass", request: bytesCodec, response: bytesCodec };
@@ -63,10 +58,8 @@ export class Clusters implements Disposable {
     });
   }
 
-  /** The queue's name within this cluster: in the cluster `paris`, `mails@paris` is `mails`. */
   nameHere(queue: string): string {
-    const cluster = clusterOf(queue);
-    return cluster !== undefined && cluster === this.#own ? queue.slice(0, -cluster.length - 1) : queue;
+    return nameIn(this.#own, queue);
   }
 
   isKnown(cluster: string): boolean {

@@ -70,6 +70,22 @@ export interface Delivery<Body = unknown> {
   release(wait?: Wait): Promise<void>;
 }
 
+/** The fields of a message that its consumer needs. */
+export type Delivered = Omit<
+  Message,
+  | "expiresAt"
+  | "isBehind"
+  | "isSuspect"
+  | "onward"
+  | "putId"
+  | "isAside"
+  | "agesFrom"
+  | "dueWall"
+  | "putAt"
+  | "reason"
+  | "shape"
+>;
+
 const bodies = values<unknown>();
 
 /** The message's fields are own properties, so that they appear when the object is printed, copied or written as JSON. */
@@ -102,7 +118,11 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #settled: Promise<void> | undefined;
 
   /** `settling` is called as soon as the holder settles the message. */
-  constructor(message: Message, acks: AckBatcher, settling: (message: HeldMessage<Body>) => void = () => {}) {
+  constructor(
+    message: Delivered,
+    acks: AckBatcher,
+    settling: (message: HeldMessage<Body>) => void = () => {},
+  ) {
     this.id = message.id;
     this.queue = message.queue;
     this.attempt = message.attempt;

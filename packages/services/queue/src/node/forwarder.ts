@@ -8,7 +8,8 @@ import type { Machine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Queue } from "../core/queue.ts";
 import type { QueuesLog } from "../options.ts";
-import { type Clusters, clusterOf } from "./clusters.ts";
+import { clusterOf } from "./cluster-names.ts";
+import type { Clusters } from "./clusters.ts";
 
 const batchBytes = 262_144;
 /** Normally only the leader forwards messages. Other nodes do so if no message has been forwarded for this long. */

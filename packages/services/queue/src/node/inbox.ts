@@ -1,14 +1,13 @@
 import { type Chosen, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
 import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
-import type { Wanted } from "../core/commands.ts";
-import type { Machine } from "../core/machine.ts";
-import type { Message } from "../core/message.ts";
-import type { QueueSettings } from "../core/queue.ts";
+import type { Result, Wanted } from "../core/commands.ts";
+import type { QueueSettings } from "../core/settings.ts";
 import { errorOf } from "../errors.ts";
 import type { QueuesLog, QueuesOptions, Sessions } from "../options.ts";
 import { AckBatcher, closingMs } from "./ack-batcher.ts";
-import { HeldMessage } from "./delivery.ts";
+import { type Delivered, HeldMessage } from "./delivery.ts";
 import { lostAttemptsMaxDefault, lostReason } from "./lost-attempts.ts";
+import type { InboxView } from "./views.ts";
 
 /** A consumer on this node: a call that waits for one message, or a handler. */
 export interface Receiver extends Wanted {
@@ -26,12 +25,12 @@ const timedMin = 100;
 const parkedMs = 3_600_000;
 
 /**
- * Receives this node's messages. Each receiver is announced to the group once per session. The group then delivers messages as
- * they arrive, and each node sees its deliveries when it applies the log. So there is no polling.
+ * Receives this process's messages. Each receiver is announced to the group once per session. The group then delivers messages as
+ * they arrive. A node sees its deliveries when it applies the log, and a client gets them from its gateway.
  */
 export class Inbox {
   readonly #host: Host;
-  readonly #machine: Machine;
+  readonly #view: InboxView;
   readonly #log: QueuesLog;
   readonly #timeoutMs: number;
   readonly #sessions: Sessions;
@@ -48,21 +47,26 @@ export class Inbox {
   /** The consumers of `notify` that are open, or whose handlers still run. */
   readonly consumers: Set<{ close(wait: Wait): Promise<void>; stop(): void }> = new Set();
   /** Messages that were delivered while this node did not know whether its session still existed. */
-  #late: Message[] = [];
+  #late: Delivered[] = [];
   #last = 0;
   /** The number of the group's latest delivery at the time of the last renewal. */
   #delivered = 0;
   /** Why there will be no more messages. */
   #failure: Error | undefined;
 
-  constructor(host: Host, machine: Machine, log: QueuesLog, { leaseMs, timeoutMs }: Chosen<QueuesOptions>) {
+  constructor(
+    host: Host,
+    view: InboxView,
+    log: QueuesLog,
+    { leaseMs, timeoutMs }: Pick<Chosen<QueuesOptions>, "leaseMs" | "timeoutMs">,
+  ) {
     const { id: client, epoch, clock } = host;
     this.#host = host;
-    this.#machine = machine;
+    this.#view = view;
     this.#log = log;
     this.#timeoutMs = timeoutMs;
     this.#released = new ChangeWaiter(clock);
-    const supports = machine.version;
+    const { supports } = view;
     this.#sessions = new SessionKeeper({
       log,
       clock,
@@ -72,13 +76,14 @@ export class Inbox {
         opened: (result) => (result.refused === undefined ? result.values[0]! : errorOf(result, "")),
         // If this node's state is outdated, the node does not see its deliveries. So it lets its lease expire.
         renew: (session) =>
-          machine.state.turn >= this.#delivered ? { type: "renew", session, supports } : undefined,
+          view.hasSeen(this.#delivered) ? { type: "renew", session, supports } : undefined,
         renewed: (result) => (result.refused === undefined ? result.values[0]! : undefined),
         close: (session) => ({ type: "close", session }),
       },
       events: {
         extended: (delivered = this.#delivered) => {
           this.#delivered = delivered;
+          view.onSession?.(this.#sessions.session);
           this.#receivers.repeat();
           this.#receiveLate();
         },
@@ -86,10 +91,11 @@ export class Inbox {
           for (const message of this.#held.values()) message.lose();
         },
         ended: () => {
+          view.onSession?.(undefined);
           this.#held.clear();
           this.#timed.clear();
-          this.#released.onChange();
           this.#late = [];
+          this.#onReleased();
         },
         refused: (error) => {
           this.#sessions.pause();
@@ -100,7 +106,8 @@ export class Inbox {
           this.#failAll(error);
         },
       },
-      isFinal: (error) => error instanceof StoppedError,
+      isFinal: (error) => error instanceof StoppedError || isDenial(error),
+      onDemand: view.hold && { isNeeded: () => this.#isUsed || !this.acks.isIdle, hold: view.hold },
     });
     this.#receivers = new SessionRequests(
       () => this.#appliedSession,
@@ -112,7 +119,7 @@ export class Inbox {
   /** Undefined while this node's copy of the state is older than the session: the node would not see its deliveries. */
   get #appliedSession(): number | undefined {
     const { session } = this.#sessions;
-    return session !== undefined && this.#machine.state.sessions.has(session) ? session : undefined;
+    return session !== undefined && this.#view.hasSession(session) ? session : undefined;
   }
 
   /** Whether this node's lease is valid, so that its messages cannot have been redelivered to others. */
@@ -129,7 +136,7 @@ export class Inbox {
   }
 
   settingsOf(queue: string): QueueSettings | undefined {
-    return this.#machine.state.queues.get(queue)?.settings;
+    return this.#view.settingsOf(queue);
   }
 
   /** Rejects a message that has crashed or blocked too many processes, and returns whether it did. */
@@ -156,6 +163,7 @@ export class Inbox {
     if (this.#failure) void Promise.resolve(this.#failure).then((error) => this.#fail(number, error));
     else this.#sessions.start();
     this.#receivers.add(number, receiver);
+    this.#tellUse();
     return number;
   }
 
@@ -164,20 +172,51 @@ export class Inbox {
     const { queue, prefetch, wants, mayWait } = receiver;
     const command = { type: "consume", session, consumer, queue, prefetch, wants, mayWait } as const;
     this.acks.flush();
-    const result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
+    let result: Result;
+    try {
+      result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
+    } catch (error) {
+      if (isDenial(error)) return this.#fail(consumer, error as Error);
+      throw error;
+    }
     if (result.refused === "session") this.#sessions.end(session);
     // A call that wants one message waits for its turn: it is announced again after the next renewal.
     else if (result.refused === "full" && wants === 1) throw errorOf(result, queue);
     else if (result.refused !== undefined) this.#fail(consumer, errorOf(result, queue));
     else if (!mayWait && result.values.length === 0) {
-      this.#receivers.delete(consumer);
+      this.#remove(consumer);
       receiver.none?.();
     }
   }
 
+  /** Returns whether the receiver existed. */
+  #remove(number: number): boolean {
+    const existed = this.#receivers.delete(number);
+    this.#tellUse();
+    return existed;
+  }
+
+  #onReleased(): void {
+    this.#released.onChange();
+    this.#tellUse();
+  }
+
+  #tellUse(): void {
+    this.#view.onUse?.(this.#isUsed);
+  }
+
+  get #isUsed(): boolean {
+    return this.#receivers.size > 0 || this.#held.size > 0;
+  }
+
+  /** Must be called if a client has learned that the group has ended its session. */
+  onEnded(session: number): void {
+    this.#sessions.end(session);
+  }
+
   #fail(number: number, error: Error): void {
     const receiver = this.#receivers.get(number);
-    this.#receivers.delete(number);
+    this.#remove(number);
     receiver?.fail(error);
   }
 
@@ -186,7 +225,7 @@ export class Inbox {
   }
 
   /** Must be called when the group has delivered a message to any node. */
-  onDelivered(message: Message): void {
+  onDelivered(message: Delivered): void {
     if (message.session !== this.#sessions.session) return;
     // A member that has fallen behind sees the delivery late. Another node may have processed the message in the meantime.
     if (this.#sessions.isAlive) this.#receive(message);
@@ -194,7 +233,7 @@ export class Inbox {
   }
 
   /** Must be called when the group has taken a message back from any node. */
-  onOverdue({ id, attempt }: Pick<Message, "id" | "attempt">): void {
+  onOverdue({ id, attempt }: Pick<Delivered, "id" | "attempt">): void {
     const { held, receiver } = this.#timed.get(id) ?? {};
     if (held?.attempt !== attempt) return;
     this.#timed.delete(id);
@@ -210,13 +249,12 @@ export class Inbox {
   }
 
   #isCurrent({ id, attempt }: HeldMessage<unknown>): boolean {
-    const message = this.#machine.state.messages.get(id);
-    return message?.attempt === attempt && message.session !== 0;
+    return this.#view.holderOf(id, attempt) !== 0;
   }
 
   #release(message: HeldMessage<unknown>): void {
     if (this.#held.get(message.id) === message) this.#held.delete(message.id);
-    this.#released.onChange();
+    this.#onReleased();
   }
 
   #watch(held: HeldMessage<unknown>, receiver: Receiver): void {
@@ -228,13 +266,11 @@ export class Inbox {
 
   /** Accepts late deliveries after a renewal, which confirms that messages still held by this session are valid. */
   #receiveLate(): void {
-    for (const message of this.#late.splice(0)) {
-      const now = this.#machine.state.messages.get(message.id);
-      if (now?.session === message.session && now.attempt === message.attempt) this.#receive(message);
-    }
+    for (const message of this.#late.splice(0))
+      if (this.#view.holderOf(message.id, message.attempt) === message.session) this.#receive(message);
   }
 
-  #receive(message: Message): void {
+  #receive(message: Delivered): void {
     const receiver = this.#receivers.get(message.consumer);
     const held = new HeldMessage(message, this.acks, (ended) => this.#release(ended));
     if (receiver === undefined) {
@@ -251,7 +287,7 @@ export class Inbox {
 
   /** Removes a receiver, which keeps its messages. Resolves once the group has confirmed the removal, or after a timeout. */
   async cancel(number: number): Promise<void> {
-    if (this.#receivers.delete(number)) await this.#cancel(number);
+    if (this.#remove(number)) await this.#cancel(number);
   }
 
   async #cancel(consumer: number): Promise<void> {
@@ -292,7 +328,13 @@ export class Inbox {
     // Other nodes get the remaining messages now.
     for (const message of this.#held.values()) message.lose();
     this.#held.clear();
-    this.#released.onChange();
+    this.#onReleased();
+    this.#view.onSession?.(undefined);
     await waitForGroup(this.#host, this.#log, closingMs, () => this.#sessions.close(closingMs));
   }
+}
+
+/** Whether a gateway has refused a client's command. It would refuse the command again. */
+function isDenial(error: unknown): boolean {
+  return (error as Error | undefined)?.name === "AccessDeniedError";
 }

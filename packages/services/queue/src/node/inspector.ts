@@ -14,7 +14,7 @@ import {
   states,
 } from "../core/inspection.ts";
 import { type Death, placeOf } from "../core/message.ts";
-import { unlimited } from "../core/queue.ts";
+import { unlimited } from "../core/settings.ts";
 import { NoQueueError } from "../errors.ts";
 import {
   checkId,
@@ -97,6 +97,8 @@ export class Inspector {
   readonly #clock: Clock;
   /** Log time minus the time of this node's clock, at the latest command. */
   #offsetMs = 0;
+  /** In a client: its gateway's wall clock minus its own. */
+  wallOffsetMs = 0;
 
   constructor(log: QueuesLog, clock: Clock, logTime: number) {
     this.#log = log;
@@ -177,7 +179,9 @@ export class Inspector {
 
   #countsOf({ counts, oldestPutAt }: Description): Counts {
     const oldestAgeMs =
-      oldestPutAt === 0 ? undefined : Math.max(0, Math.round(this.#clock.wall() - oldestPutAt));
+      oldestPutAt === 0
+        ? undefined
+        : Math.max(0, Math.round(this.#clock.wall() + this.wallOffsetMs - oldestPutAt));
     return { ...counts, oldestAgeMs };
   }
 

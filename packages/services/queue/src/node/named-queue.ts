@@ -22,7 +22,7 @@ import type { Inbox } from "./inbox.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
 import { shownDeath } from "./lost-attempts.ts";
 import type { Producer } from "./producer.ts";
-import type { Upgrade } from "./upgrade.ts";
+import type { ProducerView } from "./views.ts";
 import { type Consumer, type Handler, Worker } from "./worker.ts";
 
 /** A message that `peek` has found. */
@@ -80,7 +80,7 @@ export interface QueueParts {
   readonly inbox: Inbox;
   readonly producer: Producer;
   readonly inspector: Inspector;
-  readonly upgrade: Upgrade;
+  readonly upgrade: ProducerView["upgrade"];
   readonly timeoutMs: number;
 }
 

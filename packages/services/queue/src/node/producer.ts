@@ -4,13 +4,11 @@ import { Admission, ChangeWaiter } from "@coterie/service-kit";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import type { Machine } from "../core/machine.ts";
-import { QueueFullError, rethrowAfter, valuesOf } from "../errors.ts";
+import { QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
-import { afterWait, flowPutsOf, type PutCommand, putsOf } from "./put-commands.ts";
-import { checkAfterPut, checkBeforePut } from "./repeated-flows.ts";
-import { type Lack, Room } from "./room.ts";
-import { Upgrade } from "./upgrade.ts";
+import { afterWait, flowPutsOf, type PutCommand, putsOf, versioned, wantsUpgrade } from "./put-commands.ts";
+import type { Lack } from "./room.ts";
+import type { ProducerView } from "./views.ts";
 
 /** How many puts this node passes to the log at a time, and their size. The others wait here. */
 const running = { countMax: 2_048, bytesMax: 8_388_608 };
@@ -28,8 +26,6 @@ interface Call {
   readonly name: string;
   readonly command: PutCommand;
   readonly messages: readonly (Put & { readonly queue?: string })[];
-  /** The queues that get messages. */
-  readonly queues: () => Iterable<string>;
 }
 
 /**
@@ -38,12 +34,10 @@ interface Call {
  */
 export class Producer {
   readonly #log: QueuesLog;
-  readonly #machine: Machine;
+  readonly #view: ProducerView;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
-  readonly #upgrade: Upgrade;
   readonly #admission: Admission;
-  readonly #room: Room;
   #session: Session<Command, Result> | undefined;
   #isOpening = false;
   /** Reports that an attempt to open the session has ended. */
@@ -51,43 +45,34 @@ export class Producer {
   /** Called just before a put is proposed. Commands that the callback proposes travel with the put. */
   onPropose: () => void = () => {};
 
-  constructor(
-    log: QueuesLog,
-    machine: Machine,
-    clock: Clock,
-    timeoutMs: number,
-    upgrade: Upgrade = new Upgrade(log, machine, clock, timeoutMs),
-  ) {
+  constructor(log: QueuesLog, view: ProducerView, clock: Clock, timeoutMs: number) {
     this.#log = log;
-    this.#machine = machine;
+    this.#view = view;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
-    this.#upgrade = upgrade;
     const timedOut = (ms: number): Error =>
       new TimeoutError(
         `The put was not sent within ${Math.round(ms)} ms: is a majority of the voters up? Nothing was added.`,
         { mayCommit: false },
       );
     this.#admission = new Admission(clock, { ...running, waitingMax, timeoutMs, timedOut });
-    this.#room = new Room(machine, clock);
     this.#opened = new ChangeWaiter(clock);
   }
 
   /** Resolves with the messages' numbers once a majority has them on disk. */
   put(queue: string, all: readonly unknown[], options: PutOptions): Promise<readonly number[]> {
     const at = this.#wall();
-    const messages = putsOf(all, options, at);
+    const messages = putsOf(all, options, this.#trusted(at));
     const command = { type: "put", queue, messages, at } as const;
-    return this.#whenThereIsRoom({ name: queue, command, messages, queues: () => [queue] }, options);
+    return this.#whenThereIsRoom({ name: queue, command, messages }, options);
   }
 
   /** Puts one message into all queues that subscribe to its subject. */
   publish(subject: string, body: unknown, options: PutOptions): Promise<readonly number[]> {
     const at = this.#wall();
-    const message = { ...putsOf([body], options, at)[0]!, subject };
+    const message = { ...putsOf([body], options, this.#trusted(at))[0]!, subject };
     const command = { type: "publish", message, at } as const;
-    const queues = (): string[] => this.#machine.state.queuesFor(subject).map(({ name }) => name);
-    return this.#whenThereIsRoom({ name: subject, command, messages: [message], queues }, options);
+    return this.#whenThereIsRoom({ name: subject, command, messages: [message] }, options);
   }
 
   /** `nameHere` returns the name that a queue has in this cluster. */
@@ -98,33 +83,24 @@ export class Producer {
   ): Promise<readonly number[]> {
     checkPut(options);
     const at = this.#wall();
-    const flows = flowPutsOf(all, at).map((flow) =>
+    const flows = flowPutsOf(all, this.#trusted(at)).map((flow) =>
       flow.map((put) => ({ ...put, queue: nameHere(put.queue) })),
     );
     const messages = flows.flat();
     const command = { type: "put-flows", version: 3, flows, at } as const;
-    const queues = (): Set<string> => new Set(messages.map(({ queue }) => queue));
     const { signal, timeoutMs = this.#timeoutMs } = options;
     const deadline = this.#clock.now() + timeoutMs;
-    checkBeforePut(this.#machine.state, flows);
-    const numbers = await this.#whenThereIsRoom(
-      { name: messages[0]!.queue, command, messages, queues },
-      options,
-    );
-    // A node without a vote may get the result before it has applied the command.
-    const hasIds = flows.some(([root]) => root!.id !== undefined);
-    if (hasIds && numbers.some((number) => number > this.#machine.state.lastId))
-      await this.#log
-        .barrier({ signal, timeoutMs: Math.max(0, deadline - this.#clock.now()) })
-        .catch((error) => rethrowAfter(numbers.length, error));
-    checkAfterPut(this.#machine.state, flows, numbers);
+    this.#view.checkBeforePut?.(flows);
+    const numbers = await this.#whenThereIsRoom({ name: messages[0]!.queue, command, messages }, options);
+    await this.#view.checkAfterPut?.(flows, numbers, {
+      signal,
+      timeoutMs: Math.max(0, deadline - this.#clock.now()),
+    });
     return numbers;
   }
 
-  /** Throws `QueueFullError` if the queue's dead-letter queue is full. */
-  demandRoomForDeadLetters(queue: string): void {
-    const lack = this.#room.lackForDeadLetters([queue]);
-    if (lack !== undefined) throw new QueueFullError(queue, lack.lacks, lack.limit);
+  #trusted(wall: number): number | undefined {
+    return this.#view.hasWallClock ? wall : undefined;
   }
 
   #wall(): number {
@@ -140,7 +116,7 @@ export class Producer {
     const attempt = async (until: number): Promise<Result | Lack> => {
       deadline = until;
       return (
-        this.#room.lackForDeadLetters(call.queues()) ??
+        this.#view.lackFor?.(call.command) ??
         this.#propose(this.#commandOf(call, this.#clock.now() - since), left)
       );
     };
@@ -148,20 +124,20 @@ export class Producer {
     for (let wait: Wait = options; ; wait = left()) {
       const result = await this.#admission.run(attempt, bytesOf(messages), wait).catch((error) => {
         // The next put may use the room that this one has waited for.
-        this.onChange();
-        return advise(error, timeoutMs);
+        this.#view.room.onChange?.();
+        return this.#view.lackIn?.(error) ?? advise(error, timeoutMs);
       });
       const lack = "lacks" in result ? result : lackOf(result, call);
       if (lack === undefined) return valuesOf(result as Result, name);
       if (whenFull === "refuse") throw new QueueFullError(lack.queue, lack.lacks, lack.limit);
-      await this.#room.wait(lack, left());
+      await this.#view.room.wait(lack, left());
     }
   }
 
-  /** Ids, delays and `keyOrder` work better with version 3. All puts wait for the upgrade, so that they stay in order. */
+  /** All puts wait for the upgrade, so that they stay in order. */
   #prepare(messages: readonly Put[]): void {
-    if (this.#upgrade.isDone || !messages.some(({ id, delayMs }) => id !== undefined || delayMs)) return;
-    const attempt = this.#upgrade.request();
+    if (this.#view.upgrade.isDone || !wantsUpgrade(messages)) return;
+    const attempt = this.#view.upgrade.request();
     if (attempt === undefined) return;
     this.#admission.pause();
     void attempt.then(() => this.#admission.resume());
@@ -169,14 +145,14 @@ export class Producer {
 
   #commandOf({ command: original, messages }: Call, waitedMs: number): Command {
     const command = waitedMs >= 1 ? afterWait(original, Math.floor(waitedMs)) : original;
-    const isNew = this.#upgrade.isDone && messages.some(({ id, isAside }) => id !== undefined || isAside);
-    return (isNew ? { ...command, version: 3 } : command) as Command;
+    return versioned(command, messages, this.#view.upgrade.isDone);
   }
 
   async #propose(command: Command, left: () => LeftWait): Promise<Result> {
     const log = this.#log;
     this.onPropose();
     // A node without a vote has no log sessions. If a response is lost, the put may have taken effect, and the error says so.
+    // A client's log uses a session by itself.
     if (!hasSessions(log)) return log.propose(command, left());
     for (;;) {
       const session = this.#session ?? (await this.#openSession(log, left));
@@ -210,14 +186,9 @@ export class Producer {
     }
   }
 
-  /** Must be called whenever the state has changed. */
-  onChange(): void {
-    this.#room.onChange();
-  }
-
   close(error: () => Error): void {
     this.#admission.close(error);
-    this.#room.close(error);
+    this.#view.room.close(error);
   }
 }
 
@@ -242,6 +213,6 @@ function advise(error: Error & { readonly mayCommit?: boolean }, timeoutMs: numb
   throw error;
 }
 
-function hasSessions(log: QueuesLog): log is SessionsLog {
+export function hasSessions(log: QueuesLog): log is SessionsLog {
   return "openSession" in log;
 }

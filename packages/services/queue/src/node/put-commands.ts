@@ -1,6 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { values } from "@coterie/state-machine";
-import type { CommandOf, Put } from "../core/commands.ts";
+import type { Command, CommandOf, Put } from "../core/commands.ts";
 import type { FlowPut } from "../core/flows.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition } from "../core/operations.ts";
@@ -11,19 +11,23 @@ export type PutCommand = CommandOf<"put" | "publish"> | Extract<Addition, { read
 
 const bodies = values<unknown>();
 
-/** `wall` is the time of the put. Throws `OptionError`, and an error if a body cannot be encoded. */
-export function putsOf(all: readonly unknown[], options: PutOptions, wall: number): Put[] {
+/** A client leaves it to its gateway to turn a date into a delay. */
+export type DatedPut = Put & { readonly dueAt?: number };
+
+/** `wall` is the time of the put; undefined in a client. Throws `OptionError`, and an error if a body cannot be encoded. */
+export function putsOf(all: readonly unknown[], options: PutOptions, wall: number | undefined): DatedPut[] {
   checkPut(options);
   const { key, priority, at, ttlMs, id, keyOrder } = options;
-  const delayMs = at === undefined ? options.delayMs : Math.max(0, at.getTime() - wall);
-  const isAside = keyOrder === "due" && key !== undefined && delayMs ? true : undefined;
-  const about = { key, priority, delayMs, ttlMs, id, isAside };
+  const dueAt = wall === undefined ? at?.getTime() : undefined;
+  const delayMs = at === undefined || wall === undefined ? options.delayMs : Math.max(0, at.getTime() - wall);
+  const isAside = keyOrder === "due" && key !== undefined && (delayMs || dueAt) ? true : undefined;
+  const about = { key, priority, delayMs, dueAt, ttlMs, id, isAside };
   const given = Object.fromEntries(Object.entries(about).filter(([, value]) => value !== undefined));
   return all.map((body) => ({ ...given, body: bodies.encode(body) }));
 }
 
 /** Lists the messages of each flow, each parent before its children. Throws like `putsOf`. */
-export function flowPutsOf(flows: readonly Flow[], wall: number): FlowPut[][] {
+export function flowPutsOf(flows: readonly Flow[], wall: number | undefined): FlowPut[][] {
   let count = 0;
   return flows.map((root) => {
     const puts: FlowPut[] = [];
@@ -45,6 +49,17 @@ export function flowPutsOf(flows: readonly Flow[], wall: number): FlowPut[][] {
     }
     return puts;
   });
+}
+
+/** Ids, delays and `keyOrder` work better with version 3. */
+export function wantsUpgrade(messages: readonly Put[]): boolean {
+  return messages.some(({ id, delayMs }) => id !== undefined || delayMs);
+}
+
+/** Uses version 3 only if the messages need it, and all members support it. */
+export function versioned(command: PutCommand, messages: readonly Put[], isUpgraded: boolean): Command {
+  const isNew = isUpgraded && messages.some(({ id, isAside }) => id !== undefined || isAside);
+  return (isNew ? { ...command, version: 3 } : command) as Command;
 }
 
 /** Delays count from the call, so the time for which the call has waited is subtracted. */

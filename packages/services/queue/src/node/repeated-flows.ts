@@ -6,7 +6,7 @@ import { FlowConflictError } from "../errors.ts";
 // For a known id, the group adds nothing, and returns consecutive numbers from the root's on, whichever messages have them.
 // A repetition without children gets only the root's number, which is always right.
 
-type Flows = readonly (readonly FlowPut[])[];
+export type Flows = readonly (readonly FlowPut[])[];
 
 /** Finds conflicts before a call adds its other flows. Throws `FlowConflictError`. */
 export function checkBeforePut(state: State, flows: Flows): void {

@@ -52,6 +52,12 @@ export class Room {
     return undefined;
   }
 
+  /** Throws `QueueFullError` if the queue's dead-letter queue is full. */
+  demandForDeadLetters(queue: string): void {
+    const lack = this.lackForDeadLetters([queue]);
+    if (lack !== undefined) throw new QueueFullError(queue, lack.lacks, lack.limit);
+  }
+
   #deadLettersOf(queue: string): { readonly bytes: number; readonly limit: number } {
     const { queues } = this.#machine.state;
     const dead = queues.get(queues.get(queue)?.settings.deadLetters ?? "");

@@ -8,7 +8,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import { hasLimits } from "../core/queue.ts";
+import { hasLimits } from "../core/settings.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
 import type { Inbox } from "./inbox.ts";

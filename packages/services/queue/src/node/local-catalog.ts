@@ -1,0 +1,65 @@
+import type { Wait } from "@coterie/host";
+import type { Command } from "../core/commands.ts";
+import type { Machine } from "../core/machine.ts";
+import { unlimited } from "../core/settings.ts";
+import { QueueElsewhereError, valuesOf } from "../errors.ts";
+import { chooseQueueOptions, type QueueOptions, type QueuesLog } from "../options.ts";
+import type { Clusters } from "./clusters.ts";
+import type { Catalog } from "./views.ts";
+
+/** The queues in this node's copy of the state. */
+export class LocalCatalog implements Catalog {
+  readonly #log: QueuesLog;
+  readonly #machine: Machine;
+  readonly #clusters: Clusters;
+
+  constructor(log: QueuesLog, machine: Machine, clusters: Clusters) {
+    this.#log = log;
+    this.#machine = machine;
+    this.#clusters = clusters;
+  }
+
+  nameHere(queue: string): string {
+    return this.#clusters.nameHere(queue);
+  }
+
+  isElsewhere(queue: string): boolean {
+    return this.#clusters.isElsewhere(queue);
+  }
+
+  has(name: string, settings: QueueOptions): boolean {
+    const current = this.#machine.state.queues.get(name)?.settings;
+    if (current === undefined || (current.forwards === undefined && this.#clusters.isElsewhere(name)))
+      return false;
+    return Object.entries(settings).every(
+      ([option, value]) =>
+        JSON.stringify({ ...unlimited, ...current }[option as keyof QueueOptions]) === JSON.stringify(value),
+    );
+  }
+
+  async change(queue: string, settings: QueueOptions, wait: Wait): Promise<void> {
+    valuesOf(await this.#log.propose(this.commandOf(queue, settings), wait), queue);
+  }
+
+  /** Throws `OptionError` and `QueueElsewhereError`. */
+  commandOf(queue: string, options: QueueOptions): Command {
+    const { settings, defaults } = chooseQueueOptions(queue, options);
+    const complete = { ...defaults, ...this.#clusters.forwardingOf(queue) };
+    return { type: "open-queue", queue, defaults: complete, ...this.#versioned(queue, settings) };
+  }
+
+  /** Settings of version 3 need all members. So the command has them only if it changes them. */
+  #versioned(
+    name: string,
+    settings: QueueOptions,
+  ): { readonly settings: QueueOptions; readonly version?: 3 } {
+    const { isUpgraded } = this.#machine.state;
+    const added = Object.entries(settings).filter(([option]) => option in unlimited);
+    const isUsed = added.some(([option, value]) => value !== unlimited[option as keyof typeof unlimited]);
+    if (isUsed && this.#clusters.isElsewhere(name)) throw new QueueElsewhereError(name);
+    if (added.length > 0 && (isUsed || isUpgraded)) return { settings, version: 3 };
+    return {
+      settings: Object.fromEntries(Object.entries(settings).filter(([option]) => !(option in unlimited))),
+    };
+  }
+}

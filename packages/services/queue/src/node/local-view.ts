@@ -1,0 +1,68 @@
+import type { Clock, Wait } from "@coterie/host";
+import type { Machine } from "../core/machine.ts";
+import type { QueueSettings } from "../core/settings.ts";
+import { rethrowAfter } from "../errors.ts";
+import type { QueuesLog } from "../options.ts";
+import type { PutCommand } from "./put-commands.ts";
+import { checkAfterPut, checkBeforePut, type Flows } from "./repeated-flows.ts";
+import { type Lack, Room } from "./room.ts";
+import { Upgrade } from "./upgrade.ts";
+import type { InboxView, ProducerView } from "./views.ts";
+
+/** The group as this node's copy of the state shows it. */
+export class LocalView implements ProducerView, InboxView {
+  readonly hasWallClock = true;
+  readonly supports: number;
+  readonly upgrade: Upgrade;
+  readonly room: Room;
+  readonly #log: QueuesLog;
+  readonly #machine: Machine;
+
+  constructor(log: QueuesLog, machine: Machine, clock: Clock, timeoutMs: number) {
+    this.supports = machine.version;
+    this.upgrade = new Upgrade(log, machine, clock, timeoutMs);
+    this.room = new Room(machine, clock);
+    this.#log = log;
+    this.#machine = machine;
+  }
+
+  /** The queues that get messages. */
+  queuesOf(command: PutCommand): Iterable<string> {
+    if (command.type === "put") return [command.queue];
+    if (command.type === "put-flows") return new Set(command.flows.flat().map(({ queue }) => queue));
+    return this.#machine.state.queuesFor(command.message.subject).map(({ name }) => name);
+  }
+
+  lackFor(command: PutCommand): Lack | undefined {
+    return this.room.lackForDeadLetters(this.queuesOf(command));
+  }
+
+  checkBeforePut(flows: Flows): void {
+    checkBeforePut(this.#machine.state, flows);
+  }
+
+  async checkAfterPut(flows: Flows, numbers: readonly number[], wait: Wait): Promise<void> {
+    // A node without a vote may get the result before it has applied the command.
+    const hasIds = flows.some(([root]) => root!.id !== undefined);
+    if (hasIds && numbers.some((number) => number > this.#machine.state.lastId))
+      await this.#log.barrier(wait).catch((error) => rethrowAfter(numbers.length, error));
+    checkAfterPut(this.#machine.state, flows, numbers);
+  }
+
+  settingsOf(queue: string): QueueSettings | undefined {
+    return this.#machine.state.queues.get(queue)?.settings;
+  }
+
+  hasSession(session: number): boolean {
+    return this.#machine.state.sessions.has(session);
+  }
+
+  hasSeen(turn: number): boolean {
+    return this.#machine.state.turn >= turn;
+  }
+
+  holderOf(id: number, attempt: number): number {
+    const message = this.#machine.state.messages.get(id);
+    return message?.attempt === attempt ? message.session : 0;
+  }
+}

@@ -1,0 +1,4 @@
+// The queues for a process without a node, and the methods with which a gateway serves it.
+export type { QueuesGuard, QueueUse } from "./remote/permissions.ts";
+export { type QueuesMethodsOptions, queuesMethods } from "./remote/queues-methods.ts";
+export { type RemoteQueuesOptions, remoteQueues } from "./remote/remote-queues.ts";

@@ -1,0 +1,182 @@
+import type { Clock } from "@coterie/host";
+import { type Call, type Caller, fieldsByType } from "@coterie/service-kit/gateway";
+import type { Command, CommandOf, Put } from "../core/commands.ts";
+import type { Addition, Operation } from "../core/operations.ts";
+import type { Session } from "../core/sessions.ts";
+import type { State } from "../core/state.ts";
+import { QueueFullError } from "../errors.ts";
+import { type DatedPut, type PutCommand, versioned, wantsUpgrade } from "../node/put-commands.ts";
+import type { QueuesNode } from "../node/queues.ts";
+import { chooseQueueOptions } from "../options.ts";
+import type { Permissions } from "./permissions.ts";
+import { commandFields } from "./request-fields.ts";
+
+type AnyCommand = Command | Operation | Addition;
+type SetAside = Extract<Addition, { readonly type: "set-aside" }>;
+
+/** A client's sessions have this epoch, which no node has. So no client can pass for a node. */
+const clientEpoch = 0;
+/** No session has this number. */
+const noSession = 0;
+/** This many messages in a command cost as much as a call. */
+const messagesPerCall = 4;
+
+/** The session, if it exists and belongs to this client. */
+export function sessionOf(state: State, id: number, caller: Caller): Session | undefined {
+  const session = state.sessions.get(id);
+  return session?.client === caller.id && session.epoch === clientEpoch ? session : undefined;
+}
+
+/** Turns what clients send into the commands that this node would propose for its own callers. */
+export class ClientCommands {
+  readonly #node: QueuesNode;
+  readonly #permissions: Permissions;
+  readonly #clock: Clock;
+  /** The attempt to upgrade. All puts wait for it, so that they stay in order. */
+  #upgrading: Promise<void> | undefined;
+
+  constructor(node: QueuesNode, permissions: Permissions, clock: Clock) {
+    this.#node = node;
+    this.#permissions = permissions;
+    this.#clock = clock;
+  }
+
+  /** Throws `OptionError`, `AccessDeniedError`, and the errors that a node finds before it proposes. */
+  commandOf(sent: unknown, call: Call): Command | Promise<Command> {
+    const command = fieldsByType<AnyCommand>("command", sent, commandFields);
+    for (const field of ["queue", "to"]) this.#rename(command, field);
+    return this.#complete(command, call) as Command | Promise<Command>;
+  }
+
+  #rename(request: object, field: string): void {
+    const names = request as Record<string, string>;
+    if (field in names) names[field] = this.#node.catalog.nameHere(names[field]!);
+  }
+
+  get #wall(): number {
+    return Math.round(this.#clock.wall());
+  }
+
+  #complete(command: AnyCommand, call: Call): AnyCommand | Promise<AnyCommand> {
+    const { caller } = call;
+    if ("session" in command) return this.#inSession(command, caller);
+    switch (command.type) {
+      case "put":
+      case "publish":
+      case "put-flows":
+        return this.#put(command, caller);
+      case "open-queue":
+        return this.#openQueue(command, call);
+      case "open":
+        this.#permissions.demandAny(caller, "write");
+        return { ...command, client: caller.id, epoch: clientEpoch, supports: this.#node.view.supports };
+      default:
+        return this.#change(
+          command as Operation | SetAside | CommandOf<"purge" | "move" | "remove-queue">,
+          caller,
+        );
+    }
+  }
+
+  /** The session of another client counts as one that has ended. After a restore, its number may have been this client's. */
+  #inSession(sent: Extract<Command, { readonly session: number }>, caller: Caller): Command {
+    this.#permissions.demandAny(caller, "write");
+    const isOwn = sessionOf(this.#node.machine.state, sent.session, caller) !== undefined;
+    const command = isOwn ? sent : { ...sent, session: noSession };
+    if (command.type === "consume") this.#permissions.demand(caller, command.queue, "consume");
+    if (command.type === "renew") return { ...command, supports: this.#node.view.supports };
+    if (command.type !== "settle") return command;
+    caller.charge(command.endings.length / messagesPerCall);
+    const hasFailure = command.endings.some(({ how }) => how === "refused");
+    return { ...command, tellsLate: true, ...(hasFailure && { at: this.#wall }) };
+  }
+
+  #put(sent: PutCommand, caller: Caller): Command | Promise<Command> {
+    const { view } = this.#node;
+    const at = this.#wall;
+    const command: PutCommand = sent.type === "put-flows" ? { ...sent, at, version: 3 } : { ...sent, at };
+    const messages = messagesOf(command);
+    caller.charge(messages.length / messagesPerCall);
+    for (const put of messages) {
+      this.#rename(put, "queue");
+      setDelay(put, at);
+    }
+    const complete = (): Command => {
+      if (command.type === "publish") this.#permissions.demandAny(caller, "write");
+      for (const queue of view.queuesOf(command)) this.#permissions.demand(caller, queue, "put");
+      if (command.type === "put-flows") view.checkBeforePut(command.flows);
+      const lack = view.lackFor(command);
+      if (lack) throw Object.assign(new QueueFullError(lack.queue, lack.lacks, lack.limit), lack);
+      return versioned(command, messages, view.upgrade.isDone);
+    };
+    if (!view.upgrade.isDone && wantsUpgrade(messages)) this.#upgrade(caller);
+    return this.#upgrading ? this.#upgrading.then(complete) : complete();
+  }
+
+  #upgrade(caller: Caller): void {
+    this.#permissions.demandAny(caller, "write");
+    this.#upgrading ??= this.#node.view.upgrade.request()?.then(() => {
+      this.#upgrading = undefined;
+    });
+  }
+
+  async #openQueue(
+    { queue, settings: given }: CommandOf<"open-queue">,
+    { caller, timeoutMs }: Call,
+  ): Promise<Command> {
+    const { catalog } = this.#node;
+    this.#permissions.demand(caller, queue, "open");
+    const { settings, defaults } = chooseQueueOptions(queue, given as never);
+    const isNew = this.#node.view.settingsOf(queue) === undefined;
+    const deadLetters = isNew ? defaults.deadLetters : settings.deadLetters;
+    if (deadLetters) this.#permissions.demand(caller, deadLetters, "put");
+    for (const pattern of settings.subjects ?? []) this.#permissions.demandSubject(caller, pattern);
+    const command = catalog.commandOf(queue, settings);
+    if (settings.deadLetters && catalog.isElsewhere(settings.deadLetters))
+      await this.#node.open(settings.deadLetters, { timeoutMs });
+    return command;
+  }
+
+  #change(
+    command: Operation | SetAside | CommandOf<"purge" | "move" | "remove-queue">,
+    caller: Caller,
+  ): AnyCommand | Promise<AnyCommand> {
+    this.#permissions.demand(caller, command.queue, "change");
+    if ("to" in command) this.#permissions.demand(caller, command.to, "put");
+    if ("ids" in command) caller.charge(command.ids.length / messagesPerCall);
+    switch (command.type) {
+      case "remove-queue":
+        return command;
+      case "purge":
+      case "move":
+        return { ...command, version: 1 };
+      case "set-aside":
+        return this.#setAside(command, caller);
+      case "reschedule":
+        return { ...command, version: 2, at: this.#wall };
+      default:
+        return { ...command, version: 2 };
+    }
+  }
+
+  async #setAside({ queue, id, delayMs }: SetAside, caller: Caller): Promise<AnyCommand> {
+    this.#upgrade(caller);
+    await this.#upgrading;
+    const about = { queue, delayMs, at: this.#wall };
+    return this.#node.view.upgrade.isDone
+      ? { type: "set-aside", version: 3, id, ...about }
+      : { type: "reschedule", version: 2, ids: [id], ...about };
+  }
+}
+
+function messagesOf(command: PutCommand): readonly Put[] {
+  if (command.type === "put") return command.messages;
+  return command.type === "publish" ? [command.message] : command.flows.flat();
+}
+
+/** Turns a date into a delay. Only a delayed message with a key can be set aside. */
+function setDelay(put: { -readonly [Field in keyof DatedPut]?: DatedPut[Field] }, wall: number): void {
+  if (put.dueAt !== undefined) put.delayMs = Math.max(0, put.dueAt - wall);
+  if ("dueAt" in put) delete put.dueAt;
+  if ("isAside" in put && !(put.delayMs && put.key !== undefined)) delete put.isAside;
+}

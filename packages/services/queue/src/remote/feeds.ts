@@ -1,0 +1,171 @@
+import type { Call, Caller } from "@coterie/service-kit/gateway";
+import { limits } from "../core/limits.ts";
+import { type Message, sizeOf } from "../core/message.ts";
+import type { QueueSettings } from "../core/settings.ts";
+import type { Delivered } from "../node/delivery.ts";
+import type { Observer, QueuesNode } from "../node/queues.ts";
+import { sessionOf } from "./client-commands.ts";
+import type { Cursor, News } from "./protocol.ts";
+
+/** What has happened to a session since its client's last poll on this connection. */
+interface Feed {
+  readonly caller: Caller;
+  after: number;
+  readonly delivered: Message[];
+  readonly overdue: News["overdue"][number][];
+  /** Ends the poll that waits. */
+  wake: (() => void) | undefined;
+}
+
+/** An answer ends at this size, or at `limits.stepMax` messages. */
+const answerBytes = 1_048_576;
+/** The gateway drops a feed when this many overdue deliveries wait, because its client does not poll. */
+const overdueMax = 10_000;
+const barrierMs = 10_000;
+
+/**
+ * Answers the polls for deliveries. The state says which messages a session holds, and deliveries are numbered, so any gateway
+ * can begin a feed at the client's cursor. A feed only saves the search, and may be dropped at any time.
+ */
+export class Feeds implements Observer {
+  readonly #node: QueuesNode;
+  /** By session. */
+  readonly #feeds: Map<number, Feed> = new Map();
+  /** The session that each connection has polled for last. */
+  readonly #sessions: WeakMap<Caller, number> = new WeakMap();
+  #closed: Error | undefined;
+
+  constructor(node: QueuesNode) {
+    this.#node = node;
+  }
+
+  onDelivered(message: Message): void {
+    const feed = this.#feeds.get(message.session);
+    if (feed === undefined || message.turn <= (feed.delivered.at(-1)?.turn ?? feed.after)) return;
+    feed.delivered.push(message);
+    feed.wake?.();
+    // A client that settles messages without polling must not fill the node's memory.
+    if (
+      feed.delivered.length >
+      limits.prefetchMax + this.#node.machine.state.sessions.get(message.session)!.held.size
+    )
+      this.#drop(message.session, feed.caller);
+  }
+
+  onOverdue({ session, id, attempt }: Message): void {
+    const feed = this.#feeds.get(session);
+    if (feed === undefined) return;
+    if (feed.overdue.push({ id, attempt }) > overdueMax) this.#drop(session, feed.caller);
+    feed.wake?.();
+  }
+
+  onRestored(): void {
+    for (const [session, { caller }] of this.#feeds) this.#drop(session, caller);
+  }
+
+  onClosed(error: Error): void {
+    this.#closed = error;
+    this.onRestored();
+  }
+
+  #drop(session: number, caller: Caller): void {
+    const feed = this.#feeds.get(session);
+    if (feed?.caller !== caller) return;
+    this.#feeds.delete(session);
+    feed.wake?.();
+  }
+
+  /** Returns null if the session has ended. */
+  async poll(cursor: Cursor, call: Call): Promise<News | null> {
+    const { session, after } = cursor;
+    const { caller, signal } = call;
+    let feed = this.#feeds.get(session);
+    if (feed?.caller !== caller || feed.after !== after || feed.wake) {
+      await this.#node.log.barrier({ signal, timeoutMs: barrierMs });
+      signal.throwIfAborted();
+      const begun = this.#begin(cursor, caller);
+      if (begun === undefined) return null;
+      feed = begun.feed;
+      if (after > 0) return { ...this.#take(feed), held: begun.held };
+    }
+    if (feed.delivered.length === 0 && feed.overdue.length === 0 && !this.#closed) {
+      const drop = (): void => this.#drop(session, caller);
+      const { promise, resolve } = Promise.withResolvers<void>();
+      feed.wake = resolve;
+      signal.addEventListener("abort", drop);
+      await promise;
+      signal.removeEventListener("abort", drop);
+      feed.wake = undefined;
+    }
+    if (this.#closed) throw this.#closed;
+    // Without news, the client polls again, and gets a new feed.
+    return this.#feeds.get(session) === feed
+      ? this.#take(feed)
+      : { after, delivered: [], settings: new Map(), overdue: [] };
+  }
+
+  /** Replaces the session's feed, and the connection's. Also returns the ids of the deliveries that the client has got. */
+  #begin(
+    { session, after }: Cursor,
+    caller: Caller,
+  ): { readonly feed: Feed; readonly held: number[] } | undefined {
+    const { state } = this.#node.machine;
+    const own = sessionOf(state, session, caller);
+    if (own === undefined) return undefined;
+    const earlier = this.#sessions.get(caller);
+    if (earlier !== undefined) this.#drop(earlier, caller);
+    else caller.closed.addEventListener("abort", () => this.#drop(this.#sessions.get(caller)!, caller));
+    this.#sessions.set(caller, session);
+    this.#drop(session, this.#feeds.get(session)?.caller ?? caller);
+    caller.charge(own.held.size / 100);
+    const all = Array.from(own.held, (id) => state.messages.get(id)!).sort((a, b) => a.turn - b.turn);
+    const delivered = all.filter(({ turn }) => turn > after);
+    const feed: Feed = { caller, after, delivered, overdue: [], wake: undefined };
+    this.#feeds.set(session, feed);
+    return { feed, held: all.filter(({ turn }) => turn <= after).map(({ id }) => id) };
+  }
+
+  #take(feed: Feed): News {
+    const { view } = this.#node;
+    const delivered: Delivered[] = [];
+    const settings = new Map<string, QueueSettings>();
+    let [count, bytes] = [0, 0];
+    for (const message of feed.delivered) {
+      if (count === limits.stepMax || bytes >= answerBytes) break;
+      count++;
+      feed.after = message.turn;
+      if (view.holderOf(message.id, message.attempt) !== message.session) continue;
+      bytes += sizeOf(message) + message.error.length;
+      delivered.push(deliveredOf(message));
+      if (!settings.has(message.queue))
+        settings.set(message.queue, sentSettings(view.settingsOf(message.queue)!));
+    }
+    feed.delivered.splice(0, count);
+    return { after: feed.after, delivered, settings, overdue: feed.overdue.splice(0) };
+  }
+}
+
+/** Consumers do not need the subjects, which may be many. */
+export function sentSettings({ subjects: _, forwards: __, ...settings }: QueueSettings): QueueSettings {
+  return settings;
+}
+
+function deliveredOf(message: Message): Delivered {
+  const { id, queue, body, priority, key, subject, availableAt, attempt, failures, lost, error } = message;
+  const { session, consumer, turn, death, parent, children } = message;
+  const ofMessage = {
+    id,
+    queue,
+    body,
+    priority,
+    key,
+    subject,
+    death,
+    parent,
+    children,
+    failures,
+    lost,
+    error,
+  };
+  return { ...ofMessage, session, consumer, turn, attempt, availableAt };
+}

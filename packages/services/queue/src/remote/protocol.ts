@@ -1,0 +1,41 @@
+// The arguments and results of the gateway's methods. Clients of earlier releases use them too, so fields may only be added.
+import type { RemoteLog } from "@coterie/service-kit/remote";
+import type { Answer, Command, Query, Result } from "../core/commands.ts";
+import type { QueueSettings } from "../core/settings.ts";
+import type { Delivered } from "../node/delivery.ts";
+
+/** The answer to a query, with the gateway's times. */
+export interface TimedAnswer {
+  readonly answer: Answer;
+  readonly logTime: number;
+  readonly wall: number;
+}
+
+export type GatewayLog = RemoteLog<Command, Result, Query, TimedAnswer>;
+
+/** The argument of `deliveries`. */
+export interface Cursor {
+  readonly session: number;
+  /** The number of the latest delivery that the client has got. */
+  readonly after: number;
+}
+
+/** The result of `deliveries`, which is null if the session has ended. */
+export interface News {
+  readonly after: number;
+  readonly delivered: readonly Delivered[];
+  /** The settings of the messages' queues, without their subjects. */
+  readonly settings: ReadonlyMap<string, QueueSettings>;
+  /** The deliveries that the group has ended, because they took too long. */
+  readonly overdue: readonly Pick<Delivered, "id" | "attempt">[];
+  /** If the gateway may have missed changes: the ids of all earlier deliveries that have not ended. */
+  readonly held?: readonly number[];
+}
+
+/** The result of `lookUp`. */
+export interface LookedUp {
+  /** Whether the queue exists with the given options. */
+  readonly isOpen: boolean;
+  /** Without the subjects. */
+  readonly settings: QueueSettings | undefined;
+}

@@ -1,0 +1,153 @@
+import { OptionError } from "@coterie/host";
+import type { ProposeOptions } from "@coterie/log-engine";
+import { ChangeWaiter } from "@coterie/service-kit";
+import {
+  type Call,
+  catchUp,
+  fieldsOf,
+  type Gateway,
+  logMethods,
+  logReply,
+  type Methods,
+  whole,
+} from "@coterie/service-kit/gateway";
+import type { Command, Result } from "../core/commands.ts";
+import type { Addition } from "../core/operations.ts";
+import type { Queues } from "../node/base-queues.ts";
+import { hasSessions } from "../node/producer.ts";
+import type { QueuesNode } from "../node/queues.ts";
+import type { Lack } from "../node/room.ts";
+import { chooseQueueOptions, type QueueOptions } from "../options.ts";
+import { ClientCommands } from "./client-commands.ts";
+import { ClientQueries, type ClientQuery } from "./client-queries.ts";
+import { Feeds, sentSettings } from "./feeds.ts";
+import { Permissions, type QueuesGuard } from "./permissions.ts";
+import type { Cursor, LookedUp, TimedAnswer } from "./protocol.ts";
+import { cursorFields, lackFields, lookUpFields } from "./request-fields.ts";
+
+export interface QueuesMethodsOptions {
+  /** Decides on queues with reserved names. Default: the token's scopes decide on all queues. */
+  readonly guard?: QueuesGuard | undefined;
+}
+
+/** The methods of the gateway's service `queues`. `queues` must be a member's result of `createQueues`. Throws `OptionError`. */
+export function queuesMethods(
+  gateway: Gateway,
+  queues: Queues,
+  { guard }: QueuesMethodsOptions = {},
+): Methods {
+  const node = queues as QueuesNode;
+  const { log } = node;
+  if (!("observe" in node && hasSessions(log)))
+    throw new OptionError(
+      "Only a member of the group can serve clients: pass queues that were created without votes: false.",
+    );
+  const { clock } = gateway.host;
+  const permissions = new Permissions(guard);
+  const commands = new ClientCommands(node, permissions, clock);
+  const queries = new ClientQueries(node, permissions);
+  const feeds = new Feeds(node);
+  const changes = new ChangeWaiter(clock);
+  let unserved: ReadonlyMap<string, number> = new Map();
+  const ends = [
+    node.observe(feeds),
+    node.onChange(() => changes.onChange()),
+    node.onUnserved((ready) => {
+      unserved = ready;
+    }),
+  ];
+  gateway.closed.addEventListener("abort", () => {
+    for (const end of ends) end();
+  });
+  const served = {
+    propose: (command: Command, options: ProposeOptions = {}): Promise<Result> =>
+      propose(node, command, options),
+    async read(query: ClientQuery, options: Parameters<typeof log.read>[1]): Promise<TimedAnswer> {
+      const answer = await queries.read(query, options);
+      return { answer, logTime: node.parts.inspector.logTime, wall: clock.wall() };
+    },
+    barrier: log.barrier.bind(log),
+    openSession: log.openSession.bind(log),
+    status: log.status.bind(log),
+  };
+  return {
+    ...logMethods(gateway, served, {
+      command: (sent, call) => commands.commandOf(sent, call),
+      query: (sent, { caller }) => queries.queryOf(sent, caller),
+      isRenewal: ({ type }) => type === "renew",
+    }),
+    lookUp: { run: async (sent, call) => logReply(log, await lookUp(node, permissions, sent, call)) },
+    deliveries: {
+      isPoll: true,
+      async run(sent, call) {
+        permissions.demandAny(call.caller, "write");
+        return logReply(log, await feeds.poll(fieldsOf<Cursor>("The call", sent, cursorFields), call));
+      },
+    },
+    room: {
+      isPoll: true,
+      async run(sent, call) {
+        const { seen, ...lack } = fieldsOf<Lack & { readonly seen: number }>("The call", sent, lackFields);
+        const queue = node.catalog.nameHere(lack.queue);
+        if (lack.lacks === "group") permissions.demandAny(call.caller, "write");
+        else permissions.demand(call.caller, queue, "put");
+        await catchUp(log, seen, call);
+        await node.view.room.wait({ ...lack, queue }, { signal: call.signal, timeoutMs: call.timeoutMs });
+        return logReply(log, null);
+      },
+    },
+    changes: {
+      isPoll: true,
+      async run(sent, { caller, signal }) {
+        const after = whole("after", sent as number);
+        permissions.demandAny(caller, "read");
+        while (log.status().appliedIndex <= after && !signal.aborted) await changes.next([signal]);
+        return logReply(log, log.status().appliedIndex);
+      },
+    },
+    unserved: {
+      run: (_, { caller }) =>
+        logReply(log, new Map([...unserved].filter(([queue]) => permissions.allows(caller, queue, "read")))),
+    },
+  };
+}
+
+/** Whether the queue needs no command to have these options. */
+async function lookUp(
+  node: QueuesNode,
+  permissions: Permissions,
+  sent: unknown,
+  call: Call,
+): Promise<LookedUp> {
+  type Asked = { readonly queue: string; readonly settings: QueueOptions; readonly seen: number };
+  const asked = fieldsOf<Asked>("The call", sent, lookUpFields);
+  const queue = node.catalog.nameHere(asked.queue);
+  const { caller } = call;
+  // A guard may let a client put into a queue that it must not read.
+  if (!permissions.allows(caller, queue, "put")) permissions.demand(caller, queue, "read");
+  const { settings } = chooseQueueOptions(queue, asked.settings);
+  await catchUp(node.log, asked.seen, call);
+  // This node may not have applied the creation of the queue, and the client may have no right to repeat it.
+  if (!node.catalog.has(queue, settings) && !permissions.allows(caller, queue, "open"))
+    await node.log.barrier({ timeoutMs: call.timeoutMs });
+  const current = node.view.settingsOf(queue);
+  return { isOpen: node.catalog.has(queue, settings), settings: current && sentSettings(current) };
+}
+
+function propose(node: QueuesNode, command: Command, options: ProposeOptions): Promise<Result> {
+  const any = command as Command | Addition;
+  if (any.type === "put-flows")
+    return node.log.propose(command, options).then(async (result) => {
+      if (result.refused === undefined)
+        await node.view.checkAfterPut(any.flows, result.values, { timeoutMs: options.timeoutMs });
+      return result;
+    });
+  if (any.type !== "purge" && any.type !== "move") return node.log.propose(command, options);
+  const half = { ...options, timeoutMs: options.timeoutMs! / 2 };
+  return node.log.propose(command, half).catch((error: Error) => {
+    if (error.name !== "MembersBehindError") throw error;
+    // A member is down or runs an earlier release, and cannot confirm that it supports version 1.
+    const { version: _, ...earlier } = any;
+    return node.log.propose(earlier, half);
+  });
+}

@@ -1,0 +1,143 @@
+import { type Cancel, chooseOptions, type Host, StoppedError, Waiting } from "@coterie/host";
+import type { ReadOptions } from "@coterie/log-engine";
+import { type Link, RemoteLog } from "@coterie/service-kit/remote";
+import type { Answer, Command, Query, Result } from "../core/commands.ts";
+import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../errors.ts";
+import { BaseQueues, type Queues } from "../node/base-queues.ts";
+import { Inbox } from "../node/inbox.ts";
+import { Inspector } from "../node/inspector.ts";
+import type { QueueParts } from "../node/named-queue.ts";
+import { Producer } from "../node/producer.ts";
+import { type QueuesLog, type QueuesOptions, queuesTable } from "../options.ts";
+import type { GatewayLog } from "./protocol.ts";
+import { RemoteCatalog } from "./remote-catalog.ts";
+import { RemoteDeliveries } from "./remote-deliveries.ts";
+import { RemoteNews } from "./remote-news.ts";
+import { lackIn, RemoteRoom } from "./remote-room.ts";
+
+/** A client uses `leaseMs`, `timeoutMs` and `cluster`. It accepts the other options, so that one program can run in both roles. */
+export type RemoteQueuesOptions = Partial<QueuesOptions>;
+
+/** The queues of the cluster that the link connects to. Sends nothing before the first call. Throws `OptionError`. */
+export function remoteQueues(host: Host, link: Link, options: RemoteQueuesOptions = {}): Queues {
+  return new QueuesClient(host, link, options);
+}
+
+/** The gateway decides which version a command needs. */
+const upgrade = { isDone: true, request: (): undefined => undefined };
+const puts: ReadonlySet<string> = new Set(["put", "publish", "put-flows"]);
+const isRepeatable = ({ type }: Command): boolean => type === "renew" || type === "close";
+
+class QueuesClient extends BaseQueues {
+  readonly log: QueuesLog;
+  protected readonly parts: QueueParts;
+  protected readonly catalog: RemoteCatalog;
+  readonly #remote: GatewayLog;
+  readonly #deliveries: RemoteDeliveries;
+  readonly #news: RemoteNews;
+  readonly #measured: Cancel | undefined;
+  readonly #onStopped = (): void => void this[Symbol.asyncDispose]();
+  #isClosed = false;
+
+  constructor(host: Host, link: Link, options: RemoteQueuesOptions) {
+    super();
+    const { clock } = host;
+    const chosen = chooseOptions(
+      "queues",
+      { log: (): never => undefined as never, voters: [], ...options },
+      queuesTable,
+    );
+    const { timeoutMs } = chosen;
+    const remote: GatewayLog = new RemoteLog(link, {
+      service: "queues",
+      timeoutMs,
+      isRepeatable,
+      errors: { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError },
+    });
+    const log: QueuesLog = {
+      propose: (command, wait) => this.#propose(command, wait),
+      read: (query, read) => this.#read(query, read),
+      barrier: async (wait) => this.#open.barrier(wait),
+      status: () => remote.status(),
+      metrics: () => remote.metrics(),
+      [Symbol.asyncDispose]: () => this[Symbol.asyncDispose](),
+    };
+    this.log = log;
+    this.#remote = remote;
+    this.#news = new RemoteNews(remote);
+    this.catalog = new RemoteCatalog(remote, chosen.cluster, timeoutMs);
+    this.#deliveries = new RemoteDeliveries(remote, this.catalog);
+    const inbox = new Inbox(host, this.#deliveries, log, chosen);
+    this.#deliveries.inbox = inbox;
+    const view = { hasWallClock: false, upgrade, room: new RemoteRoom(remote), lackIn };
+    const producer = new Producer(log, view, clock, timeoutMs);
+    producer.onPropose = () => inbox.acks.flush();
+    const inspector = new Inspector(log, clock, 0);
+    this.parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
+    this.#measured = host.measure?.("queue", () => ({ heldHere: inbox.holds }));
+    link.stopped.addEventListener("abort", this.#onStopped);
+  }
+
+  get #open(): GatewayLog {
+    if (this.#isClosed) throw this.closedError();
+    return this.#remote;
+  }
+
+  async #propose(command: Command, wait: Parameters<GatewayLog["propose"]>[1]): Promise<Result> {
+    if (puts.has(command.type)) this.#news.onPut();
+    if (command.type === "close") this.#deliveries.onClosing(command.session);
+    if (command.type === "remove-queue") this.catalog.forget(command.queue);
+    const result = await this.#open.propose(
+      command,
+      isRepeatable(command) ? { ...wait, isBackground: true } : wait,
+    );
+    if (result.refused === "no-queue") this.catalog.forget(result.queue);
+    if (command.type === "settle") this.#deliveries.onEnded(command.endings);
+    return result;
+  }
+
+  async #read(query: Query, options: ReadOptions | undefined): Promise<Answer> {
+    const { answer, logTime, wall } = await this.#open.read(query, options);
+    const { inspector, inbox } = this.parts;
+    inspector.onChange(logTime);
+    inspector.wallOffsetMs = wall - inbox.clock.wall();
+    if (answer === null && "queue" in query) this.catalog.forget(query.queue);
+    return answer;
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.#news.onChange(listener);
+  }
+
+  onUnserved(listener: (ready: ReadonlyMap<string, number>) => void): () => void {
+    return this.#news.onUnserved(listener);
+  }
+
+  metrics(): Readonly<Record<string, number>> {
+    return { ...this.log.metrics(), heldHere: this.parts.inbox.holds };
+  }
+
+  /** If a gateway has refused the client's token, the consumers end with that error. */
+  protected closedError(): Error {
+    const { reason } = this.#remote.link.stopped;
+    const isRefused = reason !== undefined && !(reason instanceof StoppedError);
+    return isRefused ? reason : new StoppedError("The queues were closed in this client.");
+  }
+
+  protected async dispose(): Promise<void> {
+    const error = (): Error => this.closedError();
+    const { producer, inbox, gets } = this.parts;
+    const { link } = this.#remote;
+    const release = link.hold();
+    link.stopped.removeEventListener("abort", this.#onStopped);
+    this.#news.close();
+    producer.close(error);
+    await inbox.close(error);
+    this.#isClosed = true;
+    gets.refuseAll(error);
+    this.catalog.close(error);
+    this.#deliveries.close();
+    this.#measured?.();
+    release();
+  }
+}
