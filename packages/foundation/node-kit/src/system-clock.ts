@@ -35,8 +35,8 @@ export function systemClock(options: SystemClockOptions = {}): Clock {
           timer = setTimeout(arm, Math.min(Math.ceil(left), timerMsMax));
           if (!keepAlive) timer.unref();
         } else {
+          // The event loop would sleep until its next event before it runs an immediate that is not referenced.
           immediate = setImmediate(fn);
-          if (!keepAlive) immediate.unref();
         }
       };
       // One wake-up often serves many callers.
