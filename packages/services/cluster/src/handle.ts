@@ -2,8 +2,8 @@
 import { type Clock, Deadline, type Host, TimeoutError, type Wait } from "@coterie/host";
 import type { Tasks } from "@coterie/tasks";
 import type { Cluster, ClusterServices } from "./cluster.ts";
+import type { ClusterObjects } from "./cluster-objects.ts";
 import { ClusterOptionError } from "./errors.ts";
-import type { ClusterObjects } from "./node/cluster-objects.ts";
 
 export const defaultWaitMs = 30_000;
 /** Container platforms kill a process 10 s after they have asked it to stop. */

@@ -1,38 +1,31 @@
 import { type Host, type NodeId, StoppedError } from "@coterie/host";
-import { createRaft } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
-import { createStore, type Store } from "@coterie/store";
-import { createObjects, type Objects } from "../src/index.ts";
+import type { Store } from "@coterie/store";
+import type { Objects } from "../src/index.ts";
 import { defineAll, type Surroundings, type Types } from "./definitions.ts";
 import { type Observer, observerOf } from "./observer.ts";
+import { nodePlace, type Place } from "./places.ts";
 
 /** The time in which faults occur. */
 export const durationMs = 10_000;
 /** The cells that every node subscribes to. They are never deleted. */
 export const followed: readonly string[] = ["a", "b"];
 
-/** More nodes than these have no vote. */
-const votersMax = 3;
-/** Small, so that worlds take and install snapshots. */
-const small = {
-  electionTimeoutMs: 600,
-  heartbeatIntervalMs: 200,
-  snapshotEntries: 60,
-  trailingEntries: 10,
-};
-
-/** One process: a member of the store, whose objects leave and join again, and a subscriber. */
+/** One process: a node or a client, whose objects leave and join again, and a subscriber. */
 export class Member implements Surroundings {
   readonly host: Host;
   readonly store: Store;
   readonly observer: Observer;
   /** The latest broadcast that this process has received from each followed cell. */
   readonly received = new Map<string, number>();
+  readonly #place: Place;
   readonly #settings: Settings;
   #objects: Objects<Types> | undefined;
   #changing: Promise<void>;
 
-  constructor(host: Host, store: Store, observer: Observer, settings: Settings) {
+  constructor(place: Place, observer: Observer, settings: Settings) {
+    const { host, store } = place;
+    this.#place = place;
     this.host = host;
     this.store = store;
     this.observer = observer;
@@ -75,16 +68,16 @@ export class Member implements Surroundings {
 
   async #join(): Promise<void> {
     const definitions = defineAll(this, this.observer.upgraded.has(this.host.id) ? 2 : 1);
-    const { idleMs, lostAttemptsMax } = this.#settings;
+    const { idleMs, lostAttemptsMax, leaseMs = 1_500 } = this.#settings;
     const options = {
-      leaseMs: 1_500,
+      leaseMs: Number(leaseMs),
       methodTimeoutMs: 1_500,
       idleMs: Number(idleMs),
       lostAttemptsMax: Number(lostAttemptsMax),
     };
     while (this.#objects === undefined)
       try {
-        this.#objects = await createObjects(this.host, this.store, definitions, options);
+        this.#objects = await this.#place.open(definitions, options);
       } catch (error) {
         // Without a majority, the store's errors are expected.
         this.observer.expect(error instanceof Error && "code" in error, `createObjects throws ${error}`);
@@ -112,11 +105,5 @@ export class Member implements Surroundings {
 }
 
 export async function startMember(host: Host, nodes: readonly NodeId[], settings: Settings): Promise<Member> {
-  const voters = nodes.slice(0, votersMax);
-  const store = await createStore(host, {
-    log: (on, options) => createRaft(on, { ...options, ...small }),
-    voters,
-    votes: voters.includes(host.id),
-  });
-  return new Member(host, store, observerOf(nodes), settings);
+  return new Member(await nodePlace(host, nodes), observerOf(nodes), settings);
 }

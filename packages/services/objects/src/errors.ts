@@ -1,4 +1,5 @@
 import { OptionError } from "@coterie/host";
+import { shareClass } from "./core/copies.ts";
 
 /**
  * A definition, an option, a name or an argument is invalid.
@@ -8,6 +9,9 @@ import { OptionError } from "@coterie/host";
 export class ObjectOptionError extends OptionError {
   override readonly code = "OBJECTS_OPTION";
   override readonly name = "ObjectOptionError";
+  static {
+    shareClass(ObjectOptionError, "ObjectOptionError");
+  }
 }
 
 /**
@@ -20,6 +24,9 @@ export class UnknownMethodError extends Error {
   readonly code = "OBJECTS_UNKNOWN_METHOD";
   override readonly name = "UnknownMethodError";
   readonly mayCommit = false;
+  static {
+    shareClass(UnknownMethodError, "UnknownMethodError");
+  }
 }
 
 /**
@@ -32,6 +39,9 @@ export class ObjectValueError extends Error {
   readonly code = "OBJECTS_VALUE";
   override readonly name = "ObjectValueError";
   readonly mayCommit = false;
+  static {
+    shareClass(ObjectValueError, "ObjectValueError");
+  }
 }
 
 /**
@@ -44,6 +54,9 @@ export class ObjectLimitError extends Error {
   readonly code = "OBJECTS_LIMIT";
   override readonly name = "ObjectLimitError";
   readonly mayCommit = false;
+  static {
+    shareClass(ObjectLimitError, "ObjectLimitError");
+  }
 }
 
 /**
@@ -55,6 +68,9 @@ export class CallCycleError extends Error {
   readonly code = "OBJECTS_CALL_CYCLE";
   override readonly name = "CallCycleError";
   readonly mayCommit = false;
+  static {
+    shareClass(CallCycleError, "CallCycleError");
+  }
 }
 
 /**
@@ -66,6 +82,9 @@ export class ObjectVersionError extends Error {
   readonly code = "OBJECTS_VERSION";
   override readonly name = "ObjectVersionError";
   readonly mayCommit = false;
+  static {
+    shareClass(ObjectVersionError, "ObjectVersionError");
+  }
 }
 
 /**
@@ -77,6 +96,9 @@ export class OutcomeUnknownError extends Error {
   readonly code = "OBJECTS_OUTCOME_UNKNOWN";
   override readonly name = "OutcomeUnknownError";
   readonly mayCommit = true;
+  static {
+    shareClass(OutcomeUnknownError, "OutcomeUnknownError");
+  }
 }
 
 /**
@@ -95,6 +117,9 @@ export class BroadcastsLostError extends Error {
       `The broadcasts after number ${after} are not stored. Read the object again, and subscribe after its current sequence.`,
     );
   }
+  static {
+    shareClass(BroadcastsLostError, "BroadcastsLostError");
+  }
 }
 
 /**
@@ -110,5 +135,8 @@ export class MethodError extends Error {
     super(message);
     this.name = name;
     this.code = code;
+  }
+  static {
+    shareClass(MethodError, "MethodError");
   }
 }

@@ -1,13 +1,15 @@
 import type { OptionTable } from "@coterie/host";
 
 export interface ObjectsOptions {
+  /** Whether this process runs its share of the objects. With `false`, it only calls objects and starts workflows. */
+  readonly runs?: boolean | undefined;
   /** The key prefix under which objects are stored. All nodes must use the same prefix. */
   readonly prefix?: string | undefined;
   /** How long a call waits for its result, including retries on other nodes. */
   readonly timeoutMs?: number | undefined;
   /** The time limit for a method or alarm handler. If the limit is exceeded, the method's changes are discarded. */
   readonly methodTimeoutMs?: number | undefined;
-  /** How long it takes before a failed node's objects move to other nodes. */
+  /** How long it takes before a failed node's objects move to other nodes. In a client, the default is 10,000. */
   readonly leaseMs?: number | undefined;
   /** How long running methods, steps and background work may continue when the node closes. */
   readonly graceMs?: number | undefined;
@@ -32,11 +34,17 @@ export interface ObjectsOptions {
 /** Calls end long before the record of a deleted object is removed, so a retry finds that record. */
 export const timeoutMsMax = 600_000;
 
-const isPrefix = (value: unknown): boolean =>
+/** A process that runs no objects stops listening to the cluster when it has made no call for this long. */
+export const restMs = 5_000;
+
+export const defaultPrefix = "$objects/";
+
+export const isPrefix = (value: unknown): boolean =>
   typeof value === "string" && value !== "" && value.length <= 100 && value.isWellFormed();
 
 export const objectsTable: OptionTable<ObjectsOptions> = {
-  prefix: { default: "$objects/", is: [isPrefix, "be a string of 1 to 100 characters"] },
+  runs: { default: true },
+  prefix: { default: defaultPrefix, is: [isPrefix, "be a string of 1 to 100 characters"] },
   timeoutMs: { default: 30_000, min: 1, max: timeoutMsMax },
   methodTimeoutMs: { default: 20_000, min: 1, max: timeoutMsMax },
   leaseMs: { default: 3_000, min: 100, max: 600_000, whole: true },

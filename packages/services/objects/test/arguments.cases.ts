@@ -6,8 +6,8 @@ import { isMessage } from "../src/core/messages.ts";
 import { errorOf, failed, threw } from "../src/core/outcome.ts";
 import { typesOf } from "../src/core/types.ts";
 import { createObjects, drainObjects, ObjectLimitError, OutcomeUnknownError } from "../src/index.ts";
-import { testObjects } from "../src/testing.ts";
 import { connectTasks, defineWorkflow, resultOf } from "../src/workflows/index.ts";
+import { testObjects } from "./support/test-objects.ts";
 
 const run = async () => {};
 

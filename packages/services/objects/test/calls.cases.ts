@@ -2,7 +2,7 @@ import { BusyError } from "@coterie/host";
 import { apiOf } from "@coterie/store/face";
 import test from "ava";
 import { defineObject, MethodError } from "../src/index.ts";
-import { testObjects } from "../src/testing.ts";
+import { testObjects } from "./support/test-objects.ts";
 
 const box = defineObject({
   initial: { count: 0, value: null as unknown, rang: [] as number[], failures: 0 },

@@ -2,8 +2,9 @@
 import test, { type ExecutionContext } from "ava";
 import { ObjectKeys } from "../src/core/keys.ts";
 import { defineObject, type Objects } from "../src/index.ts";
-import { testObjects } from "../src/testing.ts";
+import { testObjects as onNode } from "../src/testing.ts";
 import { defineWorkflow, type Run, resultOf, WorkflowFailedError } from "../src/workflows/index.ts";
+import { testObjects } from "./support/test-objects.ts";
 
 const [hour, day] = [3_600_000, 86_400_000];
 
@@ -73,7 +74,7 @@ test("endings: a deleted object leaves the store, and its sequence numbers are n
 });
 
 test("endings: a node removes the records that earlier releases have kept for deleted objects", async (t) => {
-  await using objects = await testObjects({ room, flow: defineWorkflow({ run: async () => {} }) });
+  await using objects = await onNode({ room, flow: defineWorkflow({ run: async () => {} }) });
   const { store, prefix } = objects;
   const kept =
     '{"format":1,"version":1,"alarm":null,"retry":null,"purgeAt":null,"i":[4,4,3],"b":[8,8,7],"r":[1,1,0],"sessions":{"open":[],"evicted":-1}}';

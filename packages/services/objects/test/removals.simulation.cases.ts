@@ -96,7 +96,7 @@ test("removals: a summary is read again after each change of the store, and with
   ]) {
     const reads = [];
     const store = { get: async (_, { consistency }) => reads.push(consistency) && null };
-    const removals = new Removals({ store, isSharded, options: { prefix: "" } });
+    const removals = new Removals({ store, isSharded, wiring: { address: "n1" }, options: { prefix: "" } });
     for (store.revision of [1, 1, 2]) await removals.read("box");
     t.deepEqual(reads, wanted);
   }

@@ -7,8 +7,8 @@ import fc from "fast-check";
 import { anyCharacter } from "../../../../tools/ci/situations.ts";
 import { decode, encode } from "../src/core/json.ts";
 import { defineObject } from "../src/index.ts";
-import { testObjects } from "../src/testing.ts";
 import { connectTasks, defineWorkflow, resultOf } from "../src/workflows/index.ts";
+import { testObjects } from "./support/test-objects.ts";
 
 /** Each source is evaluated in this realm and in another one. */
 const storable = [

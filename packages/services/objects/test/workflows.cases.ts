@@ -1,5 +1,4 @@
 import test, { type ExecutionContext } from "ava";
-import { testObjects } from "../src/testing.ts";
 import {
   defineWorkflow,
   EventTimeoutError,
@@ -13,6 +12,7 @@ import {
   WorkflowFailedError,
   WorkflowNotFoundError,
 } from "../src/workflows/index.ts";
+import { testObjects } from "./support/test-objects.ts";
 
 const day = 86_400_000;
 const never = () => new Promise<never>(() => {});

@@ -4,6 +4,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { type Deadline, Events, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
+import { remoteObjects } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import { remoteQueues } from "@coterie/queue/remote";
 import type { Link } from "@coterie/service-kit/remote";
@@ -20,9 +21,9 @@ import type {
   ReadyOptions,
   TransferOptions,
 } from "../cluster.ts";
+import { ClusterObjects } from "../cluster-objects.ts";
 import { remoteTokens, type Tokens } from "../gateway/tokens.ts";
 import { closeServices, deadlineOf, defaultWaitMs, openServices, timeToClose } from "../handle.ts";
-import { ClusterObjects } from "../node/cluster-objects.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { onlyOnNodes } from "./client-host.ts";
 
@@ -46,7 +47,7 @@ export class ClusterClient implements ClusterHandle {
     this.tokens = remoteTokens(link);
     this.#link = link;
     this.#options = options;
-    this.#objects = new ClusterObjects(host);
+    this.#objects = new ClusterObjects((...args) => remoteObjects(host, link, ...args));
   }
 
   #begin(wait: Wait, defaultMs: number = defaultWaitMs): Deadline {

@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { coordinationMethods } from "@coterie/coordination/remote";
 import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
+import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
 import { queuesMethods } from "@coterie/queue/remote";
 import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
@@ -47,7 +48,9 @@ export class NodeGateway implements Disposable {
         queues: async (gateway, wait) =>
           queuesMethods(gateway, await cluster.queues(wait), { guard: guardReservedQueues }),
         cluster: async () => clusterMethods(parts),
-        store: async (gateway, wait) => storeMethods(gateway, await cluster.store(wait)),
+        store: async (gateway, wait) =>
+          storeMethods(gateway, await cluster.store(wait), { prefixes: objectKeysOf }),
+        objects: async (gateway, wait) => objectsMethods(gateway, await cluster.store(wait)),
         coordination: async (gateway, wait) => coordinationMethods(gateway, await cluster.coordination(wait)),
       },
     });

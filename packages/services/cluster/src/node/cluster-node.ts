@@ -13,7 +13,8 @@ import {
   TimeoutError,
   type Wait,
 } from "@coterie/host";
-import type { Definitions, Objects } from "@coterie/objects";
+import { createObjects, type Definitions, type Objects } from "@coterie/objects";
+import { reachClients } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/service-kit/node";
@@ -33,6 +34,7 @@ import type {
   ServiceName,
   TransferOptions,
 } from "../cluster.ts";
+import { ClusterObjects } from "../cluster-objects.ts";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { ClusterMemberError } from "../errors.ts";
 import { localAccess } from "../gateway/authenticate.ts";
@@ -43,7 +45,6 @@ import type { GatewaySettings } from "../gateway/token-options.ts";
 import { type Tokens, tokensThrough } from "../gateway/tokens.ts";
 import { closeServices, deadlineOf, defaultWaitMs, openServices, timeToClose } from "../handle.ts";
 import type { VotingOptions } from "../options.ts";
-import { ClusterObjects } from "./cluster-objects.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfNoLeader } from "./first-start.ts";
@@ -116,7 +117,8 @@ export class ClusterNode implements ClusterHandle {
       damagedLogs.discard(raft, group, error, record.inspect().members.all);
     const checkDocuments = (): Promise<void> => damagedLogs.checkDocuments(record.inspect().members.all);
     this.#services = new Services({ host, raft, groups, options, peers, discard, checkDocuments });
-    this.#objects = new ClusterObjects(host);
+    reachClients(host, peers);
+    this.#objects = new ClusterObjects((...args) => createObjects(host, ...args));
     this.#keeper = new MemberKeeper({
       ...{ host, membership, groups, version, log },
       settings: { votersMax, steadyMs, replaceAfterMs, forgetAfterMs: 10 * replaceAfterMs },

@@ -50,6 +50,9 @@ export type Verdict =
 export type Response = Verdict & { readonly session: string; readonly attempt: number };
 export type Message = Request | Probe | Response;
 
+export const isResponse = (message: Message): message is Response =>
+  message.kind !== "call" && message.kind !== "probe";
+
 const isText = (value: unknown): boolean => typeof value === "string";
 const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
 

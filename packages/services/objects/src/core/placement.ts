@@ -1,7 +1,8 @@
 import { Rendezvous } from "@coterie/hashing";
+import { isClient } from "./addresses.ts";
 import { fingerprint } from "./fingerprint.ts";
 
-/** A node that runs objects, as it has registered itself in the store. */
+/** A node or a client that runs objects, as it has registered itself in the store. */
 export interface Member {
   readonly id: string;
   /** Differs after each start of the node. */
@@ -15,20 +16,35 @@ export interface Member {
   readonly held: ReadonlySet<string>;
   /** `held` accounts for all nodes that have registered up to this revision. Infinite for a release that holds nothing. */
   readonly seen: number;
+  /** Earlier releases cannot call the objects of a client. */
+  readonly reachesClients?: true;
 }
 
 export const holdOf = (type: string, name: string): string => fingerprint(`${type}/${name}`);
 
-/** Earlier releases read only `session` and `versions`, so a node that leaves has its types in another field. */
-export function encodeMember({ session, versions, workflows, isLeaving, held, seen }: Member): string {
+/**
+ * Earlier releases read only `session` and `versions`. So a node that leaves has its types in another field. A client has its
+ * session in another field, so that they ignore it.
+ */
+export function encodeMember(member: Member): string {
+  const { id, session, versions, workflows, isLeaving, held, seen, reachesClients } = member;
   const types = isLeaving ? { versions: [], leaving: [...versions] } : { versions: [...versions] };
-  return JSON.stringify({ session, ...types, workflows: [...workflows], held: [...held], seen });
+  const own = isClient(id) ? { client: session } : { session };
+  return JSON.stringify({
+    ...own,
+    ...types,
+    workflows: [...workflows],
+    held: [...held],
+    seen,
+    reachesClients,
+  });
 }
 
 /** Returns undefined for a value that no node has written. */
 export function decodeMember(id: string, text: string): Member | undefined {
   try {
-    const { session, versions, leaving, workflows, held, seen = Number.POSITIVE_INFINITY } = JSON.parse(text);
+    const { client, session = client, reachesClients, ...rest } = JSON.parse(text);
+    const { versions, leaving, workflows, held, seen = Number.POSITIVE_INFINITY } = rest;
     if (typeof session !== "string") return undefined;
     return {
       id,
@@ -38,6 +54,7 @@ export function decodeMember(id: string, text: string): Member | undefined {
       isLeaving: leaving !== undefined,
       held: new Set(held),
       seen,
+      ...(reachesClients && { reachesClients: true }),
     };
   } catch {
     return undefined;
@@ -53,6 +70,8 @@ interface Offer {
   /** By the lowest version that may run the object. */
   readonly hashings: Map<number, Rendezvous | undefined>;
 }
+
+const hashingsMax = 64;
 
 /** Selects the node of each object. Nodes may disagree for a moment, which costs time but never safety. */
 export class Placement {
@@ -80,6 +99,15 @@ export class Placement {
     return this.#offerOf(type).isWorkflow;
   }
 
+  /** Whether nodes have this type, and all of them say that it is no workflow. Earlier releases do not say. */
+  isPlainObject(type: string): boolean {
+    const { members } = this.#offerOf(type);
+    return (
+      members.length > 0 &&
+      members.every(({ workflows, seen }) => Number.isFinite(seen) && !workflows.has(type))
+    );
+  }
+
   /** The node that runs an object now, among the nodes that have at least this version of its type. */
   owner(type: string, name: string, version: number): Member | undefined {
     if (this.#holders.length === 0) return this.home(type, name, version);
@@ -94,6 +122,8 @@ export class Placement {
   /** The node that runs an object once no node holds it. */
   home(type: string, name: string, version: number): Member | undefined {
     const offer = this.#offerOf(type);
+    // A client chooses the version of its calls.
+    if (offer.hashings.size > hashingsMax) offer.hashings.clear();
     if (!offer.hashings.has(version)) offer.hashings.set(version, hashingOf(offer, type, version));
     const hashing = offer.hashings.get(version);
     return hashing && this.members.get(hashing.owner(`${type}/${name}`));
@@ -122,6 +152,9 @@ function hashingOf(offer: Offer, type: string, version: number): Rendezvous | un
     members.filter(({ versions }) => versions.get(type)! >= lowest);
   let able = from(offer.members, lowestOf(offer, version));
   if (able.some(({ isLeaving }) => !isLeaving)) able = able.filter(({ isLeaving }) => !isLeaving);
+  // A node that does not see clients must choose the same owner as the others.
+  const nodes = able.filter(({ id }) => !isClient(id));
+  if (nodes.length > 0 && offer.members.some(({ reachesClients }) => !reachesClients)) able = nodes;
   if (offer.isWorkflow) able = from(able, newestOf(able, type));
   return able.length === 0 ? undefined : new Rendezvous(able.map(({ id }) => id));
 }

@@ -68,12 +68,29 @@ export function decodeRecord(text: string): ObjectRecord {
   const end = text.indexOf("\n");
   try {
     const { format: found, ...head } = JSON.parse(end < 0 ? text : text.slice(0, end));
-    if (found === format) return { h: empty, base: 0, ...head, state: end < 0 ? null : text.slice(end + 1) };
+    const record = { h: empty, base: 0, ...head, state: end < 0 ? null : text.slice(end + 1) };
+    if (found === format && isRecord(record)) return record;
   } catch {
     // Reported below.
   }
   throw new ObjectVersionError(
     "The record of this object has an unknown format. Update @coterie/objects, and do not write keys under its prefix.",
+  );
+}
+
+const isNumbers = (values: readonly unknown[], length: number): boolean =>
+  Array.isArray(values) && values.length === length && values.every(Number.isFinite);
+
+/** A client writes records itself, and a malformed one must not stop the node that reads it. May throw. */
+function isRecord(record: ObjectRecord): boolean {
+  const { version, alarm, retry, purgeAt, base, sessions } = record;
+  return (
+    isNumbers([version, alarm ?? 0, purgeAt ?? 0, base, sessions.evicted], 5) &&
+    (retry === null || isNumbers(retry, 2)) &&
+    lists.every((list) => isNumbers(record[list], 3)) &&
+    sessions.open.every(({ calls }) =>
+      calls.every((call) => Array.isArray(call) && (call[1] === null || typeof call[1] === "string")),
+    )
   );
 }
 

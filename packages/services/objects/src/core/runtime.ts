@@ -1,10 +1,15 @@
 // What workflows and the node know of each other, beyond the public types.
 import { StoppedError } from "@coterie/host";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
+import { shareClass } from "./copies.ts";
 import type { Counters } from "./counters.ts";
 
 /** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
-export class InterruptedError extends StoppedError {}
+export class InterruptedError extends StoppedError {
+  static {
+    shareClass(InterruptedError, "InterruptedError");
+  }
+}
 
 /** What the node offers a run during one call. */
 export interface Runtime {

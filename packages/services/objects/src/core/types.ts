@@ -27,14 +27,13 @@ export function typesOf(definitions: Definitions): ReadonlyMap<string, ObjectTyp
   return new Map(Object.entries(definitions).map(([type, definition]) => [type, typeOf(type, definition)]));
 }
 
-function typeOf(type: string, definition: AnyDefinition): ObjectType {
+export const isTypeName = (type: unknown): boolean => typeof type === "string" && /^[\w.-]{1,64}$/.test(type);
+
+export function typeOf(type: string, definition: AnyDefinition): ObjectType {
   const demand = (holds: boolean, must: string): void => {
     if (!holds) throw new ObjectOptionError(`The type ${JSON.stringify(type)} must ${must}.`);
   };
-  demand(
-    /^[\w.-]{1,64}$/.test(type),
-    "have a name of 1 to 64 letters, digits, dots, hyphens and underscores",
-  );
+  demand(isTypeName(type), "have a name of 1 to 64 letters, digits, dots, hyphens and underscores");
   demand(
     isObject(definition) && isObject(definition.methods),
     "be a definition: pass { name: defineObject({ initial, methods }) }",

@@ -3,9 +3,10 @@ import { setMaxListeners } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Chosen } from "@coterie/host";
 import { callAuthorize, type Later } from "@coterie/node-kit/web-server";
-import { historyId, StoreLimitError } from "@coterie/store";
+import { historyId } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
 import type { Call, ChannelEvent, Invocation, Open, Problem, ToClient } from "../client/wire.ts";
+import { isNamed } from "../core/copies.ts";
 import type { BrowserMethods, Objects } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
 import { type Access, accessOf, checkedArguments, demandValidName, isSameAccess } from "./access.ts";
@@ -189,7 +190,7 @@ export class Channel {
     try {
       return await historyId(this.#parts.objects, { signal: this.#signal });
     } catch (error) {
-      if (!(error instanceof StoreLimitError)) throw error;
+      if (!isNamed(error, "StoreLimitError")) throw error;
       this.#parts.report(error, this.#open);
       return undefined;
     }

@@ -1,6 +1,6 @@
-import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
 import { GatewayError } from "../client/error.ts";
 import type { Problem } from "../client/wire.ts";
+import { isNamed } from "../core/copies.ts";
 import { MethodError, ObjectLimitError, ObjectVersionError } from "../errors.ts";
 import { REFUSED } from "./refused.ts";
 
@@ -15,11 +15,11 @@ export function problemOf(error: unknown): Problem {
   const mayCommit = (error as { readonly mayCommit?: unknown } | undefined)?.mayCommit === true;
   if (error instanceof MethodError && error.code === REFUSED)
     return { code: "refused", message: error.message };
-  if (error instanceof BusyError)
+  if (isNamed(error, "BusyError"))
     return { code: "busy", message: "The object is busy. Try again later.", mayCommit };
   if (error instanceof ObjectLimitError)
     return { code: "limit", message: "The call exceeds a limit of the object.", mayCommit };
-  if (error instanceof TimeoutError || error instanceof StoppedError || error instanceof ObjectVersionError)
+  if (isNamed(error, "TimeoutError", "StoppedError") || error instanceof ObjectVersionError)
     return { ...UNAVAILABLE, mayCommit };
   return { code: "internal", message: "The call has failed on the server.", mayCommit };
 }

@@ -25,7 +25,7 @@ import type { Committer } from "./committer.ts";
 import type { Handover } from "./handover.ts";
 import type { Parts } from "./parts.ts";
 import type { Quarantine } from "./quarantine.ts";
-import type { Registry } from "./registry.ts";
+import type { Ownership } from "./registry.ts";
 import type { Removals } from "./removals.ts";
 import { StoredObject } from "./stored-object.ts";
 import { Turn, type TurnParts } from "./turn.ts";
@@ -47,7 +47,7 @@ export interface Job {
 
 export interface ActivationParts extends Parts {
   readonly caller: Caller;
-  readonly registry: Registry;
+  readonly registry: Ownership;
   readonly committer: Committer;
   readonly removals: Removals;
   readonly handover: Handover;

@@ -1,11 +1,12 @@
 import { ChangeWaiter, type ClockJumps } from "@coterie/service-kit";
-import { type Keys, type Page, StoreLimitError } from "@coterie/store";
-import { type Due, dueKey, dueValue, ObjectKeys, parseDue } from "../core/keys.ts";
+import { StoreLimitError } from "@coterie/store";
+import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/keys.ts";
 import type { Activations } from "./activations.ts";
 import type { Committer } from "./committer.ts";
 import type { Parts } from "./parts.ts";
 import type { Quarantine } from "./quarantine.ts";
 import type { Registry } from "./registry.ts";
+import type { DuePage } from "./wiring.ts";
 
 /** The index is read at least this often, to notice steps of the wall clock and alarms that other nodes have set. */
 const pollMs = 1_000;
@@ -13,7 +14,6 @@ const pollMs = 1_000;
 const restFactor = 100;
 const wholeEveryMsMax = 10_000;
 const runningMax = 256;
-const pageSize = 64;
 /** An object may move between the count of an attempt and its start, so fewer lost attempts prove nothing. */
 const lostAttemptsMin = 3;
 
@@ -75,22 +75,20 @@ export class Alarms {
 
   /** Returns the time of the first entry that is not due yet, if that is soon. */
   async #startDue(): Promise<number> {
-    const { host, store, options, stopped, jumps, activations } = this.#parts;
+    const { host, wiring, options, stopped, jumps, activations } = this.#parts;
     // An alarm that fires by a wrong clock would also set its successor by that clock.
     if (jumps?.isInDoubt()) return Number.POSITIVE_INFINITY;
     const [now, began] = [Math.max(0, Math.floor(host.clock.wall())), host.clock.now()];
     const from = began >= this.#wholeAt ? 0 : Math.min(this.#from, now);
     const keyAt = (at: number): string => dueKey(options.prefix, this.#type, at);
     this.#from = now;
-    let rest: Keys | null = { from: keyAt(from), to: keyAt(now + pollMs) };
+    let rest: KeyRange | null = { from: keyAt(from), to: keyAt(now + pollMs) };
     for (let isFirst = true; rest !== null && !stopped.aborted; isFirst = false) {
-      // The index is only a hint, because the object checks its own record. So this node's copy is good enough.
-      const page: Page = await store.range(rest, { limit: pageSize, consistency: "stale" });
+      const page: DuePage = await wiring.readDue(this.#type, rest);
       if (isFirst && from === 0)
         this.#wholeAt =
           began + Math.min(wholeEveryMsMax, Math.max(pollMs, restFactor * (host.clock.now() - began)));
-      for (const entry of page.entries) {
-        const due = parseDue(options.prefix, entry);
+      for (const due of page.dues) {
         if (due.at > now) return due.at;
         while (this.#running.size >= runningMax && !stopped.aborted) await this.#ends.next([stopped]);
         if (this.#running.has(due.name)) this.#skipped.set(due.name, due.at);

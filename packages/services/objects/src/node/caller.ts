@@ -11,6 +11,7 @@ import { timeoutMsMax } from "../options.ts";
 import { checkCall } from "./checks.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
+import { canStandIn, isReading, standInAddress, standInMember } from "./stand-in.ts";
 
 /** The method from which a call is made. */
 export interface Origin {
@@ -25,20 +26,24 @@ export interface Origin {
   onCall(result: Promise<unknown>, withdraw: () => void): void;
 }
 
+type Target = Pick<Member, "id" | "session">;
+
 interface Call
-  extends Pick<
-    Request,
-    "number" | "since" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain"
-  > {
+  extends Pick<Request, "number" | "type" | "name" | "method" | "values" | "id" | "ageMs" | "chain"> {
   readonly object: string;
   /** The length of the arguments. */
   readonly length: number;
   readonly deadline: number;
   readonly origin: Origin | undefined;
+  /** From this time on, the process stores the call itself instead of waiting for a worker. Undefined if it cannot. */
+  readonly standInAt: number | undefined;
+  since: number;
+  /** How often the call has begun anew, because its `since` was too old. */
+  restarts: number;
   startBy: number | undefined;
   version: number;
   /** The node that has the current attempt; undefined between attempts. */
-  target: Member | undefined;
+  target: Target | undefined;
   attempt: number;
   tries: number;
   /** Whether an earlier attempt may have had an effect, or may still have one. */
@@ -46,7 +51,7 @@ interface Call
   /** When the current attempt was sent. */
   sentAt: number;
   /** The nodes that have failed while they had an attempt. */
-  lostWith: readonly Member[];
+  lostWith: readonly Target[];
   /** Whether the latest probe has found that the object belongs on another node. */
   isMisplaced: boolean;
   isWithdrawn: boolean;
@@ -59,6 +64,9 @@ const tickMs = 10;
 const chainMax = 32;
 /** A method that ends its process must not be tried on one node after another. */
 const lostAttemptsMax = 3;
+/** A worker that was killed stays in the list until its lease ends. */
+const workerPatienceMs = 2_000;
+const restartsMax = 3;
 
 /** Sends the calls of this node to the nodes of their objects, and retries them until they have an outcome. */
 export class Caller {
@@ -96,10 +104,7 @@ export class Caller {
   demandObject(type: string, name: string): number {
     const { types } = this.#parts;
     const known = types.get(type);
-    if (known === undefined)
-      throw new UnknownMethodError(
-        `There is no type ${String(type).slice(0, 100)}. The types are: ${[...types.keys()].join(", ")}.`,
-      );
+    if (known === undefined) throw unknownType(type, types.keys());
     demandName(name);
     return known.version;
   }
@@ -107,7 +112,7 @@ export class Caller {
   /** The lowest version that may run a call. A type that only other nodes define can be called too. */
   #versionFor(type: string, name: string, method: string): number {
     const { types } = this.#parts;
-    if (!types.has(type) && this.#registry.knows(type)) {
+    if (!types.has(type) && (this.#registry.knows(type) || this.#registry.isStale)) {
       demandName(name);
       return 1;
     }
@@ -124,7 +129,7 @@ export class Caller {
     options: CallOptions = {},
     origin?: Origin,
   ): Promise<unknown> {
-    const { host, store, stopped, counters, options: settings } = this.#parts;
+    const { host, stopped, counters, options: settings } = this.#parts;
     const version = this.#versionFor(type, name, method);
     checkCall(method, args, options);
     const values = [
@@ -150,6 +155,8 @@ export class Caller {
       );
     const timeoutMs = Math.min(options.timeoutMs ?? settings.timeoutMs, timeoutMsMax);
     const number = ++this.#numbers;
+    const mayStandIn =
+      settings.runs === false && this.#parts.types.get(type)?.workflow && canStandIn(method, values);
     const call: Call = {
       number,
       type,
@@ -162,7 +169,9 @@ export class Caller {
       version,
       id: options.id ?? origin?.idOf(JSON.stringify([object, method, values])),
       ageMs: options.ageMs,
-      since: Math.max(store.revision, this.#revision, this.#registry.revision),
+      since: this.#since,
+      restarts: 0,
+      standInAt: mayStandIn ? host.clock.now() + Math.min(workerPatienceMs, timeoutMs / 2) : undefined,
       deadline: host.clock.now() + timeoutMs,
       origin,
       startBy: origin?.startBy,
@@ -188,16 +197,46 @@ export class Caller {
     return resultOf(outcome);
   }
 
+  get #since(): number {
+    return Math.max(this.#parts.store.revision, this.#revision, this.#registry.revision);
+  }
+
+  #ownerOf({ type, name, version, standInAt }: Call): Target | undefined {
+    const { host, session } = this.#parts;
+    if (this.#registry.isStale) return undefined;
+    const owner = this.#registry.placement.owner(type, name, version);
+    return standInAt === undefined || (owner && host.clock.now() < standInAt)
+      ? owner
+      : standInMember(session);
+  }
+
+  /** In a process that runs no objects, the list of nodes may show only now that a call has the wrong type. */
+  #wrongType({ type }: Call): Error | undefined {
+    const { types, options } = this.#parts;
+    const registry = this.#registry;
+    if (options.runs !== false || registry.isStale) return undefined;
+    if (!types.has(type)) return registry.knows(type) ? undefined : unknownType(type, types.keys());
+    if (!types.get(type)!.workflow || !registry.placement.isPlainObject(type)) return undefined;
+    return new UnknownMethodError(`The type ${type} is not a workflow in the processes that run it.`);
+  }
+
   #try(call: Call): void {
     const { host, session, counters } = this.#parts;
-    const { number, since, type, name, method, values, id, ageMs, chain, version, isRetry } = call;
     if (call.isWithdrawn) return this.#refuse(call, withdrawn(call));
+    if (call.tries === 0) {
+      const error = this.#wrongType(call);
+      if (error) return this.#refuse(call, error);
+      call.since = this.#since;
+    }
+    const { number, since, type, name, method, values, id, ageMs, chain, version } = call;
     const now = host.clock.now();
     call.isMisplaced = false;
     call.sentAt = now;
-    call.target = this.#registry.placement.owner(type, name, version);
+    call.target = this.#ownerOf(call);
     this.#checkAt(call, now + probeMs);
     if (call.target === undefined) return;
+    // A stand-in need not store the outcome of a read, and its token may not allow that.
+    const isRetry = call.isRetry && !(call.target.id === standInAddress && isReading(method));
     if (call.tries++ > 0) counters.retries++;
     const attempt = ++this.#attempts;
     call.attempt = attempt;
@@ -233,7 +272,7 @@ export class Caller {
     else this.#refuse(call, withdrawn(call));
   }
 
-  #probe({ attempt, isWithdrawn }: Call, target: Member): void {
+  #probe({ attempt, isWithdrawn }: Call, target: Target): void {
     this.#send(target.id, {
       kind: "probe",
       session: this.#parts.session,
@@ -255,9 +294,10 @@ export class Caller {
   }
 
   /** Only the response to the current attempt counts, because an earlier attempt does not know of the later ones. */
-  receive(response: Response): void {
+  receive(response: Response, from?: string): void {
     const call = this.#byAttempt.get(response.attempt);
     if (call === undefined || response.session !== this.#parts.session) return;
+    if (from !== undefined && from !== call.target?.id) return;
     const mayBeLate = response.kind === "rejected" && call.startBy !== undefined && call.origin!.hasSucceeded;
     if (mayBeLate && errorOf(response.outcome) instanceof TimeoutError) {
       call.startBy = undefined;
@@ -265,6 +305,12 @@ export class Caller {
       return this.#try(call);
     }
     if (response.kind === "done") this.#revision = Math.max(this.#revision, response.revision);
+    if (response.kind === "done" && this.#mayRestart(call, response.outcome)) {
+      call.since = this.#since;
+      call.restarts++;
+      this.#giveUpAttempt(call, false);
+      return this.#try(call);
+    }
     if (response.kind === "done" || (response.kind === "rejected" && !call.isRetry)) {
       this.#end(call.number);
       this.#waiting.answer(call.number, response.outcome);
@@ -283,6 +329,15 @@ export class Caller {
       this.#checkAt(call, this.#parts.host.clock.now() + Math.min(probeMs, tickMs * 2 ** (call.tries - 1)));
   }
 
+  /**
+   * A client does not hear of every revision, so a busy object may take its new call for one that it has forgotten. If no earlier
+   * attempt can have had an effect, the call may begin anew.
+   */
+  #mayRestart({ isRetry, since, restarts }: Call, outcome: Outcome): boolean {
+    if (isRetry || restarts >= restartsMax || !isFailure(outcome) || since >= this.#since) return false;
+    return errorOf(outcome) instanceof OutcomeUnknownError;
+  }
+
   #giveUpAttempt(call: Call, mayCommit: boolean): void {
     this.#byAttempt.delete(call.attempt);
     call.target = undefined;
@@ -293,9 +348,10 @@ export class Caller {
   onPlacement(): void {
     const { host, options, session } = this.#parts;
     const { members } = this.#registry.placement;
-    const isListed = (member: Member): boolean => members.get(member.id)?.session === member.session;
+    const isListed = ({ id, session }: Target): boolean =>
+      id === standInAddress || members.get(id)?.session === session;
     // An overloaded cluster loses many leases at once, and its nodes come back. That says nothing about the call.
-    const hasFailed = ({ sentAt }: Call, target: Member): boolean =>
+    const hasFailed = ({ sentAt }: Call, target: Target): boolean =>
       target.session !== session &&
       (members.has(target.id) || host.clock.now() - sentAt >= options.leaseMs / 2);
     for (const call of this.#calls.values()) {
@@ -343,8 +399,10 @@ export class Caller {
         // A node that is listed but unreachable keeps the call only while it is the owner. It has until the next probe to
         // tell all nodes that it holds the object.
         const wasMisplaced = call.isMisplaced;
-        call.isMisplaced = this.#registry.placement.owner(call.type, call.name, call.version)?.id !== id;
-        if (call.target && call.isMisplaced && wasMisplaced) this.#giveUpAttempt(call, true);
+        const owner = this.#ownerOf(call)?.id;
+        call.isMisplaced = owner !== id && id !== standInAddress;
+        if (call.target && call.isMisplaced && (wasMisplaced || owner === standInAddress))
+          this.#giveUpAttempt(call, true);
       }
       if (call.dueAt <= now) this.#try(call);
       next = Math.min(next, call.dueAt);
@@ -366,8 +424,12 @@ export class Caller {
       return new ObjectVersionError(
         `The state of ${object} has version ${version}, and no running node has that version. Start a node with the newer code.`,
       );
+    const hasNoWorker = !this.#registry.isStale && this.#registry.placement.newest(type) === 0 && !target;
+    const hint = hasNoWorker
+      ? `No running process defines ${type}. Start one that does.`
+      : "Are most voters up?";
     return new TimeoutError(
-      `The call of ${method} on ${object} had no result within ${timeoutMs} ms. Are most voters up?`,
+      `The call of ${method} on ${object} had no result within ${timeoutMs} ms. ${hint}`,
       { mayCommit },
     );
   }
@@ -393,6 +455,12 @@ export class Caller {
         }),
     );
   }
+}
+
+function unknownType(type: string, known: Iterable<string>): Error {
+  return new UnknownMethodError(
+    `There is no type ${String(type).slice(0, 100)}. The types are: ${[...known].join(", ")}.`,
+  );
 }
 
 function demandSuccess(outcome: Outcome): Outcome {

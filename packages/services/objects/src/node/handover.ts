@@ -3,7 +3,7 @@ import type { ObjectKeys } from "../core/keys.ts";
 import { holdOf } from "../core/placement.ts";
 import { InterruptedError, type Runtime } from "../core/runtime.ts";
 import type { Parts } from "./parts.ts";
-import type { Registry } from "./registry.ts";
+import type { Ownership } from "./registry.ts";
 
 /** An object that runs a method, a commit or background work on this node. */
 export interface ActiveObject {
@@ -24,11 +24,11 @@ interface Hold {
 /** Keeps an object on this node while it has running work, although it belongs on another node now. */
 export class Handover {
   readonly #parts: Parts;
-  readonly #registry: Registry;
+  readonly #registry: Ownership;
   readonly #holds: Map<ActiveObject, Hold> = new Map();
   #cancelPublish: Cancel | undefined;
 
-  constructor(parts: Parts, registry: Registry) {
+  constructor(parts: Parts, registry: Ownership) {
     this.#parts = parts;
     this.#registry = registry;
   }

@@ -1,4 +1,5 @@
 // Earlier releases kept the record of a deleted object for ever if the object had sent a broadcast. Every run sends one.
+import { isClient } from "../core/addresses.ts";
 import { dataPrefix, keysOf, sweptKey } from "../core/keys.ts";
 import { decodeRecord, dueAt, hasState } from "../core/record.ts";
 import type { Parts } from "./parts.ts";
@@ -15,7 +16,7 @@ export async function sweepLeftovers(parts: Parts, registry: Registry, removals:
   const { host, store, options, stopped: signal } = parts;
   const { prefix } = options;
   if (await store.get(sweptKey(prefix), { signal, consistency: "stale" })) return true;
-  const members = [...registry.placement.members.values()];
+  const members = [...registry.placement.members.values()].filter(({ id }) => !isClient(id));
   if (!registry.isListed || members.some(({ id, seen }) => id < host.id || !Number.isFinite(seen)))
     return false;
   let failure: { readonly error: unknown } | undefined;

@@ -1,10 +1,9 @@
-import { murmur3 } from "@coterie/hashing";
 import {
-  type Channel,
+  type Cancel,
+  type Chosen,
   chooseOptions,
   endsWithin,
   type Host,
-  jsonCodec,
   nextOpening,
   StoppedError,
   type Wait,
@@ -12,11 +11,12 @@ import {
 } from "@coterie/host";
 import { ChangeWaiter, ClockJumps } from "@coterie/service-kit";
 import type { Store } from "@coterie/store";
+import { isClient, sessionOf } from "../core/addresses.ts";
 import { Counters } from "../core/counters.ts";
 import { type Due, ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
-import { isMessage, type Message } from "../core/messages.ts";
+import { isResponse, type Message } from "../core/messages.ts";
 import { hasState } from "../core/record.ts";
-import { typesOf } from "../core/types.ts";
+import { type ObjectType, typesOf } from "../core/types.ts";
 import type {
   CallOptions,
   Definitions,
@@ -39,26 +39,27 @@ import type { Parts } from "./parts.ts";
 import { Quarantine } from "./quarantine.ts";
 import { Registry } from "./registry.ts";
 import { Removals } from "./removals.ts";
-import { StrandedAlarms } from "./stranded.ts";
+import { AnyWorkflow, isReading, standInAddress, standInOwnership, standInType } from "./stand-in.ts";
+import { checkEveryMs, StrandedAlarms } from "./stranded.ts";
 import { stubOf } from "./stub.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { limitedWarnings } from "./warnings.ts";
+import type { Port, Wiring } from "./wiring.ts";
 
 /** After the grace period, a node that closes waits this long for its last calls, and as long again for the store. */
 const closeMs = 1_000;
-const checkEveryMs = 10_000;
 
-/**
- * Starts the objects of this node. Resolves once the node is registered in the store, so a majority must be up: `signal` and
- * `timeoutMs` limit that wait. Throws `ObjectOptionError`, `ObjectValueError` and the store's errors.
- */
-export async function createObjects<Types extends Definitions>(
-  host: Host,
-  store: Store,
-  definitions: Types,
-  options: ObjectsOptions & Pick<Wait, "signal"> = {},
-): Promise<Objects<Types>> {
-  return ObjectsNode.start(host, store, definitions, options);
+/** `drainObjects` may come from another copy of this package than the objects. */
+const nodeKey: unique symbol = Symbol.for("coterie.objects.node");
+
+export interface Setup {
+  readonly wire: (host: Host, store: Store, prefix: string, wait: Wait) => Wiring | Promise<Wiring>;
+  /** Replaces the default of the option. */
+  readonly leaseMs?: number;
+  /** Whether every name of a type stands for a workflow. */
+  readonly isForAnyWorkflow?: boolean;
+  /** In a test, methods see these as `object.objects`. */
+  readonly testObjects?: Objects;
 }
 
 /**
@@ -67,9 +68,9 @@ export async function createObjects<Types extends Definitions>(
  */
 export async function drainObjects(objects: Pick<Objects, "stopped">, wait: Wait = {}): Promise<void> {
   checkWait("drainObjects", wait);
-  if (!(objects instanceof ObjectsNode))
+  if (!(objects as { [nodeKey]?: true } | undefined)?.[nodeKey])
     throw new ObjectOptionError("drainObjects takes what createObjects or cluster.objects resolves with.");
-  return objects.drain(wait);
+  return (objects as ObjectsNode<Definitions>).drain(wait);
 }
 
 export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
@@ -81,7 +82,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   readonly #parts: Parts;
   readonly #stopped: AbortController = new AbortController();
   readonly stopped: AbortSignal = this.#stopped.signal;
-  readonly #channel: Channel<Message>;
+  readonly #port: Port;
   readonly #registry: Registry;
   readonly #caller: Caller;
   readonly #alarms: Map<string, Alarms> = new Map();
@@ -89,59 +90,72 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   readonly #stranded: StrandedAlarms;
   readonly #removals: Removals;
   readonly #onFailed = (): void => this.stop(this.host.failed.reason);
+  #release: Cancel | undefined;
   #unmeasure: (() => void) | undefined;
   #drained: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
 
-  /** In a test, methods see `testObjects` as `object.objects`. */
   static async start<Types extends Definitions>(
     host: Host,
     store: Store,
     definitions: Types,
     given: ObjectsOptions & Pick<Wait, "signal">,
-    testObjects?: Objects,
+    setup: Setup,
   ): Promise<ObjectsNode<Types>> {
     if (typeof host?.clock?.now !== "function" || typeof store?.txn !== "function")
       throw new ObjectOptionError(
         "createObjects needs a host and the store that createStore resolves with: is an await missing?",
       );
     checkWait("createObjects", given, Object.keys(objectsTable));
-    const { signal, ...options } = given;
-    const node = new ObjectsNode(host, store, definitions, options, testObjects);
+    const { signal, leaseMs = setup.leaseMs, ...rest } = given;
+    const options = chooseOptions<ObjectsOptions>(
+      "createObjects",
+      { ...rest, leaseMs },
+      objectsTable,
+      ObjectOptionError,
+    );
+    const types = setup.isForAnyWorkflow
+      ? new AnyWorkflow((type) => ({ ...standInType(type, 1), version: 1 }))
+      : typesOf(definitions);
+    const wait = { signal, timeoutMs: options.timeoutMs };
+    const wiring = await setup.wire(host, store, options.prefix, wait);
+    if (options.runs) for (const type of types.keys()) wiring.demand("write", type);
+    const node = new ObjectsNode({ host, store, wiring, options }, definitions, types, setup);
     try {
-      await node.#registry.start({ signal, timeoutMs: options.timeoutMs ?? objectsTable.timeoutMs.default });
+      await node.#registry.start(wait);
     } catch (error) {
       node.stop(error);
       throw error;
     }
+    if (!options.runs || node.stopped.aborted) return node;
+    node.#release = wiring.hold();
     for (const alarms of node.#alarms.values()) void withoutContext(() => alarms.run());
-    void withoutContext(() => node.#keepStore());
+    if (!isClient(wiring.address)) void withoutContext(() => node.#keepStore());
     return node;
   }
 
   private constructor(
-    host: Host,
-    store: Store,
+    given: Pick<Parts, "host" | "store" | "wiring"> & { readonly options: Chosen<ObjectsOptions> },
     definitions: Types,
-    given: ObjectsOptions,
-    testObjects: Objects | undefined,
+    types: ReadonlyMap<string, ObjectType>,
+    { testObjects, isForAnyWorkflow }: Setup,
   ) {
-    const options = chooseOptions("createObjects", given, objectsTable, ObjectOptionError);
-    const types = typesOf(definitions);
+    const { host, store, wiring, options } = given;
     const start = nextOpening(host, "objects").number + 1;
     // The epoch repeats after a lost disk, so the wall clock and randomness are part of the session too.
     const random = host.random.fork(
       `objects/${host.id}/${host.epoch}/${start}/${host.clock.wall()}/${host.clock.now()}`,
     );
-    const session = `${random.uint32().toString(36)}-${random.uint32().toString(36)}`;
+    const session = sessionOf(
+      wiring.address,
+      `${random.uint32().toString(36)}-${random.uint32().toString(36)}`,
+    );
     const parts: Parts = {
       objects: testObjects ?? this,
-      host,
-      store,
+      ...given,
       types,
-      options,
       session,
-      isSharded: "store_groups_held" in store.metrics(),
+      isSharded: wiring.isSharded,
       counters: new Counters(),
       warn: limitedWarnings(host),
       stopped: this.#stopped.signal,
@@ -151,10 +165,12 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.store = store;
     this.prefix = options.prefix;
     this.#parts = parts;
-    this.#channel = host.transport.open(
-      `objects.${murmur3.string!(options.prefix, 0).toString(36)}`,
-      jsonCodec<Message>(),
-    );
+    Object.defineProperty(this, nodeKey, { value: true });
+    this.#port = wiring.openPort({
+      session,
+      runs: options.runs,
+      receive: (from, message) => this.#receive(from, message),
+    });
     const registry = new Registry(parts, () => this.#onPlacement());
     const caller = new Caller(parts, registry, (to, message) => this.#send(to, message));
     this.#registry = registry;
@@ -164,33 +180,34 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     const shared = { ...parts, registry, committer: new Committer(parts), quarantine: new Quarantine(parts) };
     this.activations = new Activations({
       ...shared,
+      ...(!options.runs && {
+        registry: standInOwnership,
+        types: new AnyWorkflow((type) => standInType(type, types.get(type)?.version ?? 1)),
+      }),
       caller,
       removals: this.#removals,
-      onDue: (type, at) => this.#alarms.get(type)!.wakeBy(at),
+      onDue: (type, at) => this.#alarms.get(type)?.wakeBy(at),
     });
     this.#subscriptions = new Subscriptions(parts);
     // The clock of a test jumps on purpose.
     const jumps = testObjects ? undefined : new ClockJumps(host.clock);
-    for (const type of types.keys())
+    for (const type of options.runs ? types.keys() : [])
       this.#alarms.set(type, new Alarms({ ...shared, activations: this.activations, jumps }, type));
-    this.#channel.receive((from, message) => {
-      if (isMessage(message)) this.#receive(from, message);
-    });
     host.failed.addEventListener("abort", this.#onFailed, { once: true });
-    if (options.prefix === objectsTable.prefix.default)
+    if (options.prefix === objectsTable.prefix.default && !isForAnyWorkflow)
       this.#unmeasure = host.measure?.("objects", () => this.#numbers());
   }
 
   #send(to: string, message: Message): void {
     if (this.#stopped.signal.aborted) return;
-    if (to === this.host.id) this.#receive(to, message);
-    else this.#channel.send(to, message);
+    if (to === standInAddress) this.#receive(to, message);
+    else this.#port.send(to, message);
   }
 
   #receive(from: string, message: Message): void {
-    if (message.kind === "call" || message.kind === "probe")
+    if (isResponse(message)) this.#caller.receive(message, from);
+    else if (this.#parts.options.runs || from === standInAddress)
       this.activations.receive(message, (response) => this.#send(from, response));
-    else this.#caller.receive(message);
   }
 
   #onPlacement(): void {
@@ -232,7 +249,25 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     args?: readonly unknown[],
     options?: CallOptions,
   ): Promise<unknown> {
-    return this.#caller.call(type, name, method, args, options);
+    const { wiring, options: settings } = this.#parts;
+    const call = (): Promise<unknown> => this.#caller.call(type, name, method, args, options);
+    if (this.stopped.aborted || (settings.runs && !isClient(wiring.address))) return call();
+    return this.#whileCalling(type, method, call);
+  }
+
+  /** Keeps the process running, and the list of nodes current. */
+  async #whileCalling(type: string, method: string, call: () => Promise<unknown>): Promise<unknown> {
+    const { wiring, options } = this.#parts;
+    wiring.demand(
+      isReading(method) && this.#parts.types.get(type)?.workflow ? "read" : "write",
+      String(type),
+    );
+    const releases = [wiring.hold(), options.runs ? undefined : this.#registry.use()];
+    try {
+      return await call();
+    } finally {
+      for (const release of releases) release?.();
+    }
   }
 
   subscribe<Type extends keyof Types & string>(
@@ -241,6 +276,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     options: SubscribeOptions = {},
   ): Subscription<MessageOf<Types[Type]>> {
     this.#caller.demandObject(type, name);
+    this.#parts.wiring.demand("read", type);
     checkWait("subscribe", options, ["after"]);
     if (options.after !== undefined && whole("after", options.after) < 0)
       throw new ObjectOptionError(`after must be at least 0, not ${options.after}.`);
@@ -253,6 +289,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     checkWait("list", options, ["after", "limit"]);
     const { after, limit = 100, signal, timeoutMs } = options;
     this.#caller.demandObject(type, after ?? "");
+    this.#parts.wiring.demand("read", type);
     demandLimit(limit);
     const prefix = typePrefix(this.prefix, type);
     const endOf = (name: string): string => new ObjectKeys(this.prefix, type, name).end;
@@ -299,7 +336,8 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     this.#caller.close(cause);
     this.activations.close();
     this.#subscriptions.close(reason);
-    this.#channel[Symbol.dispose]();
+    this.#port[Symbol.dispose]();
+    this.#release?.();
     this.#unmeasure?.();
   }
 
@@ -314,7 +352,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
   }
 
   async #drain({ signal, timeoutMs = this.#parts.options.graceMs }: Wait): Promise<void> {
-    if (this.stopped.aborted) return;
+    if (this.stopped.aborted || !this.#parts.options.runs) return;
     this.#registry.beginLeaving();
     await this.#waitWhile(() => this.activations.held > 0 && !signal?.aborted, timeoutMs);
     this.activations.interrupt();
@@ -322,10 +360,12 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
 
   /** The node stays registered for its last calls, because no other node may have their types. */
   async #close(): Promise<void> {
+    const release = this.#parts.wiring.hold();
     await this.drain({});
     await this.#waitWhile(() => this.activations.isBusy || this.#caller.size > 0, closeMs);
     await endsWithin(this.host.clock, this.#registry.leave(), { signal: this.stopped, timeoutMs: closeMs });
     this.stop();
+    release();
   }
 
   async #waitWhile(holds: () => boolean, timeoutMs: number): Promise<void> {

@@ -4,11 +4,13 @@ import type { Counters } from "../core/counters.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";
+import type { Wiring } from "./wiring.ts";
 
 /** What all parts of a node share. */
 export interface Parts {
   readonly host: Host;
   readonly store: Store;
+  readonly wiring: Wiring;
   /** Whether the store has several shards. A transaction moves all of its keys to one shard. */
   readonly isSharded: boolean;
   /** What the application uses. */

@@ -1,31 +1,49 @@
-import { type Cancel, errorText, sleep, type Wait } from "@coterie/host";
+import { type Cancel, errorText, sleep, type Wait, withoutContext } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { type Lease, StoreLimitError } from "@coterie/store";
-import { nodesPrefix } from "../core/keys.ts";
-import { decodeMember, encodeMember, type Member, Placement } from "../core/placement.ts";
+import { isClient } from "../core/addresses.ts";
+import { decodeMember, type Member, Placement } from "../core/placement.ts";
+import { restMs } from "../options.ts";
 import type { Parts } from "./parts.ts";
-import { fillReserve, withReserve } from "./reserve.ts";
+import { fillReserve } from "./reserve.ts";
+import type { Listing } from "./wiring.ts";
 
 const retryMs = 200;
 /** A node that joins waits at most this long for the other nodes to say which objects they hold. */
 const admissionMs = 2_000;
+/** With more members than this, nobody confirms a client, because every member would hear of every confirmation. */
+const confirmingMax = 16;
 
-/** Keeps this node registered in the store under a lease, and follows the list of all registered nodes. */
+/** What the objects in a process ask the registry. */
+export interface Ownership
+  extends Pick<Registry, "isLeaving" | "isListed" | "owns" | "takes" | "isHome" | "hold"> {
+  readonly placement: Pick<Placement, "members" | "isWorkflow" | "newest">;
+}
+
+/**
+ * Keeps this node registered in the store under a lease, and follows the list of all registered nodes. A process that runs no
+ * objects does not register, and follows the list only while it makes calls.
+ */
 export class Registry {
   /** It has this node's own entry as it is now, even if the store does not have it yet. */
   placement: Placement = new Placement(new Map());
-  /** The revision of this node's latest registration. */
-  revision = 0;
+  /** Whether the list is not followed at the moment, so that `placement` may be out of date. */
+  isStale = false;
   /** The wall clock when this node started, or when another node last went without leaving. Work may have been lost then. */
   disturbedAt: number;
   readonly #parts: Parts;
   readonly #onChange: () => void;
-  readonly #prefix: string;
   readonly #changes: ChangeWaiter;
   readonly #left: AbortController = new AbortController();
   /** The types that any node has had since this node started. */
   readonly #knownTypes: Set<string> = new Set();
   #own: Member;
+  /** The revision of this node's latest registration. */
+  #registered = 0;
+  /** In a process that runs no objects: ends the following of the list. */
+  #following: AbortController | undefined;
+  #users = 0;
+  #usedAt = 0;
   /** What the store has of `#own`. */
   #published: Member | undefined;
   #lease: Lease | undefined;
@@ -35,17 +53,17 @@ export class Registry {
   #admission: { readonly revision: number; readonly cancel: Cancel } | undefined;
 
   constructor(parts: Parts, onChange: () => void) {
-    const { host, session, types } = parts;
+    const { host, session, types, wiring } = parts;
     this.#parts = parts;
     this.#onChange = onChange;
-    this.#prefix = nodesPrefix(parts.options.prefix);
     this.#changes = new ChangeWaiter(host.clock);
     this.disturbedAt = host.clock.wall();
     this.#own = {
-      id: host.id,
+      id: wiring.address,
       session,
       versions: new Map([...types].map(([type, { version }]) => [type, version])),
       workflows: new Set([...types].flatMap(([type, { workflow }]) => (workflow ? [type] : []))),
+      ...(wiring.reachesClients && { reachesClients: true }),
       isLeaving: false,
       held: new Set(),
       seen: 0,
@@ -55,11 +73,44 @@ export class Registry {
 
   /** Resolves once this node is registered and knows the other nodes. Throws the store's errors. */
   async start(wait: Wait): Promise<void> {
+    if (!this.#parts.options.runs) {
+      await this.#read(wait);
+      this.isStale = true;
+      return;
+    }
     await this.#register(wait);
     await fillReserve(this.#parts, wait);
     await this.#read(wait);
-    void this.#follow();
+    void this.#follow(this.#parts.stopped, true);
     void this.#stayRegistered();
+  }
+
+  /** A revision that the store has reached. */
+  get revision(): number {
+    return Math.max(this.#registered, this.#parts.wiring.revision);
+  }
+
+  /** Follows the list in a process that runs no objects, until some time after the result is called. */
+  use(): Cancel {
+    this.#users++;
+    if (this.#following === undefined) {
+      this.#following = new AbortController();
+      const { signal } = this.#following;
+      withoutContext(() => void Promise.all([this.#follow(signal, false), this.#restWhenIdle(signal)]));
+    }
+    return () => {
+      this.#users--;
+      this.#usedAt = this.#parts.host.clock.now();
+    };
+  }
+
+  async #restWhenIdle(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts.host;
+    while (!signal.aborted && (this.#users > 0 || clock.now() < this.#usedAt + restMs))
+      await sleep(clock, restMs, signal).catch(() => {});
+    this.#following?.abort();
+    this.#following = undefined;
+    this.isStale = true;
   }
 
   get isLeaving(): boolean {
@@ -120,14 +171,13 @@ export class Registry {
   }
 
   async #register(wait: Wait): Promise<void> {
-    const { store, options } = this.#parts;
+    const { store, options, wiring } = this.#parts;
     if (this.#lease?.lost.aborted !== false)
       this.#lease = await store.lease({ ...wait, ttlMs: options.leaseMs });
     if (this.#left.signal.aborted) return this.leave();
     const own = this.#own;
-    const put = { put: this.#prefix + own.id, value: encodeMember(own), lease: this.#lease };
     this.#published = undefined;
-    this.revision = (await withReserve(this.#parts, { do: [put] }, wait)).revision;
+    this.#registered = await wiring.roster.register(own, this.#lease.id, wait);
     this.#published = own;
   }
 
@@ -137,7 +187,7 @@ export class Registry {
     let hasWarned = false;
     while (!signal.aborted) {
       const { lost } = this.#lease!;
-      const isListed = this.#seen < this.revision || this.isListed;
+      const isListed = this.#seen < this.#registered || this.isListed;
       if (isListed && !lost.aborted && this.#published === this.#own) {
         await this.#changes.next([signal, lost]);
         continue;
@@ -155,38 +205,33 @@ export class Registry {
   }
 
   async #read(wait: Wait): Promise<void> {
-    const { entries, revision } = await this.#parts.store.range({ prefix: this.#prefix }, wait);
-    const members = new Map<string, Member>();
-    for (const { key, value } of entries) this.#set(members, key, value);
-    const own = entries.find(({ key }) => key === this.#prefix + this.#own.id);
-    this.#show(members, revision, own?.revision ?? 0);
+    const listing = await this.#parts.wiring.roster.read(this.#seen, wait);
+    wait.signal?.throwIfAborted();
+    this.isStale = false;
+    this.#apply(listing);
   }
 
-  async #follow(): Promise<void> {
-    const { store, stopped: signal } = this.#parts;
-    for (let isCurrent = true; !signal.aborted; isCurrent = false) {
+  async #follow(signal: AbortSignal, isRead: boolean): Promise<void> {
+    const { roster } = this.#parts.wiring;
+    for (let isCurrent = isRead; !signal.aborted; isCurrent = false) {
       try {
         if (!isCurrent) await this.#read({ signal });
-        for await (const { key, entry, revision } of store.watch(
-          { prefix: this.#prefix },
-          { from: this.#seen + 1, signal },
-        )) {
-          const members = new Map(this.placement.members);
-          this.#set(members, key, entry?.value ?? "");
-          this.#show(members, revision, revision);
-        }
+        for await (const listing of roster.follow(this.#seen, signal)) this.#apply(listing);
       } catch {
         await this.#pause(signal);
       }
     }
   }
 
-  #set(members: Map<string, Member>, key: string, value: string): void {
-    const id = key.slice(this.#prefix.length);
-    const member = decodeMember(id, value);
-    if (member) members.set(id, member);
-    else members.delete(id);
-    for (const type of member?.versions.keys() ?? []) this.#knownTypes.add(type);
+  #apply({ isWhole, revision, entries }: Listing): void {
+    const members = new Map(isWhole ? [] : this.placement.members);
+    for (const { id, value } of entries) {
+      const member = decodeMember(id, value);
+      if (member) members.set(id, member);
+      else members.delete(id);
+      for (const type of member?.versions.keys() ?? []) this.#knownTypes.add(type);
+    }
+    this.#show(members, revision, entries.find(({ id }) => id === this.#own.id)?.revision ?? 0);
   }
 
   /** If this node is new in the list, it has joined at `ownRevision`. */
@@ -196,7 +241,10 @@ export class Registry {
       list.get(id)?.session === session;
     const joined = [...members.values()].filter((member) => !isIn(before, member));
     if (joined.some((member) => this.#isOwn(member))) this.#awaitAdmission(ownRevision);
-    if (joined.some((member) => !this.#isOwn(member))) this.#own = { ...this.#own, seen: revision };
+    const isConfirmed = (member: Member): boolean =>
+      members.size <= confirmingMax || !(isClient(member.id) || isClient(this.#own.id));
+    if (joined.some((member) => !this.#isOwn(member) && isConfirmed(member)))
+      this.#own = { ...this.#own, seen: revision };
     if ([...before.values()].some((member) => !member.isLeaving && !isIn(members, member)))
       this.disturbedAt = this.#parts.host.clock.wall();
     const joinedAt = this.#admission?.revision ?? 0;
@@ -228,6 +276,7 @@ export class Registry {
 
   #end(): void {
     this.#left.abort();
+    if (this.#parts.stopped.aborted) this.#following?.abort();
     this.#admit();
   }
 

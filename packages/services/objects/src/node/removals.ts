@@ -1,5 +1,6 @@
 import { Batcher } from "@coterie/service-kit";
 import type { Condition } from "@coterie/store";
+import { isClient } from "../core/addresses.ts";
 import { type ObjectKeys, removedKey } from "../core/keys.ts";
 import type { ObjectRecord } from "../core/record.ts";
 import {
@@ -55,11 +56,11 @@ export class Removals {
     return revision === 0 ? [key, "revision", "=", 0] : [key, "value", "<", sinceText(since)];
   }
 
-  /** Many new objects share one reading, as long as this node's copy has not changed. */
+  /** Many new objects share one reading, as long as this node's copy has not changed. A client cannot tell that. */
   #read(type: string): Promise<Stored> {
-    const { store, isSharded } = this.#parts;
+    const { store, isSharded, wiring } = this.#parts;
     const latest = this.#readings.get(type);
-    if (latest?.at === store.revision && !isSharded) return latest.stored;
+    if (latest?.at === store.revision && !isSharded && !isClient(wiring.address)) return latest.stored;
     const stored = this.#get(type);
     this.#readings.set(type, { at: store.revision, stored });
     stored.catch(() => this.#readings.delete(type));

@@ -1,9 +1,13 @@
 // A full store rejects a transaction whose puts make it larger, however much the transaction deletes. So the objects keep a
 // value in reserve. A transaction that must succeed shortens that value, and is then no larger on balance.
 import type { Wait } from "@coterie/host";
-import { type Step, StoreLimitError, type Txn, type TxnResult } from "@coterie/store";
+import { type Step, type Store, StoreLimitError, type Txn, type TxnResult } from "@coterie/store";
 import { reserveKey } from "../core/keys.ts";
-import type { Parts } from "./parts.ts";
+
+interface Parts {
+  readonly store: Store;
+  readonly options: { readonly prefix: string };
+}
 
 type Steps = readonly Step[];
 

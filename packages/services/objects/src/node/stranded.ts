@@ -3,6 +3,10 @@ import { parkedAt } from "../core/record.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
 
+type OwnParts = Pick<Parts, "host" | "store" | "stopped"> & { readonly options: { readonly prefix: string } };
+type Members = Pick<Registry, "isListed" | "placement">;
+
+export const checkEveryMs = 10_000;
 /** A node that restarts has this long to come back before its types count as missing. */
 const overdueMs = 10_000;
 /** For each type, only this many alarms are counted. */
@@ -14,12 +18,12 @@ export class StrandedAlarms {
   /** Alarms that are overdue, and whose type or version no running node has. */
   stranded = 0;
   parked = 0;
-  readonly #parts: Parts;
-  readonly #registry: Registry;
+  readonly #parts: OwnParts;
+  readonly #registry: Members;
   /** When the next warning about a type is due. */
   readonly #warnAt: Map<string, number> = new Map();
 
-  constructor(parts: Parts, registry: Registry) {
+  constructor(parts: OwnParts, registry: Members) {
     this.#parts = parts;
     this.#registry = registry;
   }
@@ -60,7 +64,7 @@ export class StrandedAlarms {
     this.#warnAt.set(type, host.clock.now() + repeatMs);
     const more = others.length > 0 ? ` and ${others.length} more` : "";
     host.warn?.(
-      `${type}/${first.name}${more} cannot continue, because no running node defines ${type} with version ${first.version} or higher. Start a node that does.`,
+      `${type}/${first.name}${more} cannot continue, because no running node defines ${type} with version ${first.version || 1} or higher. Start a node that does.`,
     );
   }
 }

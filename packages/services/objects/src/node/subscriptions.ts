@@ -1,6 +1,7 @@
-import { BusyError, StoppedError, TimeoutError, withoutContext } from "@coterie/host";
+import { BusyError, type Cancel, StoppedError, TimeoutError, withoutContext } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
-import type { Entry } from "@coterie/store";
+import type { Entry, Keys } from "@coterie/store";
+import { isClient } from "../core/addresses.ts";
 import { decode } from "../core/json.ts";
 import { dataPrefix, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
 import { decodeRecord, hasState, noRecord } from "../core/record.ts";
@@ -12,11 +13,15 @@ import type { Parts } from "./parts.ts";
 const bufferMax = 32;
 const retryMs = 200;
 
-/** Passes new broadcasts to the subscriptions of this node. One watch serves all of them, and runs only while there are any. */
+/**
+ * Passes new broadcasts to the subscriptions of this process. On a node, one watch serves all of them. A client watches each
+ * object, so that it hears nothing of the others. A watch runs only while it has subscriptions.
+ */
 export class Subscriptions {
   readonly #parts: Parts;
   readonly #byObject: Map<string, Set<Subscriber>> = new Map();
-  #watching: AbortController | undefined;
+  /** By the key of the object's record, or by the empty text for all objects. */
+  readonly #watches: Map<string, { readonly ending: AbortController; users: number }> = new Map();
   size = 0;
 
   constructor(parts: Parts) {
@@ -26,30 +31,44 @@ export class Subscriptions {
   subscribe(keys: ObjectKeys, options: SubscribeOptions): Subscription {
     if (this.#parts.stopped.aborted) throw new StoppedError("The objects of this node were closed.");
     options.signal?.throwIfAborted();
-    if (this.#watching === undefined) {
-      this.#watching = new AbortController();
-      const { signal } = this.#watching;
-      void withoutContext(() => this.#watch(signal));
-    }
+    const unwatch = this.#startWatch(isClient(this.#parts.wiring.address) ? keys.record : "");
     const subscribers = this.#byObject.get(keys.record) ?? new Set();
     const subscriber: Subscriber = new Subscriber(this.#parts, keys, options, () => {
       subscribers.delete(subscriber);
       if (subscribers.size === 0) this.#byObject.delete(keys.record);
-      if (--this.size > 0) return;
-      this.#watching?.abort();
-      this.#watching = undefined;
+      this.size--;
+      unwatch();
     });
     this.#byObject.set(keys.record, subscribers.add(subscriber));
     this.size++;
     return subscriber;
   }
 
-  async #watch(signal: AbortSignal): Promise<void> {
+  #startWatch(record: string): Cancel {
+    const watch = this.#watches.get(record) ?? { ending: new AbortController(), users: 0 };
+    const release = this.#parts.wiring.hold();
+    this.#watches.set(record, watch);
+    if (watch.users++ === 0) void withoutContext(() => this.#watch(record, watch.ending.signal));
+    return () => {
+      release();
+      if (--watch.users > 0) return;
+      this.#watches.delete(record);
+      watch.ending.abort();
+    };
+  }
+
+  async #watch(watched: string, signal: AbortSignal): Promise<void> {
     const { host, store, options } = this.#parts;
+    // An object's broadcasts directly follow its record.
+    const keys: Keys = watched
+      ? { from: watched, to: `${watched}c` }
+      : { prefix: dataPrefix(options.prefix) };
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       try {
-        const changes = store.watch({ prefix: dataPrefix(options.prefix) }, { signal });
-        if (!isFirst) for (const subscriber of this.#all()) subscriber.onGap();
+        const changes = store.watch(keys, { signal });
+        if (!isFirst)
+          for (const subscriber of watched ? (this.#byObject.get(watched) ?? []) : this.#all())
+            subscriber.onGap();
         for await (const { key, entry, previous } of changes) {
           const record = recordKeyOf(key);
           for (const subscriber of this.#byObject.get(record) ?? [])

@@ -96,7 +96,7 @@ export class Turn {
   changes(): Changes | undefined {
     const before = this.#before;
     const { initial } = this.#type;
-    const version = before.state !== null && this.#own.isRun() ? before.version : this.#type.version;
+    const version = (before.state !== null && this.#own.isRun() && before.version) || this.#type.version;
     const state = this.#state
       ? encode(this.#state.value, "The state", stateBytesMax)
       : (before.state ?? initial);

@@ -83,6 +83,8 @@ class Advance {
 
   async run(cancelNow: string | undefined): Promise<void> {
     const run = this.#run;
+    // A process without the workflow's code has stored this run.
+    if (run.turns === 0 && !hasEnded(run)) Object.assign(run, { version: this.#workflow.version });
     if (cancelNow !== undefined) this.#end({ thrown: new WorkflowCancelledError(cancelNow) });
     this.#steps.attempts.countLost();
     if (!this.#isCancelling) this.#parkIfExhausted();

@@ -3,42 +3,26 @@ import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, park, type Workflow } from "./advance.ts";
 import { backOff } from "./attempts.ts";
-import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
-import { after, checkName, eventsMax, shortened, storable, workflowTable } from "./limits.ts";
+import { after, workflowTable } from "./limits.ts";
+import {
+  cancel,
+  create,
+  type Driver,
+  sharedMethods,
+  start,
+  starts,
+  type WorkflowMethods,
+} from "./methods.ts";
 import {
   type Address,
   type HistoryItem,
   hasEnded,
-  isTurn,
-  keyOf,
   type OpenStep,
   type Outcome,
   type RunObject,
-  type RunState,
   type StoredRun,
 } from "./state.ts";
-import { describeStep } from "./steps.ts";
-import type { RunFunction, RunInfo, RunStatus, RunSummary, WorkflowOptions } from "./types.ts";
-
-/** The methods of a run's object. */
-export type WorkflowMethods<Input, Result> = {
-  /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
-  start(
-    object: RunObject,
-    ...input: undefined extends Input ? [input?: Input] : [input: Input]
-  ): Promise<boolean>;
-  /** Stores an event until the run waits for it. Returns false if the run has ended. */
-  send(object: RunObject, name: string, value?: unknown): Promise<boolean>;
-  /** Returns false if the run has ended or is cancelled already. With `force`, the run ends at once, without compensation. */
-  cancel(object: RunObject, reason?: string, options?: { readonly force?: boolean }): Promise<boolean>;
-  /** Lets a run that is parked after too many lost attempts try again. Returns false if it is not parked. */
-  resume(object: RunObject): Promise<boolean>;
-  /** Returns null if there is no run with this id. */
-  inspect(
-    object: RunObject,
-    options?: { readonly before?: number | undefined },
-  ): Promise<RunInfo<Result> | null>;
-};
+import type { RunFunction, RunStatus, WorkflowOptions } from "./types.ts";
 
 export type WorkflowDefinition<Input, Result> = ObjectDefinition<
   StoredRun,
@@ -47,8 +31,6 @@ export type WorkflowDefinition<Input, Result> = ObjectDefinition<
   RunStatus,
   Record<never, never>
 >;
-
-const inspectedStepsMax = 50;
 
 /** Defines a workflow. Register it like a type of object: each run is an object, whose name is the id of the run. */
 export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFaults>(
@@ -60,8 +42,13 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
 ): WorkflowDefinition<Input, Result> {
   const workflow = workflowOf(definition);
   const onAlarm = (object: RunObject): unknown => object.state.run && advance(object, workflow);
+  const driver: Driver = {
+    version: workflow.version,
+    advance: (object, cancelNow) => advance(object, workflow, cancelNow),
+    needsReplay: (object) => !isReplayed(object),
+  };
   const hooks: WorkflowHooks = {
-    starts: ["start", "_startChild"],
+    starts,
     onAlarmLost(object: RunObject, lostAttempts) {
       const { run } = object.state;
       if (run && !hasEnded(run))
@@ -73,7 +60,7 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
     ...{ [hooksKey]: hooks },
     initial: { run: null },
     version: workflow.version,
-    methods: { ...publicMethods(workflow), ...internalMethods(workflow) } as never,
+    methods: { ...sharedMethods(driver), ...internalMethods(workflow, driver) } as never,
     onAlarm,
   };
 }
@@ -94,81 +81,21 @@ function workflowOf(definition: WorkflowOptions & { readonly run: RunFunction<ne
   return { ...options, functions };
 }
 
-function publicMethods(workflow: Workflow): WorkflowMethods<unknown, unknown> {
-  return {
-    start: (object, input) => start(object, workflow, input),
-    async send(object, name, value) {
-      checkName(name, "The name of an event");
-      const run = existing(object);
-      if (hasEnded(run)) return false;
-      const item = object.items.add({ value: storable(value, `The value of event "${name}"`) });
-      const isAwaited =
-        run.status === "running" && run.open.some((step) => step.kind === "event" && step.name === name);
-      if (run.events.length >= eventsMax && !isAwaited)
-        throw new WorkflowUsageError(
-          `The run has not taken its last ${eventsMax} events. Send "${name}" again later.`,
-        );
-      run.events.push({ name, item, at: object.now });
-      await advance(object, workflow);
-      return true;
-    },
-    async cancel(object, reason = "The run was cancelled.", options = {}) {
-      if (typeof reason !== "string") throw new OptionError("The reason of a cancellation must be a string.");
-      const { force } = chooseOptions("cancel", options, { force: { default: false } });
-      return cancel(object, workflow, shortened(reason, 500), force);
-    },
-    async resume(object) {
-      const run = existing(object);
-      if (!run.isParked) return false;
-      run.isParked = undefined;
-      for (const step of run.open) step.lostAttempts = undefined;
-      await advance(object, workflow);
-      return true;
-    },
-    async inspect(object, { before } = {}) {
-      const { run } = object.state;
-      if (run === null) return null;
-      // A replay shows whether this node's code matches the history.
-      if (!hasEnded(run) && !isReplayed(object)) {
-        const { alarm } = object;
-        const wasBlocked = run.status === "blocked";
-        await advance(object, workflow);
-        if (wasBlocked && run.status === "blocked" && alarm !== null) object.setAlarm({ at: alarm });
-      }
-      const page = await object.items.page({ before, limit: inspectedStepsMax, newestFirst: true });
-      const first = page.at(-1)?.number ?? 0;
-      return {
-        ...summaryOf(object.name, run),
-        result: run.result,
-        steps: page
-          .toReversed()
-          .flatMap(({ value }) => (isTurn(value) && value.cause.type === "end" ? value.cause.step : [])),
-        before: first > run.inputItem + 1 ? first : undefined,
-        waitingFor: run.open
-          .slice(0, inspectedStepsMax)
-          .map((step) => ({ ...describeStep(run, step), until: step.until })),
-        events: run.events.map(({ name }) => name),
-      };
-    },
-  };
-}
-
-/** The methods that runs, tasks, `resultOf` and `listRuns` call. */
+/** The methods that runs and tasks call. */
 function internalMethods(
   workflow: Workflow,
+  driver: Driver,
 ): Record<string, (object: RunObject, ...args: never[]) => unknown> {
   return {
     _resume: async (object) => void (object.state.run && (await advance(object, workflow))),
-    _summary: ({ name, state: { run } }, withResult: boolean) =>
-      run && { ...summaryOf(name, run), result: withResult ? run.result : undefined },
     _startChild: async (object, parent: Address, { value }: Outcome) =>
-      void (await start(object, workflow, value, parent)),
+      void (await start(object, driver, value, parent)),
     async _cancelChild(object, parent?: Address) {
       // A cancellation can overtake the start. The child then exists as cancelled, tells its parent so, and the start does
       // nothing. Earlier releases do not name the parent.
       const isNew = object.state.run === null;
-      if (isNew) create(object, workflow, undefined, parent);
-      await cancel(object, workflow, "The parent no longer waits for this run.", isNew);
+      if (isNew) create(object, driver, undefined, parent);
+      await cancel(object, driver, "The parent no longer waits for this run.", isNew);
     },
     async _report(object, address: Address, outcome: Outcome) {
       const { run } = object.state;
@@ -205,64 +132,4 @@ function internalMethods(
 
 function stepAt({ state: { run } }: RunObject, { runKey, step }: Address): OpenStep | undefined {
   return run?.key === runKey ? run.open.find(({ number }) => number === step) : undefined;
-}
-
-function create(object: RunObject, { version }: Workflow, input: unknown, parent?: Address): void {
-  const { type, name, now: startedAt, objects } = object;
-  const key = keyOf(objects.prefix, type, name, startedAt);
-  const inputItem = object.items.add({ value: storable(input, "The input of the run") });
-  object.state.run = {
-    key,
-    version,
-    startedAt,
-    parent,
-    inputItem,
-    status: "running",
-    turns: 0,
-    digest: key,
-    open: [],
-    events: [],
-    outbox: [],
-  };
-}
-
-async function start(
-  object: RunObject,
-  workflow: Workflow,
-  input: unknown,
-  parent?: Address,
-): Promise<boolean> {
-  if (object.state.run !== null) return false;
-  create(object, workflow, input, parent);
-  await advance(object, workflow);
-  return true;
-}
-
-async function cancel(
-  object: RunObject,
-  workflow: Workflow,
-  reason: string,
-  force: boolean,
-): Promise<boolean> {
-  const run = existing(object);
-  if (hasEnded(run) || (run.cancellation !== undefined && !force)) return false;
-  run.cancellation ??= { reason, isDelivered: false };
-  run.isParked = undefined;
-  await advance(object, workflow, force ? reason : undefined);
-  return true;
-}
-
-function existing({ type, name, state }: RunObject): RunState {
-  if (state.run === null) throw notFound(type, name);
-  return state.run;
-}
-
-export function notFound(type: string, id: string): WorkflowNotFoundError {
-  return new WorkflowNotFoundError(
-    `${type} has no run "${id}". It was not started, or was deleted after keepMs.`,
-  );
-}
-
-function summaryOf(id: string, { status, version, startedAt, endedAt, error }: RunState): RunSummary {
-  return { id, status, version, startedAt, endedAt, error };
 }

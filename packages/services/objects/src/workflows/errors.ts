@@ -1,3 +1,4 @@
+import { shareClass } from "../core/copies.ts";
 import type { ErrorInfo } from "./types.ts";
 
 /**
@@ -17,6 +18,9 @@ export class StepFailedError extends Error {
     super(`Step "${step}" has failed: ${cause.message}`, { cause });
     this.step = step;
   }
+  static {
+    shareClass(StepFailedError, "StepFailedError");
+  }
 }
 
 /**
@@ -27,6 +31,9 @@ export class StepFailedError extends Error {
 export class NonRetryableError extends Error {
   override readonly name = "NonRetryableError";
   readonly code = "WORKFLOW_NON_RETRYABLE";
+  static {
+    shareClass(NonRetryableError, "NonRetryableError");
+  }
 }
 
 /**
@@ -37,6 +44,9 @@ export class NonRetryableError extends Error {
 export class EventTimeoutError extends Error {
   override readonly name = "EventTimeoutError";
   readonly code = "WORKFLOW_EVENT_TIMEOUT";
+  static {
+    shareClass(EventTimeoutError, "EventTimeoutError");
+  }
 }
 
 /**
@@ -47,6 +57,9 @@ export class EventTimeoutError extends Error {
 export class WorkflowCancelledError extends Error {
   override readonly name = "WorkflowCancelledError";
   readonly code = "WORKFLOW_CANCELLED";
+  static {
+    shareClass(WorkflowCancelledError, "WorkflowCancelledError");
+  }
 }
 
 /**
@@ -58,6 +71,9 @@ export class WorkflowFailedError extends Error {
   override readonly name = "WorkflowFailedError";
   readonly code = "WORKFLOW_FAILED";
   declare readonly cause: ErrorInfo;
+  static {
+    shareClass(WorkflowFailedError, "WorkflowFailedError");
+  }
 }
 
 /**
@@ -68,6 +84,9 @@ export class WorkflowFailedError extends Error {
 export class WorkflowNotFoundError extends Error {
   override readonly name = "WorkflowNotFoundError";
   readonly code = "WORKFLOW_NOT_FOUND";
+  static {
+    shareClass(WorkflowNotFoundError, "WorkflowNotFoundError");
+  }
 }
 
 /**
@@ -78,6 +97,9 @@ export class WorkflowNotFoundError extends Error {
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";
   readonly code = "WORKFLOW_CHANGED";
+  static {
+    shareClass(WorkflowChangedError, "WorkflowChangedError");
+  }
 }
 
 /**
@@ -88,6 +110,9 @@ export class WorkflowChangedError extends Error {
 export class WorkflowParkedError extends Error {
   override readonly name = "WorkflowParkedError";
   readonly code = "WORKFLOW_PARKED";
+  static {
+    shareClass(WorkflowParkedError, "WorkflowParkedError");
+  }
 }
 
 /**
@@ -99,4 +124,7 @@ export class WorkflowParkedError extends Error {
 export class WorkflowUsageError extends Error {
   override readonly name = "WorkflowUsageError";
   readonly code = "WORKFLOW_USAGE";
+  static {
+    shareClass(WorkflowUsageError, "WorkflowUsageError");
+  }
 }

@@ -1,8 +1,9 @@
 import { OptionError, TimeoutError, type Wait, withTimeLimit } from "@coterie/host";
+import { isNamed } from "../core/copies.ts";
 import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
-import { notFound } from "./define.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "./errors.ts";
+import { notFound } from "./methods.ts";
 import { hasEnded } from "./state.ts";
 import type { RunInfo, RunSummary } from "./types.ts";
 
@@ -64,7 +65,7 @@ async function endOf<Types extends Definitions>(
     for (;;) {
       const run = (await objects.call(type, id, "_summary", [true], { signal }).catch((error: unknown) => {
         // The wait outlasts a failover, even if a single call does not.
-        if (signal.aborted || !(error instanceof TimeoutError)) throw error;
+        if (signal.aborted || !isNamed(error, "TimeoutError")) throw error;
       })) as RunSummary | null | undefined;
       if (run === undefined) continue;
       if (run === null) throw notFound(type, id);

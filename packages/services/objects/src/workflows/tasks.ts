@@ -31,7 +31,9 @@ export interface WorkflowTasks {
 
 type Connected = Pick<Objects, "call" | "prefix">;
 
-const connections: WeakMap<Connected, WorkflowTasks> = new WeakMap();
+/** The objects keep their tasks, because `connectTasks` and the workflow may come from different copies of this package. */
+const tasksKey: unique symbol = Symbol.for("coterie.objects.tasks");
+const slotOf = (objects: Connected): { [tasksKey]?: WorkflowTasks | undefined } => objects as never;
 
 const queueOf = ({ prefix }: Connected): string => `workflow-results-${keyOf(prefix).slice(0, 8)}`;
 
@@ -49,10 +51,10 @@ export async function connectTasks(objects: Connected, tasks: WorkflowTasks): Pr
     },
     { concurrency: 16, retryAfterMs: () => 1_000 },
   );
-  connections.set(objects, tasks);
+  slotOf(objects)[tasksKey] = tasks;
   return {
     async [Symbol.asyncDispose]() {
-      if (connections.get(objects) === tasks) connections.delete(objects);
+      if (slotOf(objects)[tasksKey] === tasks) slotOf(objects)[tasksKey] = undefined;
       await worker[Symbol.asyncDispose]();
     },
   };
@@ -69,7 +71,7 @@ function outcomeOf({ isDone, output, error, cause }: EndedTask): Outcome {
 }
 
 export function tasksOf(objects: Connected): WorkflowTasks {
-  const tasks = connections.get(objects);
+  const tasks = slotOf(objects)[tasksKey];
   if (tasks !== undefined) return tasks;
   throw new WorkflowUsageError("This node has no tasks. Call connectTasks(objects, tasks) on every node.");
 }

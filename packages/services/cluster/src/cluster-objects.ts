@@ -1,19 +1,22 @@
-import { type Host, StoppedError } from "@coterie/host";
-import { createObjects, type Definitions, drainObjects, type Objects } from "@coterie/objects";
+import { StoppedError } from "@coterie/host";
+import { type Definitions, drainObjects, type Objects } from "@coterie/objects";
 import type { Store } from "@coterie/store";
-import type { ClusterObjectsOptions } from "../cluster.ts";
-import { ClusterOptionError } from "../errors.ts";
+import type { ClusterObjectsOptions } from "./cluster.ts";
+import { ClusterOptionError } from "./errors.ts";
 
-/** The objects of this node, which are started once. */
+type Start = (store: Store, definitions: Definitions, options: ClusterObjectsOptions) => Promise<Objects>;
+
+/** The objects of this node or client, which are started once. */
 export class ClusterObjects implements AsyncDisposable {
   /** The option of the objects that are open, if it was given. */
   graceMs: number | undefined;
-  readonly #host: Host;
+  readonly #start: Start;
   readonly #closing: AbortController = new AbortController();
+  #runs = true;
   #opening: Promise<Objects | undefined> = Promise.resolve(undefined);
 
-  constructor(host: Host) {
-    this.#host = host;
+  constructor(start: Start) {
+    this.#start = start;
   }
 
   /** Starts the objects, unless they are running. Throws `ClusterOptionError` if they run with other definitions. */
@@ -25,8 +28,9 @@ export class ClusterObjects implements AsyncDisposable {
     const opening = this.#opening.then((open) => {
       if (open?.stopped.aborted === false) return open;
       this.graceMs = options.graceMs;
+      this.#runs = options.runs ?? true;
       const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
-      return createObjects<Definitions>(this.#host, store, definitions, { ...options, signal });
+      return this.#start(store, definitions, { ...options, signal });
     });
     this.#opening = opening.catch(() => undefined);
     const objects = await opening;
@@ -34,6 +38,10 @@ export class ClusterObjects implements AsyncDisposable {
     if (types.some((type) => objects.definitions[type] !== definitions?.[type]))
       throw new ClusterOptionError(
         "The objects of this node run with other definitions. Pass all definitions in one call: cluster.objects({ room, order }).",
+      );
+    if (options.runs !== undefined && options.runs !== this.#runs)
+      throw new ClusterOptionError(
+        `The objects of this process were opened with runs: ${this.#runs}. Pass the same value in every call.`,
       );
     return objects as Objects<Types>;
   }

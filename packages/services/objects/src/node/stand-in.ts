@@ -1,0 +1,55 @@
+// A process that runs no objects can still start a workflow, or send it an event, while no worker is up. It then runs the call
+// itself, with methods that only store it and set the run's alarm. The commit is the usual one, so a retry is applied once.
+import type { Member } from "../core/placement.ts";
+import { isTypeName, type ObjectType, typeOf } from "../core/types.ts";
+import { storingWorkflow } from "../workflows/methods.ts";
+import type { Ownership } from "./registry.ts";
+
+/** The address of a process's own stand-in. */
+export const standInAddress = "";
+
+export const isReading = (method: string): boolean => method === "inspect" || method === "_summary";
+
+/** `values` are the caller and the arguments. The options of `cancel` need the workflow's code. */
+export const canStandIn = (method: string, values: readonly string[]): boolean =>
+  isReading(method) || method === "start" || method === "send" || (method === "cancel" && !values[2]);
+
+export const standInMember = (session: string): Pick<Member, "id" | "session"> => ({
+  id: standInAddress,
+  session,
+});
+
+/** A stand-in takes every run, whatever its version. */
+export const standInOwnership: Ownership = {
+  placement: { members: new Map(), isWorkflow: () => true, newest: () => 0 },
+  isLeaving: false,
+  isListed: true,
+  owns: () => true,
+  takes: () => true,
+  isHome: () => true,
+  hold() {},
+};
+
+/** Has a workflow for every valid name. */
+export class AnyWorkflow extends Map<string, ObjectType> {
+  readonly #typeOf: (type: string) => ObjectType;
+
+  constructor(typeOf: (type: string) => ObjectType) {
+    super();
+    this.#typeOf = typeOf;
+  }
+
+  override has(type: string): boolean {
+    return isTypeName(type);
+  }
+
+  override get(type: string): ObjectType | undefined {
+    return isTypeName(type) ? this.#typeOf(type) : undefined;
+  }
+}
+
+/** Version 0 in a record lets any worker take the run, and store its own version. */
+export const standInType = (type: string, runVersion: number): ObjectType => ({
+  ...typeOf(type, storingWorkflow(runVersion)),
+  version: 0,
+});

@@ -1,0 +1,75 @@
+// What differs between the objects of a node and those of a client, apart from the store.
+import type { Cancel, Wait } from "@coterie/host";
+import type { Store } from "@coterie/store";
+import { type Due, type KeyRange, parseDue } from "../core/keys.ts";
+import type { Message } from "../core/messages.ts";
+import type { Member } from "../core/placement.ts";
+
+export interface Wiring {
+  /** The address of this process. */
+  readonly address: string;
+  /** Whether this process can send messages to clients. */
+  readonly reachesClients: boolean;
+  readonly isSharded: boolean;
+  /** A recent revision, if the store's own may be old. Otherwise 0. */
+  readonly revision: number;
+  readonly roster: Roster;
+  openPort(endpoint: Endpoint): Port;
+  /** Reads a page of the index of alarms. It may leave out the objects of other processes. */
+  readDue(type: string, range: KeyRange): Promise<DuePage>;
+  /** Keeps the process running until the result is called. */
+  hold(): Cancel;
+  /** Throws `AccessDeniedError` if the process may not use this type. */
+  demand(right: "read" | "write", type: string): void;
+}
+
+export interface Endpoint {
+  readonly session: string;
+  /** Whether it runs objects. Otherwise it gets only responses. */
+  readonly runs: boolean;
+  receive(from: string, message: Message): void;
+}
+
+export interface Port extends Disposable {
+  /** The message may be lost, repeated or overtaken. */
+  send(to: string, message: Message): void;
+}
+
+/** The stored list of the processes that run objects. The methods throw the store's errors. */
+export interface Roster {
+  /** Returns the whole list, or the changes after the revision `known`. */
+  read(known: number, wait: Wait): Promise<Listing>;
+  follow(known: number, signal: AbortSignal): AsyncIterable<Listing>;
+  /** Resolves with the revision. */
+  register(member: Member, lease: number, wait: Wait): Promise<number>;
+}
+
+export interface Listing {
+  readonly isWhole: boolean;
+  readonly revision: number;
+  readonly entries: readonly Listed[];
+}
+
+/** The value is empty if the process has left the list. */
+export interface Listed {
+  readonly id: string;
+  readonly value: string;
+  readonly revision: number;
+}
+
+export interface DuePage {
+  readonly dues: readonly Due[];
+  readonly rest: KeyRange | null;
+}
+
+/** The index is only a hint, because the object checks its own record. So this node's copy is good enough. */
+export async function readDue(
+  store: Store,
+  prefix: string,
+  range: KeyRange,
+  limit: number,
+): Promise<DuePage> {
+  const { entries, rest } = await store.range(range, { limit, consistency: "stale" });
+  const dues = entries.map((entry) => parseDue(prefix, entry));
+  return { dues, rest: rest === null ? null : { from: `${entries.at(-1)!.key}\0`, to: range.to } };
+}

@@ -1,0 +1,7 @@
+// The objects of a client, and what a node does for them.
+export { namedWorkflows } from "../node/create-objects.ts";
+export { reachClients } from "../node/relay.ts";
+export { resultOf } from "../workflows/runs.ts";
+export { objectsMethods } from "./objects-methods.ts";
+export { remoteObjects } from "./remote-objects.ts";
+export { objectKeysOf } from "./scopes.ts";

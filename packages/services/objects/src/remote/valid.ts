@@ -1,0 +1,139 @@
+// Rebuilds what a client has sent from valid fields. The functions throw `OptionError`.
+import { OptionError } from "@coterie/host";
+import {
+  type Check,
+  type Fields,
+  fieldsOf,
+  flag,
+  listOf,
+  optional,
+  text,
+  whole,
+} from "@coterie/service-kit/gateway";
+import { clientOf } from "../core/addresses.ts";
+import { demandName } from "../core/keys.ts";
+import { idLengthMax, messageBytesMax } from "../core/limits.ts";
+import { isResponse, type Message } from "../core/messages.ts";
+import { errorOf, isFailure } from "../core/outcome.ts";
+import type { Member } from "../core/placement.ts";
+import { isTypeName } from "../core/types.ts";
+import { timeoutMsMax } from "../options.ts";
+
+function demand(holds: boolean, name: string, must: string): void {
+  if (!holds) throw new OptionError(`${name} must ${must}.`);
+}
+
+export const addressText: Check<string> = text(128);
+
+export const typeName: Check<string> = (name, value: string) => {
+  demand(isTypeName(value), name, "be the name of a type");
+  return value;
+};
+
+const objectName: Check<string> = (_, value: unknown) => {
+  demandName(value);
+  return value;
+};
+
+const version: Check<number> = (name, value: number) => whole(name, value);
+
+/** A time that is left may be negative. */
+const duration: Check<number> = (name, value: number) => {
+  demand(Number.isFinite(value), name, "be a number");
+  return Math.min(value, timeoutMsMax);
+};
+
+const age: Check<number> = (name, value: number) => {
+  demand(Number.isFinite(value) && value >= 0, name, "be a number of at least 0");
+  return value;
+};
+
+const values: Check<string[]> = (name, value) => {
+  const list = listOf(text(messageBytesMax), 65_536)(name, value);
+  demand(list.reduce((sum, { length }) => sum + length, 0) <= messageBytesMax, name, "be smaller");
+  return list;
+};
+
+const failure: Check<string> = (name, value) => {
+  const outcome = text(messageBytesMax)(name, value);
+  try {
+    if (isFailure(outcome)) errorOf(outcome);
+    else throw new RangeError();
+  } catch {
+    demand(false, name, "describe an error");
+  }
+  return outcome;
+};
+
+const outcome: Check<string> = (name, value) => {
+  const valid = text(messageBytesMax + 32)(name, value);
+  return /^\d+=/.test(valid) ? valid : failure(name, value);
+};
+
+const attemptFields: Fields = { kind: text(16), session: addressText, attempt: whole };
+const messageFields: Readonly<Record<Message["kind"], Fields>> = {
+  call: {
+    ...attemptFields,
+    number: whole,
+    floor: whole,
+    since: whole,
+    to: addressText,
+    type: typeName,
+    name: objectName,
+    version,
+    method: text(256),
+    values,
+    id: optional(text(idLengthMax)),
+    ageMs: optional(age),
+    chain: listOf(text(1_024), 32),
+    isRetry: flag,
+    timeoutMs: duration,
+    startMs: optional(duration),
+  },
+  probe: { ...attemptFields, withdraw: optional(flag) },
+  done: { ...attemptFields, outcome, revision: whole },
+  rejected: { ...attemptFields, outcome: failure },
+  redirected: { ...attemptFields, version },
+  unknown: attemptFields,
+};
+
+const demandOwn = (session: string, address: string): void =>
+  demand(clientOf(session) === address, "session", "belong to the client");
+
+/** A client may not claim a revision beyond this node's, because callers would pass it on to objects of other types. */
+export function validMessage(sent: unknown, address: string, revision: number): Message {
+  const { kind } = fieldsOf<Message>("message", sent, attemptFields);
+  demand(Object.hasOwn(messageFields, kind), "kind", "be a kind of message");
+  const message = fieldsOf<Message>("message", sent, messageFields[kind]);
+  if (!isResponse(message)) demandOwn(message.session, address);
+  return message.kind === "done" ? { ...message, revision: Math.min(message.revision, revision) } : message;
+}
+
+interface Registration extends Pick<Member, "session" | "isLeaving" | "seen"> {
+  readonly types: readonly {
+    readonly type: string;
+    readonly version: number;
+    readonly isWorkflow: boolean;
+  }[];
+  readonly held: readonly string[];
+  readonly lease: number;
+}
+
+const typeFields: Fields = { type: typeName, version, isWorkflow: flag };
+const registrationFields: Fields = {
+  session: addressText,
+  types: listOf((name, value) => fieldsOf(name, value, typeFields), 1_000),
+  isLeaving: flag,
+  held: listOf(text(32), 50_000),
+  seen: whole,
+  lease: whole,
+};
+
+export function validMember(sent: unknown, id: string): { readonly member: Member; readonly lease: number } {
+  const { types, held, lease, ...rest } = fieldsOf<Registration>("The call", sent, registrationFields);
+  demandOwn(rest.session, id);
+  demand(lease > 0, "lease", "be the id of a lease");
+  const versions = new Map(types.map(({ type, version }) => [type, version]));
+  const workflows = new Set(types.flatMap(({ type, isWorkflow }) => (isWorkflow ? [type] : [])));
+  return { member: { ...rest, id, versions, workflows, held: new Set(held), reachesClients: true }, lease };
+}

@@ -1,0 +1,181 @@
+// The methods of a run that also work without the workflow's code.
+import { chooseOptions, OptionError } from "@coterie/host";
+import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
+import type { AnyDefinition } from "../definition.ts";
+import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
+import { checkName, eventsMax, shortened, storable } from "./limits.ts";
+import { type Address, hasEnded, isTurn, keyOf, type RunObject, type RunState } from "./state.ts";
+import { describeStep } from "./steps.ts";
+import type { RunInfo, RunSummary } from "./types.ts";
+
+/** The methods of a run's object. */
+export type WorkflowMethods<Input, Result> = {
+  /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
+  start(
+    object: RunObject,
+    ...input: undefined extends Input ? [input?: Input] : [input: Input]
+  ): Promise<boolean>;
+  /** Stores an event until the run waits for it. Returns false if the run has ended. */
+  send(object: RunObject, name: string, value?: unknown): Promise<boolean>;
+  /** Returns false if the run has ended or is cancelled already. With `force`, the run ends at once, without compensation. */
+  cancel(object: RunObject, reason?: string, options?: { readonly force?: boolean }): Promise<boolean>;
+  /** Lets a run that is parked after too many lost attempts try again. Returns false if it is not parked. */
+  resume(object: RunObject): Promise<boolean>;
+  /** Returns null if there is no run with this id. */
+  inspect(
+    object: RunObject,
+    options?: { readonly before?: number | undefined },
+  ): Promise<RunInfo<Result> | null>;
+};
+
+/** What continues a run after a method has changed it. */
+export interface Driver {
+  readonly version: number;
+  advance(object: RunObject, cancelNow?: string): Promise<void>;
+  needsReplay(object: RunObject): boolean;
+}
+
+export const starts: readonly string[] = ["start", "_startChild"];
+
+const inspectedStepsMax = 50;
+
+/** A workflow without code. It stores each change, and sets the alarm, so that a worker continues the run. */
+export function storingWorkflow(version: number): AnyDefinition {
+  const hooks: WorkflowHooks = { starts, onAlarmLost() {} };
+  const methods = sharedMethods({
+    version,
+    advance: async (object) => object.setAlarm({ afterMs: 0 }),
+    needsReplay: () => false,
+  });
+  return { ...{ [hooksKey]: hooks }, initial: { run: null }, methods: methods as never, onAlarm() {} };
+}
+
+/** `resultOf` and `listRuns` call `_summary`. */
+export function sharedMethods(
+  driver: Driver,
+): Record<string, (object: RunObject, ...args: never[]) => unknown> {
+  return {
+    ...publicMethods(driver),
+    _summary: ({ name, state: { run } }, withResult: boolean) =>
+      run && { ...summaryOf(name, run), result: withResult ? run.result : undefined },
+  };
+}
+
+function publicMethods(driver: Driver): WorkflowMethods<unknown, unknown> {
+  return {
+    start: (object, input) => start(object, driver, input),
+    async send(object, name, value) {
+      checkName(name, "The name of an event");
+      const run = existing(object);
+      if (hasEnded(run)) return false;
+      const item = object.items.add({ value: storable(value, `The value of event "${name}"`) });
+      const isAwaited =
+        run.status === "running" && run.open.some((step) => step.kind === "event" && step.name === name);
+      if (run.events.length >= eventsMax && !isAwaited)
+        throw new WorkflowUsageError(
+          `The run has not taken its last ${eventsMax} events. Send "${name}" again later.`,
+        );
+      run.events.push({ name, item, at: object.now });
+      await driver.advance(object);
+      return true;
+    },
+    async cancel(object, reason = "The run was cancelled.", options = {}) {
+      if (typeof reason !== "string") throw new OptionError("The reason of a cancellation must be a string.");
+      const { force } = chooseOptions("cancel", options, { force: { default: false } });
+      return cancel(object, driver, shortened(reason, 500), force);
+    },
+    async resume(object) {
+      const run = existing(object);
+      if (!run.isParked) return false;
+      run.isParked = undefined;
+      for (const step of run.open) step.lostAttempts = undefined;
+      await driver.advance(object);
+      return true;
+    },
+    async inspect(object, { before } = {}) {
+      const { run } = object.state;
+      if (run === null) return null;
+      // A replay shows whether this node's code matches the history.
+      if (!hasEnded(run) && driver.needsReplay(object)) {
+        const { alarm } = object;
+        const wasBlocked = run.status === "blocked";
+        await driver.advance(object);
+        if (wasBlocked && run.status === "blocked" && alarm !== null) object.setAlarm({ at: alarm });
+      }
+      const page = await object.items.page({ before, limit: inspectedStepsMax, newestFirst: true });
+      const first = page.at(-1)?.number ?? 0;
+      return {
+        ...summaryOf(object.name, run),
+        result: run.result,
+        steps: page
+          .toReversed()
+          .flatMap(({ value }) => (isTurn(value) && value.cause.type === "end" ? value.cause.step : [])),
+        before: first > run.inputItem + 1 ? first : undefined,
+        waitingFor: run.open
+          .slice(0, inspectedStepsMax)
+          .map((step) => ({ ...describeStep(run, step), until: step.until })),
+        events: run.events.map(({ name }) => name),
+      };
+    },
+  };
+}
+
+export function create(object: RunObject, { version }: Driver, input: unknown, parent?: Address): void {
+  const { type, name, now: startedAt, objects } = object;
+  const key = keyOf(objects.prefix, type, name, startedAt);
+  const inputItem = object.items.add({ value: storable(input, "The input of the run") });
+  object.state.run = {
+    key,
+    version,
+    startedAt,
+    parent,
+    inputItem,
+    status: "running",
+    turns: 0,
+    digest: key,
+    open: [],
+    events: [],
+    outbox: [],
+  };
+}
+
+export async function start(
+  object: RunObject,
+  driver: Driver,
+  input: unknown,
+  parent?: Address,
+): Promise<boolean> {
+  if (object.state.run !== null) return false;
+  create(object, driver, input, parent);
+  await driver.advance(object);
+  return true;
+}
+
+export async function cancel(
+  object: RunObject,
+  driver: Driver,
+  reason: string,
+  force: boolean,
+): Promise<boolean> {
+  const run = existing(object);
+  if (hasEnded(run) || (run.cancellation !== undefined && !force)) return false;
+  run.cancellation ??= { reason, isDelivered: false };
+  run.isParked = undefined;
+  await driver.advance(object, force ? reason : undefined);
+  return true;
+}
+
+function existing({ type, name, state }: RunObject): RunState {
+  if (state.run === null) throw notFound(type, name);
+  return state.run;
+}
+
+export function notFound(type: string, id: string): WorkflowNotFoundError {
+  return new WorkflowNotFoundError(
+    `${type} has no run "${id}". It was not started, or was deleted after keepMs.`,
+  );
+}
+
+function summaryOf(id: string, { status, version, startedAt, endedAt, error }: RunState): RunSummary {
+  return { id, status, version, startedAt, endedAt, error };
+}
