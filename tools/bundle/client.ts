@@ -20,10 +20,10 @@ const serverCode: readonly RegExp[] = [
   /^(?!(client|cluster|coordination|hashing|host|log-engine|node-kit|objects|options|ports|queue|service-kit|state-machine|store|tasks)\/)/,
   /\/gen\//,
   /^host\/(?!errors)/,
-  /^log-engine\/(?!errors|consensus-errors|options)/,
+  /^log-engine\/(?!errors|consensus-errors|options|node\/session\.|groups\/failure-detector)/,
   /^state-machine\/(replica|sessions|simple|snapshot)/,
   /^service-kit\/(node\/|members\/|open-group|remote\/(connection|gateway|served-log))/,
-  /^cluster\/(core|backup|gateway|settings|local|thread|node\/(?!cluster-objects))/,
+  /^cluster\/(core|backup|gateway\/(?!tokens\.)|settings|local|thread|node\/(?!cluster-objects))/,
   /^(store|queue|coordination)\/(core\/(machine|state|snapshot|version-store)|node\/(open\.|disk\/))/,
 ];
 
@@ -108,7 +108,6 @@ export async function bundleClient(): Promise<Contents> {
     output: {
       format: "cjs",
       strict: true,
-      codeSplitting: false,
       // Jest supports `import()` only with a flag.
       dynamicImportInCjs: false,
       keepNames: true,

@@ -7,9 +7,11 @@ import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import type { ClusterObjectsOptions } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
+import type { Tokens } from "../gateway/tokens.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { type ClientOptions, connectTo, urlsOf } from "./connect.ts";
 
+export type { CreatedToken, TokenInfo, TokenOptions, Tokens } from "../gateway/tokens.ts";
 export * from "../service-exports.ts";
 export { type ClientOptions, ClusterOptionError, connect as openCluster };
 
@@ -31,6 +33,8 @@ export interface ClientServices {
 export interface Client extends AsyncDisposable {
   /** `host.id` names this process. `host.failed` is aborted when the client has stopped for good. */
   readonly host: Host;
+  /** Creates, lists and revokes tokens, if this client's token has the scope `cluster`. */
+  readonly tokens: Tokens;
   /** Locks, leader election, small files. */
   coordination(wait?: Wait): Promise<Coordination>;
   /** The replicated key-value store. */
