@@ -3,4 +3,5 @@ export { type Carrier, type CarrierListener, carrierPair } from "./remote/carrie
 export { AccessDeniedError, type ErrorClasses } from "./remote/errors.ts";
 export { frameBytesMax, protocolVersion, remoteLimits } from "./remote/frames.ts";
 export { type CallOptions, Link, type LinkOptions } from "./remote/link.ts";
+export { publicMarkOf } from "./remote/public-mark.ts";
 export { type LogReply, RemoteLog, type RemoteLogOptions } from "./remote/remote-log.ts";

@@ -9,6 +9,9 @@ const recentKeysMax = 512;
 /** Recent ASCII keys, by a hash of their bytes. Using a new string as a key takes much longer than comparing it. */
 const recentKeys: string[] = new Array(recentKeysMax).fill("");
 
+/** About how many bytes of memory a decoded value and a decoded object take, besides their content. */
+const costs = { value: 16, object: 200 };
+
 /** Decodes the output of a `ValueWriter`. Throws an error for other bytes. */
 export class ValueReader {
   readonly #bytes: Uint8Array;
@@ -22,6 +25,22 @@ export class ValueReader {
 
   get isAtEnd(): boolean {
     return this.#at === this.#bytes.length;
+  }
+
+  protected get position(): number {
+    return this.#at;
+  }
+
+  protected get nextKind(): number | undefined {
+    return this.#bytes[this.#at];
+  }
+
+  /** The length of the next value, if it is a text. */
+  protected get nextLength(): number {
+    const start = this.#at++;
+    const length = this.#count();
+    this.#at = start;
+    return length;
   }
 
   read(): unknown {
@@ -123,7 +142,11 @@ export class ValueReader {
     const length = bytes[start - 1]!;
     const isShort =
       bytes[this.#at] === kinds.text && length <= shortTextMax && start + length <= bytes.length;
-    if (!isShort) return this.read() as string;
+    if (!isShort) {
+      const long = this.read();
+      if (typeof long !== "string") throw new ValueFormatError();
+      return long;
+    }
     let hash = 0;
     for (let i = 0; i < length; i++) hash = (hash * 31 + bytes[start + i]!) % recentKeysMax;
     const recent = recentKeys[hash]!;
@@ -190,5 +213,38 @@ export class ValueReader {
     for (let at = 0; at + 1 < bytes.length; at += 2)
       units.push(String.fromCharCode(bytes[at]! | (bytes[at + 1]! << 8)));
     return units.join("");
+  }
+}
+
+/**
+ * Decodes bytes that nobody has checked. A few bytes can describe a huge value, so this reader adds up the memory that the value
+ * takes. An object that occurs twice counts twice, because a copy of the value would contain it twice.
+ */
+export class BoundedReader extends ValueReader {
+  readonly #costMax: number;
+  readonly #objectCosts: Map<unknown, number> = new Map();
+  #overhead = 0;
+
+  constructor(bytes: Uint8Array, costMax: number) {
+    super(bytes);
+    this.#costMax = costMax;
+  }
+
+  get cost(): number {
+    return this.position + this.#overhead;
+  }
+
+  /** Throws `RangeError` as soon as the cost is too high. */
+  override read(): unknown {
+    const [before, kind] = [this.cost, this.nextKind!];
+    this.#overhead += kind >= kinds.date && kind !== kinds.again ? costs.object : costs.value;
+    // Parsing a number takes more than linear time.
+    if (kind === kinds.bigint) this.#overhead += 100 * this.nextLength;
+    if (kind === kinds.units) this.#overhead += 8 * this.nextLength;
+    if (this.cost > this.#costMax) throw new RangeError("The value is too large.");
+    const value = super.read();
+    if (kind === kinds.again) this.#overhead += this.#objectCosts.get(value) ?? 0;
+    else if (kind >= kinds.date) this.#objectCosts.set(value, this.cost - before);
+    return value;
   }
 }

@@ -1,6 +1,6 @@
 import { ValueFormatError } from "./errors.ts";
 import type { ByteCodec } from "./state-machine.ts";
-import { ValueReader } from "./value-reader.ts";
+import { BoundedReader, ValueReader } from "./value-reader.ts";
 import { ValueWriter } from "./value-writer.ts";
 
 /**
@@ -44,6 +44,26 @@ function read(bytes: Uint8Array): unknown {
     const value = reader.read();
     if (reader.isAtEnd) return value;
   } catch (cause) {
+    throw new ValueFormatError({ cause });
+  }
+  throw new ValueFormatError();
+}
+
+/**
+ * Decodes the output of `values()` from a sender that is not trusted. `cost` is about the memory that a deep copy of the value
+ * takes, in bytes. Returns undefined if that is more than `costMax`. Throws `ValueFormatError`.
+ */
+export function decodeWithin(
+  bytes: Uint8Array,
+  costMax: number,
+): { readonly value: unknown; readonly cost: number } | undefined {
+  const reader = new BoundedReader(bytes, costMax);
+  try {
+    const value = reader.read();
+    if (reader.cost > costMax) return undefined;
+    if (reader.isAtEnd) return { value, cost: reader.cost };
+  } catch (cause) {
+    if (reader.cost > costMax) return undefined;
     throw new ValueFormatError({ cause });
   }
   throw new ValueFormatError();

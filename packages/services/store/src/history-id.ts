@@ -1,4 +1,5 @@
 import type { Host, Wait } from "@coterie/host";
+import { publicMarkOf } from "@coterie/service-kit/remote";
 import { StoreOptionError } from "./errors.ts";
 import { given } from "./options.ts";
 import type { Store } from "./store.ts";
@@ -25,7 +26,7 @@ export async function historyId(source: HistorySource, options?: Wait): Promise<
   const entry = await store.get(key, wait);
   // The value is the id, followed by the founders of the cluster that drew it. A restore or a recovery replaces all founders.
   // The node knows its founders only now, after it has reached its cluster.
-  const founders = host.founderMarks?.() ?? [];
+  const founders = (host.founderMarks?.() ?? []).map(publicMarkOf);
   if (entry !== null) {
     const [id, ...earlier] = entry.value.split("\n");
     if (founders.length === 0 || earlier.some((mark) => founders.includes(mark))) return id!;

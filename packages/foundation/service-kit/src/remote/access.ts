@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { AccessDeniedError } from "./errors.ts";
 
 /** `write` includes `read`. */
@@ -22,6 +23,8 @@ export class Access {
   constructor(name: string, scopes: readonly Scope[] | "all", ended?: AbortSignal) {
     this.name = name;
     this.ended = ended;
+    // Each connection listens, and Node.js 22 would warn of a leak.
+    if (ended) setMaxListeners(0, ended);
     this.#scopes = scopes;
   }
 

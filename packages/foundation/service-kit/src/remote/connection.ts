@@ -2,8 +2,8 @@ import { BusyError, type Cancel, type Host, OptionError, StoppedError, withoutCo
 import type { Access } from "./access.ts";
 import type { Carrier } from "./carrier.ts";
 import { sentError } from "./errors.ts";
+import { decoded } from "./fields.ts";
 import {
-  decode,
   encode,
   FrameWriter,
   kinds,
@@ -13,6 +13,10 @@ import {
   remoteLimits,
   type Welcome,
 } from "./frames.ts";
+import { Queue } from "./queue.ts";
+import { type GatewayLimits, Throttle } from "./throttle.ts";
+
+export type { GatewayLimits };
 
 /** A client on one connection. Use it as the key of a `WeakMap` for whatever a service keeps per connection. */
 export interface Caller {
@@ -21,8 +25,8 @@ export interface Caller {
   readonly access: Access;
   /** Aborted when the connection ends. The client may continue on another node, so its sessions must stay. */
   readonly closed: AbortSignal;
-  /** Counts costly work as this many further calls against the client's rate. */
-  charge(calls: number): void;
+  /** Slows the client down for costly work: as much as this many calls do at the default rate, or this many bytes. */
+  charge(calls: number, bytes?: number): void;
 }
 
 export interface Call {
@@ -37,17 +41,14 @@ export interface Call {
 export interface Method {
   /** Whether the method waits for news. It must then end when the call's signal is aborted. */
   readonly isPoll?: boolean;
+  /**
+   * May return a function, or a promise of one. The connection calls it when the client has room for more results, and treats
+   * its result like that of `run`. Put costly work and large results there: many calls of one client may get ready at once.
+   */
   run(argument: unknown, call: Call): unknown;
 }
 
 export type Methods = Readonly<Record<string, Method>>;
-
-/** A client that exceeds a rate is slowed down, and gets no error. */
-export interface GatewayLimits {
-  readonly callsPerSecond: number;
-  /** Counts the calls and their results. */
-  readonly bytesPerSecond: number;
-}
 
 /** What a connection needs from its gateway. */
 export interface Served {
@@ -60,21 +61,26 @@ export interface Served {
 
 /** The gateway reads no more calls while this many bytes of calls run, or of results wait for the client. */
 const pauseBytes = 32 * 1024 * 1024;
-/** The gateway drops a client for which this many bytes of results wait. */
-const dropBytes = 256 * 1024 * 1024;
-/** A client may be this far ahead of its rate. */
-const burstMs = 100;
+/** The memory that the arguments of a client's polls may take. */
+const pollBytesMax = 64 * 1024 * 1024;
 const recheckMs = 20;
+/** The client's pings are not read during a pause. It hears this often that the node is alive. */
+const signOfLifeMs = 500;
 const nothing: Uint8Array = encode(null);
 
 class RunningCall implements Call {
   readonly caller: Caller;
+  readonly number: number;
   timeoutMs: number;
+  /** The memory that the argument takes. */
+  bytes = 0;
+  isPoll = false;
   isAborted = false;
   #controller: AbortController | undefined;
 
-  constructor(caller: Caller, timeoutMs: number) {
+  constructor(caller: Caller, number: number, timeoutMs: number) {
     this.caller = caller;
+    this.number = number;
     this.timeoutMs = timeoutMs;
   }
 
@@ -102,13 +108,18 @@ export class Connection implements Caller {
   readonly #closing: AbortController = new AbortController();
   readonly closed: AbortSignal = this.#closing.signal;
   readonly #running: Map<number, RunningCall> = new Map();
-  /** The frames that have arrived while the connection was paused. */
-  readonly #unread: Uint8Array[] = [];
+  readonly #throttle: Throttle;
+  /** What has arrived while the connection was paused. */
+  readonly #frames: Queue<Uint8Array> = new Queue();
+  readonly #messages: Queue<Required<Message>> = new Queue();
+  /** The calls whose result or next step waits until the client has room. */
+  readonly #ready: Queue<readonly [RunningCall, unknown]> = new Queue();
   #polls = 0;
+  #pollBytes = 0;
   #runningBytes = 0;
-  /** The time at which the client will have used no more than its rate. */
-  #paidAt = 0;
+  #isWorking = false;
   #cancelPause: Cancel | undefined;
+  #signedAt: number = Number.NEGATIVE_INFINITY;
   readonly #onAccessEnded = (): void => this.close(this.access.ended!.reason);
 
   constructor(gateway: Served, carrier: Carrier, access: Access, onClosed: () => void) {
@@ -117,6 +128,7 @@ export class Connection implements Caller {
     this.#gateway = gateway;
     this.#carrier = carrier;
     this.#writer = new FrameWriter((frame) => carrier.send(frame));
+    this.#throttle = new Throttle(gateway.host.clock, gateway.limits);
     this.#onClosed = onClosed;
   }
 
@@ -127,8 +139,8 @@ export class Connection implements Caller {
   start(): void {
     this.#carrier.listen({
       frame: (frame) => {
-        this.#unread.push(frame);
-        if (!this.#cancelPause) withoutContext(() => this.#read());
+        this.#frames.add(frame);
+        withoutContext(() => this.#work());
       },
       closed: () => this.close(),
     });
@@ -137,53 +149,73 @@ export class Connection implements Caller {
   }
 
   charge(calls: number, bytes = 0): void {
-    const { host, limits } = this.#gateway;
-    const ms = 1_000 * Math.max(calls / limits.callsPerSecond, bytes / limits.bytesPerSecond);
-    this.#paidAt = Math.max(this.#paidAt, host.clock.now()) + ms;
+    this.#throttle.chargeWork(calls, bytes);
   }
 
-  #read(): void {
+  /** Sends results, and then reads calls, for as long as the client has room and is within its rates. */
+  #work(): void {
+    if (this.#isWorking || this.#cancelPause) return;
     const { clock } = this.#gateway.host;
-    this.heardAt = clock.now();
-    while (this.#unread.length > 0 && !this.closed.aborted) {
-      const isFull = this.#runningBytes > pauseBytes || this.#carrier.bufferedBytes > pauseBytes;
-      const resumeAt = isFull ? this.heardAt + recheckMs : this.#paidAt - burstMs;
-      if (resumeAt > this.heardAt) return this.#pauseUntil(resumeAt);
-      try {
-        const frame = this.#unread.shift()!;
-        const messages = messagesIn(frame);
-        this.charge(Math.max(1, messages.length), frame.length);
-        for (const message of messages) if (!this.closed.aborted) this.#onMessage(message);
-      } catch (error) {
-        this.#gateway.counts.dropped++;
-        this.close(
-          error instanceof OptionError ? error : new OptionError("The client's message is malformed."),
-        );
+    this.#isWorking = true;
+    let now = clock.now();
+    while (this.#ready.size + this.#messages.size + this.#frames.size > 0 && !this.closed.aborted) {
+      const isUnread = this.#carrier.bufferedBytes > pauseBytes;
+      // A client that reads nothing counts as silent.
+      if (!isUnread) this.heardAt = now;
+      const isFull = isUnread || (this.#ready.size === 0 && this.#runningBytes > pauseBytes);
+      const resumeAt = isFull ? now + recheckMs : this.#throttle.resumeAt;
+      if (resumeAt > now) {
+        this.#pause(now, resumeAt);
+        break;
       }
+      const ready = this.#ready.take();
+      if (ready) this.#continue(...ready);
+      else this.#readNext();
+      now = this.#throttle.worked(now);
     }
+    this.#isWorking = false;
   }
 
-  #pauseUntil(at: number): void {
+  #pause(now: number, until: number): void {
     this.#gateway.counts.throttled++;
     this.#carrier.pause(true);
-    this.#cancelPause = this.#gateway.host.clock.wake(at, () => {
+    this.#cancelPause = this.#gateway.host.clock.wake(Math.min(until, now + signOfLifeMs), () => {
       this.#cancelPause = undefined;
-      this.#read();
+      this.#work();
       if (!this.#cancelPause) this.#carrier.pause(false);
     });
-    // The client's pings are not read meanwhile, and it must not take this node for dead.
-    if (this.#carrier.bufferedBytes === 0)
-      this.#writer.add({ kind: kinds.result, number: 0, value: nothing });
+    if (now - this.#signedAt < signOfLifeMs / 2 || this.#carrier.bufferedBytes > 0) return;
+    this.#signedAt = now;
+    this.#writer.add({ kind: kinds.result, number: 0, value: nothing });
+  }
+
+  #readNext(): void {
+    try {
+      const message = this.#messages.take();
+      if (message) return this.#onMessage(message);
+      const messages = messagesIn(this.#frames.take()!);
+      if (messages.length === 0) throw new RangeError();
+      for (const one of messages) this.#messages.add(one);
+    } catch (error) {
+      this.#gateway.counts.dropped++;
+      this.close(
+        error instanceof OptionError ? error : new OptionError("The client's message is malformed."),
+      );
+    }
   }
 
   /** Throws if the client breaks the protocol. */
   #onMessage({ kind, number, timeoutMs, value }: Required<Message>): void {
+    this.#throttle.charge(1, value.length);
     if (kind === kinds.cancel) return this.#running.get(number)?.abort();
-    const [name, argument] = decode(value) as readonly unknown[];
-    if (kind !== kinds.call || typeof name !== "string" || this.#running.has(number)) throw new RangeError();
-    if (!this.hasGreeted) return this.#answer(kinds.result, number, this.#greet(argument));
-    if (name === "ping") return this.#answer(kinds.result, number, null);
-    void this.#run(number, name, argument, new RunningCall(this, timeoutMs), value.length);
+    if (kind !== kinds.call || this.#running.has(number)) throw new RangeError();
+    if (!this.hasGreeted) {
+      const [, hello] = decoded("The greeting", value).value as readonly unknown[];
+      return this.#answer(kinds.result, number, this.#greet(hello));
+    }
+    const call = new RunningCall(this, number, timeoutMs);
+    this.#running.set(number, call);
+    this.#continue(call, () => this.#begin(call, value));
   }
 
   #greet(hello: unknown): Welcome {
@@ -198,57 +230,83 @@ export class Connection implements Caller {
     return { id: this.id, node: host.id, cluster: marks };
   }
 
-  async #run(
-    number: number,
-    name: string,
-    argument: unknown,
-    call: RunningCall,
-    bytes: number,
-  ): Promise<void> {
+  #begin(call: RunningCall, bytes: Uint8Array): unknown {
     const { host, counts } = this.#gateway;
-    let polls = 0;
+    const { value, cost } = decoded("The call", bytes);
+    const [name, argument] = Array.isArray(value) ? value : [];
+    if (typeof name !== "string") throw new OptionError("The call is malformed.");
+    if (name === "ping") return null;
     counts.calls++;
-    this.#running.set(number, call);
-    this.#runningBytes += bytes;
-    try {
-      if (this.#running.size > remoteLimits.callsMax + remoteLimits.pollsMax) throw tooMany();
-      let method = this.#gateway.method(name);
-      if (method instanceof Promise) {
-        const since = host.clock.now();
-        method = await method;
-        call.timeoutMs = Math.max(0, call.timeoutMs - (host.clock.now() - since));
-      }
-      if (method === undefined)
-        throw new OptionError(
-          `Node ${host.id} has no method ${name.slice(0, 100)}. Upgrade the nodes first.`,
-        );
-      polls = Number(method.isPoll === true);
-      this.#polls += polls;
-      if (polls === 0) call.timeoutMs = Math.min(call.timeoutMs, remoteLimits.callMsMax);
-      const others = this.#running.size - this.#polls;
-      if (polls > 0 ? this.#polls > remoteLimits.pollsMax : others > remoteLimits.callsMax) throw tooMany();
-      const result = call.isAborted ? undefined : await method.run(argument, call);
-      if (!call.isAborted) this.#answer(kinds.result, number, result);
-    } catch (error) {
-      if (call.isAborted) return;
-      counts.errors++;
-      // Another node can still run the call.
-      if (error instanceof StoppedError) this.close(error);
-      else this.#answer(kinds.error, number, sentError(error));
-    } finally {
-      this.#polls -= polls;
-      this.#running.delete(number);
-      this.#runningBytes -= bytes;
+    call.bytes = cost;
+    this.#runningBytes += cost;
+    if (this.#running.size > remoteLimits.callsMax + remoteLimits.pollsMax) throw tooMany();
+    const method = this.#gateway.method(name);
+    if (!(method instanceof Promise)) return this.#run(call, name, method, argument);
+    const since = host.clock.now();
+    return method.then((opened) => () => {
+      call.timeoutMs = Math.max(0, call.timeoutMs - (host.clock.now() - since));
+      return this.#run(call, name, opened, argument);
+    });
+  }
+
+  #run(call: RunningCall, name: string, method: Method | undefined, argument: unknown): unknown {
+    if (method === undefined)
+      throw new OptionError(
+        `Node ${this.#gateway.host.id} has no method ${name.slice(0, 100)}. Upgrade the nodes first.`,
+      );
+    if (method.isPoll) {
+      call.isPoll = true;
+      this.#polls++;
+      this.#runningBytes -= call.bytes;
+      this.#pollBytes += call.bytes;
+      if (this.#polls > remoteLimits.pollsMax || this.#pollBytes > pollBytesMax) throw tooMany();
+    } else {
+      call.timeoutMs = Math.min(call.timeoutMs, remoteLimits.callMsMax);
+      if (this.#running.size - this.#polls > remoteLimits.callsMax) throw tooMany();
     }
+    return method.run(argument, call);
+  }
+
+  /** Takes a call's next step, which is a function, or sends its result. */
+  #continue(call: RunningCall, next: unknown): void {
+    try {
+      let result = next;
+      while (typeof result === "function" && !call.isAborted) result = result();
+      if (result instanceof Promise) {
+        const resume = (later: unknown): void => {
+          if (this.closed.aborted) return;
+          this.#ready.add([call, later]);
+          this.#work();
+        };
+        return void result.then(resume, (error: unknown) => this.#fail(call, error));
+      }
+      if (!call.isAborted) this.#answer(kinds.result, call.number, result);
+      this.#forget(call);
+    } catch (error) {
+      this.#fail(call, error);
+    }
+  }
+
+  #fail(call: RunningCall, error: unknown): void {
+    this.#forget(call);
+    if (call.isAborted) return;
+    this.#gateway.counts.errors++;
+    // Another node can still run the call.
+    if (error instanceof StoppedError) this.close(error);
+    else this.#answer(kinds.error, call.number, sentError(error));
+  }
+
+  #forget({ number, isPoll, bytes }: RunningCall): void {
+    this.#running.delete(number);
+    this.#polls -= Number(isPoll);
+    if (isPoll) this.#pollBytes -= bytes;
+    else this.#runningBytes -= bytes;
   }
 
   #answer(kind: Message["kind"], number: number, result: unknown): void {
     const value = encode(result);
-    this.charge(0, value.length);
+    this.#throttle.charge(0, value.length);
     this.#writer.add({ kind, number, value });
-    if (this.#carrier.bufferedBytes <= dropBytes) return;
-    this.#gateway.counts.dropped++;
-    this.close();
   }
 
   /** Tells the client the reason, if there is one. */

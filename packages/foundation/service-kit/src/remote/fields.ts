@@ -1,6 +1,7 @@
 // Every member must be able to apply every log entry, but a client may send anything. So a gateway rebuilds each request from
 // known, valid fields. All functions throw `OptionError`.
-import { OptionError } from "@coterie/host";
+import { isBytes, OptionError } from "@coterie/host";
+import { decodeWithin } from "@coterie/state-machine";
 
 /** Checks a field of a request, and returns its value. */
 export type Check<Value = unknown> = (name: string, value: never) => Value;
@@ -71,4 +72,18 @@ export function fieldsByType<Valid>(
   if (typeof type !== "string" || !Object.hasOwn(known, type))
     throw new OptionError(`Unknown ${name}. Does this member run an earlier release than the client?`);
   return { type, ...fieldsOf<object>(name, sent, known[type]!) } as Valid;
+}
+
+/** The memory that the decoded values of one call may take. */
+const costMax = 64 * 1024 * 1024;
+
+/** Decodes bytes that a client has sent. `cost` is about the memory that the value takes. */
+export function decoded(name: string, sent: unknown): { readonly value: unknown; readonly cost: number } {
+  try {
+    const result = decodeWithin(isBytes(sent) ? sent : new Uint8Array(), costMax);
+    if (result) return result;
+  } catch {
+    throw new OptionError(`${name} is malformed.`);
+  }
+  throw new OptionError(`${name} consists of too many values. Send fewer at a time.`);
 }

@@ -1,9 +1,11 @@
-import { createHash, createHmac } from "node:crypto";
+import { createHmac } from "node:crypto";
 import { type Cancel, type Host, StoppedError, sleepUntil, type Wait } from "@coterie/host";
 import type { Access } from "./access.ts";
 import type { Carrier } from "./carrier.ts";
 import { Connection, type GatewayLimits, type Method, type Methods } from "./connection.ts";
 import { remoteLimits } from "./frames.ts";
+import { publicMarkOf } from "./public-mark.ts";
+import { defaultLimits } from "./throttle.ts";
 
 export interface GatewayOptions {
   /** Opens the methods of each service. A call of `store.read` opens `store`. After an error, the next call tries again. */
@@ -11,7 +13,6 @@ export interface GatewayOptions {
   readonly limits?: Partial<GatewayLimits> | undefined;
 }
 
-export const defaultLimits: GatewayLimits = { callsPerSecond: 50_000, bytesPerSecond: 128 * 1024 * 1024 };
 /** A client pings more often than this, unless its process is frozen or its machine is gone. */
 const silenceMs: number = 3 * remoteLimits.pingMs;
 const helloMs = 10_000;
@@ -85,7 +86,7 @@ export class Gateway implements Disposable {
 
   /** Texts that identify the cluster, and tell nothing about it. */
   get marks(): readonly string[] {
-    return this.#secrets.map((mark) => createHash("sha256").update(`client/${mark}`).digest("base64url"));
+    return this.#secrets.map(publicMarkOf);
   }
 
   /** Returns signatures of a text. Any gateway of this cluster computes at least one of them too, and no client can. */

@@ -114,6 +114,11 @@ export class Link implements Disposable {
     return this.#welcome?.node;
   }
 
+  /** The public marks of the cluster's founders, as the last gateway has told them. */
+  get marks(): readonly string[] {
+    return this.#welcome?.cluster ?? [];
+  }
+
   metrics(): Readonly<Record<string, number>> {
     const { calls, resent, connections } = this.#counts;
     const now = { connected: Number(this.#connection?.isReady === true), calls_open: this.#waiting.size };

@@ -1,5 +1,6 @@
 import { BusyError } from "@coterie/log-engine";
 import { remoteLimits } from "./frames.ts";
+import { Queue } from "./queue.ts";
 
 /** The options that decide when a call is sent. */
 interface Urgency {
@@ -98,20 +99,5 @@ export class OpenCalls<Options extends Urgency> {
     call.isSent = isSent;
     this.#sent += change;
     this.sentBytes += change * call.value.length;
-  }
-}
-
-/** First in, first out. `Array.shift` takes linear time on long arrays. */
-class Queue<Item> {
-  #added: Item[] = [];
-  #reversed: Item[] = [];
-
-  add(item: Item): void {
-    this.#added.push(item);
-  }
-
-  take(): Item | undefined {
-    if (this.#reversed.length === 0) [this.#reversed, this.#added] = [this.#added.reverse(), this.#reversed];
-    return this.#reversed.pop();
   }
 }

@@ -62,6 +62,8 @@ export class RemoteLog<Command, Result, Query, Answer> {
   #leader: string | null = null;
   #session: Session<Command, Result> | undefined;
   #opening: Promise<void> | undefined;
+  /** The number of commands that wait for the session. */
+  #waiting = 0;
 
   constructor(link: Link, options: RemoteLogOptions<Command>) {
     this.link = link;
@@ -105,14 +107,22 @@ export class RemoteLog<Command, Result, Query, Answer> {
       });
     }
     const deadline = new Deadline(this.link.clock, { signal, timeoutMs }, this.#options.timeoutMs);
+    let hasWaited = false;
     for (let wait: Wait = { signal, timeoutMs: timeoutMs ?? deadline.timeoutMs }; ; wait = deadline.left) {
       const session = this.#session;
       try {
-        if (session) return await session.propose(command, wait);
-        await this.#openSession(deadline);
+        // The commands that have waited for the session go first.
+        if (session && (hasWaited || this.#waiting === 0)) return await session.propose(command, wait);
+        hasWaited = true;
+        this.#waiting++;
+        try {
+          await this.#openSession(deadline);
+        } finally {
+          this.#waiting--;
+        }
       } catch (error) {
-        if (!(error instanceof SessionExpiredError || error instanceof AnswerForgottenError)) throw error;
-        if (this.#session === session) this.#session = undefined;
+        if (!isOfSession(error)) throw error;
+        if (this.#session === session) this.#session = this.#opening = undefined;
         // Otherwise the session had ended before it got this command, because it was idle for too long.
         if ((error as { readonly mayCommit?: boolean }).mayCommit) throw lostSession();
       }
@@ -122,13 +132,15 @@ export class RemoteLog<Command, Result, Query, Answer> {
   /** Waits for one attempt, which all callers share. */
   async #openSession(deadline: Deadline): Promise<void> {
     deadline.left.signal?.throwIfAborted();
-    this.#opening ??= this.call<OpenedSession>("session", null, { isBackground: true, isUrgent: true })
-      .then((opened) => {
+    this.#opening ??= this.call<OpenedSession>("session", null, { isBackground: true, isUrgent: true }).then(
+      (opened) => {
         this.#session = this.#sessionOf(opened);
-      })
-      .finally(() => {
+      },
+      (error: unknown) => {
         this.#opening = undefined;
-      });
+        throw error;
+      },
+    );
     const release = this.link.hold();
     try {
       await deadline.race(this.#opening, "");
@@ -145,7 +157,8 @@ export class RemoteLog<Command, Result, Query, Answer> {
       encode,
       propose: (command, { once, signal, timeoutMs = 0 }) => {
         const proposal: Proposal = { command, seen: this.#seen, once, signatures };
-        return this.call("propose", proposal, { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true });
+        const options = { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true };
+        return this.call<Result>("propose", proposal, options).catch(rethrowWithOutcome);
       },
       // The log ends idle sessions.
       close: async () => {},
@@ -177,6 +190,14 @@ export class RemoteLog<Command, Result, Query, Answer> {
   metrics(): Readonly<Record<string, number>> {
     return { applied_index: this.#seen };
   }
+}
+
+const isOfSession = (error: unknown): error is Error =>
+  error instanceof SessionExpiredError || error instanceof AnswerForgottenError;
+
+/** A refused command had no effect, unless the link has sent it before. The session knows about its own earlier attempts. */
+function rethrowWithOutcome(error: unknown): never {
+  throw isOfSession(error) && !("mayCommit" in error) ? Object.assign(error, { mayCommit: false }) : error;
 }
 
 function lostSession(): Error {

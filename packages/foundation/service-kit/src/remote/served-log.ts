@@ -1,8 +1,7 @@
 import type { LogStatus, OnceOptions, ReadOptions, ReplicatedLog } from "@coterie/log-engine";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Call, Caller, Methods } from "./connection.ts";
-import { type Check, fieldsOf, listOf, oneOf, optional, text, whole } from "./fields.ts";
-import { decode } from "./frames.ts";
+import { type Check, decoded, fieldsOf, listOf, oneOf, optional, text, whole } from "./fields.ts";
 import type { Gateway } from "./gateway.ts";
 import type { LogReply, OpenedSession, Proposal, Reading } from "./remote-log.ts";
 
@@ -13,8 +12,11 @@ export interface LogRules<Command, Query> {
   query(sent: unknown, call: Call): Query | Promise<Query>;
   /** Whether the command only extends a lease. */
   isRenewal?(command: Command): boolean;
+  /** Changes the result of a command for this client. */
+  result?(result: unknown, call: Call): unknown;
 }
 
+/** If `read` resolves with a function, that function gives the answer once the client has room for it. */
 export type ServedLog<Command, Result, Query, Answer> = Pick<
   ReplicatedLog<Command, Result, Query, Answer>,
   "propose" | "read" | "barrier" | "openSession" | "status"
@@ -66,6 +68,8 @@ export function logMethods<Command, Result, Query, Answer>(
   // The number of a session is easy to guess. So the gateway that opens it signs it for the client.
   const signaturesOf = (session: number, { id }: Caller): readonly string[] =>
     gateway.sign(`${group}/${session}/${id}`);
+  /** The last command of each client that waits for this node to catch up. Later commands must not overtake it. */
+  const delayed = new WeakMap<Caller, Promise<unknown>>();
   const verified = new WeakMap<Caller, number>();
   const demandOwn = (session: number, signatures: readonly string[] = [], caller: Caller): void => {
     if (verified.get(caller) === session) return;
@@ -82,24 +86,42 @@ export function logMethods<Command, Result, Query, Answer>(
       },
     },
     propose: {
-      async run(argument, call): Promise<LogReply<Result>> {
-        const { once, signatures, seen, ...sent } = fieldsOf<Proposal>("The call", argument, proposalFields);
-        if (once) demandOwn(once.session, signatures, call.caller);
+      run(argument, call): unknown {
+        const { caller } = call;
+        const { once, signatures, seen, command } = fieldsOf<Proposal>("The call", argument, proposalFields);
+        if (once) demandOwn(once.session, signatures, caller);
+        const submit = async (valid: Command): Promise<LogReply<unknown>> => {
+          if (rules.isRenewal?.(valid) && call.timeoutMs > 1_000) await gateway.gather();
+          const result = await log.propose(valid, { timeoutMs: call.timeoutMs, once });
+          return reply(rules.result ? rules.result(result, call) : result);
+        };
+        const begin = (): Promise<LogReply<unknown>> => {
+          const checked = rules.command(decoded("The command", command).value, call);
+          return checked instanceof Promise ? checked.then(submit) : submit(checked);
+        };
         // The rules may look at the state, such as at the owner of a session.
         const catchingUp = catchUp(log, seen, call);
-        if (catchingUp) await catchingUp;
-        const checked = rules.command(decode(sent.command), call);
-        const command = checked instanceof Promise ? await checked : checked;
-        if (rules.isRenewal?.(command) && call.timeoutMs > 1_000) await gateway.gather();
-        return reply(await log.propose(command, { timeoutMs: call.timeoutMs, once }));
+        const earlier = once && delayed.get(caller);
+        if (!catchingUp && !earlier) return begin();
+        const next = Promise.all([earlier, catchingUp]).then(() => begin);
+        const over: Promise<unknown> = Promise.allSettled([earlier, next]).then(
+          () => delayed.get(caller) === over && delayed.delete(caller),
+        );
+        if (once) delayed.set(caller, over);
+        return next;
       },
     },
     read: {
-      async run(argument, call): Promise<LogReply<Answer>> {
+      async run(argument, call): Promise<unknown> {
         const { query, seen, ...options } = fieldsOf<Reading>("The call", argument, readingFields);
         await catchUp(log, seen, call);
         const valid = await rules.query(query, call);
-        return reply(await log.read(valid, { ...(options as ReadOptions), timeoutMs: call.timeoutMs }));
+        const answer = await log.read(valid, { ...(options as ReadOptions), timeoutMs: call.timeoutMs });
+        if (typeof answer !== "function") return reply(answer);
+        return (): unknown => {
+          const value = answer();
+          return value instanceof Promise ? value.then(reply) : reply(value);
+        };
       },
     },
     barrier: {

@@ -47,6 +47,7 @@ export function clientHost(link: Link): Host {
     fail,
     warn,
     reach() {},
+    founderMarks: () => link.marks,
     metrics: () => metrics.read(),
     measure: (name, source) => metrics.add(name, source),
     [Symbol.asyncDispose]: async () => link[Symbol.dispose](),

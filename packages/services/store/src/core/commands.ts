@@ -34,6 +34,8 @@ export type Operation =
       readonly revision?: number;
       /** In a query: also counts all keys of the range. */
       readonly counts?: boolean;
+      /** In a query: the page ends with the entry that reaches this size. */
+      readonly bytesMax?: number;
     };
 
 /** Executes `do` if all comparisons hold, otherwise `else`, as one revision. */

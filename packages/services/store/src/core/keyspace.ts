@@ -248,11 +248,13 @@ export class Keyspace {
     }
   }
 
-  page(range: KeyRange, limit: number, revision?: number): Page {
+  page(range: KeyRange, limit: number, revision?: number, bytesMax: number = Number.POSITIVE_INFINITY): Page {
     const entries: KeyValue[] = [];
+    let bytes = 0;
     for (const found of this.in(range, revision)) {
-      if (entries.length === limit) return { entries, more: true };
+      if (entries.length === limit || bytes >= bytesMax) return { entries, more: true };
       entries.push(plain(found));
+      bytes += sizeOf(found);
     }
     return { entries, more: false };
   }

@@ -75,7 +75,7 @@ export function perform(
     const { keys, limit, counts, revision: at = revision } = operation;
     return counts && at !== undefined
       ? keyspace.countedPage(keys, limit, at)
-      : keyspace.page(keys, limit, at);
+      : keyspace.page(keys, limit, at, operation.bytesMax);
   }
   if (operation.type === "put") {
     const { key, value, lease, exactLease } = operation;

@@ -38,7 +38,9 @@ export class SleepingWatches {
       this.#restless.add(wake);
       return () => void this.#restless.delete(wake);
     }
-    if (this.#byPrefix.size === 0) this.checked = this.#keyspace().revision;
+    // A repair may have replaced the state with an older one.
+    const { revision } = this.#keyspace();
+    this.checked = this.#byPrefix.size === 0 ? revision : Math.min(this.checked, revision);
     const prefix = prefixOf(keys);
     const sleeper = { keys, prefix, wake };
     const same = this.#byPrefix.get(prefix);

@@ -39,7 +39,7 @@ export class RemotePosition implements Position {
     this.revision = after;
     if (!isFromNow) return;
     this.#beganAt = parts.clock.now();
-    this.#firstAttempt = this.#findStart({ isBackground: true, isUrgent: true }).catch(() => {});
+    this.#firstAttempt = this.#findStart({ isBackground: true }).catch(() => {});
   }
 
   /**
@@ -65,7 +65,7 @@ export class RemotePosition implements Position {
     let polling: AbortController | undefined = new AbortController();
     const { signal } = polling;
     const release = this.#parts.hold();
-    void this.#poll({ signal, isPoll: true, isBackground: true })
+    void this.#poll({ signal, timeoutMs: Number.POSITIVE_INFINITY, isBackground: true })
       .catch((error: unknown) => {
         if (!signal.aborted) this.#failure = { error };
       })
@@ -83,7 +83,10 @@ export class RemotePosition implements Position {
     if (this.#beganAt !== undefined) await this.#firstAttempt;
     if (this.#beganAt !== undefined) await this.#findStart(options);
     const cursor: Cursor = { keys: this.#keys, after: this.revision, skip: this.#begun.length };
-    const { changes, upTo, compacted } = await this.#parts.call<ChangeBatch>("changes", cursor, options);
+    const { changes, upTo, compacted } = await this.#parts.call<ChangeBatch>("changes", cursor, {
+      ...options,
+      isPoll: true,
+    });
     if (compacted !== undefined) throw new CompactedError(cursor.after + 1, compacted);
     const steps: Step[] = [];
     const complete = (): void => {

@@ -8,17 +8,29 @@ import {
   type ServedLog,
   whole,
 } from "@coterie/service-kit/gateway";
-import { AccessDeniedError, type LogReply } from "@coterie/service-kit/remote";
-import { type Command, isListing, type Query, type Result, type Transaction } from "../core/commands.ts";
+import { AccessDeniedError } from "@coterie/service-kit/remote";
+import {
+  type Command,
+  type Done,
+  isListing,
+  type Query,
+  type Result,
+  type Transaction,
+} from "../core/commands.ts";
 import { allKeys } from "../core/key-range.ts";
+import type { State } from "../core/state.ts";
 import { StoreOptionError } from "../errors.ts";
+import { ifAvailable } from "../node/disk/sqlite-file.ts";
 import type { Group } from "../node/group.ts";
 import { onlyGroupOf } from "../node/only-group.ts";
 import type { Store } from "../store.ts";
 import { pollChanges } from "./change-polls.ts";
-import { keysPerCall, keysTouchedBy, shortened } from "./costs.ts";
+import { batchBytes, costOf } from "./costs.ts";
 import { KeyRights, type PrefixRule } from "./key-rights.ts";
 import { commandOf, cursorOf, queryOf } from "./requests.ts";
+
+/** Looking at this many keys counts as one call against the client's rate. */
+const keysPerCall = 10;
 
 export interface StoreMethodsOptions {
   /** Allows further keys, for a service that keeps its data in the store. It is asked once for each connection. */
@@ -39,15 +51,17 @@ export function storeMethods(
   const signaturesOf = (lease: number, { id }: Caller): readonly string[] =>
     gateway.sign(`${name}/lease/${lease}/${id}`);
 
-  async function afford<Request extends Transaction>(
-    request: Request,
-    call: Call,
-    at?: number,
-  ): Promise<Request> {
-    const wait = { timeoutMs: call.timeoutMs };
-    const count = await group.inspect(({ keyspace }) => keysTouchedBy(keyspace, request, at), wait);
-    call.caller.charge(count / keysPerCall);
-    return request;
+  /** Every node will do this work, so the client pays before the command enters the log. */
+  function afford(
+    transaction: Command & Transaction,
+    { caller, timeoutMs }: Call,
+  ): Command | Promise<Command> {
+    const pay = ({ keyspace }: State): Command => {
+      const { count, bytes } = costOf(keyspace, transaction);
+      caller.charge(count / keysPerCall, bytes);
+      return transaction;
+    };
+    return ifAvailable(() => pay(group.state)) ?? group.inspect(pay, { timeoutMs });
   }
 
   function command(sent: unknown, call: Call): Command | Promise<Command> {
@@ -57,7 +71,7 @@ export function storeMethods(
     if (valid.type === "grant") return valid;
     if (valid.type === "transaction") {
       rights.demandFor(valid);
-      return isOneChange(valid) ? valid : afford(valid, call);
+      return afford(valid, call);
     }
     if (valid.type === "compact") {
       rights.demand("write", allKeys);
@@ -68,16 +82,18 @@ export function storeMethods(
     throw new AccessDeniedError(`Lease ${lease} belongs to another client.`);
   }
 
-  function query(sent: unknown, call: Call): Query | Promise<Query> {
-    const valid = queryOf(sent);
-    rightsOf(call.caller).demandFor(valid);
-    return isListing(valid) ? valid : afford(valid, call, (valid as Query).revision || undefined);
-  }
-
   const methods = logMethods(gateway, servedLogOf(group), {
     command,
-    query,
+    query(sent, { caller }) {
+      const valid = queryOf(sent);
+      rightsOf(caller).demandFor(valid);
+      return valid;
+    },
     isRenewal: ({ type }) => type === "renew",
+    result(result, { caller }) {
+      const { refused, lease } = result as Done;
+      return refused || !lease ? result : { ...(result as Done), signatures: signaturesOf(lease, caller) };
+    },
   });
   return {
     ...methods,
@@ -85,14 +101,6 @@ export function storeMethods(
       run(argument, call) {
         rightsOf(call.caller).demandAny("write");
         return methods.session!.run(argument, call);
-      },
-    },
-    propose: {
-      async run(argument, call) {
-        const reply = (await methods.propose!.run(argument, call)) as LogReply<Result>;
-        const { value } = reply;
-        if (value.refused !== undefined || value.lease === 0) return reply;
-        return { ...reply, value: { ...value, signatures: signaturesOf(value.lease, call.caller) } };
       },
     },
     recent: {
@@ -103,24 +111,31 @@ export function storeMethods(
     },
     changes: {
       isPoll: true,
-      async run(argument, call) {
+      run(argument, call) {
         const cursor = cursorOf(argument);
         rightsOf(call.caller).demand("read", cursor.keys);
-        return logReply(group, await pollChanges(group, feed, cursor, call));
+        return pollChanges(group, feed, cursor, call);
       },
     },
   };
 }
 
-/** The state machine itself limits the work of one put or one deletion. */
-function isOneChange({ if: conditions, do: steps, else: others }: Transaction): boolean {
-  return conditions.length === 0 && others.length === 0 && steps.length === 1 && steps[0]!.type !== "get";
+/** A listing's page may be cut short, and the client then asks for the rest. */
+function bounded(query: Query): Query {
+  return isListing(query) ? { ...query, do: [{ ...query.do[0], bytesMax: batchBytes }] } : query;
 }
 
-type Served = ServedLog<Command, Result, Query, Result>;
+function answer(state: State, query: Query): Result {
+  if (!isListing(query)) costOf(state.keyspace, query, (query as Query).revision || undefined);
+  return state.read(bounded(query));
+}
+
+const nothing: Query = { revision: 0, if: [], do: [], else: [] };
+
+type Served = ServedLog<Command, Result, Query, Result | (() => Result | Promise<Result>)>;
 
 function servedLogOf(group: Group): Served {
-  const log = group.log as Group["log"] & Partial<Served>;
+  const log = group.log as Group["log"] & Partial<Pick<Served, "openSession">>;
   if (!log.openSession) throw new StoreOptionError("Only a member of the store's log can serve clients.");
   return {
     // A long compaction takes several commands.
@@ -128,8 +143,11 @@ function servedLogOf(group: Group): Served {
       command.type === "compact"
         ? group.propose(command, { timeoutMs: options?.timeoutMs })
         : log.propose(command, options),
-    read: (query, options) =>
-      isListing(query) ? log.read(query, options).then(shortened) : log.read(query, options),
+    async read(query, options) {
+      await log.read(nothing, options);
+      // Both read a state that is at least as new. The log repairs a damaged file.
+      return () => ifAvailable(() => answer(group.state, query)) ?? log.read(bounded(query), options);
+    },
     barrier: (wait) => log.barrier(wait),
     openSession: (wait) => log.openSession!(wait),
     status: () => log.status(),
