@@ -1,4 +1,4 @@
-// Builds `@coterie/client`: one file of code and one of types, with the parts of the workspace's packages that a client uses.
+// Builds `@coterie/client`: the code and the types that a client uses from the workspace's packages.
 //
 //   node tools/bundle/client.ts
 //
@@ -101,6 +101,21 @@ async function oneFile(options: BuildOptions): Promise<OutputChunk> {
   return output[0];
 }
 
+/** Loads each dependency where it is used. Most scripts never parse a schedule, for example. */
+function withLazyDependencies(code: string): string {
+  let result = code;
+  for (const [line, name, call] of code.matchAll(/^let (\w+) = (require\("(?!node:)[^"]+"\));\n/gm)) {
+    result = result
+      .replace(line, "")
+      .replaceAll(new RegExp(String.raw`(?<![\w.$])${name}(\.\w+)`, "g"), `(${call}$1)`);
+  }
+  return result;
+}
+
+/** For an `import`, Node scans a CommonJS file for its exports. In a short file, that takes 20 ms less. */
+const facadeOf = (names: readonly string[]): string =>
+  `"use strict";\nconst code = require("./code.cjs");\n${names.map((name) => `exports.${name} = code.${name};\n`).join("")}`;
+
 /** Writes `dist`, and resolves with what it contains. */
 export async function bundleClient(): Promise<Contents> {
   const code = await oneFile({
@@ -120,7 +135,8 @@ export async function bundleClient(): Promise<Contents> {
     ],
   });
   mkdirSync(join(folder, "dist"), { recursive: true });
-  writeFileSync(join(folder, "dist/index.cjs"), code.code);
+  writeFileSync(join(folder, "dist/code.cjs"), withLazyDependencies(code.code));
+  writeFileSync(join(folder, "dist/index.cjs"), facadeOf(code.exports));
   // Private members would make these classes incompatible with the same classes of `@coterie/cluster`.
   writeFileSync(join(folder, "dist/index.d.cts"), types.code.replaceAll(/^ *#private;\n/gm, ""));
   const dependencies = dependenciesOf(folder);
