@@ -46,6 +46,7 @@ for (const args of [
   ["--recursive", "run", "generate"],
   ["exec", "tsc", "-b", ...libraries],
   ["exec", "node", "tools/bundle/main.ts", "--all"],
+  ["exec", "node", "tools/bundle/client.ts"],
   ["--dir", "packages/coterie", "run", "build"],
   ["exec", "node", "tools/release/assemble.ts", join(root, "dist")],
 ])

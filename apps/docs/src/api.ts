@@ -18,6 +18,9 @@ import { type Package, publishedPackages, root } from "./repository.ts";
 /** Users import the types of these packages from others, such as `@coterie/host`. */
 const reexported = ["@coterie/ports", "@coterie/node-kit"];
 
+/** This package has no dependency on the services, but exports their types. */
+const client = "@coterie/client";
+
 /** TypeDoc describes a type at its first export and links to it from the others, so dependencies must come first. */
 function dependenciesFirst(packages: readonly Package[]): Package[] {
   const sorted = new Set<Package>();
@@ -26,7 +29,7 @@ function dependenciesFirst(packages: readonly Package[]): Package[] {
     for (const other of packages) if (one.dependencies.includes(other.name)) add(other);
     sorted.add(one);
   };
-  for (const one of packages) add(one);
+  for (const one of packages) if (one.name !== client) add(one);
   return [...new Set([...sorted, ...packages])];
 }
 

@@ -23,6 +23,7 @@ export function buildPackages(): void {
   const libraries = [...packageFolders().values()].map((folder) => join(root, folder, "tsconfig.lib.json"));
   run(root, "tsc", "-b", ...libraries.filter(existsSync));
   run(root, process.execPath, "tools/bundle/main.ts", "--all");
+  run(root, process.execPath, "tools/bundle/client.ts");
   run(join(root, "packages/servers/zookeeper"), process.execPath, "bundle.ts");
   run(join(root, "packages/coterie"), process.execPath, "build.ts");
 }
