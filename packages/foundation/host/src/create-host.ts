@@ -53,6 +53,8 @@ export interface HostOptions {
    * encrypted(files)`. The node's identity and lock are always stored directly in the folder.
    */
   readonly disk?: (files: Disk) => Disk;
+  /** Whether the host's timers and sockets keep the process running. Default: true. */
+  readonly keepAlive?: boolean;
   /** Additional transport options, including `security`. */
   readonly transport?: Omit<ZmqTransportOptions, "id" | "epoch" | "listen" | "greeting">;
 }
@@ -65,6 +67,7 @@ const optionNames: Readonly<Record<keyof HostOptions, true>> = {
   peers: true,
   undecided: true,
   disk: true,
+  keepAlive: true,
   transport: true,
 };
 
@@ -109,6 +112,7 @@ export async function createHost(options: HostOptions): Promise<Host> {
     );
     host = new RealHost(
       { id, cluster, undecided: options.undecided },
+      systemClock({ keepAlive: options.keepAlive ?? true }),
       folder,
       options.disk?.(files) ?? files,
       lock,
@@ -132,7 +136,7 @@ class RealHost implements Host {
   readonly id: NodeId;
   readonly epoch: number;
   readonly restoredAt: number;
-  readonly clock: Clock = systemClock();
+  readonly clock: Clock;
   readonly random: Random = seededRandom(randomBytes(16).toString("hex"));
   readonly disk: Disk;
   readonly health: NodeHealth;
@@ -149,12 +153,14 @@ class RealHost implements Host {
 
   constructor(
     { id, cluster, undecided }: Pick<ClusterGuardParts, "id" | "cluster" | "undecided">,
+    clock: Clock,
     folder: Claim,
     disk: Disk,
     lock: AsyncDisposable,
     health: NodeHealth,
   ) {
     this.id = id;
+    this.clock = clock;
     this.epoch = folder.epoch;
     this.restoredAt = folder.restoredAt;
     this.disk = disk;
@@ -189,7 +195,7 @@ class RealHost implements Host {
     return this.#transport!;
   }
 
-  async listen({ listen, transport, directory }: HostOptions): Promise<void> {
+  async listen({ listen, transport, directory, keepAlive = true }: HostOptions): Promise<void> {
     const { id, epoch } = this;
     const guard = this.#guard;
     const onRefused = (refused: RefusedPeer): void => {
@@ -198,6 +204,7 @@ class RealHost implements Host {
       (transport?.onRefused ?? warnOfRefusal)(refused);
     };
     this.#transport = await createZmqTransport({
+      keepAlive,
       ...transport,
       id,
       epoch,

@@ -1,6 +1,12 @@
 // A client's end of the protocol between clients and nodes.
 export { type Carrier, type CarrierListener, carrierPair } from "./remote/carrier.ts";
-export { AccessDeniedError, type ErrorClasses } from "./remote/errors.ts";
+export {
+  AccessDeniedError,
+  type ErrorClasses,
+  receivedError,
+  type SentError,
+  sentError,
+} from "./remote/errors.ts";
 export { frameBytesMax, protocolVersion, remoteLimits } from "./remote/frames.ts";
 export { type CallOptions, Link, type LinkOptions } from "./remote/link.ts";
 export { publicMarkOf } from "./remote/public-mark.ts";

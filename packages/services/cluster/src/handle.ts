@@ -6,6 +6,7 @@ import type { ClusterObjects } from "./cluster-objects.ts";
 import { ClusterOptionError } from "./errors.ts";
 
 export const defaultWaitMs = 30_000;
+export const leaveMs = 120_000;
 /** Container platforms kill a process 10 s after they have asked it to stop. */
 const closeMs = 8_000;
 /** The part of the time for closing that is not given to running jobs. */

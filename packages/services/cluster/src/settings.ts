@@ -80,25 +80,41 @@ const variables = [
 ] as const;
 type Variable = (typeof variables)[number];
 
+const literalIn = (env: Environment, name: Variable): string | undefined =>
+  env[`COTERIE_${name}`]?.trim() || undefined;
+
+type GivenSettings = {
+  readonly [Name in "id" | "cluster" | "listen" | "advertise" | "seeds" | "secret"]: NodeOptions[Name];
+};
+
+/** What the options and the variables say about the node, without defaults. */
+export function givenSettings(options: NodeOptions, env: Environment = process.env): GivenSettings {
+  // Only for values that are invalid with quotes or a comment, so that no running node depends on the literal text.
+  const plain = (name: Variable): string | undefined => plainValue(literalIn(env, name) ?? "") || undefined;
+  const seeds = literalIn(env, "SEEDS");
+  return {
+    id: options.id ?? plain("ID"),
+    cluster: options.cluster ?? literalIn(env, "CLUSTER"),
+    listen: options.listen ?? plain("LISTEN"),
+    advertise: options.advertise ?? plain("ADVERTISE"),
+    seeds: options.seeds ?? (seeds === undefined ? undefined : seedsIn(seeds)),
+    secret: options.secret ?? literalIn(env, "SECRET"),
+  };
+}
+
 /** Completes the options with environment variables and defaults, and warns about doubtful values. Throws `ClusterOptionError`. */
 export function settingsOf(options: NodeOptions, env: Environment = process.env): NodeSettings {
-  const literal = (name: Variable): string | undefined => env[`COTERIE_${name}`]?.trim() || undefined;
-  // Only for values that are invalid with quotes or a comment, so that no running node depends on the literal text.
-  const plain = (name: Variable): string | undefined => plainValue(literal(name) ?? "") || undefined;
+  const literal = (name: Variable): string | undefined => literalIn(env, name);
   warnOfIgnored(options, env);
-  const secret = options.secret ?? literal("SECRET");
+  const { id, cluster = "coterie", listen, advertise, seeds = [], secret } = givenSettings(options, env);
   const founderIds = splitList(literal("FOUNDERS") ?? "");
   const founders = options.founders ?? (literal("FOUNDERS") === undefined ? undefined : founderIds);
   return {
-    id: options.id ?? plain("ID"),
+    id,
     directory: dataFolderOf(options.directory, literal("DATA")),
-    cluster: options.cluster ?? literal("CLUSTER") ?? "coterie",
-    ...addressesOf({
-      listen: options.listen ?? plain("LISTEN"),
-      advertise: options.advertise ?? plain("ADVERTISE"),
-      hasSecret: Boolean(secret),
-    }),
-    seeds: checkSeeds(options.seeds ?? seedsIn(literal("SEEDS") ?? "")),
+    cluster,
+    ...addressesOf({ listen, advertise, hasSecret: Boolean(secret) }),
+    seeds: checkSeeds(seeds),
     founders: founders && checkIds("founders", founders),
     secret,
     restore: options.restore ?? backupPathOf(literal("RESTORE")),

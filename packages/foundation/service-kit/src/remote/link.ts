@@ -85,6 +85,8 @@ export class Link implements Disposable {
   readonly #stop: AbortController = new AbortController();
   /** Aborted when the link is closed, or when a gateway has refused it for good. */
   readonly stopped: AbortSignal = this.#stop.signal;
+  /** Whether the link has stopped because it was disposed of. */
+  isClosed = false;
   readonly #counts = { calls: 0, resent: 0, connections: 0 };
   #connection: Connection | undefined;
   #welcome: Welcome | undefined;
@@ -213,7 +215,7 @@ export class Link implements Disposable {
         if (this.#attempts++ > 0) await sleep(clock, pauseMs * (0.5 + random.float() / 2), this.stopped);
         await this.#open();
       } catch (error) {
-        if (error instanceof AccessDeniedError || error instanceof OptionError) this.#end(error);
+        if (error instanceof AccessDeniedError || error instanceof OptionError) this.stop(error);
         else this.#drop(errorText(error));
       }
     }
@@ -272,7 +274,7 @@ export class Link implements Disposable {
       }
     } catch (error) {
       return error instanceof AccessDeniedError || error instanceof OptionError
-        ? this.#end(error)
+        ? this.stop(error)
         : this.#drop(errorText(error));
     }
     if (connection.isReady) this.#sendCalls();
@@ -329,7 +331,8 @@ export class Link implements Disposable {
     if (!this.stopped.aborted) this.#sendCalls();
   }
 
-  #end(error: Error): void {
+  /** Ends the link for good. Open and later calls fail with this error. */
+  stop(error: Error): void {
     if (this.stopped.aborted) return;
     for (const call of this.#calls.all()) {
       this.#calls.delete(call);
@@ -348,7 +351,8 @@ export class Link implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#end(new StoppedError("The client was closed."));
+    this.isClosed ||= !this.stopped.aborted;
+    this.stop(new StoppedError("The client was closed."));
   }
 }
 

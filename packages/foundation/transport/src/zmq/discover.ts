@@ -53,7 +53,8 @@ export async function discover(
         { found: resolve, cutOff },
       );
     const timedOut = (): Error => new NobodyAnsweredError(address, timeoutMs);
-    const { node, greeting } = await within(systemClock(), promise, { signal, timeoutMs }, timedOut);
+    const clock = systemClock({ keepAlive: settings.keepAlive });
+    const { node, greeting } = await within(clock, promise, { signal, timeoutMs }, timedOut);
     refused.admit(address, "there");
     const reason = node === settings.id ? undefined : judge(settings.greeting, node, greeting, "found");
     if (reason !== undefined) {
@@ -97,7 +98,7 @@ async function askOnce(
   const { promise, resolve } = Promise.withResolvers<LinkMessage | "cut off" | undefined>();
   const giveUp = (): void => resolve(undefined);
   over.addEventListener("abort", giveUp, { once: true });
-  const timer = setTimeout(giveUp, timeoutMs);
+  const timer = setTimeout(giveUp, timeoutMs).unref();
   let connection: Connection | undefined;
   try {
     connection = sockets.connect(

@@ -27,10 +27,10 @@ export async function loadLibzmq(): Promise<{ readonly openLibzmqSockets: typeof
   });
 }
 
-export function implementationFor({ sockets, listen, security }: ZmqSettings): "net" | "libzmq" {
+export function implementationFor({ sockets, listen, security, keepAlive }: ZmqSettings): "net" | "libzmq" {
   if (!canNetListen(listen)) return "libzmq";
   if (sockets !== "auto") return sockets;
-  if (!runsAddon()) return "net";
+  if (!runsAddon() || keepAlive === false) return "net";
   // A cipher in JavaScript is several times slower than libzmq's. Windows has not been measured.
   return security === undefined && process.platform !== "win32" ? "net" : "libzmq";
 }

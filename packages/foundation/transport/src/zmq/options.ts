@@ -53,6 +53,8 @@ export interface ZmqTransportOptions extends OutboxOptions {
    * `auto`.
    */
   readonly sockets?: "auto" | "net" | "libzmq";
+  /** Whether the open transport keeps the process running. With `false`, `auto` selects `net`, because libzmq always does. Default: true. */
+  readonly keepAlive?: boolean;
   /** Encrypts every link (CURVE), admits only the listed nodes, and verifies their ids by their keys. */
   readonly security?: SecurityOptions;
   /** Allows a node without `security` to listen on a non-loopback address. Default: false. */
@@ -75,6 +77,7 @@ export interface ZmqSettings extends ZmqTransportOptions {
   readonly connectTimeoutMs: number;
   readonly link: OutgoingSettings;
   readonly linksMax: number;
+  readonly keepAlive: boolean;
   readonly sockets: "auto" | "net" | "libzmq";
 }
 
@@ -154,6 +157,7 @@ const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   highWaterMarkFrames: true,
   linksMax: true,
   sockets: true,
+  keepAlive: true,
   security: true,
   insecure: true,
   onError: true,
@@ -190,6 +194,7 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
     ...options,
     limits,
     sockets: socketsOf(options),
+    keepAlive: options.keepAlive ?? true,
     epoch: integer("epoch", options.epoch ?? Date.now(), 1, Number.MAX_SAFE_INTEGER),
     peersMax: integer("peersMax", options.peersMax ?? 4_096, 1, 1_000_000),
     lingerMs: integer("lingerMs", options.lingerMs ?? 1_000, 0, dayMs),

@@ -48,8 +48,8 @@ export async function openZmqTransport(settings: ZmqSettings): Promise<Transport
   const refusals = new RefusalEvents(settings.id);
   const refused = new RefusedPeers(settings.onRefused);
   const reports = { counters, refusals, refused };
-  // Without `keepAlive`, a wake-up of an idle process would wait for the next other event. Closing cancels all wake-ups.
-  return new ZmqTransport(settings, await openSockets(settings, reports), reports, systemClock());
+  const clock = systemClock({ keepAlive: settings.keepAlive });
+  return new ZmqTransport(settings, await openSockets(settings, reports), reports, clock);
 }
 
 /** A transport over sockets that are already open. */

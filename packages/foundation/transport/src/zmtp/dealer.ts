@@ -49,6 +49,7 @@ export class NetConnection implements Connection {
       onread: { buffer: readBuffer, callback },
     });
     this.#socket = socket;
+    if (!settings.keepAlive) socket.unref();
     socket.on("error", (error) => {
       if (this.#phase === "handshake" && isLocalError(error)) user.failed?.(error);
     });

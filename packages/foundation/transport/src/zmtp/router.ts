@@ -59,6 +59,7 @@ export class NetRouter {
     );
     // If a connection cannot be accepted, for instance without a free file descriptor, the peer tries again.
     this.#server.on("error", () => {});
+    if (!parts.settings.keepAlive) this.#server.unref();
   }
 
   /** Resolves with the address, including the chosen port. Throws `AddressInUseError` or `InvalidAddressError`. */
@@ -95,6 +96,7 @@ export class NetRouter {
 
   #accept(socket: Socket): void {
     const { settings, clock, counters } = this.#parts;
+    if (!settings.keepAlive) socket.unref();
     let route: string | undefined;
     /** Settles when all messages so far are handled; undefined if they are. */
     let pending: Promise<void> | undefined;

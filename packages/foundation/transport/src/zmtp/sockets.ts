@@ -9,7 +9,7 @@ import { NetRouter } from "./router.ts";
 
 /** Opens the sockets of a transport over node:net. They speak ZeroMQ's protocol, and run in the event loop's own thread. */
 export async function openNetSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
-  const clock = systemClock();
+  const clock = systemClock({ keepAlive: settings.keepAlive });
   const { client, server } = await mechanisms(settings, reports);
   const router = new NetRouter({ settings, clock, counters: reports.counters, mechanism: server });
   const open = new Set<Promise<void>>();
@@ -30,7 +30,7 @@ export async function openNetSockets(settings: ZmqSettings, reports: Reports): P
     async close(lingerMs) {
       await router.close();
       // The process may exit next, and no other thread would send what is left.
-      await endsWithin(clock, Promise.all(open), { timeoutMs: lingerMs });
+      await endsWithin(systemClock(), Promise.all(open), { timeoutMs: lingerMs });
     },
   };
 }

@@ -25,12 +25,19 @@ export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>): Lin
   return link;
 }
 
-/** The host of a client's services. It has no disk and no transport, and fails when the link stops. */
+/** The host of a client's services. It has no disk and no transport, and fails when the link stops by itself. */
 export function clientHost(link: Link): Host {
   const metrics = new MetricsRegistry();
   const failure = new AbortController();
-  const fail = (error: Error): void => withoutContext(() => failure.abort(error));
-  link.stopped.addEventListener("abort", () => fail(link.stopped.reason));
+  const fail = (error: Error): void => {
+    if (failure.signal.aborted) return;
+    // A process that only waits for jobs makes no call that could report the failure.
+    warn(`The client has stopped. Remove the cause, then start it again: ${error?.message}`);
+    withoutContext(() => failure.abort(error));
+    link.stop(error);
+  };
+  // Programs exit with an error when `failed` is aborted, so closing is no failure.
+  link.stopped.addEventListener("abort", () => link.isClosed || fail(link.stopped.reason));
   metrics.add("client", () => link.metrics());
   return {
     id: link.id,

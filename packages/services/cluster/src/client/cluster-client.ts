@@ -1,8 +1,10 @@
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
 import type { Coordination } from "@coterie/coordination";
 import { remoteCoordination } from "@coterie/coordination/remote";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import { type Deadline, Events, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
+import { type Deadline, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
 import { remoteObjects } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
@@ -22,12 +24,19 @@ import type {
   TransferOptions,
 } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
+import type { Operated } from "../gateway/operator-methods.ts";
 import { remoteTokens, type Tokens } from "../gateway/tokens.ts";
-import { closeServices, deadlineOf, defaultWaitMs, openServices, timeToClose } from "../handle.ts";
+import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { onlyOnNodes } from "./client-host.ts";
+import { clusterErrors, type LocalNode, type NodeView, remoteBackup } from "./node-view.ts";
 
 type RemoteName = "coordination" | "store" | "queues";
+
+/** The time for a round trip. */
+const answerMs = 2_000;
+/** A node in this process gets at least this time to pass on its leaderships. */
+const nodeCloseMs = 1_500;
 
 /** The services of a cluster, through a link to one of its nodes. */
 export class ClusterClient implements ClusterHandle {
@@ -37,12 +46,15 @@ export class ClusterClient implements ClusterHandle {
   readonly #options: ServicesOptions;
   readonly #services: { -readonly [Name in RemoteName]?: ClusterServices[Name] } = {};
   readonly #objects: ClusterObjects;
-  readonly #events: Events<ClusterEvents> = new Events();
+  readonly #view: NodeView;
+  readonly #local: LocalNode | undefined;
   #tasks: Tasks | undefined;
   #closed: Promise<void> | undefined;
 
   /** The link must have connected, so that the host has its id. */
-  constructor(host: Host, link: Link, options: ServicesOptions) {
+  constructor(host: Host, link: Link, options: ServicesOptions, view: NodeView, local?: LocalNode) {
+    this.#view = view;
+    this.#local = local;
     this.host = host;
     this.tokens = remoteTokens(link);
     this.#link = link;
@@ -64,7 +76,10 @@ export class ClusterClient implements ClusterHandle {
     create: () => ClusterServices[Name],
   ): Promise<ClusterServices[Name]> {
     const deadline = this.#begin(wait);
-    if (this.#services[name] === undefined) await this.#link.call("cluster.open", name, deadline.rest());
+    if (this.#services[name] === undefined) {
+      await this.#link.call("cluster.open", name, deadline.rest());
+      await this.#view.noteService(name, deadline.rest());
+    }
     this.#begin({});
     const services = this.#services as Partial<ClusterServices>;
     services[name] ??= create();
@@ -108,59 +123,94 @@ export class ClusterClient implements ClusterHandle {
     return openServices(this, names, wait);
   }
 
-  async ready({ allVoters: _, ...wait }: ReadyOptions = {}): Promise<void> {
-    await this.#link.call("cluster.barrier", null, this.#begin(wait).rest());
+  async ready({ allVoters = false, ...wait }: ReadyOptions = {}): Promise<void> {
+    const deadline = this.#begin(wait);
+    if (this.#local?.isRemoved) throw new StoppedError("The node has left the cluster. Stop its processes.");
+    // A client with a URL may use any node, so it is ready if the cluster works.
+    if (this.#local || allVoters) await this.#operate("ready", { allVoters }, deadline);
+    else await this.#link.call("cluster.barrier", null, deadline.rest());
+  }
+
+  /** Calls an operator's method, so that `status()` shows its effect afterwards. */
+  async #operate<Result>(
+    method: string,
+    argument: unknown,
+    deadline: Deadline,
+    isChange = false,
+  ): Promise<Result> {
+    const options = { ...deadline.rest(), isChange, errors: clusterErrors };
+    const { value, view } = await this.#link.call<Operated<Result>>(`cluster.${method}`, argument, options);
+    this.#view.update(view);
+    return value;
+  }
+
+  /** The node in this thread, for what cannot pass through a connection. */
+  #node(what: string): ClusterHandle {
+    const node = this.#local?.handle;
+    if (node === undefined) throw onlyOnNodes(what);
+    return node;
   }
 
   get membership(): Membership {
-    throw onlyOnNodes("membership");
+    return this.#node("membership").membership;
   }
 
-  documents(): Promise<DocumentServer> {
-    return Promise.reject(onlyOnNodes("documents"));
+  async documents(wait: Wait = {}): Promise<DocumentServer> {
+    return this.#node("documents").documents(this.#begin(wait).rest());
   }
 
   status(): ClusterStatus {
-    throw onlyOnNodes("status");
+    return this.#view.status();
   }
 
-  reports(_wait?: Wait): Promise<ReadonlyMap<NodeId, NodeReport>> {
-    return Promise.reject(onlyOnNodes("reports"));
+  async reports(wait: Wait = {}): Promise<ReadonlyMap<NodeId, NodeReport>> {
+    // The node waits for the other nodes until the time is over, and its answer must still arrive.
+    const { timeoutMs } = this.#begin(wait, 1_000);
+    const deadline = this.#begin({ signal: wait.signal, timeoutMs: timeoutMs + answerMs });
+    return new Map(await this.#operate<[NodeId, NodeReport][]>("reports", Math.ceil(timeoutMs), deadline));
   }
 
-  leave(_wait?: Wait): Promise<void> {
-    return Promise.reject(onlyOnNodes("leave"));
+  /** A client with a URL is no member, so it has nothing to pass on. */
+  async leave(wait: Wait = {}): Promise<void> {
+    this.#begin(wait);
+    if (this.#local) await this.remove(this.status().id, wait);
   }
 
-  remove(_id: NodeId, _wait?: Wait): Promise<void> {
-    return Promise.reject(onlyOnNodes("remove"));
+  async remove(id: NodeId, wait: Wait = {}): Promise<void> {
+    await this.#operate("remove", id, this.#begin(wait, leaveMs), true);
   }
 
-  transferLeadership(_options?: TransferOptions): Promise<void> {
-    return Promise.reject(onlyOnNodes("transferLeadership"));
+  async transferLeadership({ group, to, ...wait }: TransferOptions = {}): Promise<void> {
+    await this.#operate("transfer", { group, to }, this.#begin(wait, 10_000), true);
   }
 
-  backup(_wait?: Wait): AsyncIterable<Uint8Array> {
-    throw onlyOnNodes("backup");
+  async *backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
+    yield* remoteBackup(this.#link, this.#begin(wait).timeoutMs, wait.signal);
   }
 
-  upgrade(): boolean {
-    throw onlyOnNodes("upgrade");
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
+    return this.#node("upgrade").upgrade(request, socket, head);
   }
 
+  /** No other process reports the metrics of a node that is shared, or in a thread. */
   metrics(): Readonly<Record<string, number>> {
-    return this.host.metrics?.() ?? {};
+    return { ...this.#view.metrics, ...this.host.metrics?.() };
   }
 
   prometheus(): string {
-    throw onlyOnNodes("prometheus");
+    if (this.#local) return this.#local.prometheus(this.metrics(), Object.keys(this.status().groups));
+    const typeOf = (name: string): string => (name.endsWith("_total") ? "counter" : "gauge");
+    const all = Object.entries(this.metrics()).map(
+      ([name, value]) => `# TYPE coterie_${name} ${typeOf(name)}\ncoterie_${name} ${value}\n`,
+    );
+    return all.join("");
   }
 
   on<Name extends keyof ClusterEvents>(
     name: Name,
     listener: (event: ClusterEvents[Name]) => void,
   ): () => void {
-    return this.#events.on(name, listener);
+    return this.#view.on(name, listener);
   }
 
   async close(wait: Wait = {}): Promise<void> {
@@ -183,6 +233,7 @@ export class ClusterClient implements ClusterHandle {
     } finally {
       release();
       this.#link[Symbol.dispose]();
+      await this.#local?.close({ timeoutMs: Math.max(nodeCloseMs, deadline.left.timeoutMs ?? 0) });
     }
   }
 

@@ -5,6 +5,7 @@ import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import { clientHost, createLink } from "./client-host.ts";
 import { ClusterClient } from "./cluster-client.ts";
+import { type LocalNode, NodeView } from "./node-view.ts";
 import { webSocketDialer } from "./web-socket.ts";
 
 /** Where a client finds the cluster. */
@@ -50,10 +51,15 @@ export function connectTo(
 }
 
 /** Resolves once the link has connected. If it throws, the link is closed. */
-export async function openClient(link: Link, options: ServicesOptions & Wait): Promise<ClusterClient> {
+export async function openClient(
+  link: Link,
+  options: ServicesOptions & Wait,
+  local?: LocalNode,
+): Promise<ClusterClient> {
   try {
-    await link.call("ping", null, { signal: options.signal, timeoutMs: options.timeoutMs ?? defaultWaitMs });
-    return new ClusterClient(clientHost(link), link, options);
+    const view = new NodeView(link, local);
+    await view.start({ signal: options.signal, timeoutMs: options.timeoutMs ?? defaultWaitMs });
+    return new ClusterClient(clientHost(link), link, options, view, local);
   } catch (error) {
     link[Symbol.dispose]();
     throw error;

@@ -11,6 +11,7 @@ import type { WebSocketServer } from "ws";
 import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
 import { authenticate } from "./authenticate.ts";
+import { operatorMethods } from "./operator-methods.ts";
 import { guardReservedQueues } from "./reserved-queues.ts";
 import type { TokenKeeper } from "./token-keeper.ts";
 import { tokenMethods } from "./token-methods.ts";
@@ -19,6 +20,8 @@ export interface GatewayParts {
   readonly cluster: Cluster;
   /** Resolves if this node can reach a majority. */
   readonly barrier: (wait: Wait) => Promise<void>;
+  /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
+  readonly ready: Cluster["ready"];
   readonly tokens: TokenKeeper;
   readonly limits: GatewayLimits;
 }
@@ -36,6 +39,8 @@ export class NodeGateway implements Disposable {
   readonly #remote: Set<Carrier> = new Set();
   #sockets: Promise<WebSocketServer> | undefined;
   #isCutOff = false;
+  /** Why the node takes no more clients from other machines. */
+  #refusal: Error | undefined;
   #cancelCheck: Cancel | undefined;
 
   constructor(parts: GatewayParts) {
@@ -47,7 +52,7 @@ export class NodeGateway implements Disposable {
         tokens: async () => tokenMethods(parts.tokens),
         queues: async (gateway, wait) =>
           queuesMethods(gateway, await cluster.queues(wait), { guard: guardReservedQueues }),
-        cluster: async () => clusterMethods(parts),
+        cluster: async (gateway) => ({ ...clusterMethods(parts), ...operatorMethods(gateway, parts) }),
         store: async (gateway, wait) =>
           storeMethods(gateway, await cluster.store(wait), { prefixes: objectKeysOf }),
         objects: async (gateway, wait) => objectsMethods(gateway, await cluster.store(wait)),
@@ -73,6 +78,7 @@ export class NodeGateway implements Disposable {
   async #accept(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const { gateway } = this;
     gateway.closed.throwIfAborted();
+    if (this.#refusal) throw this.#refusal;
     if (this.#isCutOff) throw this.#cutOff();
     if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
     const access: Access = await authenticate(request, this.#parts.tokens);
@@ -89,8 +95,15 @@ export class NodeGateway implements Disposable {
       this.#remote.add(carrier);
       opened.once("close", () => this.#remote.delete(carrier));
       gateway.accept(carrier, access);
-      this.#checkLater();
+      if (this.#refusal) this.refuseRemote();
+      else this.#checkLater();
     });
+  }
+
+  /** Sends the clients that may find another node there, because this node closes. */
+  refuseRemote(): void {
+    this.#refusal ??= new StoppedError(`Node ${this.gateway.host.id} is stopping.`);
+    this.gateway.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
   }
 
   #cutOff(): Error {

@@ -18,6 +18,7 @@ import { reachClients } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/service-kit/node";
+import type { Carrier } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
 import { createTasks, type Tasks } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
@@ -43,7 +44,7 @@ import { TokenKeeper } from "../gateway/token-keeper.ts";
 import { tokenCall } from "../gateway/token-methods.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
 import { type Tokens, tokensThrough } from "../gateway/tokens.ts";
-import { closeServices, deadlineOf, defaultWaitMs, openServices, timeToClose } from "../handle.ts";
+import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
 import type { VotingOptions } from "../options.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import type { DecisionLog } from "./decision-log.ts";
@@ -57,8 +58,9 @@ import { prometheusText } from "./prometheus.ts";
 import { Readiness } from "./readiness.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
 
-const leaveMs = 120_000;
 const proposeMs = 3_000;
+
+const closedError = (): Error => new StoppedError("The cluster node was closed.");
 
 export interface ClusterNodeParts {
   readonly host: Host;
@@ -100,6 +102,9 @@ export class ClusterNode implements ClusterHandle {
   #hasAllDocuments = false;
   #isRemoved = false;
   #closed: Promise<void> | undefined;
+  /** A node that is shared still serves its machine while its own jobs end. Any other node stops when it begins to close. */
+  #isStopping = false;
+  readonly #sharers: (() => void)[] = [];
 
   constructor(parts: ClusterNodeParts) {
     const { host, membership, raft, rpc, record, options, voting, version, log, damagedLogs } = parts;
@@ -166,7 +171,7 @@ export class ClusterNode implements ClusterHandle {
   async #update(): Promise<void> {
     this.#record = await this.#parts.record.read(null, { consistency: "stale" });
     this.tokenKeeper.update(this.#record);
-    if (this.#closed || this.#parts.origin.earlierServices === undefined) return;
+    if (this.#isStopping || this.#parts.origin.earlierServices === undefined) return;
     for (const name of this.#used()) void this.#open(name);
   }
 
@@ -184,7 +189,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   #demandOpen(): void {
-    if (this.#closed) throw new StoppedError("The cluster node was closed.");
+    if (this.#isStopping) throw closedError();
     if (this.host.failed.aborted) throw new StoppedError(undefined, { cause: this.host.failed.reason });
   }
 
@@ -269,6 +274,7 @@ export class ClusterNode implements ClusterHandle {
   async tasks(wait: Wait = {}): Promise<Tasks> {
     const queues = await this.queues(wait);
     this.#demandOpen();
+    if (this.#closed && !this.#tasks) throw closedError();
     this.#tasks ??= createTasks(this.host, queues, this.#parts.options.tasks);
     return this.#tasks;
   }
@@ -298,11 +304,23 @@ export class ClusterNode implements ClusterHandle {
     this.#gateway ??= new NodeGateway({
       cluster: this,
       barrier,
+      ready: (options = {}) => this.#ready(options),
       tokens: this.tokenKeeper,
       limits: this.#parts.gateway.limits,
     });
-    if (this.#closed) this.#gateway[Symbol.dispose]();
+    if (this.#closed) this.#gateway.refuseRemote();
+    if (this.#isStopping) this.#gateway[Symbol.dispose]();
     return this.#gateway;
+  }
+
+  /** Prepares the node for clients on this machine. Calls `onStopping` when it no longer serves them. */
+  share(onStopping: () => void): void {
+    this.#sharers.push(onStopping);
+  }
+
+  /** Serves a client that may use this node's folder. */
+  acceptLocal(carrier: Carrier): void {
+    this.gateway.gateway.accept(carrier, localAccess);
   }
 
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
@@ -334,7 +352,11 @@ export class ClusterNode implements ClusterHandle {
     return collectReports(this.#parts.rpc, this.#alive(), this.#begin(wait, 1_000).rest());
   }
 
-  async ready({ allVoters = false, ...wait }: ReadyOptions = {}): Promise<void> {
+  ready(options: ReadyOptions = {}): Promise<void> {
+    return this.#closed ? Promise.reject(closedError()) : this.#ready(options);
+  }
+
+  async #ready({ allVoters = false, ...wait }: ReadyOptions): Promise<void> {
     const deadline = this.#begin(wait);
     const { id } = this.host;
     this.#demandMember();
@@ -490,7 +512,8 @@ export class ClusterNode implements ClusterHandle {
 
   /** `signal` ends the time for running jobs. */
   async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
-    this.#gateway?.[Symbol.dispose]();
+    this.#gateway?.refuseRemote();
+    if (this.#sharers.length === 0) this.#stopServing();
     this.tokenKeeper[Symbol.dispose]();
     this.#keeper[Symbol.dispose]();
     this.#problems[Symbol.dispose]();
@@ -500,10 +523,20 @@ export class ClusterNode implements ClusterHandle {
         tasks: this.#tasks,
         objects: this.#objects,
         closeQueues: (wait) => this.#services.closeQueues(wait),
-        closeOthers: () => this.#services[Symbol.asyncDispose](),
+        closeOthers: () => {
+          this.#stopServing();
+          return this.#services[Symbol.asyncDispose]();
+        },
       });
     } finally {
+      this.#stopServing();
       await this.#parts.release();
     }
+  }
+
+  #stopServing(): void {
+    this.#isStopping = true;
+    for (const onStopping of this.#sharers.splice(0)) onStopping();
+    this.#gateway?.[Symbol.dispose]();
   }
 }

@@ -1,0 +1,132 @@
+import { type Cancel, Events, sleep, type Wait, withoutContext } from "@coterie/host";
+import { AccessDeniedError, type ErrorClasses, type Link } from "@coterie/service-kit/remote";
+import type { ClusterEvents, ClusterHandle, ClusterStatus } from "../cluster.ts";
+import { ClusterBackupError, ClusterMemberError, ClusterOptionError } from "../errors.ts";
+import type { Operated, SentDecision, View } from "../gateway/operator-methods.ts";
+
+export const clusterErrors: ErrorClasses = { ClusterBackupError, ClusterMemberError, ClusterOptionError };
+const retryMs = 1_000;
+const chunkMs = 120_000;
+
+/** The node of a client that shares a folder, or has a thread. */
+export interface LocalNode {
+  /** Defined while the node runs in this thread. */
+  readonly handle: ClusterHandle | undefined;
+  /** Whether the node has left its cluster. */
+  isRemoved: boolean;
+  /** Formats a node's metrics. A client with a URL does without their descriptions. */
+  prometheus(metrics: Readonly<Record<string, number>>, groups: readonly string[]): string;
+  /** Stops the node if this client has started it. */
+  close(wait: Wait): Promise<void>;
+}
+
+/**
+ * What a client knows about its node, because `status` and `metrics` answer at once. A client with a URL begins to watch its node
+ * when the program first asks. A local client always watches, and thereby notices when it has to take over.
+ */
+export class NodeView {
+  readonly #link: Link;
+  readonly #local: LocalNode | undefined;
+  readonly #events: Events<ClusterEvents> = new Events();
+  #view: View | undefined;
+  #denial: Error | undefined;
+  #isWatching = false;
+
+  constructor(link: Link, local: LocalNode | undefined) {
+    this.#link = link;
+    this.#local = local;
+  }
+
+  /** The client's first call. */
+  async start(wait: Wait): Promise<void> {
+    try {
+      await this.#refresh(wait);
+    } catch (error) {
+      if (!(error instanceof AccessDeniedError) || this.#link.stopped.aborted) throw error;
+      this.#denial = error;
+    }
+    if (this.#local) this.#watch();
+  }
+
+  async #refresh(wait: Wait): Promise<void> {
+    this.update((await this.#link.call<Operated<null>>("cluster.status", null, wait)).view);
+  }
+
+  /** Makes `status()` show a service that the client has opened. */
+  async noteService(name: ClusterStatus["services"][number], wait: Wait): Promise<void> {
+    if (this.#view?.status.services.includes(name) === false) await this.#refresh(wait);
+  }
+
+  update(view: View): void {
+    this.#view = view;
+    // The event asks a process to stop, which a client with a URL need not do.
+    if (!view.isRemoved || this.#local?.isRemoved !== false) return;
+    this.#local.isRemoved = true;
+    this.#events.emit("removed", undefined);
+  }
+
+  /** Throws `AccessDeniedError`. */
+  status(): ClusterStatus {
+    if (this.#view === undefined) throw this.#denial;
+    this.#watch();
+    return this.#view.status;
+  }
+
+  get metrics(): View["metrics"] {
+    return this.#view?.metrics;
+  }
+
+  /** Throws `AccessDeniedError`. */
+  on<Name extends keyof ClusterEvents>(name: Name, listener: (event: ClusterEvents[Name]) => void): Cancel {
+    if (name === "decision") this.status();
+    return this.#events.on(name, listener);
+  }
+
+  #watch(): void {
+    if (!this.#isWatching) void withoutContext(() => this.#poll());
+    this.#isWatching = true;
+  }
+
+  async #poll(): Promise<void> {
+    const link = this.#link;
+    while (!link.stopped.aborted) {
+      try {
+        const options = { isPoll: true, isBackground: true };
+        const { value, view } = await link.call<Operated<readonly SentDecision[]>>(
+          "cluster.watch",
+          null,
+          options,
+        );
+        this.update(view);
+        for (const { error, ...decision } of value)
+          this.#events.emit("decision", {
+            ...decision,
+            ...(error !== undefined && { error: new Error(error) }),
+          });
+      } catch {
+        await sleep(link.clock, retryMs, link.stopped).catch(() => {});
+      }
+    }
+  }
+}
+
+let backups = 0;
+
+/** Reads a backup from the client's node. `timeoutMs` limits the time until it begins. */
+export async function* remoteBackup(
+  link: Link,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+): AsyncIterable<Uint8Array> {
+  const request = { number: ++backups, timeoutMs: Math.min(Math.ceil(timeoutMs), Number.MAX_SAFE_INTEGER) };
+  try {
+    for (let isFirst = true; ; isFirst = false) {
+      const options = { signal, timeoutMs: isFirst ? timeoutMs : chunkMs, errors: clusterErrors };
+      const chunk = await link.call<Uint8Array | null>("cluster.backup", { ...request, isFirst }, options);
+      if (chunk === null) return;
+      yield chunk;
+    }
+  } finally {
+    link.call("cluster.endBackup", request.number, { isBackground: true }).catch(() => {});
+  }
+}

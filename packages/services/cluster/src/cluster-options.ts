@@ -1,0 +1,58 @@
+import type { ClientOptions } from "./client/connect.ts";
+import type { ServicesOptions } from "./node/services.ts";
+import type { ReportingOptions, VotingOptions } from "./options.ts";
+import type { NodeOptions } from "./settings.ts";
+
+/** Options of `openCluster`. */
+export interface ClusterOptions
+  extends NodeOptions,
+    ClientOptions,
+    VotingOptions,
+    ReportingOptions,
+    ServicesOptions {
+  /** Keeps all data in memory, for tests and scripts. The node does not vote next to nodes with disks. Default: false. */
+  readonly inMemory?: boolean;
+  /**
+   * Runs the node in a worker thread, so that a busy application causes no election. In a bundled program, pass the path or URL of
+   * a bundle of `@coterie/cluster/thread`. Default: false.
+   */
+  readonly thread?: boolean | string | URL;
+  /** Throws `FolderInUseError` if the folder is in use, and shares the node with no other call of `openCluster`. Default: false. */
+  readonly exclusive?: boolean;
+  /** Aborts the wait for the cluster during startup. */
+  readonly signal?: AbortSignal;
+}
+
+export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
+  url: true,
+  token: true,
+  id: true,
+  directory: true,
+  cluster: true,
+  listen: true,
+  advertise: true,
+  seeds: true,
+  founders: true,
+  secret: true,
+  restore: true,
+  gateway: true,
+  version: true,
+  log: true,
+  documents: true,
+  voters: true,
+  steadyMs: true,
+  replaceAfterMs: true,
+  coordination: true,
+  store: true,
+  queues: true,
+  tasks: true,
+  inMemory: true,
+  thread: true,
+  exclusive: true,
+  signal: true,
+};
+
+/** The option `log`, or its default. */
+export function logOf({ log }: ReportingOptions): (line: string) => void {
+  return log ?? ((line) => console.error(`coterie: ${line}`));
+}

@@ -1,0 +1,163 @@
+// What a client needs for `status`, `ready`, `backup` and the other members of a handle that are about the nodes.
+import { BusyError, sleepUntil, withoutContext } from "@coterie/host";
+import {
+  type Call,
+  type Caller,
+  fieldsOf,
+  flag,
+  type Gateway,
+  type Method,
+  type Methods,
+  optional,
+  text,
+  whole,
+} from "@coterie/service-kit/gateway";
+import type { Cluster, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
+import { ClusterBackupError } from "../errors.ts";
+import { localAccess } from "./authenticate.ts";
+
+/** A node as its client sees it. */
+export interface View {
+  readonly status: ClusterStatus;
+  /** Only for clients on the node's machine. */
+  readonly metrics: Readonly<Record<string, number>> | undefined;
+  readonly isRemoved: boolean;
+}
+
+export interface Operated<Value> {
+  readonly value: Value;
+  readonly view: View;
+}
+
+export type SentDecision = Omit<Decision, "error"> & { readonly error: string | undefined };
+
+/** The clients that watch a node get its view this often. */
+const viewEveryMs = 1_000;
+const decisionsMax = 100;
+/** Counts against a client's rate. */
+const viewCalls = 20;
+const backupsMax = 2;
+const name = text(200);
+
+export function operatorMethods(
+  gateway: Gateway,
+  { cluster, ready }: { readonly cluster: Cluster; readonly ready: Cluster["ready"] },
+): Methods {
+  const { clock } = gateway.host;
+  const decisions: SentDecision[] = [];
+  let decided = 0;
+  let isRemoved = false;
+  cluster.on("decision", ({ group, change, error }) => {
+    decided++;
+    if (decisions.push({ group, change, error: error?.message }) > decisionsMax) decisions.shift();
+  });
+  cluster.on("removed", () => {
+    isRemoved = true;
+  });
+  const viewFor = (caller: Caller, status: ClusterStatus = cluster.status()): View => {
+    caller.charge(viewCalls);
+    return { status, metrics: caller.access === localAccess ? cluster.metrics() : undefined, isRemoved };
+  };
+  let tick: Promise<ClusterStatus> | undefined;
+  const nextStatus = async (): Promise<ClusterStatus> => {
+    await sleepUntil(clock, clock.now() + viewEveryMs, gateway.closed);
+    tick = undefined;
+    return cluster.status();
+  };
+  /** How many decisions each connection knows. */
+  const told = new WeakMap<Caller, number>();
+  const operation = (right: "read" | "write", run: (argument: never, call: Call) => unknown): Method => ({
+    async run(argument, call): Promise<Operated<unknown>> {
+      call.caller.access.demand("cluster", right, "");
+      return { value: await run(argument as never, call), view: viewFor(call.caller) };
+    },
+  });
+  const waitOf = ({ signal, timeoutMs }: Call): ReadyOptions => ({ signal, timeoutMs });
+  return {
+    status: operation("read", () => null),
+    watch: {
+      isPoll: true,
+      async run(_, { caller }): Promise<Operated<readonly SentDecision[]>> {
+        caller.access.demand("cluster", "read", "");
+        const known = told.get(caller);
+        // The first answer on a connection comes at once, because this may be another node.
+        if (known !== undefined) tick ??= withoutContext(nextStatus);
+        const status = known === undefined ? undefined : await tick;
+        told.set(caller, decided);
+        const value = decisions.slice(Math.max(0, decisions.length - (decided - (known ?? decided))));
+        return { value, view: viewFor(caller, status) };
+      },
+    },
+    ready: operation("read", (sent, call) =>
+      ready({ ...fieldsOf<ReadyOptions>("ready", sent, { allVoters: flag }), ...waitOf(call) }),
+    ),
+    reports: operation("read", async (ms, call) => [
+      ...(await cluster.reports({
+        signal: call.signal,
+        timeoutMs: Math.min(whole("timeoutMs", ms), call.timeoutMs),
+      })),
+    ]),
+    remove: operation("write", (id, call) => cluster.remove(name("id", id), waitOf(call))),
+    transfer: operation("write", (sent, call) => {
+      const fields = { group: optional(name), to: optional(name) };
+      return cluster.transferLeadership({
+        ...fieldsOf<TransferOptions>("transfer", sent, fields),
+        ...waitOf(call),
+      });
+    }),
+    ...backupMethods(cluster),
+  };
+}
+
+/** The client asks for one chunk after another. A backup ends with its connection. */
+function backupMethods(cluster: Cluster): Methods {
+  const open = new WeakMap<Caller, Map<number, AsyncIterator<Uint8Array>>>();
+  const end = (backups: Map<number, AsyncIterator<Uint8Array>> | undefined, number: number): void => {
+    backups
+      ?.get(number)
+      ?.return?.()
+      .catch(() => {});
+    backups?.delete(number);
+  };
+  const backupsOf = (caller: Caller): Map<number, AsyncIterator<Uint8Array>> => {
+    if (!open.has(caller)) {
+      const backups = new Map<number, AsyncIterator<Uint8Array>>();
+      open.set(caller, backups);
+      caller.closed.addEventListener("abort", () => {
+        for (const number of backups.keys()) end(backups, number);
+      });
+    }
+    return open.get(caller)!;
+  };
+  return {
+    backup: {
+      isPoll: true,
+      async run(sent, { caller }): Promise<Uint8Array | null> {
+        // A backup contains all data.
+        caller.access.demand("cluster", "write", "");
+        for (const service of ["store", "queues", "coordination", "objects"])
+          caller.access.demand(service, "read", "");
+        const fields = { number: whole, isFirst: flag, timeoutMs: whole };
+        const { number, isFirst, timeoutMs } = fieldsOf<{
+          number: number;
+          isFirst: boolean;
+          timeoutMs: number;
+        }>("backup", sent, fields);
+        const backups = backupsOf(caller);
+        if (isFirst) {
+          end(backups, number);
+          if (backups.size >= backupsMax)
+            throw new BusyError(`This client already reads ${backupsMax} backups.`);
+          backups.set(number, cluster.backup({ signal: caller.closed, timeoutMs })[Symbol.asyncIterator]());
+        }
+        const chunks = backups.get(number);
+        if (chunks === undefined)
+          throw new ClusterBackupError(
+            "The backup is incomplete, because the client has lost its node. Take another backup.",
+          );
+        return (await chunks.next()).value ?? null;
+      },
+    },
+    endBackup: { run: (number, { caller }) => end(open.get(caller), whole("number", number as number)) },
+  };
+}

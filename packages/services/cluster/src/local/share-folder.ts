@@ -1,0 +1,161 @@
+import { resolve } from "node:path";
+import { errorText, folderOwner, StoppedError, sleep, systemClock, type Wait } from "@coterie/host";
+import type { Carrier, Link } from "@coterie/service-kit/remote";
+import { FolderInUseError } from "@coterie/storage";
+import { createLink } from "../client/client-host.ts";
+import { openClient } from "../client/connect.ts";
+import type { LocalNode } from "../client/node-view.ts";
+import type { ClusterHandle } from "../cluster.ts";
+import type { ClusterOptions } from "../cluster-options.ts";
+import { type NodeMode, openNode } from "../node/open-node.ts";
+import { prometheusText } from "../node/prometheus.ts";
+import { settingsOf } from "../settings.ts";
+import { startThread, threadOptions } from "../thread/start-thread.ts";
+import { connectToFolder, type Owner } from "./folder-socket.ts";
+import { nodeInThisThread, noteNode } from "./handles.ts";
+import { type OwnNode, ownNode } from "./own-node.ts";
+import { demandSameNode, optionsForTakeover, type SharedSettings } from "./shared-settings.ts";
+import { keepRunning } from "./timers.ts";
+
+/** How long a start waits for a process that has the folder, but does not answer. A reload of pm2 takes less. */
+const patienceMs = 15_000;
+/** A loop tries this often at first, and slows down to the second value. */
+const retryMs = { min: 25, max: 250 };
+
+const isInUse = (error: unknown): boolean =>
+  (error as FolderInUseError | undefined)?.code === "HOST_FOLDER_IN_USE";
+const pauseAfter = (waitedMs: number): number => Math.min(retryMs.max, retryMs.min + waitedMs / 20);
+
+async function startNode(options: ClusterOptions, directory: string, mode: NodeMode): Promise<OwnNode> {
+  if (options.thread) return startThread(options, directory, mode);
+  const handle = await openNode(options, mode);
+  if (!options.inMemory && !options.exclusive) handle.share(noteNode(directory, handle));
+  return ownNode(handle);
+}
+
+/** Runs the node of the data folder, or becomes a client of the process that does. Throws like `openCluster`. */
+export async function openFolder(options: ClusterOptions): Promise<ClusterHandle> {
+  const directory = resolve(settingsOf(options).directory);
+  // Also in a process that does not get the folder now.
+  if (options.thread) threadOptions(options);
+  // While a start waits, neither its sockets nor its link keep the process running.
+  const release = keepRunning();
+  try {
+    const found = await connectOrStart(options, directory);
+    if ("handle" in found && found.handle) return found.handle;
+    const shared = new SharedNode({ ...options, directory }, directory, found);
+    // Like a node, the client waits for the cluster without a time limit.
+    return await openClient(shared.link, { ...options, timeoutMs: Infinity }, shared).catch(async (error) => {
+      await shared.close({});
+      throw error;
+    });
+  } finally {
+    release();
+  }
+}
+
+async function connectOrStart(options: ClusterOptions, directory: string): Promise<Owner | OwnNode> {
+  if (options.inMemory || options.exclusive) return startNode(options, directory, { keepAlive: true });
+  const clock = systemClock();
+  for (const since = clock.now(); ; await sleep(clock, pauseAfter(clock.now() - since), options.signal)) {
+    const owner = await connectToFolder(directory, options.signal);
+    try {
+      if (owner === undefined) return await startNode(options, directory, { keepAlive: true });
+      demandSameNode(directory, options, owner.settings);
+      return owner;
+    } catch (error) {
+      owner?.carrier.close();
+      if (owner || !isInUse(error)) throw error;
+      if (clock.now() - since < patienceMs) continue;
+      const message = `${directory} is in use by another process, which has not shared its node within ${patienceMs / 1_000} s. That process may hang, run an earlier release, have the option exclusive, or belong to another user or container. Stop it, or connect to it with COTERIE_URL.`;
+      throw Object.assign(new FolderInUseError(directory, { cause: error }), { message });
+    }
+  }
+}
+
+/** Connects a client to the node of its folder. Whenever no process runs that node, this process tries to. */
+class SharedNode implements LocalNode {
+  readonly link: Link = createLink((signal) => this.#dial(signal));
+  readonly #options: ClusterOptions;
+  readonly #directory: string;
+  #unused: Carrier | undefined;
+  /** The settings of the process that ran the node last. */
+  #former: SharedSettings | undefined;
+  #own: OwnNode | undefined;
+  #starting: Promise<void> | undefined;
+  isRemoved = false;
+  readonly prometheus: LocalNode["prometheus"] = prometheusText;
+
+  constructor(options: ClusterOptions, directory: string, found: Owner | OwnNode) {
+    this.#options = options;
+    this.#directory = directory;
+    if ("carrier" in found) [this.#unused, this.#former] = [found.carrier, found.settings];
+    else this.#adopt(found);
+  }
+
+  get handle(): ClusterHandle | undefined {
+    return this.#former && nodeInThisThread(this.#directory);
+  }
+
+  #adopt(own: OwnNode): void {
+    this.#own = own;
+    const fail = (): void => {
+      this.link.stop(own.failed.reason);
+      own.close({ timeoutMs: 1_000 }).catch(() => {});
+    };
+    if (own.failed.aborted) fail();
+    else own.failed.addEventListener("abort", fail);
+  }
+
+  async #dial(late: AbortSignal): Promise<Carrier> {
+    const { clock, stopped } = this.link;
+    const unused = this.#unused;
+    this.#unused = undefined;
+    if (unused) return unused;
+    for (const since = clock.now(); ; await sleep(clock, pauseAfter(clock.now() - since), late)) {
+      stopped.throwIfAborted();
+      if (this.#own) return this.#own.connect();
+      if (this.#starting) continue;
+      const owner = await connectToFolder(this.#directory, late);
+      if (owner) {
+        this.#former = owner.settings;
+        return owner.carrier;
+      }
+      // A node that has left would join again.
+      if (this.isRemoved || stopped.aborted) continue;
+      const options = optionsForTakeover(this.#options, this.#former!);
+      if (options === undefined)
+        throw new Error("no process runs the node, and this process cannot, because it lacks the secret");
+      this.#starting ??= this.#takeOver(options).finally(() => {
+        this.#starting = undefined;
+      });
+    }
+  }
+
+  /** The node does not keep the process running, so a script that has taken over still ends. */
+  async #takeOver(options: ClusterOptions): Promise<void> {
+    const directory = this.#directory;
+    try {
+      if ((await folderOwner(directory)) === undefined) throw new Error("its data is gone");
+      this.#adopt(
+        await startNode({ ...options, signal: this.link.stopped }, directory, { keepAlive: false }),
+      );
+    } catch (cause) {
+      if (isInUse(cause)) return;
+      const message = `This process could not take over the node of ${directory}: ${errorText(cause)}`;
+      this.link.stop(new StoppedError(message, { cause }));
+    }
+  }
+
+  /** Call it after the link has stopped. */
+  async close(wait: Wait): Promise<void> {
+    const release = keepRunning();
+    try {
+      this.#unused?.close();
+      await this.#starting;
+      await this.#own?.close(wait);
+    } finally {
+      release();
+    }
+  }
+}

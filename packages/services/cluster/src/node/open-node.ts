@@ -1,0 +1,117 @@
+import { createReadStream } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createMembership, withSeedLookup } from "@coterie/gossip";
+import { createHost, errorText, type Host, OutdatedFolderError, withoutContext } from "@coterie/host";
+import { memoryDisk } from "@coterie/storage";
+import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
+import { type ClusterOptions, logOf } from "../cluster-options.ts";
+import { ClusterBackupError } from "../errors.ts";
+import { withTokenVariable } from "../gateway/token-options.ts";
+import { LocalClients } from "../local/local-clients.ts";
+import { sharedSettings } from "../local/shared-settings.ts";
+import { settingsAtStart } from "../settings.ts";
+import type { ClusterNode } from "./cluster-node.ts";
+import { inStep } from "./in-step.ts";
+import { addressesOfSeeds } from "./seed-search.ts";
+import { startCluster } from "./start-cluster.ts";
+
+const secretAdvice =
+  "set the option secret or COTERIE_SECRET to the same random text on all nodes, or listen on 127.0.0.1";
+
+/** How a node runs in its process. */
+export interface NodeMode {
+  /** Whether the node keeps the process running. */
+  readonly keepAlive: boolean;
+  /** libzmq can abort the process when a worker thread ends. */
+  readonly isInThread?: boolean;
+}
+
+/** Starts a node in this thread. Unless it is exclusive or in memory, it serves the other processes of its folder. Throws like `openCluster`. */
+export async function openNode(options: ClusterOptions, mode: NodeMode): Promise<ClusterNode> {
+  const log = logOf(options);
+  const gateway = withTokenVariable(options.gateway);
+  // Only the process that gets the folder tells about it.
+  const lines: string[] = [];
+  const settings = await settingsAtStart({ ...options, log: (line) => lines.push(line) });
+  const { id, cluster, listen, advertise, secret, seeds, restore: backup } = settings;
+  const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
+  const directory = scratch ?? settings.directory;
+  const closing: (() => PromiseLike<void>)[] = [];
+  const close = async (): Promise<void> => {
+    for (const part of closing.splice(0).reverse()) await part();
+  };
+  let failed: AbortSignal | undefined;
+  try {
+    if (scratch) closing.push(() => rm(scratch, { recursive: true, force: true }));
+    const early: string[] = [];
+    let report = (text: string): void => void early.push(text);
+    const real: Host = await createHost({
+      id,
+      cluster,
+      listen,
+      directory,
+      undecided: true,
+      keepAlive: mode.keepAlive,
+      ...(scratch && { disk: memoryDisk }),
+      transport: {
+        // Raft and gossip detect failures. These heartbeats only find stuck connections.
+        heartbeatIntervalMs: 4_000,
+        onRefused: ({ peer, address, reason, by }) => {
+          const where = address === "" || address === peer ? "" : ` (address of ${peer}: ${address})`;
+          report(
+            by === "here" ? `${id} refuses ${peer}: ${reason}` : `${peer} refuses ${id}: ${reason}${where}`,
+          );
+        },
+        ...(mode.isInThread && { sockets: "net" }),
+        ...(advertise && { advertise }),
+        ...(secret && { security: keysFromSecret(secret) }),
+      },
+    });
+    closing.push(() => real[Symbol.asyncDispose]());
+    failed = real.failed;
+    for (const line of lines) withoutContext(() => log(line));
+    const locals = scratch || options.exclusive ? undefined : new LocalClients(real);
+    if (locals) closing.push(() => locals[Symbol.asyncDispose]());
+    await locals?.listen(directory, sharedSettings(options, id, cluster));
+    const host = inStep(real);
+    const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
+    // Raft notices a failed leader by itself, so gossip may take its time.
+    const membership = createMembership(seeded, { cluster, seeds, settings: { probeIntervalMs: 2_000 } });
+    closing.push(() => membership[Symbol.asyncDispose]());
+    const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
+    const restore = backup === undefined ? undefined : () => readFile(backup);
+    const mustSearch = settings.founders === undefined && seeds.length > 0;
+    const seedAddresses = mustSearch ? () => addressesOfSeeds(seeds) : undefined;
+    const hasFixedAddress = !listen.endsWith(":*");
+    const watchProblems = (write: typeof report): void => {
+      report = write;
+      for (const text of early.splice(0)) write(text);
+    };
+    const more = { cluster, founders, restore, seedAddresses, log, hasFixedAddress, watchProblems };
+    const node = (await startCluster(
+      host,
+      membership,
+      { ...options, ...more, gateway },
+      close,
+    )) as ClusterNode;
+    locals?.serve(node);
+    return node;
+  } catch (error) {
+    await close();
+    // The folder is now marked, so the next start catches up.
+    if (failed?.reason instanceof OutdatedFolderError) return openNode(options, mode);
+    // The transport recommends options that `openCluster` does not have.
+    if (error instanceof InsecureAddressError) throw new InsecureAddressError(listen, secretAdvice);
+    throw error;
+  }
+}
+
+async function* readFile(path: string): AsyncIterable<Uint8Array> {
+  try {
+    yield* createReadStream(path, { highWaterMark: 1_048_576 });
+  } catch (cause) {
+    throw new ClusterBackupError(`The backup ${path} cannot be read: ${errorText(cause)}`, { cause });
+  }
+}

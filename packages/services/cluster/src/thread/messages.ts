@@ -1,0 +1,20 @@
+// The messages between the application's thread and the thread of its node, apart from the client's calls.
+import type { MessagePort } from "node:worker_threads";
+import type { SentError } from "@coterie/service-kit/remote";
+import type { ClusterOptions } from "../cluster-options.ts";
+
+export interface ThreadData {
+  readonly nodeOptions: ClusterOptions;
+}
+
+export type ToThread =
+  | { readonly type: "connect"; readonly port: MessagePort }
+  /** Also ends a start. */
+  | { readonly type: "close"; readonly timeoutMs: number | undefined };
+
+export type FromThread =
+  | { readonly type: "started" }
+  | { readonly type: "log"; readonly line: string }
+  | { readonly type: "warning"; readonly name: string; readonly message: string }
+  /** The node could not start or close, or has failed. */
+  | { readonly type: "failed"; readonly error: SentError };

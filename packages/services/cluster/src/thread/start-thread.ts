@@ -1,0 +1,136 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { MessageChannel, Worker } from "node:worker_threads";
+import {
+  errorText,
+  ForeignFolderError,
+  guarded,
+  lockFolder,
+  NewerDataError,
+  StoppedError,
+  withoutContext,
+} from "@coterie/host";
+import { receivedError } from "@coterie/service-kit/remote";
+import { FolderInUseError } from "@coterie/storage";
+import { AddressInUseError, InsecureAddressError } from "@coterie/transport";
+import { clusterErrors } from "../client/node-view.ts";
+import { type ClusterOptions, logOf } from "../cluster-options.ts";
+import { ClusterOptionError } from "../errors.ts";
+import type { OwnNode } from "../local/own-node.ts";
+import type { NodeMode } from "../node/open-node.ts";
+import type { FromThread, ThreadData, ToThread } from "./messages.ts";
+import { portCarrier } from "./port-carrier.ts";
+
+const entryName = "@coterie/cluster/thread";
+const errors = {
+  ...clusterErrors,
+  AddressInUseError,
+  FolderInUseError,
+  ForeignFolderError,
+  InsecureAddressError,
+  NewerDataError,
+};
+
+/** The options for the node's thread. Throws `ClusterOptionError` if one of them is a function. */
+export function threadOptions({
+  log: _,
+  signal: __,
+  tasks: ___,
+  thread: ____,
+  ...options
+}: ClusterOptions): ClusterOptions {
+  const check = (value: unknown, path: readonly string[]): void => {
+    if (typeof value === "function")
+      throw new ClusterOptionError(
+        `The option ${path.join(".")} is a function, which cannot be passed to the node's thread. Remove either that option or thread.`,
+      );
+    if (typeof value === "object" && value !== null && path.length < 8)
+      for (const [name, inner] of Object.entries(value)) check(inner, [...path, name]);
+  };
+  check(options, []);
+  return options;
+}
+
+/** Looks the entry up at run time, so that a bundler leaves it alone in programs without a thread. */
+async function entryOf({ thread }: ClusterOptions): Promise<string> {
+  if (thread instanceof URL || (typeof thread === "string" && thread.startsWith("file:")))
+    return String(thread);
+  if (typeof thread === "string") return pathToFileURL(resolve(thread)).href;
+  const { createRequire } = await import("node:module");
+  const lookUp: (from: string) => NodeJS.Require = createRequire;
+  for (const from of [() => import.meta.url, () => join(process.cwd(), "index.js")])
+    try {
+      return pathToFileURL(lookUp(from()).resolve(entryName)).href;
+    } catch {
+      // A bundle may have no URL, or no packages next to it.
+    }
+  throw new ClusterOptionError(
+    `thread: true needs the file ${entryName}, which is not installed next to this program. If you bundle the program, either mark @coterie/cluster as external, or bundle that file too and pass its path: thread: "dist/coterie-thread.js".`,
+  );
+}
+
+/** Starts a node in a worker thread. Throws like `openCluster`. */
+export async function startThread(
+  options: ClusterOptions,
+  directory: string,
+  mode: NodeMode,
+): Promise<OwnNode> {
+  const { signal } = options;
+  const workerData: ThreadData = { nodeOptions: threadOptions(options) };
+  const entry = await entryOf(options);
+  // A thread takes much longer to start than this takes to fail.
+  if (!options.inMemory && existsSync(join(directory, "host")))
+    await (await lockFolder(directory))[Symbol.asyncDispose]();
+  signal?.throwIfAborted();
+  // A worker with a file would refuse some flags of this process, such as --input-type.
+  const worker = withoutContext(
+    () => new Worker(`import(${JSON.stringify(entry)})`, { eval: true, workerData, name: "coterie" }),
+  );
+  const send = (message: ToThread): void =>
+    worker.postMessage(message, "port" in message ? [message.port] : []);
+  const failure = new AbortController();
+  const started = Promise.withResolvers<boolean>();
+  const exited = new Promise((resolve) => worker.once("exit", resolve));
+  let isClosing = false;
+  const close = async ({ timeoutMs }: { readonly timeoutMs?: number | undefined } = {}): Promise<void> => {
+    isClosing = true;
+    worker.ref();
+    send({ type: "close", timeoutMs });
+    await exited;
+  };
+  worker.on("message", (message: FromThread) => {
+    if (message.type === "started") started.resolve(true);
+    else if (message.type === "log") guarded("The option log", () => logOf(options)(message.line));
+    else if (message.type === "warning") process.emitWarning(message.message, message.name);
+    else failure.abort(receivedError(message.error, errors));
+  });
+  worker.on("error", (cause) =>
+    failure.abort(new StoppedError(`The node's thread has failed: ${errorText(cause)}`, { cause })),
+  );
+  worker.once("exit", () => {
+    if (!isClosing)
+      failure.abort(
+        new StoppedError(`The node's thread has ended. Its entry ${entry} must import ${entryName}.`),
+      );
+    started.resolve(false);
+  });
+  if (!mode.keepAlive) worker.unref();
+  const giveUp = (): void => void close();
+  signal?.addEventListener("abort", giveUp);
+  const hasStarted = await started.promise;
+  signal?.removeEventListener("abort", giveUp);
+  if (!hasStarted || isClosing) {
+    await exited;
+    throw signal?.aborted ? signal.reason : failure.signal.reason;
+  }
+  return {
+    failed: failure.signal,
+    connect() {
+      const { port1, port2 } = new MessageChannel();
+      send({ type: "connect", port: port2 });
+      return portCarrier(port1);
+    },
+    close,
+  };
+}

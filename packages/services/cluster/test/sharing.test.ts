@@ -1,0 +1,200 @@
+// Several handles on one folder. They are in one process here, but use the same socket as the processes of sharing.trial.ts.
+import { once } from "node:events";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, statSync } from "node:fs";
+import { connect } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { lockFolder } from "@coterie/host";
+import test from "ava";
+import { ClusterMemberError, checkBackup, openCluster } from "../src/index.ts";
+
+/** Returns a function that opens a handle on a new folder. The test closes all handles. */
+function folder(t, name = "data") {
+  const directory = join(mkdtempSync(join(tmpdir(), "sharing-")), name);
+  const open = async (options = {}) => {
+    const cluster = await openCluster({ directory, log: () => {}, ...options });
+    t.teardown(() => cluster.close());
+    return cluster;
+  };
+  return Object.assign(open, { directory });
+}
+
+const isNode = (cluster) => cluster.host.id === cluster.status().id;
+
+test.serial(
+  "handles share the node of a folder with a long path, and one takes over with its lock",
+  async (t) => {
+    const open = folder(t, "long".repeat(50));
+    const all = await Promise.all([open(), open(), open()]);
+    const [[owner, ...moreOwners], [second, third]] = [all.filter(isNode), all.filter((one) => !isNode(one))];
+    t.deepEqual(moreOwners, []);
+    await (await second.store()).put("greeting", "hello");
+    await (await second.coordination()).withLock("report", async ({ signal }) => {
+      await owner.close();
+      t.is((await (await third.store()).get("greeting")).value, "hello");
+      await t.throwsAsync(
+        (await third.coordination()).withLock("report", () => {}, { timeoutMs: 200 }),
+        {
+          name: "LockTimeoutError",
+        },
+      );
+      t.false(signal.aborted);
+    });
+    await second.close();
+    await third.ready();
+    await third.close();
+    t.false(third.host.failed.aborted);
+    t.true(isNode(await open({ exclusive: true })));
+  },
+);
+
+test.serial("an owner serves the others while its own job ends", async (t) => {
+  const open = folder(t);
+  const owner = await open();
+  const [started, mayEnd] = [Promise.withResolvers(), Promise.withResolvers()];
+  await (await owner.tasks()).work("long", () => started.resolve() ?? mayEnd.promise);
+  await (await owner.tasks()).add("long", null);
+  await started.promise;
+  let isClosed = false;
+  const closing = owner.close({ timeoutMs: 120_000 }).then(() => (isClosed = true));
+  await t.throwsAsync(owner.ready(), { name: "StoppedError" });
+  const other = await open();
+  await other.ready();
+  await (await other.store()).put("key", "value");
+  t.false(isClosed);
+  mayEnd.resolve();
+  await closing;
+  t.is((await (await other.store()).get("key")).value, "value");
+});
+
+test.serial(
+  "the settings of another node are refused, and a takeover keeps those that it lacks",
+  async (t) => {
+    const open = folder(t);
+    const listen = "tcp://127.0.0.2:*";
+    const owner = await open({
+      id: "a",
+      ...(process.platform === "linux" && { listen }),
+      store: { folder: join(open.directory, "store") },
+    });
+    const { address } = owner.host.transport;
+    const others = {
+      id: "b",
+      cluster: "shop",
+      listen: address,
+      seeds: [address],
+      secret: "correct horse battery staple",
+    };
+    for (const [name, value] of Object.entries(others))
+      await t.throwsAsync(open({ [name]: value }), {
+        code: "HOST_FOLDER_IN_USE",
+        message: new RegExp(`node a .* ${name}`),
+      });
+    await t.throwsAsync(open({ exclusive: true }), { code: "HOST_FOLDER_IN_USE" });
+    await (await owner.store()).put("key", "on disk");
+    const script = await open();
+    await owner.close();
+    t.is((await (await script.store()).get("key")).value, "on disk");
+    await script.ready();
+    t.is(script.status().members[0].address.replace(/\d+$/, ""), address.replace(/\d+$/, ""));
+  },
+);
+
+test.serial("only a reader of the folder is served, and a copy of the folder is another node", async (t) => {
+  const open = folder(t);
+  await open();
+  const notice = join(open.directory, "host/local");
+  if (process.platform !== "win32") t.is(statSync(notice).mode & 0o004, 0);
+  const stranger = connect(JSON.parse(readFileSync(notice, "utf8")).address);
+  stranger.resume().write("0".repeat(32));
+  await once(stranger, "close");
+  t.is(stranger.bytesRead, 0);
+  const copy = folder(t);
+  cpSync(open.directory, copy.directory, { recursive: true });
+  t.true(isNode(await copy()));
+});
+
+test.serial("a start waits for a process that has the folder without sharing it", async (t) => {
+  const open = folder(t);
+  mkdirSync(open.directory);
+  const lock = await lockFolder(open.directory);
+  await t.throwsAsync(open({ signal: AbortSignal.timeout(100) }), { name: "TimeoutError", any: true });
+  const opening = open();
+  await sleep(100);
+  await lock[Symbol.asyncDispose]();
+  t.true(isNode(await opening));
+});
+
+test.serial("a node that has failed gives way to its client", async (t) => {
+  const open = folder(t);
+  const [owner, other] = [await open(), await open()];
+  owner.host.fail(new Error("a planned failure"));
+  await t.notThrowsAsync(async () => (await other.store()).put("key", "value"));
+});
+
+test.serial("the members for operators work on a client", async (t) => {
+  const open = folder(t);
+  const [owner, client] = [await open({ id: "a" }), await open()];
+  await (await client.store()).put("key", "value");
+  t.like(client.status(), { id: "a", services: ["store"], groups: { store: { voters: ["a"] } } });
+  t.deepEqual([...(await client.reports()).keys()], ["a"]);
+  t.regex(client.prometheus(), /^coterie_raft_term\{group="store"\} \d.*^coterie_client_connected 1/ms);
+  t.deepEqual((await checkBackup(client.backup())).services, ["store"]);
+  for (let i = 0; i < 3; i++) for await (const _ of client.backup()) break;
+  await t.throwsAsync(client.remove("nobody"), { instanceOf: ClusterMemberError });
+  const decided = new Promise((resolve) => client.on("decision", resolve));
+  await folder(t)({ id: "b", seeds: [owner.host.transport.address] });
+  t.like(await decided, { change: { node: "b" } });
+  const removed = new Promise((resolve) => client.on("removed", resolve));
+  await client.leave();
+  await removed;
+  await t.throwsAsync(client.ready(), { name: "StoppedError" });
+});
+
+test.serial("a later handle replaces workers and schedules, until it closes", async (t) => {
+  const open = folder(t);
+  const load = async (version) => {
+    const cluster = await open();
+    const tasks = await cluster.tasks();
+    const worker = await tasks.work("version", () => version);
+    tasks.every("report", `${version} 0 1 1 *`, null);
+    return { cluster, tasks, worker };
+  };
+  const first = await load(1);
+  await first.tasks.work("only first", () => "first");
+  const answers = async () =>
+    new Set(await Promise.all([1, 2, 3, 4].map(() => first.tasks.run("version", null))));
+  const [second, third] = [await load(2), await load(3)];
+  t.deepEqual(await answers(), new Set([3]));
+  t.deepEqual(
+    [first, second, third].map(({ tasks }) => tasks.schedules().length),
+    [0, 0, 1],
+  );
+  t.is(await third.tasks.run("only first", null), "first");
+  await second.cluster.close();
+  await second.worker.closed;
+  t.deepEqual(await answers(), new Set([3]));
+  await third.cluster.close();
+  t.deepEqual(await answers(), new Set([1]));
+  t.is(first.tasks.schedules().length, 1);
+  await first.worker.close();
+  await first.worker.closed;
+});
+
+test.serial("a thread runs the node, serves other handles, and passes on its log and errors", async (t) => {
+  const open = folder(t);
+  await t.throwsAsync(open({ thread: true, documents: { authorize() {} } }), {
+    code: "CLUSTER_OPTION",
+    message: /documents\.authorize is a function/,
+  });
+  await t.throwsAsync(open({ thread: join(open.directory, "missing.js") }), { message: /missing\.js/ });
+  const lines = [];
+  const threaded = await open({ id: "a", thread: true, log: (line) => lines.push(line) });
+  t.regex(lines[0], /^a starts with a new data folder/);
+  await (await threaded.store()).put("key", "value");
+  const other = await open();
+  t.false(isNode(threaded) || isNode(other));
+  await threaded.close();
+  t.is((await (await other.store()).get("key")).value, "value");
+});
