@@ -2009,6 +2009,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/teaching/bft:
     dependencies:

@@ -85,7 +85,7 @@ export class Attempts {
         .catch(() => {});
     }
     const own = new AttemptSignal(message);
-    const reports = replyTo && this.#replies.reportsTo(replyTo);
+    const reports = replyTo && this.#replies.reportsTo(replyTo, this.name);
     const task: Task<Input> = {
       input,
       id,

@@ -11,7 +11,7 @@ export type {
   WorkerOptions,
   WorkOptions,
 } from "./options.ts";
-export type { ScheduleInfo } from "./schedules/schedules.ts";
+export type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
 export type {
   ListTasksOptions,
   TaskCounts,
@@ -24,5 +24,6 @@ export type { AddAllOptions } from "./task-producer.ts";
 export {
   createTasks,
   type RunOptions,
+  type StoredSchedulesOptions,
   type Tasks,
 } from "./tasks.ts";

@@ -48,7 +48,7 @@ const configure: Names<QueueOptions & Wait> = {
 };
 
 export type AddingCall = "add" | "addAll" | "addFlow" | "run" | "runFlow";
-type Call = AddingCall | "work" | "configure" | "A task of a batch or flow";
+type Call = AddingCall | "work" | "configure" | "storedSchedules" | "A task of a batch or flow";
 
 const namesOf: Readonly<Record<Call, object>> = {
   add,
@@ -58,6 +58,7 @@ const namesOf: Readonly<Record<Call, object>> = {
   runFlow: { ...addAll, onProgress: true },
   work,
   configure,
+  storedSchedules: { name: true, ...wait },
   "A task of a batch or flow": task,
 };
 

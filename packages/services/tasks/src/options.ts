@@ -54,6 +54,8 @@ export interface ScheduleOptions {
   readonly priority?: number | undefined;
   /** How long each task may wait before it is deleted. Default: the queue's `ttlMs`. */
   readonly ttlMs?: number | undefined;
+  /** Whether the cluster keeps the schedule, and fires it after this process has ended. Default: only in a client. */
+  readonly stored?: boolean | undefined;
 }
 
 export type ChosenSchedule = ScheduleOptions &
@@ -75,6 +77,7 @@ const scheduleTable: OptionTable<ScheduleOptions> = {
   key: optionalText,
   priority: { default: 0, is: [Number.isSafeInteger, "be a whole number"] },
   ttlMs: { default: Number.POSITIVE_INFINITY },
+  stored: { default: false },
 };
 
 /** Warns about unknown options. Throws `OptionError`. */
@@ -85,7 +88,7 @@ export function chooseScheduleOptions(given: ScheduleOptions): ChosenSchedule {
     scheduleTable,
   );
   const texts = { timeZone: timeZone || undefined, id: id || undefined, key: key || undefined };
-  return { ...chosen, ...texts, ttlMs: given.ttlMs };
+  return { ...chosen, ...texts, ttlMs: given.ttlMs, stored: given.stored };
 }
 
 /** Whether a value has properties, all of which are named like options of `every`. */

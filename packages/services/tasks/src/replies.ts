@@ -1,7 +1,6 @@
+import { createHash } from "node:crypto";
 import {
-  BusyError,
   type Deadline,
-  endsWithin,
   guarded,
   type Host,
   nextOpening,
@@ -10,18 +9,18 @@ import {
   TimeoutError,
   Waiting,
 } from "@coterie/host";
-import { type Consumer, type PutOptions, type Queue, type Queues, reasonOf } from "@coterie/queue";
+import { type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { values } from "@coterie/state-machine";
 import { TaskCancelledError, TaskFailedError } from "./errors.ts";
-import { awaitQueues, openQueue } from "./open-queue.ts";
+import { isPassing } from "./passing.ts";
 import { ProgressReports } from "./progress.ts";
 
 /** Where to send replies: a queue, and the number of the call. */
 export interface ReplyTo {
   readonly queue: string;
-  /** Counts the restarts of the calling process. */
-  readonly epoch: number;
+  /** Counts the restarts of the calling node. For a client: its id. Workers of all releases copy this field into the reply. */
+  readonly epoch: number | string;
   readonly call: number;
 }
 
@@ -32,23 +31,30 @@ export interface Done {
   readonly hasChildren?: boolean;
 }
 
-type Content =
+export type Content =
   | { readonly progress: unknown }
   | { readonly output: unknown }
   | { readonly cancelled: Done }
   /** Sent in place of an output that cannot be sent. */
   | { readonly unsent: Done & { readonly reason: string } };
 
-type Reply = Pick<ReplyTo, "epoch" | "call"> & Content;
+export type Reply = Pick<ReplyTo, "epoch" | "call"> & Content;
+
+/** How replies leave and reach this process. */
+export interface ReplyRoute {
+  readonly address: Omit<ReplyTo, "call">;
+  /** Resolves once replies can arrive. Every call passes the same listener. */
+  listen(onReply: (reply: Reply) => void, time: Deadline): Promise<void>;
+  /** Tells the route whether any call waits for a reply. */
+  setWaiting?(isWaiting: boolean): void;
+  /** Only the first reply with the `id` of a task is sent, so a second attempt cannot contradict the first. */
+  send(to: ReplyTo, content: Content, task: string, id?: number): Promise<void>;
+  close(time: Deadline): Promise<void>;
+}
 
 const checkMs = 1_000;
 /** After this many checks without a reply, a task that is not in its queue is considered lost. */
 const checksMax = 10;
-/** Replies are deleted after this time. */
-const ttlMs = 3_600_000;
-/** Progress for a caller that has stopped must not use up the room of all queues. */
-const progressTtlMs = 10_000;
-const queueOptions = { ttlMs, deadLetters: null };
 /** How long sending an output is retried, for instance while there is no majority. */
 const sendMsMax = 60_000;
 /** The maximum time for retries while the process is closing. */
@@ -64,27 +70,36 @@ function randomStart(host: Host): number {
   return random.between(0, 2 ** 20 - 1) * 2 ** 32 + random.uint32();
 }
 
+/** A process that may read one task must not be able to guess the numbers of the caller's other calls, and answer them. */
+function unguessable(counter: number): number {
+  return createHash("sha256").update(String(counter)).digest().readUIntBE(0, 6);
+}
+
+function stoppedBy(cause: unknown): Error {
+  const text = `No output can arrive any more, but the task may still run: ${reasonOf(cause)}`;
+  return new StoppedError(text, { mayCommit: true, cause });
+}
+
 const lostReason =
   "it was dropped before it was done, its output was lost, or an earlier call with the same id has got the output.";
 
-/** Sends progress and outputs back to the callers. Each process has a queue for replies. */
+/** Sends progress and outputs back to the callers. */
 export class Replies {
   readonly #host: Host;
   readonly #queues: Queues;
-  readonly #name: string;
+  readonly #route: ReplyRoute;
   /** The calls that wait, by their numbers, each with its progress listener. */
   readonly #calls: Map<number, ((progress: unknown) => void) | undefined> = new Map();
   readonly #outputs: Waiting<unknown>;
   #lastCall: number | undefined;
-  #consumer: Promise<Consumer> | undefined;
   /** Sending an output is not retried after this time. */
   #giveUpAt = Number.POSITIVE_INFINITY;
   #closed: (() => Error) | undefined;
 
-  constructor(host: Host, queues: Queues) {
+  constructor(host: Host, queues: Queues, route: ReplyRoute) {
     this.#host = host;
     this.#queues = queues;
-    this.#name = `replies.${host.id}`;
+    this.#route = route;
     this.#outputs = new Waiting(host.clock);
   }
 
@@ -98,15 +113,10 @@ export class Replies {
     onProgress: ((progress: unknown) => void) | undefined,
     time: Deadline,
   ): Promise<unknown> {
-    // All callers share the consumer, so each caller first waits for its queue with the caller's own limit.
-    if (this.#consumer === undefined) await openQueue(time, this.#queues, this.#name, queueOptions);
-    if (!this.#closed) {
-      this.#consumer ??= this.#listen();
-      await awaitQueues(time, this.#consumer);
-    }
+    await this.#route.listen(this.#onReply, time);
     if (this.#closed) throw this.#closed();
     this.#lastCall ??= randomStart(this.#host);
-    const call = ++this.#lastCall;
+    const call = unguessable(++this.#lastCall);
     const timedOut = (): Error =>
       new TimeoutError(`${task} was not done within ${time.timeoutMs} ms. The task continues.`, {
         mayCommit: true,
@@ -116,36 +126,23 @@ export class Replies {
     const output = this.#outputs.wait(call, { signal }, timeoutMs, { timedOut });
     output.catch(() => {});
     this.#calls.set(call, onProgress);
+    this.#route.setWaiting?.(true);
     const over = new ChangeWaiter(this.#host.clock);
     try {
-      const id = await put({ queue: this.#name, epoch: this.#host.epoch, call });
+      const id = await put({ ...this.#route.address, call });
       void this.#watch(task, id, call, over);
       return await output;
     } finally {
       over.onChange();
       this.#calls.delete(call);
       this.#outputs.answer(call, undefined);
+      this.#route.setWaiting?.(this.#calls.size > 0);
     }
   }
 
-  async #listen(): Promise<Consumer> {
-    try {
-      const queue = await this.#openQueue(this.#name);
-      return queue.notify(({ body }) => this.#onReply(body), { prefetch: 100 });
-    } catch (error) {
-      // The next call tries again.
-      this.#consumer = undefined;
-      throw error;
-    }
-  }
-
-  #openQueue(name: string): Promise<Queue<Reply>> {
-    return this.#queues.open<Reply>(name, queueOptions);
-  }
-
-  #onReply(reply: Reply): void {
+  readonly #onReply = (reply: Reply): void => {
     // The reply is for an earlier process on this node.
-    if (reply.epoch !== this.#host.epoch) return;
+    if (reply.epoch !== this.#route.address.epoch) return;
     if ("output" in reply) this.#outputs.answer(reply.call, reply.output);
     else if ("cancelled" in reply) {
       const { task, id, attempts, hasChildren } = reply.cancelled;
@@ -154,10 +151,10 @@ export class Replies {
       const { task, id, reason, attempts } = reply.unsent;
       this.#outputs.refuse(reply.call, new TaskFailedError(task, id, reason, attempts, "done"));
     } else guarded("onProgress", () => this.#calls.get(reply.call)?.(reply.progress));
-  }
+  };
 
   /**
-   * A task that fails permanently sends no reply, so this node looks for the task in its own copy of the queues. `over` reports
+   * A task that fails permanently sends no reply, so this process looks for the task in the queues. `over` reports
    * the end of the call.
    */
   async #watch(task: string, id: number, call: number, over: ChangeWaiter): Promise<void> {
@@ -165,6 +162,8 @@ export class Replies {
     for (let missing = 0; missing <= checksMax; ) {
       await over.next([], clock.now() + checkMs, 0);
       if (over.count > 0) return;
+      // The link of a client stops for good if its token is revoked.
+      if (this.#host.failed?.aborted) return this.#outputs.refuse(call, stoppedBy(this.#host.failed.reason));
       const found = await this.#queues.find(id, { consistency: "stale" }).catch(() => undefined);
       if (found === null) missing++;
       if (!found?.death) continue;
@@ -186,14 +185,13 @@ export class Replies {
     if (this.#answerHere(to, output)) return;
     const { clock } = this.#host;
     const until = clock.now() + sendMsMax;
-    // The queue accepts only one reply with this id, so a second attempt cannot contradict the first.
-    const id = `output ${done.id}`;
+    const send = (content: Content): Promise<void> => this.#route.send(to, content, done.task, done.id);
     for (;;)
       try {
-        return await this.#send(to, { output }, { id });
+        return await send({ output });
       } catch (error) {
         if (!isPassing(error) || clock.now() >= Math.min(until, this.#giveUpAt))
-          return this.#send(to, { unsent: { ...done, reason: reasonOf(error) } }, { id }).catch(() => {});
+          return send({ unsent: { ...done, reason: reasonOf(error) } }).catch(() => {});
         await sleep(clock, retryMs);
       }
   }
@@ -203,7 +201,8 @@ export class Replies {
    * still go through the queue, which keeps it behind progress reports, and finds out whether it can be sent.
    */
   #answerHere({ queue, epoch, call }: ReplyTo, output: unknown): boolean {
-    const isHere = queue === this.#name && epoch === this.#host.epoch && this.#calls.has(call);
+    const { address } = this.#route;
+    const isHere = queue === address.queue && epoch === address.epoch && this.#calls.has(call);
     if (!isHere || this.#calls.get(call) !== undefined) return false;
     try {
       const bytes = outputs.encode(output);
@@ -217,18 +216,12 @@ export class Replies {
 
   /** If this reply is lost, the caller notices later that its task is missing. */
   sendCancelled(to: ReplyTo, cancelled: Done): Promise<void> {
-    return this.#send(to, { cancelled }, { id: `output ${cancelled.id}` });
+    return this.#route.send(to, { cancelled }, cancelled.task, cancelled.id);
   }
 
-  reportsTo(to: ReplyTo): ProgressReports {
-    const send = (progress: unknown): Promise<void> => this.#send(to, { progress }, { ttlMs: progressTtlMs });
+  reportsTo(to: ReplyTo, task: string): ProgressReports {
+    const send = (progress: unknown): Promise<void> => this.#route.send(to, { progress }, task);
     return new ProgressReports(this.#host.clock, send);
-  }
-
-  /** With an `id`, the reply is sent only once. */
-  async #send({ queue: name, epoch, call }: ReplyTo, content: Content, options: PutOptions): Promise<void> {
-    const queue = await this.#openQueue(name);
-    await queue.put({ epoch, call, ...content }, { ...options, whenFull: "refuse" });
   }
 
   /** Limits how long a closing process tries to send outputs. */
@@ -245,18 +238,6 @@ export class Replies {
           { mayCommit: true },
         ),
     );
-    const closed = this.#consumer?.then((consumer) => consumer.close(time.left));
-    if (closed !== undefined) await endsWithin(this.#host.clock, closed, time.left);
-  }
-}
-
-/** Whether sending the same reply may succeed a moment later. */
-function isPassing(error: unknown): boolean {
-  try {
-    if (error instanceof TimeoutError || error instanceof BusyError) return true;
-    return (error as { readonly mayCommit?: boolean }).mayCommit === true;
-  } catch {
-    // A getter of the output may throw any value.
-    return false;
+    await this.#route.close(time);
   }
 }

@@ -8,16 +8,14 @@ const doubtCheckMs = 250;
 
 /**
  * Calls `act` at the times of a cron pattern, with the scheduled time. If several times have passed, because the process was
- * suspended or its clock was set forward, `act` gets only the first of them. Throws `OptionError`.
+ * suspended or its clock was set forward, `act` gets only the first of them.
  */
 export function schedule(
   clock: Clock,
-  pattern: string,
-  timeZone: string | undefined,
+  times: CronTimes,
   act: (at: Date) => void,
   jumps: ClockJumps = new ClockJumps(clock),
 ): Cancel {
-  const times = new CronTimes(pattern, timeZone);
   let cancel: Cancel = () => {};
   let last: number | undefined;
   const wake = (at: number, next: () => void): void => {
@@ -59,20 +57,58 @@ function isKnownZone(timeZone: string): boolean {
   }
 }
 
+/** All times from `from` up to the time before `next` are followed by `next`. */
+interface Gap {
+  readonly from: number;
+  readonly next: number | undefined;
+}
+
+interface Parsed {
+  readonly cron: Cron;
+  isValid: boolean;
+  gap?: Gap;
+}
+
+/** A parsed pattern takes 165 KB, because it has a table of 10,000 years. So all schedules share the latest few. */
+const parsed: Map<string, Parsed> = new Map();
+const parsedMax = 16;
+
+function parse(pattern: string, timeZone: string | undefined): Parsed {
+  const key = JSON.stringify([pattern, timeZone ?? [process.env.TZ]]);
+  const zone = timeZone === undefined ? {} : { timezone: timeZone };
+  // With this rule, "30 2,14 * * *" also runs once on the nights when the clocks change.
+  const found = parsed.get(key) ?? {
+    cron: new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard" }),
+    isValid: false,
+  };
+  parsed.delete(key);
+  parsed.set(key, found);
+  if (parsed.size > parsedMax) parsed.delete(parsed.keys().next().value!);
+  return found;
+}
+
+function isIn(gap: Gap | undefined, time: number): gap is Gap {
+  return gap !== undefined && gap.from <= time && time < (gap.next ?? Number.POSITIVE_INFINITY);
+}
+
 /** The times of a cron pattern, in milliseconds since 1970. */
 export class CronTimes {
-  readonly #cron: Cron;
+  readonly #pattern: string;
+  readonly #timeZone: string | undefined;
+  /** The latest result. A waiting schedule asks for it again every minute. */
+  #gap: Gap | undefined;
 
   /** Throws `OptionError`. */
   constructor(pattern: string, timeZone: string | undefined) {
+    this.#pattern = pattern;
+    this.#timeZone = timeZone;
     try {
       if (typeof pattern !== "string") throw new Error("It is not a string.");
-      // With this rule, "30 2,14 * * *" also runs once on the nights when the clocks change.
-      const zone = timeZone === undefined ? {} : { timezone: timeZone };
-      this.#cron = new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard" });
-      if (this.#cron.getOnce() !== null) throw new Error("For a single date, call add with the option at.");
+      const found = parse(pattern, timeZone);
+      if (found.cron.getOnce() !== null) throw new Error("For a single date, call add with the option at.");
       // Also checks the time zone.
-      if (this.after(0) === undefined) throw new Error("No date matches it.");
+      found.isValid ||= found.cron.nextRun(new Date(0)) !== null;
+      if (!found.isValid) throw new Error("No date matches it.");
     } catch (cause) {
       if (timeZone !== undefined && !isKnownZone(timeZone))
         throw new OptionError(
@@ -88,7 +124,12 @@ export class CronTimes {
 
   /** The first time after `time`; undefined if the pattern's last year is over. */
   after(time: number): number | undefined {
-    return this.#cron.nextRun(new Date(time))?.getTime();
+    if (isIn(this.#gap, time)) return this.#gap.next;
+    const found = parse(this.#pattern, this.#timeZone);
+    if (!isIn(found.gap, time))
+      found.gap = { from: time, next: found.cron.nextRun(new Date(time))?.getTime() };
+    this.#gap = found.gap;
+    return found.gap.next;
   }
 
   /** The times after `from`, up to and including `to`. If there are more than `countMax`, returns the latest. */
@@ -97,7 +138,8 @@ export class CronTimes {
     for (let at = this.after(from); at !== undefined && at <= to; at = this.after(at))
       if (times.push(at) > countMax) {
         const nextSecond = new Date((Math.floor(to / 1_000) + 1) * 1_000);
-        return this.#cron.previousRuns(countMax, nextSecond).map(Number).reverse();
+        const { cron } = parse(this.#pattern, this.#timeZone);
+        return cron.previousRuns(countMax, nextSecond).map(Number).reverse();
       }
     return times;
   }

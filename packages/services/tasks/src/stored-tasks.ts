@@ -1,16 +1,16 @@
 import { type Clock, Deadline, endsWithin, isDate, OptionError, type Wait } from "@coterie/host";
-import {
-  type Counts,
-  type ErrorInfo,
-  type ListMessagesOptions,
-  type MessageInfo,
-  type MessageState,
-  NoQueueError,
-  type Queue,
-  type Queues,
+import type {
+  Counts,
+  ErrorInfo,
+  ListMessagesOptions,
+  MessageInfo,
+  MessageState,
+  Queue,
+  Queues,
 } from "@coterie/queue";
 import { openQueue } from "./open-queue.ts";
 import { checkOptions } from "./options.ts";
+import { ignoreMissing } from "./queue-tail.ts";
 import type { Replies, ReplyTo } from "./replies.ts";
 
 /** The message for a task in its queue. */
@@ -216,10 +216,6 @@ export class StoredTasks {
 
 export function isTaskMessage(body: unknown): boolean {
   return Object.hasOwn(body ?? {}, "input");
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!(error instanceof NoQueueError)) throw error;
 }
 
 function taskOf({ id, queue, state, body, attempt, reason, death, ...message }: MessageInfo): TaskInfo {

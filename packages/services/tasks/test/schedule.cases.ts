@@ -36,7 +36,7 @@ class AdjustedClock {
 function start(pattern, timeZone = "UTC") {
   const clock = new AdjustedClock();
   const runs = [];
-  const cancel = schedule(clock, pattern, timeZone, (at) => runs.push(at.getTime() / minute));
+  const cancel = schedule(clock, new CronTimes(pattern, timeZone), (at) => runs.push(at.getTime() / minute));
   return { clock, runs, cancel };
 }
 

@@ -7,6 +7,7 @@ import { Attempts } from "../src/attempts.ts";
 import { createBalancer, createTasks } from "../src/index.ts";
 import { openQueue } from "../src/open-queue.ts";
 import { Replies } from "../src/replies.ts";
+import { ReplyQueue } from "../src/reply-queues.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
 import { StoredTasks } from "../src/stored-tasks.ts";
 import { run } from "./outside-world.ts";
@@ -151,10 +152,8 @@ function replies() {
     put: async (...given) => void puts.push(given),
   };
   const queues = { open: async () => queue, find: async () => ({}) };
-  const own = new Replies(
-    { id: "a", epoch: 2, clock, random: { fork: () => ({ between: () => 1, uint32: () => 1 }) } },
-    queues,
-  );
+  const host = { id: "a", epoch: 2, clock, random: { fork: () => ({ between: () => 1, uint32: () => 1 }) } };
+  const own = new Replies(host, queues, new ReplyQueue(host, queues));
   const ask = (put = async () => 7, wait = {}) =>
     nameOf(own.ask("job", put, undefined, new Deadline(clock, wait)));
   const answered = (replyTo) => queue.handler({ body: { ...replyTo, output: "early" } });

@@ -2,6 +2,7 @@
 import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { Replies } from "../src/replies.ts";
+import { ReplyQueue } from "../src/reply-queues.ts";
 import { start } from "./small-world.ts";
 
 const states = ["waiting", "delayed", "running", "failed"];
@@ -111,7 +112,8 @@ test("an output is sent again after errors that pass, and otherwise the caller i
       if (error) throw error;
       sent.push("output" in reply ? "output" : "reason");
     };
-    await new Replies({ id: "a", clock }, { open: async () => ({ put }) }).sendOutput({ queue: "q" }, 1, {
+    const [host, queues] = [{ id: "a", clock }, { open: async () => ({ put }) }];
+    await new Replies(host, queues, new ReplyQueue(host, queues)).sendOutput({ queue: "replies.q" }, 1, {
       id: 7,
     });
     return sent.join();

@@ -12,7 +12,8 @@ import { remoteQueues } from "@coterie/queue/remote";
 import type { Link } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
 import { remoteStore } from "@coterie/store/remote";
-import { createTasks, type Tasks } from "@coterie/tasks";
+import type { Tasks } from "@coterie/tasks";
+import { remoteTasks } from "@coterie/tasks/remote";
 import type {
   ClusterEvents,
   ClusterHandle,
@@ -103,7 +104,9 @@ export class ClusterClient implements ClusterHandle {
   async tasks(wait: Wait = {}): Promise<Tasks> {
     const queues = await this.queues(wait);
     this.#begin({});
-    this.#tasks ??= createTasks(this.host, queues, this.#options.tasks);
+    // A process that shares a folder behaves the same whether or not it runs the node.
+    const parts = { storesSchedules: this.#local === undefined };
+    this.#tasks ??= remoteTasks(this.host, this.#link, queues, this.#options.tasks, parts);
     return this.#tasks;
   }
 

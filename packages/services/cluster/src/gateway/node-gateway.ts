@@ -7,6 +7,7 @@ import { queuesMethods } from "@coterie/queue/remote";
 import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
 import { storeMethods } from "@coterie/store/remote";
+import { type Scheduler, tasksMethods } from "@coterie/tasks/remote";
 import type { WebSocketServer } from "ws";
 import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
@@ -23,6 +24,8 @@ export interface GatewayParts {
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
   readonly ready: Cluster["ready"];
   readonly tokens: TokenKeeper;
+  /** The queues must be open. */
+  readonly scheduler: () => Scheduler;
   readonly limits: GatewayLimits;
 }
 
@@ -53,6 +56,7 @@ export class NodeGateway implements Disposable {
         queues: async (gateway, wait) =>
           queuesMethods(gateway, await cluster.queues(wait), { guard: guardReservedQueues }),
         cluster: async (gateway) => ({ ...clusterMethods(parts), ...operatorMethods(gateway, parts) }),
+        tasks: async (gateway, wait) => tasksMethods(gateway, await cluster.queues(wait), parts.scheduler()),
         store: async (gateway, wait) =>
           storeMethods(gateway, await cluster.store(wait), { prefixes: objectKeysOf }),
         objects: async (gateway, wait) => objectsMethods(gateway, await cluster.store(wait)),

@@ -20,7 +20,8 @@ import type { RaftGroupsHandle } from "@coterie/raft";
 import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/service-kit/node";
 import type { Carrier } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
-import { createTasks, type Tasks } from "@coterie/tasks";
+import type { Tasks } from "@coterie/tasks";
+import { nodeTasks } from "@coterie/tasks/remote";
 import type { Rpc } from "@coterie/transport";
 import { takeBackup } from "../backup/take-backup.ts";
 import type {
@@ -275,7 +276,7 @@ export class ClusterNode implements ClusterHandle {
     const queues = await this.queues(wait);
     this.#demandOpen();
     if (this.#closed && !this.#tasks) throw closedError();
-    this.#tasks ??= createTasks(this.host, queues, this.#parts.options.tasks);
+    this.#tasks ??= nodeTasks(this.host, queues, this.#parts.options.tasks, this.#services.scheduler);
     return this.#tasks;
   }
 
@@ -306,6 +307,7 @@ export class ClusterNode implements ClusterHandle {
       barrier,
       ready: (options = {}) => this.#ready(options),
       tokens: this.tokenKeeper,
+      scheduler: () => this.#services.scheduler!,
       limits: this.#parts.gateway.limits,
     });
     if (this.#closed) this.#gateway.refuseRemote();

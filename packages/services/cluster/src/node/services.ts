@@ -8,6 +8,7 @@ import type { GroupOptions } from "@coterie/service-kit";
 import type { Group } from "@coterie/service-kit/node";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
+import { Scheduler } from "@coterie/tasks/remote";
 import type { ClusterServices, ServiceName } from "../cluster.ts";
 import type { ClusterRecord } from "../core/record.ts";
 
@@ -77,6 +78,8 @@ export class Services implements AsyncDisposable {
   /** Stops hastening the first election, for each group. */
   readonly #stops: Map<string, () => void> = new Map();
   #store: Store | undefined;
+  /** Fires the stored schedules once the queues are open, even if the program uses no tasks. */
+  scheduler: Scheduler | undefined;
 
   constructor(parts: ServicesParts) {
     this.#parts = parts;
@@ -134,8 +137,11 @@ export class Services implements AsyncDisposable {
         case "store":
           this.#store = await createStore(host, { ...options.store, log, voters });
           return this.#store;
-        case "queues":
-          return await createQueues(host, { ...options.queues, log, voters });
+        case "queues": {
+          const queues = await createQueues(host, { ...options.queues, log, voters });
+          this.scheduler = new Scheduler(host, queues);
+          return queues;
+        }
         case "documents":
           await this.#parts.checkDocuments();
           return await serveDocuments(host, { ...options.documents, peers, keepAll: true });
@@ -157,6 +163,7 @@ export class Services implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const services = await Promise.allSettled(this.#opening.values());
+    this.scheduler?.[Symbol.dispose]();
     for (const stop of this.#stops.values()) stop();
     await Promise.all(
       services.map((service) => service.status === "fulfilled" && service.value[Symbol.asyncDispose]()),

@@ -1,5 +1,6 @@
-import type { Clock } from "@coterie/host";
-import type { Queue, Queues } from "@coterie/queue";
+import type { Clock, Deadline } from "@coterie/host";
+import type { Queues } from "@coterie/queue";
+import { RecordQueue } from "./record-queue.ts";
 
 /** A message in `lastRunsQueue`: the schedule has added all its tasks up to this time. */
 export interface LastRun {
@@ -12,13 +13,9 @@ export interface LastRun {
   readonly steadySince?: number;
 }
 
-/** The records of each schedule, with the numbers of their messages. */
-type LastRuns = Map<string, (LastRun & { readonly id: number })[]>;
-
 const ownersQueue = "coterie.schedules";
 const lastRunsQueue = "coterie.last-runs";
 const dayMs = 86_400_000;
-const pageMax = 1_000;
 /** How far the clocks of two processes may differ. */
 export const skewMsMax = 300_000;
 
@@ -34,33 +31,43 @@ function isPlausible({ at, steadySince = at - skewMsMax }: LastRun, now: number)
 export class ScheduleRecords {
   readonly #clock: Clock;
   readonly #queues: Queues;
-  readonly #owners: Map<string, string | undefined> = new Map();
-  #reading: Promise<unknown> = Promise.resolve();
-  #nextRead: Promise<LastRuns> | undefined;
+  readonly #owners: Map<string, Promise<string | undefined>> = new Map();
+  readonly #lastRuns: RecordQueue<LastRun>;
   #isDeleting = false;
   readonly #outdated: Set<number> = new Set();
 
   constructor(clock: Clock, queues: Queues) {
     this.#clock = clock;
     this.#queues = queues;
+    this.#lastRuns = new RecordQueue(clock, queues, {
+      name: lastRunsQueue,
+      keyOf: ({ schedule }) => schedule,
+    });
   }
 
   /** Returns the value that was first proposed for `slot`, by any process. The answer never changes. */
-  async ownerOf(slot: string, proposed: string): Promise<string | undefined> {
+  ownerOf(slot: string, proposed: string): Promise<string | undefined> {
     if (!this.#owners.has(slot)) {
-      const queue = await this.#queues.open<string>(ownersQueue, {
-        rememberMs: 36_500 * dayMs,
-        deadLetters: null,
-      });
-      const first = await this.#queues.inspect(await queue.put(proposed, { id: slot }));
-      this.#owners.set(slot, first?.body as string | undefined);
+      const owner = this.#propose(slot, proposed);
+      this.#owners.set(slot, owner);
+      owner.catch(() => this.#owners.delete(slot));
     }
-    return this.#owners.get(slot);
+    return this.#owners.get(slot)!;
+  }
+
+  async #propose(slot: string, proposed: string): Promise<string | undefined> {
+    const queue = await this.#queues.open<string>(ownersQueue, {
+      rememberMs: 36_500 * dayMs,
+      deadLetters: null,
+    });
+    const first = await this.#queues.inspect(await queue.put(proposed, { id: slot }));
+    return first?.body as string | undefined;
   }
 
   /** The latest record of a schedule. Also deletes the older records. */
   async lastRunOf(schedule: string): Promise<LastRun | undefined> {
-    const records = (await this.#read()).get(schedule) ?? [];
+    await this.#lastRuns.catchUp();
+    const records = this.#lastRuns.entriesOf(schedule).map(({ id, body }) => ({ ...body, id }));
     const plausible = records.filter((record) => isPlausible(record, this.#clock.wall()));
     const latest = plausible.sort((a, b) => b.at - a.at || b.id - a.id)[0];
     // Records from the future stay, because this process's clock may be the wrong one.
@@ -79,33 +86,16 @@ export class ScheduleRecords {
   }
 
   async #record(record: LastRun, label: string): Promise<void> {
-    await (await this.#lastRuns()).put(record, { id: `${record.schedule} ${label}` });
+    await (await this.#lastRuns.open()).put(record, { id: `${record.schedule} ${label}` });
   }
 
-  #lastRuns(): Promise<Queue<LastRun>> {
-    return this.#queues.open<LastRun>(lastRunsQueue, { deadLetters: null });
-  }
-
-  /** Schedules that are due together share one read, which starts after all their calls. */
-  #read(): Promise<LastRuns> {
-    this.#nextRead ??= this.#reading.then(() => {
-      this.#nextRead = undefined;
-      const read = this.#list();
-      this.#reading = read.catch(() => {});
-      return read;
-    });
-    return this.#nextRead;
-  }
-
-  async #list(): Promise<LastRuns> {
-    const queue = await this.#lastRuns();
-    const all = [];
-    for (let after: string | undefined = ""; after !== undefined; ) {
-      const page = await queue.list({ after, limit: pageMax });
-      for (const { id, body } of page.messages) all.push({ ...body, id });
-      after = page.next;
-    }
-    return Map.groupBy(all, ({ schedule }) => schedule);
+  /** Deletes the records of a schedule that was removed, so that it does not catch up on this time if it returns. */
+  async forget(schedule: string, time: Deadline): Promise<void> {
+    await this.#lastRuns.update();
+    await this.#lastRuns.delete(
+      this.#lastRuns.entriesOf(schedule).map(({ id }) => id),
+      time.left,
+    );
   }
 
   async #deleteOutdated(): Promise<void> {
@@ -113,8 +103,8 @@ export class ScheduleRecords {
     this.#isDeleting = true;
     try {
       while (this.#outdated.size > 0) {
-        const ids = [...this.#outdated].slice(0, pageMax);
-        await this.#queues.existing(lastRunsQueue).delete(ids);
+        const ids = [...this.#outdated];
+        await this.#lastRuns.delete(ids);
         for (const id of ids) this.#outdated.delete(id);
       }
     } catch {

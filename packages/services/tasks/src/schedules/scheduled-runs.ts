@@ -8,27 +8,31 @@ import {
 } from "@coterie/host";
 import { type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { ChangeWaiter, ClockJumps } from "@coterie/service-kit";
-import type { ChosenSchedule } from "../options.ts";
 import { CronTimes, schedule } from "../schedule.ts";
 import type { TaskMessage } from "../stored-tasks.ts";
+import type { Turns } from "../turns.ts";
+import { type Declaration, identityOf, titleOf, zoneOf } from "./declaration.ts";
 import { fingerprintOf } from "./identity.ts";
 import { type LastRun, type ScheduleRecords, skewMsMax } from "./records.ts";
-
-/** The arguments of `every`. */
-export interface Declaration extends ChosenSchedule {
-  readonly name: string;
-  readonly pattern: string;
-  readonly input: unknown;
-}
 
 export interface ScheduleParts {
   readonly clock: Clock;
   readonly queues: Queues;
   readonly records: ScheduleRecords;
+  readonly turns: Turns;
   readonly warn: (text: string) => void;
   /** The first schedule of this process with the same name and pattern, and without an `id`. */
   readonly firstLike: (declaration: Declaration) => ScheduledRuns | undefined;
+  /** For stored schedules. If this node stops firing one, another node continues. */
+  readonly stored?: {
+    /** Resolves once the schedules that were changed or removed before the call have stopped. */
+    readonly confirm: () => Promise<void>;
+    readonly onAdvance: () => void;
+  };
 }
+
+/** How many schedules start, or begin to add a run, in one turn of the event loop. */
+export const runsPerTurn = 50;
 
 /** A run that is at most this late is added, whatever the queue's `rememberMs`. */
 const lateMsMin = 60_000;
@@ -39,7 +43,7 @@ const catchUpMax = { latest: 1, all: 1_000 } as const;
 /** The queue's limit for an id, less the other parts of a shared id. */
 const patternLengthMax = 224;
 
-/** Adds the tasks of one schedule, in order. Every process that declares the schedule does so, with the same ids. */
+/** Adds the tasks of one schedule, in order. Every process that fires the schedule does so, with the same ids. */
 export class ScheduledRuns {
   readonly declaration: Declaration;
   readonly times: CronTimes;
@@ -58,20 +62,28 @@ export class ScheduledRuns {
   /** Resolves when no task is being added. */
   idle: Promise<void> = Promise.resolve();
 
-  /** Throws `OptionError`. */
-  constructor(parts: ScheduleParts, declaration: Declaration) {
-    const { name, pattern, input, timeZone, key, id, catchUp } = declaration;
+  /** Adds the runs after the time `since`. Throws `OptionError`. */
+  constructor(parts: ScheduleParts, declaration: Declaration, since: number = parts.clock.wall()) {
     this.#parts = parts;
     this.declaration = declaration;
-    this.times = new CronTimes(pattern, timeZone);
-    this.identity = fingerprintOf(id === undefined ? [name, pattern, input, timeZone, key] : [name, id]);
-    this.#declaredAt = parts.clock.wall();
-    this.#reached = this.#declaredAt;
+    this.times = new CronTimes(declaration.pattern, zoneOf(declaration));
+    this.identity = identityOf(declaration);
+    this.#declaredAt = since;
+    this.#reached = since;
     this.#jumps = new ClockJumps(parts.clock);
-    this.#cancel = schedule(parts.clock, pattern, timeZone, (at) => this.#onDue(at.getTime()), this.#jumps);
-    if (catchUp !== "none") this.#onDue(this.#declaredAt);
-    if (this.times.after(this.#declaredAt) === undefined)
-      this.#warn("has no further run: its last year is over.");
+    this.#cancel = schedule(parts.clock, this.times, (at) => this.#onDue(at.getTime()), this.#jumps);
+    const first = declaration.catchUp === "none" ? this.times.after(since) : since;
+    if (first !== undefined && first <= Math.max(since, parts.clock.wall())) this.#onDue(first);
+  }
+
+  get isStopped(): boolean {
+    return this.#stopping.signal.aborted;
+  }
+
+  /** Without `catchUp`: no run up to this time is left to add. */
+  get doneUntil(): number {
+    const next = this.times.after(this.#reached) ?? Number.POSITIVE_INFINITY;
+    return Math.min(next - 1, Math.max(this.#reached, this.#parts.clock.wall()));
   }
 
   #onDue(at: number): void {
@@ -90,14 +102,18 @@ export class ScheduledRuns {
   }
 
   async #addDue(): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock, turns, stored } = this.#parts;
     const { signal } = this.#stopping;
     let hasWarned = false;
     while (this.#due !== undefined && !signal.aborted)
       try {
         const { catchUp } = this.declaration;
+        await stored?.confirm();
+        await turns.take();
+        if (stored && signal.aborted) break;
         const doneUntil = await (catchUp === "none" ? this.#addIfRecent(this.#due) : this.#catchUp(catchUp));
         this.#reached = doneUntil;
+        if (catchUp === "none") stored?.onAdvance();
         const next = this.times.after(doneUntil);
         this.#due = next !== undefined && next <= this.#wall() ? next : undefined;
       } catch (error) {
@@ -108,7 +124,7 @@ export class ScheduledRuns {
         }
         await new ChangeWaiter(clock).next([signal], clock.now() + retryMs);
       }
-    if (this.#due !== undefined && this.declaration.catchUp === "none")
+    if (this.#due !== undefined && this.declaration.catchUp === "none" && !stored)
       this.#warn(`was stopped before its run of ${iso(this.#due)} was stored. ${lostAdvice}`);
     this.#due = undefined;
   }
@@ -185,7 +201,8 @@ export class ScheduledRuns {
   }
 
   #recordOf(at: number, steadySince: number): LastRun {
-    const { pattern, timeZone } = this.declaration;
+    const { pattern } = this.declaration;
+    const timeZone = zoneOf(this.declaration);
     return { schedule: this.identity, at, pattern, timeZone, steadySince };
   }
 
@@ -210,8 +227,7 @@ export class ScheduledRuns {
   }
 
   #warn(what: string): void {
-    const { name, pattern } = this.declaration;
-    this.#parts.warn(`The schedule ${JSON.stringify(pattern)} of ${name} ${what}`);
+    this.#parts.warn(`The ${titleOf(this.declaration)} ${what}`);
   }
 
   /** A task that is being added may still be stored. */

@@ -1,0 +1,234 @@
+import { Deadline, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
+import type { Consumer, Delivery, PutOptions, QueueOptions, Queues } from "@coterie/queue";
+import type { Assigner } from "./assigner.ts";
+import { Attempts, type TaskHandler } from "./attempts.ts";
+import type { AddedTask, NewTask } from "./flows.ts";
+import { type AddingCall, knownOptions } from "./known-options.ts";
+import {
+  checkedListener,
+  checkHandler,
+  checkOptions,
+  type ScheduleOptions,
+  type WorkOptions,
+} from "./options.ts";
+import { Replies, type ReplyRoute } from "./replies.ts";
+import {
+  type Schedule,
+  type ScheduleInfo,
+  Schedules,
+  type StoredScheduleInfo,
+  type Storing,
+} from "./schedules/schedules.ts";
+import {
+  type ListTasksOptions,
+  StoredTasks,
+  type TaskCounts,
+  type TaskInfo,
+  type TaskMessage,
+  type TaskReadOptions,
+  type TasksPage,
+} from "./stored-tasks.ts";
+import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
+import { TaskWorker } from "./task-worker.ts";
+import type { RunOptions, StoredSchedulesOptions, Tasks } from "./tasks.ts";
+import { UnservedTasks } from "./unserved.ts";
+
+/** A delay of 31 years, or a timestamp of 2001. */
+const timestampMin = 1e12;
+
+/** What differs between a node and a client. */
+export interface TasksParts {
+  readonly replies: ReplyRoute;
+  readonly assigner?: Assigner | null;
+  readonly storing?: Storing | undefined;
+}
+
+/** The tasks of one process. */
+export class QueuedTasks implements Tasks {
+  readonly #host: Host;
+  readonly #queues: Queues;
+  readonly #replies: Replies;
+  readonly #consumers: Set<Consumer> = new Set();
+  readonly #stored: StoredTasks;
+  readonly #producer: TaskProducer;
+  readonly #schedules: Schedules;
+  readonly #assigner: Assigner | null;
+  readonly #unserved: UnservedTasks;
+  /** While closing, no more workers start, but running handlers may still add tasks. */
+  #isClosing = false;
+  #isClosed = false;
+  #hasWarnedOfTimestamp = false;
+
+  constructor(host: Host, queues: Queues, { replies, assigner = null, storing }: TasksParts) {
+    this.#host = host;
+    this.#assigner = assigner;
+    this.#queues = queues;
+    this.#unserved = new UnservedTasks(host, queues);
+    this.#replies = new Replies(host, queues, replies);
+    this.#stored = new StoredTasks(host.clock, queues, this.#replies);
+    this.#producer = new TaskProducer(host.clock, queues, this.#replies);
+    this.#schedules = new Schedules(host.clock, queues, (text) => this.#warn(text), storing);
+  }
+
+  /** A lost run must be reported even on a host that shows no warnings. */
+  #warn(text: string): void {
+    if (this.#host.warn) this.#host.warn(text);
+    else process.emitWarning(text, "CoterieWarning");
+  }
+
+  async work<Input, Output>(
+    name: string,
+    handler: TaskHandler<Input, Output>,
+    options: WorkOptions = {},
+  ): Promise<Consumer> {
+    checkHandler(name, handler);
+    checkOptions("work", options, "{ concurrency: 4 }");
+    const { startTimeoutMs, ...own } = knownOptions("work", options);
+    const queue = await this.#queues.open<TaskMessage<Input>>(name, { timeoutMs: startTimeoutMs });
+    if (this.#isClosing) throw stopped();
+    const attempts = new Attempts(name, this.#replies);
+    const handle = (message: Delivery<TaskMessage<Input>>): Promise<unknown> =>
+      attempts.run(handler, message);
+    const { weight: _, ...others } = own;
+    const consumer = this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others);
+    const worker: Consumer = new TaskWorker(this.#host, consumer, attempts, () =>
+      this.#consumers.delete(worker),
+    );
+    this.#consumers.add(worker);
+    return worker;
+  }
+
+  async add(name: string, input: unknown, options: PutOptions = {}): Promise<number> {
+    return this.#producer.add(name, input, this.#checkAdding("add", options, "{ delayMs: 1_000 }"));
+  }
+
+  async addAll(tasks: readonly NewTask[], options: AddAllOptions = {}): Promise<readonly AddedTask[]> {
+    return this.#producer.addAll(tasks, this.#checkAdding("addAll", options));
+  }
+
+  async addFlow(task: NewTask, options: AddAllOptions = {}): Promise<AddedTask> {
+    return (await this.#producer.addAll([task], this.#checkAdding("addFlow", options)))[0]!;
+  }
+
+  async run<Output, Progress>(
+    name: string,
+    input: unknown,
+    given: RunOptions<Progress> = {},
+  ): Promise<Output> {
+    const { onProgress, ...options } = this.#checkAdding("run", given);
+    return (await this.#producer.run(name, input, options, checkedListener(onProgress))) as Output;
+  }
+
+  async runFlow<Output, Progress>(task: NewTask, given: RunOptions<Progress> = {}): Promise<Output> {
+    const { onProgress, ...options } = this.#checkAdding("runFlow", given);
+    // The output of a known task goes to its first caller.
+    if (task?.id !== undefined) throw new OptionError("runFlow takes no id: add the flow with addFlow.");
+    return (await this.#producer.runFlow(task, options, checkedListener(onProgress))) as Output;
+  }
+
+  /** Returns the options that the call knows. */
+  #checkAdding<Options extends object>(
+    call: AddingCall,
+    options: Options,
+    example = "{ timeoutMs: 10_000 }",
+  ): Options {
+    checkOptions(call, options, example);
+    if (this.#isClosed) throw stopped();
+    return knownOptions(call, options);
+  }
+
+  async configure(name: string, options: QueueOptions & Wait): Promise<void> {
+    checkOptions("configure", options, "{ concurrencyMax: 5 }");
+    await this.#queues.open(name, knownOptions("configure", options));
+  }
+
+  every(name: string, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
+    if (options !== undefined) checkOptions("every", options, '{ timeZone: "Europe/Vienna" }');
+    if (this.#isClosing) throw stopped();
+    return this.#schedules.declare(name, pattern, input, options);
+  }
+
+  schedules(): readonly ScheduleInfo[] {
+    return this.#schedules.list();
+  }
+
+  async storedSchedules(options: StoredSchedulesOptions = {}): Promise<readonly StoredScheduleInfo[]> {
+    checkOptions("storedSchedules", options, '{ name: "report" }');
+    const { name, ...wait } = knownOptions("storedSchedules", options);
+    return this.#schedules.listStored(name, wait);
+  }
+
+  async removeSchedule(name: string, id: string, wait: Wait = {}): Promise<boolean> {
+    checkOptions("removeSchedule", wait, "{ timeoutMs: 10_000 }");
+    return this.#schedules.remove(name, id, wait);
+  }
+
+  list<Input>(name: string, options: ListTasksOptions): Promise<TasksPage<Input>> {
+    return this.#stored.list(name, options) as Promise<TasksPage<Input>>;
+  }
+
+  counts(name: string, options: TaskReadOptions = {}): Promise<TaskCounts> {
+    return this.#stored.counts(name, options);
+  }
+
+  inspect(id: number, options: TaskReadOptions = {}): Promise<TaskInfo | null> {
+    return this.#stored.inspect(id, options);
+  }
+
+  cancel(id: number, wait: Wait = {}): Promise<boolean> {
+    return this.#stored.cancel(id, wait);
+  }
+
+  reschedule(id: number, due: Date | number, wait: Wait = {}): Promise<boolean> {
+    if (typeof due === "number" && due >= timestampMin && !this.#hasWarnedOfTimestamp) {
+      this.#hasWarnedOfTimestamp = true;
+      this.#warn(
+        `reschedule got a delay of ${due} ms for task ${id}, which is more than 30 years. If the number is a timestamp, pass new Date(timestamp).`,
+      );
+    }
+    return this.#stored.reschedule(id, due, wait);
+  }
+
+  retry(id: number, wait: Wait = {}): Promise<boolean> {
+    return this.#stored.retry(id, wait);
+  }
+
+  retryAll(name: string, wait: Wait = {}): Promise<number> {
+    return this.#stored.retryAll(name, wait);
+  }
+
+  pause(name: string, wait: Wait = {}): Promise<void> {
+    return this.#stored.pause(name, wait);
+  }
+
+  resume(name: string, wait: Wait = {}): Promise<void> {
+    return this.#stored.resume(name, wait);
+  }
+
+  async drain(wait: Wait = {}): Promise<void> {
+    checkOptions("drain", wait, "{ timeoutMs: 8_000 }");
+    const time = new Deadline(this.#host.clock, wait);
+    this.#isClosing = true;
+    this.#unserved[Symbol.dispose]();
+    this.#replies.limitRetries();
+    const added = this.#schedules.stop(time);
+    await Promise.all([added, ...[...this.#consumers].map((consumer) => consumer.close(time.left))]);
+  }
+
+  async close(wait: Wait = {}): Promise<void> {
+    checkOptions("close", wait, "{ timeoutMs: 8_000 }");
+    const time = new Deadline(this.#host.clock, wait);
+    await this.drain(wait);
+    this.#isClosed = true;
+    this.#assigner?.[Symbol.dispose]();
+    await this.#replies.dispose(stopped, time);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+function stopped(): StoppedError {
+  return new StoppedError("The tasks were closed on this node.");
+}

@@ -1,0 +1,5 @@
+// Tasks in clients, and the parts of a node that serve them.
+export { type RemoteTasksParts, remoteTasks } from "./remote/remote-tasks.ts";
+export { tasksMethods } from "./remote/tasks-methods.ts";
+export { Scheduler } from "./schedules/scheduler.ts";
+export { nodeTasks } from "./tasks.ts";

@@ -1,0 +1,168 @@
+import { BusyError, OptionError } from "@coterie/host";
+import type { Queues } from "@coterie/queue";
+import {
+  type Caller,
+  type Check,
+  fieldsOf,
+  flag,
+  type Gateway,
+  listOf,
+  type Methods,
+  oneOf,
+  optional,
+  text,
+  whole,
+} from "@coterie/service-kit/gateway";
+import { chooseScheduleOptions } from "../options.ts";
+import type { Content, ReplyTo } from "../replies.ts";
+import { putReply } from "../reply-queues.ts";
+import { CronTimes } from "../schedule.ts";
+import { type Declaration, zoneOf } from "../schedules/declaration.ts";
+import { fingerprintOf } from "../schedules/identity.ts";
+import { changesMax, declaredMax, type ScheduleStore } from "../schedules/schedule-store.ts";
+import type { Scheduler } from "../schedules/scheduler.ts";
+import type { Action } from "../schedules/stored-schedules.ts";
+import { ReplyIndex } from "./reply-index.ts";
+
+/** The schedules that one client may declare. */
+const declaredPerClientMax = 200_000;
+/** Checking a pattern takes as long as this many calls. */
+const patternCost = 10;
+
+const any: Check = (_, value) => value;
+const name = text(255);
+const fields =
+  (known: Readonly<Record<string, Check>>): Check =>
+  (what, value) =>
+    fieldsOf(what, value, known);
+
+const declarationFields = {
+  name,
+  pattern: text(1_000),
+  input: any,
+  localZone: optional(name),
+  ...{ timeZone: any, id: any, overlap: any, catchUp: any, key: any, priority: any, ttlMs: any },
+};
+
+const declaration: Check<Declaration> = (what, value) => {
+  const { name, pattern, input, localZone, ...options } = fieldsOf<Declaration>(
+    what,
+    value,
+    declarationFields,
+  );
+  const { stored: _, ...chosen } = chooseScheduleOptions(options);
+  const valid = { ...chosen, name, pattern, input, localZone };
+  if (zoneOf(valid) === undefined) throw new OptionError("A stored schedule needs a time zone.");
+  new CronTimes(pattern, zoneOf(valid));
+  return valid;
+};
+
+const done = { task: name, id: whole, attempts: whole, hasChildren: optional(flag) };
+const contents: Readonly<Record<string, Check>> = {
+  progress: any,
+  output: any,
+  cancelled: fields(done),
+  unsent: fields({ ...done, reason: text(10_000) }),
+};
+
+const content: Check = (what, value: object) => {
+  const kind = oneOf(...Object.keys(contents))(what, Object.keys(value ?? {})[0] as never);
+  return fieldsOf(what, value, { [kind]: contents[kind]! });
+};
+
+const epoch: Check = (what, value) => (typeof value === "string" ? name(what, value) : whole(what, value));
+const replyFields = {
+  to: fields({ queue: name, epoch, call: whole }),
+  content,
+  task: name,
+  id: optional(whole),
+};
+const changeFields = {
+  action: oneOf("store", "replace", "release"),
+  declarations: listOf(declaration, changesMax),
+};
+
+/** The queues of Coterie itself need a scope for all names. */
+const scopeOf = (queue: string): string => (/^(coterie|replies)\./.test(queue) ? "" : queue);
+
+/** What `remoteTasks` calls in addition to the queues: replies and stored schedules. The service's name is `tasks`. */
+export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Scheduler): Methods {
+  const { clock } = gateway.host;
+  const replies = new ReplyIndex(clock, queues);
+  const clients = new WeakMap<Caller, { readonly store: ScheduleStore; declared: number }>();
+  const clientOf = (caller: Caller): { readonly store: ScheduleStore; declared: number } => {
+    const { id, access } = caller;
+    const mayRead = (queue: string): boolean => access.allows("queues", "read", scopeOf(queue));
+    const mayAdd = (queue: string): boolean => access.allows("queues", "write", scopeOf(queue));
+    if (!clients.has(caller))
+      clients.set(caller, { store: scheduler.storeFor({ id, mayRead, mayAdd }), declared: 0 });
+    return clients.get(caller)!;
+  };
+  const demandWrite = ({ access }: Caller, queue: string): void => {
+    access.demand("queues", "write", scopeOf(queues.existing(queue).name));
+  };
+  return {
+    replies: {
+      isPoll: true,
+      run: (after, { caller, signal }) => replies.next(caller.id, whole("after", after as number), signal),
+    },
+    acknowledge: { run: (last, { caller }) => replies.acknowledge(caller.id, whole("last", last as number)) },
+    reply: {
+      run(argument, { caller, timeoutMs }) {
+        type Sent = { to: ReplyTo; content: Content; task: string; id?: number };
+        const { to, content, task, id } = fieldsOf<Sent>("The reply", argument, replyFields);
+        demandWrite(caller, task);
+        // With the name in the id, a client cannot use up the id of the reply to a task with another name.
+        const once = id === undefined ? {} : { id: `output ${id} ${fingerprintOf(task)}` };
+        return putReply(clock, queues, to, content, { ...once, timeoutMs });
+      },
+    },
+    declare: {
+      isPoll: true,
+      run(argument, { caller, signal }) {
+        const identities = listOf(text(32), declaredMax)("identities", argument as never);
+        const client = clientOf(caller);
+        if (client.declared + identities.length > declaredPerClientMax)
+          throw new BusyError(`A client may declare at most ${declaredPerClientMax} schedules.`);
+        client.declared += identities.length;
+        const cancel = client.store.declare(identities);
+        return new Promise<void>((resolve) => {
+          signal.addEventListener("abort", () => {
+            client.declared -= identities.length;
+            cancel();
+            resolve();
+          });
+        });
+      },
+    },
+    change: {
+      run(argument, { caller, timeoutMs }) {
+        type Sent = { action: Action; declarations: Declaration[] };
+        caller.charge(
+          patternCost * Math.min(changesMax, Number((argument as Sent)?.declarations?.length) || 0),
+        );
+        const { action, declarations } = fieldsOf<Sent>("The change", argument, changeFields);
+        for (const { name } of declarations) demandWrite(caller, name);
+        return clientOf(caller).store.change(action, declarations, { timeoutMs });
+      },
+    },
+    schedules: {
+      run(argument, { caller, timeoutMs }) {
+        const sent = fieldsOf<{ name?: string; after: string }>("The call", argument, {
+          name: optional(name),
+          after: name,
+        });
+        if (sent.name !== undefined) caller.access.demand("queues", "read", scopeOf(sent.name));
+        caller.charge(1_000);
+        return clientOf(caller).store.list(sent.name, sent.after, { timeoutMs });
+      },
+    },
+    remove: {
+      run(argument, { caller, timeoutMs }) {
+        const sent = fieldsOf<{ name: string; id: string }>("The call", argument, { name, id: name });
+        demandWrite(caller, sent.name);
+        return clientOf(caller).store.remove(sent.name, sent.id, { timeoutMs });
+      },
+    },
+  };
+}

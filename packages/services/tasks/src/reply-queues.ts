@@ -1,0 +1,89 @@
+import { BusyError, type Clock, type Deadline, endsWithin, type Host, type Wait } from "@coterie/host";
+import { type Consumer, QueueFullError, type Queues } from "@coterie/queue";
+import { awaitQueues, openQueue } from "./open-queue.ts";
+import type { Content, Reply, ReplyRoute, ReplyTo } from "./replies.ts";
+
+/** Holds the replies for all clients, and has no consumers. Each node has a queue of its own. */
+export const clientRepliesQueue = "coterie.replies";
+
+/** Replies are deleted after this time. */
+const ttlMs = 3_600_000;
+/** A client that was killed never returns. */
+const clientTtlMs = 300_000;
+/** Progress for a caller that has stopped must not use up the room of all queues. */
+const progressTtlMs = 10_000;
+/** If the clients' queue is full, older replies than this make room. */
+const abandonedMs = 10_000;
+const queueOptions = { ttlMs, deadLetters: null };
+
+/** Puts a reply into its caller's queue. With an `id`, the reply is sent only once. */
+export async function putReply(
+  clock: Clock,
+  queues: Queues,
+  { queue: name, epoch, call }: ReplyTo,
+  content: Content,
+  options: Wait & { readonly id?: string | undefined },
+): Promise<void> {
+  const isForClient = name === clientRepliesQueue;
+  // Any process that may add a task can write its `replyTo`.
+  if (!isForClient && !name.startsWith("replies.")) throw new Error(`${name} is not a queue for replies.`);
+  const { id, ...wait } = options;
+  const queue = await queues.open<Reply>(name, { ...queueOptions, ...wait });
+  const life = "progress" in content ? { ttlMs: progressTtlMs } : isForClient && { ttlMs: clientTtlMs };
+  try {
+    await queue.put({ epoch, call, ...content }, { ...options, ...life, whenFull: "refuse" });
+  } catch (error) {
+    if (!(isForClient && error instanceof QueueFullError) || "progress" in content) throw error;
+    const { messages } = await queue.list({ ...wait, limit: 1_000 });
+    const abandoned = messages.filter(({ putAt }) => clock.wall() - Number(putAt) > abandonedMs);
+    await queue.delete(
+      abandoned.map((message) => message.id),
+      wait,
+    );
+    throw new BusyError(error.message);
+  }
+}
+
+/** The replies of a node, which consumes a queue of its own. */
+export class ReplyQueue implements ReplyRoute {
+  readonly address: Omit<ReplyTo, "call">;
+  readonly #clock: Clock;
+  readonly #queues: Queues;
+  #consumer: Promise<Consumer> | undefined;
+  #isClosed = false;
+
+  constructor(host: Host, queues: Queues) {
+    this.address = { queue: `replies.${host.id}`, epoch: host.epoch };
+    this.#clock = host.clock;
+    this.#queues = queues;
+  }
+
+  async listen(onReply: (reply: Reply) => void, time: Deadline): Promise<void> {
+    // All callers share the consumer, so each caller first waits for its queue with the caller's own limit.
+    if (this.#consumer === undefined) await openQueue(time, this.#queues, this.address.queue, queueOptions);
+    if (this.#isClosed) return;
+    this.#consumer ??= this.#consume(onReply);
+    await awaitQueues(time, this.#consumer);
+  }
+
+  async #consume(onReply: (reply: Reply) => void): Promise<Consumer> {
+    try {
+      const queue = await this.#queues.open<Reply>(this.address.queue, queueOptions);
+      return queue.notify(({ body }) => onReply(body), { prefetch: 100 });
+    } catch (error) {
+      // The next call tries again.
+      this.#consumer = undefined;
+      throw error;
+    }
+  }
+
+  send(to: ReplyTo, content: Content, _task: string, id?: number): Promise<void> {
+    return putReply(this.#clock, this.#queues, to, content, id === undefined ? {} : { id: `output ${id}` });
+  }
+
+  async close(time: Deadline): Promise<void> {
+    this.#isClosed = true;
+    const closed = this.#consumer?.then((consumer) => consumer.close(time.left));
+    if (closed !== undefined) await endsWithin(this.#clock, closed, time.left);
+  }
+}

@@ -1,0 +1,35 @@
+import type { ChosenSchedule } from "../options.ts";
+import { fingerprintOf } from "./identity.ts";
+
+/** The arguments of `every`. Stored schedules contain the field names. */
+export interface Declaration extends Omit<ChosenSchedule, "stored"> {
+  readonly name: string;
+  readonly pattern: string;
+  readonly input: unknown;
+  /** For a stored schedule without `timeZone`: the time zone of the process that has declared it. */
+  readonly localZone?: string | undefined;
+}
+
+/** The same in all processes that declare this schedule. */
+export function identityOf({ name, pattern, input, timeZone, key, id }: Declaration): string {
+  return id === undefined ? fingerprintOf([name, pattern, input, timeZone, key]) : identityOfId(name, id);
+}
+
+export function identityOfId(name: string, id: string): string {
+  return fingerprintOf([name, id]);
+}
+
+/** Differs if any argument differs. */
+export function versionOf(declaration: Declaration): string {
+  const { pattern, input, overlap, catchUp, key, priority, ttlMs } = declaration;
+  return fingerprintOf([pattern, input, zoneOf(declaration), overlap, catchUp, key, priority, ttlMs]);
+}
+
+/** Undefined: the time zone of this process. */
+export function zoneOf({ timeZone, localZone }: Declaration): string | undefined {
+  return timeZone ?? localZone;
+}
+
+export function titleOf({ name, pattern }: Declaration): string {
+  return `schedule ${JSON.stringify(pattern)} of ${name}`;
+}

@@ -1,0 +1,32 @@
+import type { Cancel, Wait } from "@coterie/host";
+import type { Declaration } from "./declaration.ts";
+import type { Action } from "./stored-schedules.ts";
+
+export interface ListedSchedule {
+  readonly identity: string;
+  readonly declaration: Declaration;
+  readonly at: number;
+}
+
+export interface ListedPage {
+  readonly schedules: readonly ListedSchedule[];
+  readonly next: string | undefined;
+}
+
+/** The most identities in one call of `declare`. */
+export const declaredMax = 500;
+/** The most declarations in one call of `change`. */
+export const changesMax = 100;
+
+/** How one process reaches the stored schedules: through the scheduler of its own node, or through a gateway. */
+export interface ScheduleStore {
+  /** Tells the node that this process declares these schedules, until the returned function is called. */
+  declare(identities: readonly string[]): Cancel;
+  /** Returns descriptions of the first schedules without an `id` that were replaced. Safe to repeat. */
+  change(action: Action, declarations: readonly Declaration[], wait: Wait): Promise<readonly string[]>;
+  /** `after` is empty, or `next` of the previous page. */
+  list(name: string | undefined, after: string, wait: Wait): Promise<ListedPage>;
+  remove(name: string, id: string, wait: Wait): Promise<boolean>;
+  /** Keeps the process running until the returned function is called. `change` does not do so. */
+  keepAlive?(): Cancel;
+}

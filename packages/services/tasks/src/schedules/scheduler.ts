@@ -1,0 +1,287 @@
+import { type Cancel, Deadline, type Host, type Wait, withoutContext } from "@coterie/host";
+import { type Queues, reasonOf } from "@coterie/queue";
+import { sortedPage, values } from "@coterie/state-machine";
+import { Turns } from "../turns.ts";
+import { titleOf } from "./declaration.ts";
+import { ScheduleRecords } from "./records.ts";
+import type { ListedPage, ListedSchedule, ScheduleStore } from "./schedule-store.ts";
+import { runsPerTurn, ScheduledRuns, type ScheduleParts } from "./scheduled-runs.ts";
+import { firstOf, type Stored, StoredSchedules } from "./stored-schedules.ts";
+
+/** A process that uses the stored schedules. */
+export interface Declarer {
+  readonly id: string;
+  readonly mayRead: (name: string) => boolean;
+  readonly mayAdd: (name: string) => boolean;
+}
+
+interface Declared {
+  readonly by: Declarer;
+  readonly identities: ReadonlySet<string>;
+}
+
+const afterChangeMs = 100;
+const lookMs = 500;
+/** The time between two checkpoints, and between two deletions of outdated records. */
+const tidyMs = 5_000;
+/** How long the leader may take to write its first checkpoint. */
+const patienceMs = 5_000;
+/** A client may need this long to move to another node. */
+const reconnectMs = 10_000;
+const timeoutMs = 10_000;
+const page = { countMax: 1_000, bytesMax: 1_048_576 };
+const warningsPerMinute = 10;
+const inputs = values<unknown>();
+
+/** Fires the stored schedules while this node leads the queues. Every node runs one scheduler. */
+export class Scheduler implements Disposable {
+  readonly #host: Host;
+  readonly #queues: Queues;
+  readonly #stored: StoredSchedules;
+  readonly #parts: ScheduleParts;
+  readonly #starts: Turns;
+  /** The schedules that this node fires, by identity. */
+  readonly #firing: Map<string, { readonly stored: Stored; readonly runs: ScheduledRuns }> = new Map();
+  /** What this node's process and its clients declare, by identity. */
+  readonly #declared: Map<string, Set<Declared>> = new Map();
+  /** The identities that may have to start or stop. */
+  readonly #changed: Set<string> = new Set();
+  readonly #unwatch: Cancel;
+  #isInCharge = false;
+  #hasAdvanced = false;
+  #silentLeader: { readonly id: string; readonly since: number } | undefined;
+  #tidiedAt: number = Number.NEGATIVE_INFINITY;
+  #isTidying = false;
+  #warnings = { since: Number.NEGATIVE_INFINITY, count: 0 };
+  #nextLook: { readonly at: number; readonly cancel: Cancel } | undefined;
+  #isLooking = false;
+  #isClosed = false;
+
+  constructor(host: Host, queues: Queues) {
+    const { clock } = host;
+    this.#host = host;
+    this.#queues = queues;
+    this.#starts = new Turns(clock, runsPerTurn);
+    this.#stored = new StoredSchedules(clock, queues, (identity) => this.#onChange(identity));
+    this.#parts = {
+      clock,
+      queues,
+      records: new ScheduleRecords(clock, queues),
+      turns: new Turns(clock, runsPerTurn),
+      warn: (text) => this.#warn(text),
+      firstLike: () => undefined,
+      stored: {
+        confirm: () => this.#stored.records.catchUp(),
+        onAdvance: () => {
+          this.#hasAdvanced = true;
+        },
+      },
+    };
+    this.#unwatch = queues.onChange(() => this.#lookIn(afterChangeMs));
+    this.#lookIn(afterChangeMs);
+  }
+
+  /** Thousands of schedules may have the same problem. */
+  #warn(text: string): void {
+    const now = this.#host.clock.now();
+    if (now - this.#warnings.since > 60_000) this.#warnings = { since: now, count: 0 };
+    const count = ++this.#warnings.count;
+    if (count > warningsPerMinute) return;
+    const more =
+      count === warningsPerMinute ? " Further warnings about schedules are left out for a minute." : "";
+    this.#host.warn?.(text + more);
+  }
+
+  /** Stops a schedule at once, so that it adds no run after it was changed or removed. */
+  #onChange(identity: string): void {
+    const firing = this.#firing.get(identity);
+    if (firing && firing.stored !== this.#toFire(identity)) firing.runs.stop();
+    this.#changed.add(identity);
+    this.#lookIn(0);
+  }
+
+  #toFire(identity: string): Stored | undefined {
+    const stored = this.#stored.all.get(identity);
+    if (stored === undefined || this.#isClosed) return undefined;
+    return (this.#stored.isRetired(stored) ? this.#isDeclared(stored) : this.#isInCharge)
+      ? stored
+      : undefined;
+  }
+
+  #isDeclared({ body }: Stored, except?: Declarer): boolean {
+    for (const { by } of this.#declared.get(body.identity) ?? [])
+      if (by.id !== except?.id && by.mayAdd(body.declaration.name)) return true;
+    return false;
+  }
+
+  #lookIn(ms: number): void {
+    const { clock } = this.#host;
+    const at = clock.now() + ms;
+    if (this.#isClosed || (this.#nextLook && this.#nextLook.at <= at)) return;
+    this.#nextLook?.cancel();
+    this.#nextLook = { at, cancel: withoutContext(() => clock.wake(at, () => void this.#look())) };
+  }
+
+  async #look(): Promise<void> {
+    this.#nextLook = undefined;
+    if (this.#isLooking) return this.#lookIn(afterChangeMs);
+    this.#isLooking = true;
+    try {
+      await this.#stored.records.update();
+      this.#followLeader();
+      for (const identity of this.#changed) {
+        await this.#starts.take();
+        this.#changed.delete(identity);
+        this.#restart(identity);
+      }
+      void this.#tidy();
+    } catch {
+      // The queues are stopping, or are being repaired.
+    }
+    this.#isLooking = false;
+    // A change of the leader changes no queue.
+    if (this.#stored.all.size > 0) this.#lookIn(lookMs);
+  }
+
+  /** A leader of an earlier release has no scheduler, and writes no checkpoint. The other nodes then fire the schedules. */
+  #followLeader(): void {
+    const { id, clock } = this.#host;
+    const { leader } = this.#queues.log.status();
+    if (leader === null) return;
+    if (this.#stored.all.size === 0 || this.#stored.checkpoint?.node === leader)
+      this.#silentLeader = undefined;
+    else if (this.#silentLeader?.id !== leader) this.#silentLeader = { id: leader, since: clock.now() };
+    const isInCharge = leader === id || clock.now() - (this.#silentLeader?.since ?? Infinity) > patienceMs;
+    if (isInCharge === this.#isInCharge) return;
+    this.#isInCharge = isInCharge;
+    this.#tidiedAt = Number.NEGATIVE_INFINITY;
+    for (const identity of this.#stored.all.keys()) this.#onChange(identity);
+  }
+
+  #restart(identity: string): void {
+    const stored = this.#toFire(identity);
+    const before = this.#firing.get(identity);
+    if (before && before.stored === stored && !before.runs.isStopped) return;
+    before?.runs.stop();
+    this.#firing.delete(identity);
+    if (stored === undefined) return;
+    const { declaration } = stored.body;
+    const isContinued = before && firstOf(before.stored).id === firstOf(stored).id;
+    const since =
+      isContinued && declaration.catchUp === "none" ? before.runs.doneUntil : this.#startOf(stored);
+    try {
+      const runs = new ScheduledRuns(this.#parts, declaration, Math.min(since, this.#host.clock.wall()));
+      this.#firing.set(identity, { stored, runs });
+    } catch (error) {
+      // Another version of Node.js may know other time zones.
+      this.#warn(`This node cannot fire the stored ${titleOf(declaration)}: ${reasonOf(error)}`);
+    }
+  }
+
+  /** The queues drop the runs that another node has added since this time, because they have the same ids. */
+  #startOf(stored: Stored): number {
+    const { id, at } = firstOf(stored);
+    const { checkpoint } = this.#stored;
+    if (stored.body.declaration.catchUp !== "none") return at;
+    if (this.#stored.isRetired(stored)) return Math.max(at, this.#host.clock.wall() - reconnectMs);
+    return checkpoint && id <= checkpoint.upTo ? Math.max(at, checkpoint.at) : at;
+  }
+
+  async #tidy(): Promise<void> {
+    const { clock } = this.#host;
+    if (this.#isTidying || this.#isClosed || clock.now() < this.#tidiedAt + tidyMs) return;
+    this.#isTidying = true;
+    this.#tidiedAt = clock.now();
+    const time = new Deadline(clock, { timeoutMs });
+    try {
+      if (this.#isInCharge)
+        await Promise.all([this.#writeCheckpoint(time), this.#stored.deleteOutdated(time)]);
+      await this.#stored.renewRetired((stored) => this.#isDeclared(stored), time);
+    } catch {
+      // There is no majority, or a member runs an earlier release.
+      this.#hasAdvanced = true;
+    }
+    this.#isTidying = false;
+  }
+
+  async #writeCheckpoint(time: Deadline): Promise<void> {
+    const { id: node, clock } = this.#host;
+    const isUnannounced = this.#silentLeader?.id === node;
+    if (!(this.#hasAdvanced || isUnannounced)) return;
+    this.#hasAdvanced = false;
+    let at = Math.floor(clock.wall());
+    for (const { stored, runs } of this.#firing.values())
+      if (stored.body.declaration.catchUp === "none") at = Math.min(at, runs.doneUntil);
+    await this.#stored.put([{ kind: "checkpoint", at, upTo: this.#stored.lastId, node }], time);
+  }
+
+  /** The caller must check that the process may add the names that it changes or removes. Default: this node's process. */
+  storeFor(by: Declarer = { id: this.#host.id, mayRead: () => true, mayAdd: () => true }): ScheduleStore {
+    const own = new Set<Declared>();
+    const timeOf = (wait: Wait): Deadline => new Deadline(this.#host.clock, wait, timeoutMs);
+    return {
+      declare: (identities) => {
+        const declared = { by, identities: new Set(identities) };
+        own.add(declared);
+        this.#setDeclared(declared, true);
+        return () => void (own.delete(declared) && this.#setDeclared(declared, false));
+      },
+      change: async (action, declarations, wait) => {
+        // The connection may end before the change is made.
+        const declared = [...own];
+        const isNeeded = (identity: string): boolean =>
+          action === "release"
+            ? this.#isDeclared(this.#stored.all.get(identity)!, by)
+            : declared.some(({ identities }) => identities.has(identity));
+        const replaced = await this.#stored.change(action, declarations, isNeeded, timeOf(wait));
+        return replaced.slice(0, 3).map(titleOf);
+      },
+      list: (name, after, wait) =>
+        this.#list((one) => (name ?? one) === one && by.mayRead(one), after, timeOf(wait)),
+      remove: (name, id, wait) => {
+        const time = timeOf(wait);
+        return this.#stored.remove(name, id, (identity) => this.#parts.records.forget(identity, time), time);
+      },
+    };
+  }
+
+  #setDeclared(declared: Declared, isDeclared: boolean): void {
+    for (const identity of declared.identities) {
+      const all = this.#declared.get(identity) ?? new Set<Declared>();
+      if (isDeclared) this.#declared.set(identity, all.add(declared));
+      else if (all.delete(declared) && all.size === 0) this.#declared.delete(identity);
+      const stored = this.#stored.all.get(identity);
+      if (stored && this.#stored.isRetired(stored)) this.#onChange(identity);
+    }
+  }
+
+  async #list(isWanted: (name: string) => boolean, after: string, time: Deadline): Promise<ListedPage> {
+    const { all, records } = this.#stored;
+    await time.race(records.catchUp(), "The stored schedules could not be read in time.");
+    const isListed = (stored: Stored): boolean =>
+      !this.#stored.isRetired(stored) && isWanted(stored.body.declaration.name);
+    const { keys, next } = sortedPage(
+      all.keys(),
+      page.countMax,
+      (key) => key > after && isListed(all.get(key)!),
+    );
+    const schedules: ListedSchedule[] = [];
+    let bytes = 0;
+    for (const identity of keys) {
+      if (bytes > page.bytesMax) return { schedules, next: schedules.at(-1)!.identity };
+      const { declaration, at } = all.get(identity)!.body;
+      const copy = inputs.encode(declaration.input);
+      bytes += copy.length;
+      schedules.push({ identity, at, declaration: { ...declaration, input: inputs.decode(copy) } });
+    }
+    return { schedules, next };
+  }
+
+  [Symbol.dispose](): void {
+    this.#isClosed = true;
+    this.#unwatch();
+    this.#nextLook?.cancel();
+    for (const { runs } of this.#firing.values()) runs.stop();
+    this.#firing.clear();
+  }
+}

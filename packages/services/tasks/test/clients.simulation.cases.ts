@@ -1,0 +1,149 @@
+import test from "ava";
+import fc from "fast-check";
+import { leastLoaded } from "../src/index.ts";
+import { remoteTasks } from "../src/remote.ts";
+import { start } from "./client-world.ts";
+
+const double = ({ input, progress }) => {
+  progress("begun");
+  return 2 * input;
+};
+
+test("a token for one name adds, runs and works it, with progress and flows, and leaves no queue and no reply behind", async (t) => {
+  const { world, ask, messages } = await start({ prefixes: { n2: "email", n3: "email" } });
+  await ask("n3", ({ tasks }) => tasks.work("email", double));
+  await ask("n3", ({ tasks }) => tasks.work("email.sum", ({ children }) => children[0].output + 1));
+  await ask("n1", ({ tasks }) => tasks.work("email.node", double));
+  const heard = [];
+  const onProgress = (progress) => heard.push(progress);
+  const flow = { name: "email.sum", children: [{ name: "email", input: 4 }] };
+  const outputs = [
+    await ask("n2", ({ tasks }) => tasks.run("email", 1, { onProgress })),
+    await ask("n1", ({ tasks }) => tasks.run("email", 2, { onProgress })),
+    await ask("n2", ({ tasks }) => tasks.run("email.node", 3, { onProgress })),
+    await ask("n2", ({ tasks }) => tasks.runFlow(flow)),
+  ];
+  t.deepEqual([outputs, heard], [[2, 4, 6, 9], Array(3).fill("begun")]);
+  await world.runFor(500);
+  t.deepEqual(await messages("coterie.replies"), []);
+  const names = await ask("n1", ({ queues }) => queues.names());
+  t.deepEqual(names.filter((name) => !name.startsWith("email")).sort(), ["coterie.replies", "replies.n1"]);
+  const calls = () => world.node("n2").link.metrics().calls_open;
+  t.is(calls(), 0);
+});
+
+test("a client gets only its own replies, also from a worker of an earlier release", async (t) => {
+  const { world, ask, messages } = await start({ prefixes: { n3: "email" } });
+  const outcome = {};
+  world.on(
+    "n2",
+    ({ tasks }) => void tasks.run("bill", 1).then((output) => Object.assign(outcome, { output })),
+  );
+  await world.runFor(500);
+  const [{ id, body }] = await messages("bill");
+  const { queue, epoch, call } = body.replyTo;
+  const heal = world.partition(["n2"], ["n1", "n3"]);
+  await ask("n1", async ({ queues }) => {
+    const replies = await queues.open(queue, { ttlMs: 3_600_000, deadLetters: null });
+    await replies.put({ epoch, call, output: "secret" }, { id: `output ${id}` });
+  });
+  await ask("n3", async ({ link }) => {
+    await link.call("tasks.acknowledge", 1e9);
+    await t.throwsAsync(link.call("tasks.replies", 0, { isPoll: true, timeoutMs: 500 }), {
+      name: "TimeoutError",
+    });
+    const reply = (to, task) => link.call("tasks.reply", { to, task, content: { output: 1 } });
+    await t.throwsAsync(reply(body.replyTo, "bill"), { code: "COTERIE_ACCESS_DENIED" });
+    await t.throwsAsync(reply({ ...body.replyTo, queue: "bill" }, "email"), {
+      message: /not a queue for replies/,
+    });
+  });
+  heal();
+  await world.until(() => "output" in outcome, 10_000);
+  t.is(outcome.output, "secret");
+});
+
+test("the replies for killed clients expire, and make room if their queue is full", async (t) => {
+  const { world, ask, restart, messages } = await start({ clients: 1 });
+  for (let i = 0; i < 3; i++) {
+    world.on("n2", ({ tasks }) => void tasks.run("job", i));
+    await world.runFor(200);
+    await restart("n2");
+  }
+  await ask("n1", ({ tasks }) => tasks.work("job", ({ input }) => input));
+  await world.runFor(200);
+  const left = await messages("coterie.replies");
+  t.is(left.length, 3);
+  await ask("n1", ({ queues }) => queues.open("coterie.replies", { bytesMax: 3 * (left[0].bytes + 320) }));
+  t.is(await ask("n2", ({ tasks }) => tasks.run("job", "room")), "room");
+  world.on("n2", ({ tasks }) => void tasks.run("job", 1, { delayMs: 500 }));
+  await world.runFor(200);
+  world.crash("n2");
+  await world.runFor(1_000);
+  t.is((await messages("coterie.replies")).length, 1);
+  await world.runFor(300_000);
+  t.deepEqual(await messages("coterie.replies"), []);
+});
+
+test("a client refuses assign, and its workers get tasks while the nodes use it", async (t) => {
+  const { ask } = await start({ clients: 1, assign: leastLoaded });
+  await ask("n1", ({ tasks }) => tasks.work("job", () => new Promise(() => {})));
+  await ask("n1", ({ tasks }) => tasks.add("job", "keeps the node busy"));
+  await ask("n2", async ({ tasks }) => {
+    while ((await tasks.counts("job")).running === 0);
+    await tasks.work("job", double);
+  });
+  t.is(await ask("n1", ({ tasks }) => tasks.run("job", 2)), 4);
+  await t.throwsAsync(
+    ask("n2", ({ host, link, queues }) => remoteTasks(host, link, queues, { assign: leastLoaded })),
+    { name: "OptionError", message: /assign works only on nodes/ },
+  );
+});
+
+test("no malformed call stops a node or its stored schedules", async (t) => {
+  const { world, ask, messages } = await start({ clients: 1 });
+  const spoiled = (valid) =>
+    fc
+      .tuple(fc.constantFrom(...Object.keys(valid)), fc.anything({ maxDepth: 1 }))
+      .map(([field, value]) => ({ ...valid, [field]: value }));
+  const declaration = {
+    name: "other",
+    pattern: "0 8 * * *",
+    input: 1,
+    localZone: "UTC",
+    timeZone: "UTC",
+    id: "a",
+    overlap: "skip",
+    catchUp: "all",
+    key: "k",
+    priority: 1,
+    ttlMs: 5,
+  };
+  const to = { queue: "coterie.replies", epoch: "gone", call: 1 };
+  const calls = fc.oneof(
+    fc.tuple(
+      fc.constantFrom("change", "reply", "remove", "schedules", "acknowledge"),
+      fc.anything({ maxDepth: 1 }),
+    ),
+    spoiled(declaration).map((one) => ["change", { action: "store", declarations: [one] }]),
+    spoiled({ to, task: "job", content: { output: 1 }, id: 1 }).map((reply) => ["reply", reply]),
+  );
+  const names = await ask("n2", async ({ link, tasks }) => {
+    const all = new Set();
+    for (const [method, argument] of fc.sample(calls, { numRuns: 150, seed: 1 }))
+      all.add(
+        await link.call(`tasks.${method}`, argument).then(
+          () => "done",
+          ({ name }) => name,
+        ),
+      );
+    await tasks.every("job", "* * * * * *", 1).stored;
+    await tasks.storedSchedules();
+    return all;
+  });
+  await world.runFor(2_000);
+  t.deepEqual(
+    [[...names].sort(), (await messages("job")).length, world.failures],
+    [["OptionError", "done"], 2, []],
+  );
+});

@@ -1,0 +1,3 @@
+// Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./clients.simulation.cases.ts";
+import "./stored-schedules.simulation.cases.ts";
