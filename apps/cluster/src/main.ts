@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { Command } from "commander";
 import { clusterCommands } from "./command-line/cluster.ts";
+import { gatewayCommands } from "./command-line/gateway.ts";
 import { keyCommands } from "./command-line/keys.ts";
 import { nodeCommands } from "./command-line/nodes.ts";
 import { explainError } from "./explain-error.ts";
@@ -29,6 +30,7 @@ program.hook("preSubcommand", async (_, command) => {
 startCommand(program);
 nodeCommands(program, labOptions);
 keyCommands(program);
+gatewayCommands(program);
 faultCommands(program);
 clusterCommands(program);
 

@@ -25,6 +25,13 @@ const flagOf = (option: Option): Flag => ({
   choices: option.argChoices ?? [],
 });
 
+/** The options of a command and of its subcommands. */
+function flagsOf(command: Command): readonly Flag[] {
+  const options = [command, ...command.commands].flatMap((one) => one.options);
+  const flags = options.filter(({ hidden, long }) => !hidden && long !== undefined).map(flagOf);
+  return [...new Map(flags.map((flag) => [flag.name, flag])).values()];
+}
+
 /** The commands that `--help` lists. */
 function commandsOf(program: Command): readonly CommandInfo[] {
   return program
@@ -33,8 +40,11 @@ function commandsOf(program: Command): readonly CommandInfo[] {
     .map((command) => ({
       name: command.name(),
       about: command.description(),
-      flags: command.options.filter(({ hidden, long }) => !hidden && long !== undefined).map(flagOf),
-      choices: command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
+      flags: flagsOf(command),
+      choices: [
+        ...command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
+        ...command.commands.map((inner) => inner.name()),
+      ],
     }));
 }
 

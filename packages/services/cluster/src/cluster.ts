@@ -1,4 +1,4 @@
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentServer } from "@coterie/crdt-sync";
@@ -10,7 +10,7 @@ import type { GroupStatus, NodeReport } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
-import type { Tokens } from "./gateway/tokens.ts";
+import type { Tokens } from "./tokens.ts";
 
 export type { GroupStatus, NodeReport };
 
@@ -182,6 +182,11 @@ export interface ClusterHandle extends Cluster {
    * the request is not from a client.
    */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean;
+  /**
+   * Serves the HTTP routes below `/coterie/v1/` from your HTTP server. A client passes the requests on to its node. Returns false,
+   * and leaves the request alone, if it has another path.
+   */
+  handle(request: IncomingMessage, response: ServerResponse): boolean;
 }
 
 /** @deprecated Use `ClusterHandle`. */

@@ -106,4 +106,5 @@ for (const seed of [515, 1274, 1604])
     t.is(violation, undefined, story.join("\n"));
     t.true(counts["answered calls"] > 0);
   });
+
 import "./tokens.cases.ts";

@@ -9,6 +9,7 @@ import { settingsOf } from "../src/settings.ts";
 import "./damaged-folder.cases.ts";
 import "./empty-nodes.cases.ts";
 import "./history.cases.ts";
+import "./http.cases.ts";
 import "./metrics.cases.ts";
 import "./recovery.cases.ts";
 

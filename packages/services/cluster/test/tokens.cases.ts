@@ -2,8 +2,8 @@ import { carrierPair, Link } from "@coterie/service-kit/remote";
 import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
-import { hashOf, remoteTokens } from "../src/gateway/tokens.ts";
 import { checkBackup } from "../src/index.ts";
+import { hashOf, remoteTokens } from "../src/tokens.ts";
 import { began, codeOf, founders, Nodes, sleep } from "./nodes.ts";
 
 const denied = "COTERIE_ACCESS_DENIED";

@@ -43,6 +43,8 @@ export interface LinkOptions {
 export interface CallOptions extends Wait {
   /** Whether the call changes something. Its errors then have `mayCommit` if a gateway may have run it. */
   readonly isChange?: boolean;
+  /** Lets the call fail if its connection ends, because sending it again could apply it twice. */
+  readonly isOnce?: boolean;
   /** Sends the call before those that wait for room. For renewals. */
   readonly isUrgent?: boolean;
   /** Whether the gateway answers only when it has news. A poll has no default time limit. */
@@ -325,6 +327,11 @@ export class Link implements Disposable {
     const connection = this.#connection;
     this.#problem = problem.replace(/\.$/, "");
     this.#connection = undefined;
+    for (const call of this.#calls.all().filter(({ isSent, options }) => isSent && options.isOnce)) {
+      const message = `The connection has ended before the answer: ${this.#problem}. The call may have taken effect.`;
+      this.#calls.delete(call);
+      this.#waiting.refuse(call.number, new StoppedError(message, { mayCommit: true }));
+    }
     this.#calls.sendAllAgain();
     connection?.carrier.close();
     connection?.welcomed.reject(new Error(problem));

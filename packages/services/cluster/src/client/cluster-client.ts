@@ -26,9 +26,11 @@ import type {
 } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
 import type { Operated } from "../gateway/operator-methods.ts";
-import { remoteTokens, type Tokens } from "../gateway/tokens.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
+import { forwardingHandler } from "../http/forward.ts";
+import type { HttpHandler } from "../http/handler.ts";
 import type { ServicesOptions } from "../node/services.ts";
+import { remoteTokens, type Tokens } from "../tokens.ts";
 import { onlyOnNodes } from "./client-host.ts";
 import { clusterErrors, type LocalNode, type NodeView, remoteBackup } from "./node-view.ts";
 
@@ -43,6 +45,7 @@ const nodeCloseMs = 1_500;
 export class ClusterClient implements ClusterHandle {
   readonly host: Host;
   readonly tokens: Tokens;
+  readonly handle: HttpHandler;
   readonly #link: Link;
   readonly #options: ServicesOptions;
   readonly #services: { -readonly [Name in RemoteName]?: ClusterServices[Name] } = {};
@@ -57,6 +60,9 @@ export class ClusterClient implements ClusterHandle {
     this.#view = view;
     this.#local = local;
     this.host = host;
+    const forward = forwardingHandler(link);
+    this.handle = (request, response) =>
+      local?.handle?.handle(request, response) ?? forward(request, response);
     this.tokens = remoteTokens(link);
     this.#link = link;
     this.#options = options;

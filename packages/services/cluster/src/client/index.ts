@@ -7,12 +7,12 @@ import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import type { ClusterObjectsOptions } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
-import type { Tokens } from "../gateway/tokens.ts";
 import type { ServicesOptions } from "../node/services.ts";
+import type { Tokens } from "../tokens.ts";
 import { type ClientOptions, connectTo, urlsOf } from "./connect.ts";
 
-export type { CreatedToken, TokenInfo, TokenOptions, Tokens } from "../gateway/tokens.ts";
 export * from "../service-exports.ts";
+export type { CreatedToken, TokenInfo, TokenOptions, Tokens } from "../tokens.ts";
 export { type ClientOptions, ClusterOptionError, connect as openCluster };
 
 /** Options of `connect`. `signal` and `timeoutMs` (default: 30,000) limit the wait for the first connection. */

@@ -12,6 +12,7 @@ import type { WebSocketServer } from "ws";
 import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
 import { authenticate } from "./authenticate.ts";
+import type { HttpApi } from "./http-api.ts";
 import { operatorMethods } from "./operator-methods.ts";
 import { guardReservedQueues } from "./reserved-queues.ts";
 import type { TokenKeeper } from "./token-keeper.ts";
@@ -41,6 +42,7 @@ export class NodeGateway implements Disposable {
   /** The connections that may find another node. */
   readonly #remote: Set<Carrier> = new Set();
   #sockets: Promise<WebSocketServer> | undefined;
+  #http: Promise<HttpApi> | undefined;
   #isCutOff = false;
   /** Why the node takes no more clients from other machines. */
   #refusal: Error | undefined;
@@ -52,6 +54,7 @@ export class NodeGateway implements Disposable {
     this.gateway = new Gateway(cluster.host, {
       limits: parts.limits,
       services: {
+        http: async () => (await this.http()).methods,
         tokens: async () => tokenMethods(parts.tokens),
         queues: async (gateway, wait) =>
           queuesMethods(gateway, await cluster.queues(wait), { guard: guardReservedQueues }),
@@ -63,6 +66,13 @@ export class NodeGateway implements Disposable {
         coordination: async (gateway, wait) => coordinationMethods(gateway, await cluster.coordination(wait)),
       },
     });
+  }
+
+  /** The routes for plain HTTP, which are loaded for the first request. */
+  http(): Promise<HttpApi> {
+    const { cluster, tokens } = this.#parts;
+    this.#http ??= import("./http-api.ts").then(({ HttpApi }) => new HttpApi(cluster, this.gateway, tokens));
+    return this.#http;
   }
 
   /** Takes over the socket if the request is a client's. */

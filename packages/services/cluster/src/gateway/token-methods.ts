@@ -11,10 +11,10 @@ import { AccessDeniedError } from "@coterie/service-kit/remote";
 import { tokensMax } from "../core/token-table.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { deadlineOf } from "../handle.ts";
+import type { TokenCall, TokenInfo } from "../tokens.ts";
 import { anonymous, TokenAccess, type TokenKeeper } from "./token-keeper.ts";
 import { declaredPrefix, type KnownToken } from "./token-options.ts";
 import { allScope, checkScopes, parseScope } from "./token-scopes.ts";
-import type { TokenCall, TokenInfo } from "./tokens.ts";
 
 const ttlMsMax: number = 100 * 365 * 86_400_000;
 const defaultMs = 10_000;

@@ -2,8 +2,8 @@ import { chooseOptions, type OptionTable, splitList } from "@coterie/host";
 import { defaultLimits, type GatewayLimits } from "@coterie/service-kit/gateway";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
+import { hashOf, type TokenInfo } from "../tokens.ts";
 import { allScope, checkScopes } from "./token-scopes.ts";
-import { hashOf, type TokenInfo } from "./tokens.ts";
 
 /** A token in a node's settings. */
 export interface DeclaredToken {

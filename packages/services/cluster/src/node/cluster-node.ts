@@ -44,9 +44,10 @@ import { NodeGateway } from "../gateway/node-gateway.ts";
 import { TokenKeeper } from "../gateway/token-keeper.ts";
 import { tokenCall } from "../gateway/token-methods.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
-import { type Tokens, tokensThrough } from "../gateway/tokens.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
+import { type HttpHandler, httpHandler } from "../http/handler.ts";
 import type { VotingOptions } from "../options.ts";
+import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfNoLeader } from "./first-start.ts";
@@ -84,6 +85,9 @@ export class ClusterNode implements ClusterHandle {
   readonly host: Host;
   readonly membership: Membership;
   readonly tokens: Tokens;
+  readonly handle: HttpHandler = httpHandler(async (...request) =>
+    (await this.gateway.http()).serve(...request),
+  );
   readonly tokenKeeper: TokenKeeper;
   readonly #parts: ClusterNodeParts;
   readonly #groups: Map<string, Group> = new Map();

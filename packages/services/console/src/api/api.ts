@@ -1,36 +1,20 @@
-import { errorText, OptionError } from "@coterie/host";
+import { errorText } from "@coterie/host";
+import {
+  type ApiAnswer,
+  type ApiRequest,
+  answerSafely,
+  Problem,
+  type Routes,
+  runRoute,
+} from "@coterie/service-kit/http-api";
 import { isFromPage } from "@coterie/service-kit/page-server";
 import { type Access, type ConsoleRequest, rightsOf } from "../access.ts";
-import { Problem, timeoutMsOf } from "./problem.ts";
-import { type ApiAnswer, type ApiRequest, json, type Routes } from "./request.ts";
 
 /** A request as it arrives from a server. */
 export interface Arrival extends Omit<ConsoleRequest, "body">, Pick<ApiRequest, "body"> {
   readonly path: string;
   readonly signal: AbortSignal;
   readonly access: () => Access | Promise<Access>;
-}
-
-/** A stored value must not be cached by a proxy, or be run by a browser. */
-const headers = {
-  "cache-control": "no-store",
-  "content-security-policy": "default-src 'none'; sandbox",
-  "cross-origin-resource-policy": "same-origin",
-  "x-content-type-options": "nosniff",
-};
-
-const statuses: ReadonlyMap<unknown, number> = new Map([
-  ["CLUSTER_MEMBER", 409],
-  ["STORE_LIMIT", 413],
-]);
-
-function problemOf(error: unknown, isChange: boolean): Problem {
-  if (error instanceof Problem) return error;
-  if (error instanceof OptionError) return new Problem(400, error.code, error.message);
-  const { code, mayCommit } = (error ?? {}) as { readonly code?: string; readonly mayCommit?: boolean };
-  const status = statuses.get(code);
-  if (status !== undefined) return new Problem(status, code!, errorText(error));
-  return new Problem(503, "STORE_UNAVAILABLE", errorText(error), { mayHaveHappened: mayCommit ?? isChange });
 }
 
 /** Throws `Problem`. */
@@ -55,14 +39,6 @@ async function checkAccess({ method, head, access }: Arrival): Promise<void> {
     );
   if (method !== "GET" && rights.may !== "write")
     throw new Problem(403, "READ_ONLY", "This user may only read: give a token that may write.");
-}
-
-function decoded(name: string): string {
-  try {
-    return decodeURIComponent(name);
-  } catch {
-    throw new Problem(400, "MALFORMED_URL", "The path is not valid percent-encoding: write % as %25.");
-  }
 }
 
 /** Serves routes in a console, to the users that it authorizes. */
@@ -94,33 +70,8 @@ export class Api {
   }
 
   /** Every failure is JSON: `{ error: { code, message } }`. */
-  async answer(route: string, arrival: Arrival): Promise<ApiAnswer> {
-    const answer = await this.#answer(route, arrival).catch((error: unknown) => {
-      const problem = problemOf(error, arrival.method !== "GET");
-      return json(problem, {}, problem.status);
-    });
-    return { ...answer, headers: { ...headers, ...answer.headers } };
-  }
-
-  async #answer(route: string, arrival: Arrival): Promise<ApiAnswer> {
-    await checkAccess(arrival);
-    const { method, header, body, signal } = arrival;
-    const found = this.#pattern.exec(route);
-    if (found?.index !== 0) {
-      const known = Object.keys(this.#routes).join(", ");
-      throw new Problem(
-        404,
-        "ROUTE_UNKNOWN",
-        `${route.slice(0, 100)} is not a route. The routes are: ${known}.`,
-      );
-    }
-    const handlers = this.#routes[found[1]!]!;
-    if (!Object.hasOwn(handlers, method)) {
-      const allow = Object.keys(handlers).join(", ");
-      return json(new Problem(405, "METHOD_NOT_ALLOWED", `Use ${allow} for ${found[1]}.`), { allow }, 405);
-    }
-    const query = Object.fromEntries(arrival.query);
-    const wait = { signal, timeoutMs: timeoutMsOf(query) };
-    return handlers[method]!({ name: decoded(found[2]!), query, header, body, wait, disconnected: signal });
+  answer(route: string, arrival: Arrival): Promise<ApiAnswer> {
+    const answering = checkAccess(arrival).then(() => runRoute(this.#routes, route, arrival));
+    return answerSafely(arrival.method, answering);
   }
 }

@@ -1,11 +1,16 @@
-import type { Wait } from "@coterie/host";
-import type { Condition, Store } from "@coterie/store";
+import {
+  type ApiAnswer,
+  type ApiBackend,
+  type ApiRequest,
+  apiRoutes,
+  HeldLocks,
+  json,
+  Problem,
+  type Routes,
+  storeKeys,
+  stream,
+} from "@coterie/service-kit/http-api";
 import type { ConsoleCluster } from "../console-cluster.ts";
-import type { ApiBackend, Write, WriteResult } from "./backend.ts";
-import { HeldLocks } from "./held-locks.ts";
-import { Problem } from "./problem.ts";
-import { type ApiAnswer, type ApiRequest, json, type Routes, stream } from "./request.ts";
-import { apiRoutes } from "./routes.ts";
 
 /** The group that knows the members. All nodes have it. */
 const mainGroup = "cluster";
@@ -40,33 +45,11 @@ async function members(
 const instead = (sentence: string) => (): Promise<never> =>
   Promise.reject(new Problem(409, "NOT_APPLICABLE", sentence));
 
-async function write(store: Store, { conditions, puts, removals }: Write, wait: Wait): Promise<WriteResult> {
-  const result = await store.txn(
-    {
-      if: conditions.map(
-        ([key, at]): Condition => (at === "present" ? [key, "revision", ">", 0] : [key, "revision", "=", at]),
-      ),
-      do: [...puts.map(([put, value]) => ({ put, value })), ...removals.map((key) => ({ delete: key }))],
-      else: conditions.map(([get]) => ({ get })),
-    },
-    wait,
-  );
-  if (result.succeeded)
-    return { revisions: puts.map(() => result.revision), hasRemoved: result.results.includes(1) };
-  const found = result.results.map((entry) => entry?.revision ?? 0);
-  const failing = conditions.findIndex(([, at], i) => (at === "present" ? found[i] === 0 : found[i] !== at));
-  return { unmet: { key: conditions[failing]![0], revision: found[failing]! } };
-}
-
 /** The first request that needs a service opens it. */
 function backendOf(cluster: ConsoleCluster): ApiBackend {
   return {
     clock: cluster.host.clock,
-    keys: {
-      get: async (key, consistency, wait) => (await cluster.store(wait)).get(key, { ...wait, consistency }),
-      list: async (prefix, wait) => (await cluster.store(wait)).entries({ prefix }, wait),
-      write: async (changes, wait) => write(await cluster.store(wait), changes, wait),
-    },
+    keys: storeKeys((wait) => cluster.store(wait)),
     locks: { held: new HeldLocks(cluster.host), open: (wait) => cluster.coordination(wait) },
     members: {
       list: (request) => members(cluster, request),

@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { pipeline } from "node:stream/promises";
-import { isBytes } from "@coterie/host";
-import { readBody, readChunks } from "@coterie/service-kit/page-server";
+import { bodyBytesMax, demandBody, isStream, nodeBody, sendAnswer } from "@coterie/service-kit/http-api";
+import { readChunks } from "@coterie/service-kit/page-server";
 import { localAccess } from "../access.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import type { ConsoleOptions } from "../options.ts";
@@ -9,19 +8,6 @@ import { fromFetch, fromNode } from "../requests.ts";
 import type { Handler } from "../serve.ts";
 import { Api, type Arrival } from "./api.ts";
 import { clusterRoutes } from "./cluster-routes.ts";
-import { Problem } from "./problem.ts";
-import { bodyBytesMax, demandBody, isStream } from "./request.ts";
-
-/** The bytes of a body, which a middleware of Express may have read already. */
-async function nodeBody(request: IncomingMessage & { readonly body?: unknown }): Promise<Uint8Array> {
-  if (!request.readableDidRead) return demandBody(await readBody(request, bodyBytesMax));
-  if (isBytes(request.body)) return demandBody(await readChunks([request.body], bodyBytesMax));
-  throw new Problem(
-    400,
-    "BODY_PARSED",
-    "The server has parsed the body, so its bytes are lost: send it as application/octet-stream, or mount the console before the parser.",
-  );
-}
 
 /** Adds the HTTP API of the command line to a console. All other requests go to `pages`. */
 export function withApi(
@@ -45,12 +31,7 @@ export function withApi(
     const route = api.routeOf(arrival);
     if (route === undefined) return pages(request, response);
     response.once("close", () => disconnected.abort());
-    const { status, headers, body } = await api.answer(route, arrival);
-    request.resume();
-    response.writeHead(status, headers);
-    if (!isStream(body)) response.end(body);
-    // After an error, the connection is closed in the middle of the body, and the client notices that.
-    else await pipeline(body, response).catch(() => {});
+    await sendAnswer(request, response, await api.answer(route, arrival));
   };
 
   const fetch = async (request: Request): Promise<Response> => {

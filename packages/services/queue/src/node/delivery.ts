@@ -262,7 +262,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   }
 }
 
-function childOutcomeOf({ id, isDone, result, reason, error }: Outcome): ChildOutcome {
+export function childOutcomeOf({ id, isDone, result, reason, error }: Outcome): ChildOutcome {
   const value = result === "" ? undefined : bodies.decode(bytesOf(result));
   return {
     id,

@@ -24,6 +24,7 @@ import {
   type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
+import { type ChildOutcome, childOutcomeOf } from "./delivery.ts";
 import { lostAttemptsMaxDefault, shownDeath, shownReason } from "./lost-attempts.ts";
 import { causeOf } from "./stored-error.ts";
 
@@ -68,6 +69,8 @@ export interface MessageInfo<Body = unknown> {
   readonly parent?: number;
   /** For a parent in a flow: how many of its children have not ended. */
   readonly childrenLeft?: number;
+  /** For a parent in a flow: how its children have ended so far. Only `inspect` returns this. */
+  readonly outcomes?: readonly ChildOutcome[];
 }
 
 export interface MessagesPage<Body = unknown> {
@@ -147,7 +150,8 @@ export class Inspector {
   async message(id: number, read: ReadOptions): Promise<MessageInfo | null> {
     checkId(id);
     const found = await this.#read({ type: "inspect", id }, read);
-    return found && this.#infoOf(found);
+    const outcomes = found?.message.children?.outcomes.map(childOutcomeOf) ?? [];
+    return found && { ...this.#infoOf(found), ...(outcomes.length > 0 && { outcomes }) };
   }
 
   async messages(

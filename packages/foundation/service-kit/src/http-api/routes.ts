@@ -77,7 +77,7 @@ async function transact(keys: ApiKeys, { body, wait }: ApiRequest): Promise<ApiA
   return json({ revisions: Object.fromEntries([...written, ...changes.removals.map((key) => [key, 0])]) });
 }
 
-function keyRoutes(backend: ApiBackend): Routes {
+export function keyRoutes(backend: ApiBackend): Routes {
   const { keys } = backend;
   return {
     "/kv/": {

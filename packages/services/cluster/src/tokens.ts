@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { Wait } from "@coterie/host";
 import type { Link } from "@coterie/service-kit/remote";
-import { ClusterOptionError } from "../errors.ts";
+import { ClusterOptionError } from "./errors.ts";
 
 /** Options of `tokens.create`. */
 export interface TokenOptions extends Wait {

@@ -5,6 +5,8 @@ import { Problem } from "./problem.ts";
 export interface ApiRequest {
   /** The key, lock or member that follows the route's name. */
   readonly name: string;
+  /** The further names in a route such as `/jobs/{name}/{id}`. */
+  readonly moreNames?: readonly string[];
   readonly query: Readonly<Record<string, string>>;
   readonly header: (name: string) => string | undefined;
   /** Throws `Problem` if the body is too long. */
@@ -20,7 +22,7 @@ export interface ApiAnswer {
   readonly body: string | Uint8Array | AsyncIterable<Uint8Array> | null;
 }
 
-/** Handlers by route and method. A route that ends with a slash is followed by a name. */
+/** Handlers by route and method. A route that ends with a slash is followed by a name, and `{name}` stands for one segment. */
 export type Routes = Readonly<
   Record<string, Readonly<Record<string, (request: ApiRequest) => Promise<ApiAnswer>>>>
 >;
@@ -58,6 +60,6 @@ export function demandBody(body: Uint8Array | undefined): Uint8Array {
   throw new Problem(
     413,
     "VALUE_TOO_LARGE",
-    `A value or a transaction has at most ${bodyBytesMax} bytes. Split it over several keys.`,
+    `A value, a transaction or an input has at most ${bodyBytesMax} bytes. Split it over several keys.`,
   );
 }

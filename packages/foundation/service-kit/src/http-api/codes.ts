@@ -81,9 +81,9 @@ export type ApiCode =
    */
   | "NOT_APPLICABLE"
   /**
-   * Status 400. Middleware parsed the request body before the console could read it.
+   * Status 400. Middleware parsed the request body before Coterie could read it.
    * - May have happened: no
-   * - What to do: Send the request body as `application/octet-stream`, or mount the console before the body parser.
+   * - What to do: Send the request body as `application/octet-stream`, or mount Coterie's handler before the body parser.
    */
   | "BODY_PARSED"
   /**
@@ -121,4 +121,28 @@ export type ApiCode =
    * - May have happened: no
    * - What to do: Set `consistency` to `linearizable` or `stale`.
    */
-  | "UNKNOWN_CONSISTENCY";
+  | "UNKNOWN_CONSISTENCY"
+  /**
+   * Status 400. The body is not JSON, or a parameter is unknown or invalid.
+   * - May have happened: no
+   * - What to do: Correct the request as the message describes.
+   */
+  | "MALFORMED_REQUEST"
+  /**
+   * Status 404. No job has this name and id, or its result is no longer kept.
+   * - May have happened: not applicable
+   * - What to do: Check the name and the id. Add jobs with a larger `keepMs`, or read their results earlier.
+   */
+  | "JOB_NOT_FOUND"
+  /**
+   * Status 429. The token has exceeded the gateway's rate, or has too many requests at once.
+   * - May have happened: no
+   * - What to do: Retry after the time in the `Retry-After` header.
+   */
+  | "TOO_MANY_REQUESTS"
+  /**
+   * Status 426. A client's WebSocket request has arrived as a plain HTTP request.
+   * - May have happened: no
+   * - What to do: Let the proxy pass on WebSockets, and call `cluster.upgrade` for the server's event `upgrade`.
+   */
+  | "UPGRADE_REQUIRED";

@@ -1,0 +1,66 @@
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { whole } from "./arguments.ts";
+import { jsonOption } from "./options.ts";
+
+const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+/** Parses a duration with its unit, and returns milliseconds. */
+function duration(text: string): number {
+  const [, number, unit = "ms"] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text) ?? [];
+  if (number === undefined)
+    throw new InvalidArgumentError("Give a number with a unit: 500ms, 30s, 5m, 2h or 90d.");
+  return Math.round(Number(number) * unitsMs[unit]!);
+}
+
+/** The token is only read from the environment, because other users can see a command's arguments. */
+function gatewayCommand(parent: Command, usage: string, description: string): Command {
+  const url = new Option(
+    "--url <urls>",
+    "the addresses of gateways, separated by commas; COTERIE_TOKEN has the token",
+  );
+  return parent
+    .command(usage)
+    .description(description)
+    .addOption(url.default("http://127.0.0.1:7200").env("COTERIE_URL"))
+    .option(...jsonOption);
+}
+
+const withWait = (command: Command): Command =>
+  command
+    .option("--wait", "wait until the job has ended, and print its output; exit with 1 unless it is done")
+    .option("--timeout <duration>", "like --wait, but give up after this time, such as 30s", duration);
+
+const jobs = (): Promise<typeof import("../commands/jobs.ts")> => import("../commands/jobs.ts");
+const tokens = (): Promise<typeof import("../commands/tokens.ts")> => import("../commands/tokens.ts");
+
+/** Adds the commands for `coterie serve`, and for any other gateway of `openCluster`. */
+export function gatewayCommands(program: Command): void {
+  const ofJobs = program
+    .command("jobs")
+    .description("add jobs to a cluster of coterie serve, and read their results");
+  withWait(gatewayCommand(ofJobs, "add <name>", "add a job, and print its number"))
+    .argument("[json]", "the job's input; -: read it from standard input")
+    .option("--id <text>", "an idempotency key: a second job with the same name and key is not added")
+    .option("--delay <duration>", "start the job after this time, such as 30s or 2h", duration)
+    .option("--keep <duration>", "keep the result for this time after the job is due; default: 1d", duration)
+    .action(async (name, input, options) => (await jobs()).addJob(name, input, options));
+  withWait(gatewayCommand(ofJobs, "get <name>", "print a job's state and output"))
+    .argument("<number>", "the number that add has printed", whole(1, Number.MAX_SAFE_INTEGER))
+    .action(async (name, id, options) => (await jobs()).getJob(name, id, options));
+
+  const ofTokens = program.command("tokens").description("manage the tokens of a cluster of coterie serve");
+  gatewayCommand(ofTokens, "create <name>", "create a token, and print its text, which cannot be shown again")
+    .requiredOption(
+      "--scope <scope>",
+      "all, or SERVICE:RIGHT[:PREFIX] such as jobs:write:mail; can be repeated",
+      (scope: string, earlier: readonly string[] = []) => [...earlier, scope],
+    )
+    .option("--ttl <duration>", "let the token expire after this time, such as 90d", duration)
+    .action(async (name, options) => (await tokens()).createToken(name, options));
+  gatewayCommand(ofTokens, "list", "show the valid tokens").action(async (options) =>
+    (await tokens()).listTokens(options),
+  );
+  gatewayCommand(ofTokens, "revoke <name>", "end a token and its connections").action(async (name, options) =>
+    (await tokens()).revokeToken(name, options),
+  );
+}

@@ -1,0 +1,209 @@
+import { addAbortListener, setMaxListeners } from "node:events";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { errorText, isBytes, withoutContext } from "@coterie/host";
+import {
+  type Access,
+  fieldsOf,
+  type Gateway,
+  type Method,
+  type Methods,
+  optional,
+  text,
+} from "@coterie/service-kit/gateway";
+import {
+  type ApiAnswer,
+  type ApiKeys,
+  type ApiRequest,
+  answerSafely,
+  bodyBytesMax,
+  demandBody,
+  json,
+  keyRoutes,
+  noContent,
+  Problem,
+  type Routes,
+  runRoute,
+  storeKeys,
+} from "@coterie/service-kit/http-api";
+import { AccessDeniedError } from "@coterie/service-kit/remote";
+import type { Cluster } from "../cluster.ts";
+import { HttpBudget } from "../http/budget.ts";
+import {
+  descriptionPath,
+  exchange,
+  type HttpCall,
+  type HttpHead,
+  headerNames,
+  unauthorized,
+} from "../http/exchange.ts";
+import { type TokenOptions, type Tokens, tokensThrough } from "../tokens.ts";
+import { description, parametersOf } from "./http-description.ts";
+import { HttpJobs } from "./http-jobs.ts";
+import { jsonBody, malformed } from "./http-values.ts";
+import { HttpWorkflows } from "./http-workflows.ts";
+import type { TokenKeeper } from "./token-keeper.ts";
+import { hashField, tokenCall } from "./token-methods.ts";
+
+const headerFields = Object.fromEntries(headerNames.map((name) => [name, optional(text(16_384))]));
+const forwardedFields = {
+  method: text(32),
+  target: text(65_536),
+  headers: (name: string, value: unknown): unknown => fieldsOf(name, value, headerFields),
+  hash: optional(hashField),
+  body: (_: string, value: unknown): Uint8Array =>
+    demandBody(isBytes(value) && value.length <= bodyBytesMax ? value : undefined),
+};
+
+/** The routes below `/coterie/v1` on one node. */
+export class HttpApi {
+  readonly #cluster: Cluster;
+  readonly #gateway: Gateway;
+  readonly #tokens: TokenKeeper;
+  readonly #jobs: HttpJobs;
+  readonly #workflows: HttpWorkflows;
+  readonly #callers: WeakMap<Access, { readonly routes: Routes; readonly budget: HttpBudget }> =
+    new WeakMap();
+
+  constructor(cluster: Cluster, gateway: Gateway, tokens: TokenKeeper) {
+    this.#cluster = cluster;
+    this.#gateway = gateway;
+    this.#tokens = tokens;
+    this.#jobs = new HttpJobs(cluster);
+    this.#workflows = new HttpWorkflows(cluster, gateway.closed);
+    setMaxListeners(0, gateway.closed);
+  }
+
+  routesFor(access: Access): Routes {
+    const [jobs, workflows] = [this.#jobs, this.#workflows];
+    const tokens = tokensThrough(tokenCall(this.#tokens, access));
+    const keys = within(
+      access,
+      storeKeys((wait) => this.#cluster.store(wait)),
+    );
+    return {
+      "/jobs/{name}": { POST: (request) => jobs.add(access, request) },
+      "/jobs/{name}/{number}": { GET: (request) => jobs.get(access, request) },
+      "/kv/": keyRoutes({ clock: this.#cluster.host.clock, keys })["/kv/"]!,
+      "/workflows/{type}/{run}": {
+        POST: (request) => workflows.start(access, request),
+        GET: (request) => workflows.get(access, request),
+      },
+      "/workflows/{type}/{run}/events/{event}": { POST: (request) => workflows.send(access, request) },
+      "/tokens": {
+        GET: async ({ wait }) => json({ tokens: await tokens.list(wait) }),
+        POST: (request) => createToken(tokens, request),
+      },
+      "/tokens/{name}": { DELETE: ({ name, wait }) => tokens.revoke(name, wait).then(() => noContent) },
+    };
+  }
+
+  serve(request: IncomingMessage, response: ServerResponse, target: string): Promise<void> {
+    return exchange(request, response, target, (call) => this.#answer(call));
+  }
+
+  /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
+  async #answer(call: HttpCall): Promise<ApiAnswer> {
+    const { host, limits, counts, closed } = this.#gateway;
+    const [path = "", search] = call.target.split(/\?(.*)/s);
+    if (path === descriptionPath) return json(description);
+    closed.throwIfAborted();
+    const access = await this.#tokens.accessOf(call.hash).catch((error: unknown) => {
+      if (error instanceof AccessDeniedError) throw error;
+      throw new Problem(
+        503,
+        "STORE_UNAVAILABLE",
+        `Node ${host.id} cannot check tokens. ${errorText(error)}`,
+        { mayHaveHappened: false },
+      );
+    });
+    if (!this.#callers.has(access))
+      this.#callers.set(access, {
+        routes: refusingUnknown(this.routesFor(access)),
+        budget: new HttpBudget(host.clock, limits),
+      });
+    const { routes, budget } = this.#callers.get(access)!;
+    // `AbortSignal.any` would leave a trace of each request in the signals that last.
+    const ending = new AbortController();
+    const listeners = [call.signal, closed, access.ended!].map((signal) =>
+      addAbortListener(signal, () => ending.abort(signal.reason)),
+    );
+    const header = (name: string): string | undefined => call.headers[name as keyof HttpHead["headers"]];
+    const request = {
+      method: call.method,
+      query: new URLSearchParams(search),
+      header,
+      signal: ending.signal,
+    };
+    counts.calls++;
+    try {
+      const answering = budget.spend(call, ({ body }) =>
+        withoutContext(() => runRoute(routes, path, { ...request, body })),
+      );
+      const answer = await answerSafely(call.method, answering);
+      if (answer.status === 429) counts.throttled++;
+      else if (answer.status >= 400) counts.errors++;
+      return answer;
+    } finally {
+      for (const listener of listeners) listener[Symbol.dispose]();
+    }
+  }
+
+  /** For the clients that pass on the requests of their own servers. */
+  get methods(): Methods {
+    const run: Method["run"] = (sent, { signal }) => {
+      const { body, ...head } = fieldsOf<HttpHead & { body: Uint8Array }>(
+        "The request",
+        sent,
+        forwardedFields,
+      );
+      const answering = this.#answer({ ...head, bodyBytes: body.length, body: async () => body, signal });
+      return answerSafely(head.method, answering.catch(unauthorized));
+    };
+    return { request: { isPoll: true, run } };
+  }
+}
+
+function within(access: Access, keys: ApiKeys): ApiKeys {
+  return {
+    get(key, consistency, wait) {
+      access.demand("store", "read", key);
+      return keys.get(key, consistency, wait);
+    },
+    list(prefix, wait) {
+      access.demand("store", "read", prefix);
+      return keys.list(prefix, wait);
+    },
+    write(write, wait) {
+      for (const [key] of write.conditions) access.demand("store", "read", key);
+      for (const key of [...write.puts.map(([put]) => put), ...write.removals])
+        access.demand("store", "write", key);
+      return keys.write(write, wait);
+    },
+  };
+}
+
+async function createToken(tokens: Tokens, request: ApiRequest): Promise<ApiAnswer> {
+  const body = await jsonBody(request);
+  if (typeof body !== "object" || body === null || Array.isArray(body))
+    throw malformed('Send an object such as {"name":"mailer","scopes":["jobs:write:mail"]}.');
+  return json(await tokens.create({ ...(body as TokenOptions), ...request.wait }), {}, 201);
+}
+
+/** A misspelled `delayMs` must not start a job at once. */
+function refusingUnknown(routes: Routes): Routes {
+  const guarded = Object.entries(routes).map(([route, handlers]) => {
+    const entries = Object.entries(handlers).map(([method, handler]) => {
+      const known = parametersOf(route, method);
+      const guard = (request: ApiRequest): Promise<ApiAnswer> => {
+        const unknown = Object.keys(request.query).find((name) => !known.includes(name));
+        if (unknown === undefined) return handler(request);
+        throw malformed(
+          `The parameter ${unknown.slice(0, 15)} is unknown. This route takes ${known.join(", ")}.`,
+        );
+      };
+      return [method, guard];
+    });
+    return [route, Object.fromEntries(entries)];
+  });
+  return Object.fromEntries(guarded);
+}

@@ -1,0 +1,241 @@
+// The routes below /coterie/v1, in OpenAPI 3.1. The routes take the names and bounds of their parameters from here.
+
+interface Parameter<Schema = object> {
+  readonly in: "query" | "header" | "path";
+  readonly description: string;
+  readonly schema: Schema;
+}
+
+type Bounded = Parameter<{
+  readonly type: "integer";
+  readonly minimum: number;
+  readonly maximum: number;
+  readonly default: number;
+}>;
+
+const dayMs = 86_400_000;
+const [text, integer, flag] = [{ type: "string" }, { type: "integer" }, { type: "boolean" }];
+const texts = { type: "array", items: text };
+
+const bounded = (minimum: number, maximum: number, usual: number, description: string): Bounded => ({
+  in: "query",
+  description,
+  schema: { type: "integer", minimum, maximum, default: usual },
+});
+const named = (place: Parameter["in"], description: string, schema: object = text): Parameter => ({
+  in: place,
+  description,
+  schema,
+});
+
+export const parameters: Readonly<
+  Record<"timeoutMs" | "waitMs" | "delayMs" | "keepMs" | "priority", Bounded>
+> = {
+  timeoutMs: bounded(1, 60_000, 5_000, "How long each step may wait for the cluster."),
+  waitMs: bounded(
+    0,
+    60_000,
+    0,
+    "How long to wait for the end. After that, the answer has the current state.",
+  ),
+  delayMs: bounded(0, 3_650 * dayMs, 0, "How long the job waits before it may start."),
+  keepMs: bounded(1_000, 30 * dayMs, dayMs, "How long the result is kept, counted from when the job is due."),
+  priority: bounded(-(2 ** 31), 2 ** 31 - 1, 0, "Jobs with a higher priority start first."),
+};
+
+const all = {
+  ...parameters,
+  id: named("query", "An idempotency key: a repeated request with the same id has no further effect."),
+  key: named("query", "Jobs with the same key run one at a time, in order."),
+  consistency: named("query", "A stale read may lack the latest writes.", {
+    enum: ["linearizable", "stale"],
+    default: "linearizable",
+  }),
+  "Idempotency-Key": named("header", "The same as the parameter id."),
+  "If-Match": named("header", "The ETag that the key must have, or * if it must exist."),
+  "If-None-Match": named("header", "An ETag that the key must not have, or * if it must not exist."),
+};
+
+const object = (required: readonly string[], properties: object): object => ({
+  type: "object",
+  required,
+  properties,
+});
+const time = { type: ["integer", "null"], description: "Milliseconds since 1970." };
+const tokenFields = { name: text, scopes: texts, createdAt: time, expiresAt: time };
+
+const schemas = {
+  Error: object(["error"], {
+    error: object(["code", "message"], { code: text, message: text, mayHaveHappened: flag }),
+  }),
+  Job: object(["name", "id", "state"], {
+    name: text,
+    id: { ...integer, description: "The job's number." },
+    state: { enum: ["waiting", "delayed", "running", "done", "failed", "cancelled"] },
+    attempts: integer,
+    output: { description: "What the handler has returned." },
+    error: { ...text, description: "Why the latest attempt has failed, or why the output was not kept." },
+  }),
+  Run: object(["id", "status"], {
+    id: text,
+    status: text,
+    result: {},
+    error: {},
+    steps: {},
+    waitingFor: {},
+    events: {},
+  }),
+  Token: object(Object.keys(tokenFields), tokenFields),
+  CreatedToken: object([...Object.keys(tokenFields), "token"], { ...tokenFields, token: text }),
+  NewToken: {
+    ...object(["scopes"], {
+      name: text,
+      scopes: { ...texts, examples: [["jobs:write:mail"]] },
+      ttlMs: integer,
+    }),
+    additionalProperties: false,
+  },
+};
+
+const schema = (name: keyof typeof schemas): object => ({ $ref: `#/components/schemas/${name}` });
+const json = (description: string, of: object = {}): object => ({
+  description,
+  content: { "application/json": { schema: of } },
+});
+const bytes = (description: string): object => ({ description, content: { "application/octet-stream": {} } });
+const withTag = (response: object): object => ({
+  ...response,
+  headers: { ETag: { description: "The key's revision.", schema: text } },
+});
+
+interface Operation {
+  readonly operationId: string;
+  readonly summary: string;
+  readonly parameters: readonly (Parameter & { readonly name: string })[];
+  readonly requestBody?: object;
+  readonly responses: object;
+}
+
+function operation(
+  operationId: string,
+  summary: string,
+  takes: readonly (keyof typeof all)[],
+  responses: object,
+  requestBody?: object,
+): Operation {
+  const failure = json(
+    "401: no valid token. 403: the token lacks a scope. 429: too many requests. 503: the cluster is unavailable; see mayHaveHappened.",
+    schema("Error"),
+  );
+  return {
+    operationId,
+    summary,
+    parameters: [...takes, "timeoutMs" as const].map((name) => ({ name, ...all[name] })),
+    ...(requestBody && { requestBody }),
+    responses: { ...responses, "4XX": failure, "5XX": failure },
+  };
+}
+
+const once = ["id", "Idempotency-Key"] as const;
+const conditions = ["If-Match", "If-None-Match"] as const;
+
+const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {
+  "/jobs/{name}": {
+    post: operation(
+      "addJob",
+      "Adds a job.",
+      [...once, "waitMs", "delayMs", "keepMs", "priority", "key"],
+      { 201: json("The job, or the earlier job with this idempotency key.", schema("Job")) },
+      json("The job's input."),
+    ),
+  },
+  "/jobs/{name}/{number}": {
+    get: operation("getJob", "Reads a job's state and result.", ["waitMs"], {
+      200: json("The job.", schema("Job")),
+    }),
+  },
+  "/kv/{key}": {
+    get: operation("getKey", "Reads a key.", ["consistency", ...conditions], {
+      200: withTag(bytes("The value.")),
+      304: { description: "If-None-Match has the key's ETag." },
+    }),
+    put: operation(
+      "putKey",
+      "Writes a key.",
+      conditions,
+      { 200: withTag(json("The key was written.", object(["revision"], { revision: integer }))) },
+      bytes("The value."),
+    ),
+    delete: operation("deleteKey", "Deletes a key.", conditions, {
+      204: { description: "The key was deleted." },
+    }),
+  },
+  "/workflows/{type}/{run}": {
+    post: operation(
+      "startWorkflow",
+      "Starts a run with this id, unless it exists.",
+      [],
+      {
+        200: json("The run exists already.", object(["id", "isNew"], { id: text, isNew: flag })),
+        201: json("The run was started.", object(["id", "isNew"], { id: text, isNew: flag })),
+      },
+      json("The run's input."),
+    ),
+    get: operation("getWorkflow", "Reads a run's state and result.", ["waitMs"], {
+      200: json("The run.", schema("Run")),
+    }),
+  },
+  "/workflows/{type}/{run}/events/{event}": {
+    post: operation(
+      "sendEvent",
+      "Sends an event to a run.",
+      once,
+      {
+        200: json("isAccepted is false if the run has ended.", object(["isAccepted"], { isAccepted: flag })),
+      },
+      json("The event's value."),
+    ),
+  },
+  "/tokens": {
+    get: operation("listTokens", "Lists the valid tokens.", [], {
+      200: json("The tokens.", object(["tokens"], { tokens: { type: "array", items: schema("Token") } })),
+    }),
+    post: operation(
+      "createToken",
+      "Creates a token.",
+      [],
+      { 201: json("The token, with its text, which cannot be read again.", schema("CreatedToken")) },
+      { ...json("The token's name, scopes and lifetime.", schema("NewToken")), required: true },
+    ),
+  },
+  "/tokens/{name}": {
+    delete: operation("revokeToken", "Revokes a token.", [], {
+      204: { description: "The token was revoked." },
+    }),
+  },
+};
+
+/** The names in the query of a route. */
+export function parametersOf(route: string, method: string): readonly string[] {
+  const { parameters } = operations[route.endsWith("/") ? `${route}{key}` : route]![method.toLowerCase()]!;
+  return parameters.filter((one) => one.in === "query").map(({ name }) => name);
+}
+
+const namesIn = (path: string): object[] =>
+  [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({
+    name,
+    in: "path",
+    required: true,
+    schema: name === "number" ? integer : text,
+  }));
+
+export const description: object = {
+  openapi: "3.1.0",
+  info: { title: "Coterie", version: "1", license: { name: "MIT", identifier: "MIT" } },
+  servers: [{ url: "/coterie/v1" }],
+  security: [{ token: [] }, {}],
+  paths: Object.fromEntries(
+    Object.entries(operations).map(([path, methods]) => [path, { parameters: namesIn(path), ...methods }]),
+  ),
+  components: { schemas, securitySchemes: { token: { type: "http", scheme: "bearer" } } },
+};

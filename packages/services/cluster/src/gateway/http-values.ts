@@ -1,0 +1,60 @@
+import { type Clock, sleep } from "@coterie/host";
+import { type ApiRequest, Problem, wholeNumber } from "@coterie/service-kit/http-api";
+import { parameters } from "./http-description.ts";
+
+export const malformed = (message: string): Problem => new Problem(400, "MALFORMED_REQUEST", message);
+
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
+/** Undefined for an empty body. Throws `Problem`. */
+export async function jsonBody({ body }: ApiRequest): Promise<unknown> {
+  const bytes = await body();
+  try {
+    return bytes.length === 0 ? undefined : JSON.parse(utf8.decode(bytes));
+  } catch {
+    throw malformed(
+      'The body is not JSON in UTF-8. Send a value such as {"to":"ada"}, or "text" with its quotes.',
+    );
+  }
+}
+
+/** Reads a parameter within the bounds that the description gives. Throws `Problem`. */
+export function numberOf({ query }: ApiRequest, name: "waitMs" | "delayMs" | "keepMs" | "priority"): number {
+  const { minimum, maximum, default: usual } = parameters[name].schema;
+  return wholeNumber(name, query[name] ?? usual, [minimum, maximum], "MALFORMED_REQUEST");
+}
+
+/** The id that makes a repeated request harmless. Throws `Problem`. */
+export function idempotencyKey({ query, header }: ApiRequest): string | undefined {
+  // The draft of the IETF puts the key in quotes.
+  const key = header("idempotency-key")?.replace(/^"(.*)"$/, "$1");
+  if (key !== undefined && query.id !== undefined && key !== query.id)
+    throw malformed("The parameter id and the header Idempotency-Key differ. Send only one of them.");
+  return query.id ?? key;
+}
+
+/** Converts the values that the services store, and that JSON would lose or refuse. */
+export function plain(value: unknown): unknown {
+  if (typeof value === "bigint") return String(value);
+  if (typeof value !== "object" || value === null || value instanceof Date) return value;
+  if (value instanceof Uint8Array)
+    return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
+  if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, plain);
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, plain(inner)]));
+}
+
+const pauseMsMax = 250;
+
+/** Resolves once `hasEnded` returns true, or `waitMs` has passed. Throws the signal's reason. */
+export async function waitForEnd(
+  clock: Clock,
+  waitMs: number,
+  signal: AbortSignal,
+  hasEnded: () => Promise<boolean>,
+): Promise<void> {
+  const until = clock.now() + waitMs;
+  for (let pauseMs = 5; clock.now() < until; pauseMs = Math.min(pauseMsMax, 1.5 * pauseMs)) {
+    await sleep(clock, Math.min(pauseMs, until - clock.now()), signal);
+    if (await hasEnded()) return;
+  }
+}

@@ -1,0 +1,80 @@
+import { addAbortListener } from "node:events";
+import { Deadline, type Wait } from "@coterie/host";
+import type { Objects } from "@coterie/objects";
+import { namedWorkflows, resultOf } from "@coterie/objects/remote";
+import type { RunInfo } from "@coterie/objects/workflows";
+import type { Access } from "@coterie/service-kit/gateway";
+import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service-kit/http-api";
+import type { Cluster } from "../cluster.ts";
+import { idempotencyKey, jsonBody, numberOf, plain } from "./http-values.ts";
+
+/** Starts and reads workflows. This node needs no definitions, and no worker needs to be up. */
+export class HttpWorkflows {
+  readonly #cluster: Cluster;
+  readonly #closed: AbortSignal;
+  #opening: Promise<Objects> | undefined;
+
+  constructor(cluster: Cluster, closed: AbortSignal) {
+    this.#cluster = cluster;
+    this.#closed = closed;
+  }
+
+  async #open(wait: Wait): Promise<Objects> {
+    const store = await this.#cluster.store(wait);
+    this.#closed.throwIfAborted();
+    this.#opening ??= namedWorkflows(this.#cluster.host, store, { signal: this.#closed }).then(
+      (workflows) => {
+        addAbortListener(this.#closed, () => void workflows[Symbol.asyncDispose]());
+        return workflows;
+      },
+      (error: unknown) => {
+        this.#opening = undefined;
+        throw error;
+      },
+    );
+    return new Deadline(this.#cluster.host.clock, wait).race(
+      this.#opening,
+      "The workflows did not open in time.",
+    );
+  }
+
+  async #call(
+    request: ApiRequest,
+    method: string,
+    values: readonly unknown[],
+    id?: string,
+  ): Promise<unknown> {
+    const { name: type, moreNames, wait } = request;
+    return (await this.#open(wait)).call(type, moreNames![0]!, method, values, {
+      ...wait,
+      ...(id !== undefined && { id }),
+    });
+  }
+
+  async start(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    access.demand("objects", "write", request.name);
+    const isNew = await this.#call(request, "start", [await jsonBody(request)]);
+    return json({ id: request.moreNames![0], isNew }, {}, isNew ? 201 : 200);
+  }
+
+  async send(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    access.demand("objects", "write", request.name);
+    const values = [request.moreNames![1], await jsonBody(request)];
+    return json({ isAccepted: await this.#call(request, "send", values, idempotencyKey(request)) });
+  }
+
+  async get(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    const { name: type, moreNames, wait, disconnected: signal } = request;
+    access.demand("objects", "read", type);
+    const waitMs = numberOf(request, "waitMs");
+    if (waitMs > 0) {
+      // The next call reports how the run has ended, or why it cannot be read.
+      await resultOf(await this.#open(wait), type, moreNames![0]!, { signal, timeoutMs: waitMs }).catch(
+        () => {},
+      );
+    }
+    const run = (await this.#call(request, "inspect", [])) as RunInfo | null;
+    if (run === null) throw new Problem(404, "WORKFLOW_NOT_FOUND", "This workflow has no run with this id.");
+    return json(plain(run));
+  }
+}

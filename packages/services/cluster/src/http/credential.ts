@@ -1,0 +1,18 @@
+import type { IncomingMessage } from "node:http";
+import { hasFixedHost, isFromPage, isLocalRequest } from "@coterie/node-kit/web-server";
+import { AccessDeniedError } from "@coterie/service-kit/remote";
+import { hashOf } from "../tokens.ts";
+
+/** The hash of a request's token; undefined for a program on this machine that has sent none. Throws `AccessDeniedError`. */
+export function credentialOf(request: IncomingMessage): string | undefined {
+  const { authorization } = request.headers;
+  if (authorization !== undefined) {
+    const token = /^Bearer +([!-~]+)$/i.exec(authorization)?.[1];
+    if (token === undefined) throw new AccessDeniedError("Send the token as Authorization: Bearer TOKEN.");
+    return hashOf(token);
+  }
+  if (isLocalRequest(request) && hasFixedHost(request) && !isFromPage(request)) return undefined;
+  throw new AccessDeniedError(
+    "A client needs a token, unless it is a program that connects directly from the node's machine. Set COTERIE_TOKENS on the nodes, and COTERIE_TOKEN on the client.",
+  );
+}

@@ -1,0 +1,100 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import {
+  type ApiAnswer,
+  answerSafely,
+  bodyBytesMax,
+  demandBody,
+  json,
+  nodeBody,
+  Problem,
+  sendAnswer,
+} from "@coterie/service-kit/http-api";
+import { AccessDeniedError } from "@coterie/service-kit/remote";
+import { credentialOf } from "./credential.ts";
+
+/** A request without its body, in a form that a client can pass on to its node. */
+export interface HttpHead {
+  readonly method: string;
+  /** What follows `/coterie/v1`, with the query. */
+  readonly target: string;
+  readonly headers: Readonly<Partial<Record<(typeof headerNames)[number], string>>>;
+  /** The hash of the token; undefined for a program on this machine that has sent none. */
+  readonly hash: string | undefined;
+}
+
+export interface HttpCall extends HttpHead {
+  /** The most bytes that the body may have. */
+  readonly bodyBytes: number;
+  readonly body: () => Promise<Uint8Array>;
+  readonly signal: AbortSignal;
+}
+
+export type HttpService = (call: HttpCall) => Promise<ApiAnswer>;
+
+export const headerNames = ["if-match", "if-none-match", "idempotency-key"] as const;
+export const descriptionPath = "/openapi.json";
+
+/** Passes on other errors. */
+export function unauthorized(error: unknown): ApiAnswer {
+  if (!(error instanceof AccessDeniedError)) throw error;
+  return json(new Problem(401, error.code, error.message), { "www-authenticate": "Bearer" }, 401);
+}
+
+/** A body that `express.json()` has parsed still has its meaning. Only the value of a key needs its exact bytes. */
+async function bodyOf(
+  request: IncomingMessage & { readonly body?: unknown },
+  target: string,
+): Promise<Uint8Array> {
+  const { body, readableDidRead, headers } = request;
+  const isJson = /^application\/(.+\+)?json\b/i.test(headers["content-type"] ?? "");
+  if (
+    !readableDidRead ||
+    !isJson ||
+    body === undefined ||
+    body instanceof Uint8Array ||
+    target.startsWith("/kv/")
+  )
+    return nodeBody(request);
+  const bytes = Buffer.from(JSON.stringify(body));
+  return demandBody(bytes.length > bodyBytesMax ? undefined : bytes);
+}
+
+async function answer(
+  request: IncomingMessage,
+  target: string,
+  signal: AbortSignal,
+  service: HttpService,
+): Promise<ApiAnswer> {
+  const [path] = target.split("?");
+  if (path === "/connect") {
+    const advice =
+      "This path needs a WebSocket. Let the proxy pass on WebSockets, and let the server call cluster.upgrade.";
+    return json(
+      new Problem(426, "UPGRADE_REQUIRED", advice),
+      { upgrade: "websocket", "coterie-error": advice },
+      426,
+    );
+  }
+  const { method = "GET", headers: all } = request;
+  const hash = path === descriptionPath ? undefined : credentialOf(request);
+  const headers = Object.fromEntries(headerNames.map((name) => [name, all[name]]));
+  const declared = all["transfer-encoding"] ? bodyBytesMax : Number(all["content-length"]) || 0;
+  const bodyBytes = Math.min(declared, bodyBytesMax);
+  return service({ method, target, headers, hash, bodyBytes, body: () => bodyOf(request, target), signal });
+}
+
+/** Answers one request of a server from `node:http`. */
+export async function exchange(
+  request: IncomingMessage,
+  response: ServerResponse,
+  target: string,
+  service: HttpService,
+): Promise<void> {
+  if (response.destroyed) return;
+  const disconnected = new AbortController();
+  response.once("close", () => response.writableEnded || disconnected.abort());
+  const answering = answer(request, target, disconnected.signal, service).catch(unauthorized);
+  const answered = await answerSafely(request.method ?? "GET", answering);
+  // The server's own time limit may have answered.
+  if (!response.headersSent) await sendAnswer(request, response, answered);
+}

@@ -1,0 +1,38 @@
+import { errorText } from "@coterie/host";
+import { type ApiAnswer, Problem } from "@coterie/service-kit/http-api";
+import type { Link } from "@coterie/service-kit/remote";
+import { HttpBudget } from "./budget.ts";
+import { exchange, type HttpService } from "./exchange.ts";
+import { type HttpHandler, httpHandler } from "./handler.ts";
+
+/** Longer than the longest `timeoutMs` and `waitMs` together. */
+const forwardMs = 150_000;
+const reconnectMs = 10_000;
+
+/** Lets a client's node answer. The node checks each request's own token, so the client's token adds no rights. */
+export function forwardingHandler(link: Link): HttpHandler {
+  const service = forwardTo(link);
+  return httpHandler((request, response, target) => exchange(request, response, target, service));
+}
+
+function forwardTo(link: Link): HttpService {
+  const budget = new HttpBudget(link.clock, { callsPerSecond: Infinity, bytesPerSecond: Infinity });
+  let count = 0;
+  return (call) =>
+    budget.spend(call, async ({ body, bodyBytes: _, signal, ...head }) => {
+      const isChange = head.method !== "GET";
+      // With a key, the link may send the request again after a failover.
+      const takesKey = /^\/(jobs|workflows)\//.test(head.target);
+      const hasId = new URLSearchParams(head.target.replace(/^[^?]*/, "")).has("id");
+      const key =
+        head.headers["idempotency-key"] ??
+        (takesKey && isChange && !hasId ? `${link.id}/${++count}` : undefined);
+      const sent = { ...head, headers: { ...head.headers, "idempotency-key": key }, body: await body() };
+      // Otherwise the request would wait much longer for a node that is down.
+      await link.call("ping", null, { signal, timeoutMs: reconnectMs }).catch((error: unknown) => {
+        throw new Problem(503, "STORE_UNAVAILABLE", errorText(error), { mayHaveHappened: false });
+      });
+      const options = { signal, timeoutMs: forwardMs, isPoll: true, isChange, isOnce: isChange && !takesKey };
+      return link.call<ApiAnswer>("http.request", sent, options);
+    });
+}

@@ -1,0 +1,232 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { json as parse } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { defineWorkflow } from "@coterie/objects/workflows";
+import test from "ava";
+import { localAccess } from "../src/gateway/authenticate.ts";
+import { openCluster } from "../src/index.ts";
+
+const admin = "0123456789abcdef0123456789abcdef";
+const denied = "COTERIE_ACCESS_DENIED";
+
+/** Serves a cluster, and returns a function that sends a request. */
+async function serve(t, cluster, before?) {
+  const server = createServer(async (request, response) => {
+    await before?.(request);
+    if (!cluster.handle(request, response)) response.writeHead(418).end();
+  });
+  server.on("upgrade", (request, socket, head) => cluster.upgrade(request, socket, head));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.teardown(async () => {
+    await cluster.close();
+    server.close().closeAllConnections();
+  });
+  const url = `http://127.0.0.1:${server.address().port}`;
+  const ask = async (line, body?, { token = admin, ...headers } = {}) => {
+    const [method, path] = line.split(" ");
+    const response = await fetch(`${url}/coterie/v1${path}`, {
+      method,
+      body: typeof body === "object" && !Buffer.isBuffer(body) ? JSON.stringify(body) : body,
+      headers: { ...(token && { authorization: `Bearer ${token}` }), ...headers },
+    });
+    const text = await response.text();
+    const value = response.headers.get("content-type") === "application/json" ? JSON.parse(text) : text;
+    return { status: response.status, headers: response.headers, value, code: value.error?.code };
+  };
+  return { url, ask };
+}
+
+async function start(t, gateway = { tokens: admin }, before?) {
+  const cluster = await openCluster({ inMemory: true, gateway, log() {} });
+  return { cluster, ...(await serve(t, cluster, before)) };
+}
+
+test("HTTP: a job is added once, and keeps its output, its error or its cancellation", async (t) => {
+  const { cluster, ask } = await start(t);
+  const tasks = await cluster.tasks();
+  await tasks.configure("a/b", { attemptsMax: 1, deadLetters: null });
+  const added = await ask("POST /jobs/a%2Fb?id=one", { n: 1 });
+  const { id } = added.value;
+  t.like(added, { status: 201, value: { name: "a/b", state: "waiting" } });
+  t.is((await ask(`GET /jobs/a%2Fb/${id}?waitMs=20`)).value.state, "waiting");
+  const inputs = [];
+  const handler = ({ input }) => {
+    inputs.push(input);
+    if (input === "fail") throw new Error("no luck");
+    return input === "large" ? "x".repeat(300_000) : new Map([[1n, Uint8Array.of(1)]]);
+  };
+  await tasks.work("a/b", handler, { onError() {} });
+  const done = { name: "a/b", id, state: "done", output: [["1", "AQ=="]] };
+  t.deepEqual((await ask(`GET /jobs/a%2Fb/${id}?waitMs=60000`)).value, done);
+  t.deepEqual((await ask("POST /jobs/a%2Fb", { n: 2 }, { "idempotency-key": '"one"' })).value, done);
+  t.deepEqual(inputs, [{ n: 1 }]);
+  const failed = (await ask("POST /jobs/a%2Fb?waitMs=60000", '"fail"')).value;
+  t.true(failed.state === "failed" && failed.error.includes("no luck"));
+  t.regex((await ask("POST /jobs/a%2Fb?waitMs=60000", '"large"')).value.error, /more than 262144/);
+  const later = (await ask("POST /jobs/a%2Fb?delayMs=60000")).value;
+  t.is(later.state, "delayed");
+  t.is((await ask(`GET /jobs/other/${later.id}`)).code, "JOB_NOT_FOUND");
+  await tasks.cancel(later.id);
+  t.is((await ask(`GET /jobs/a%2Fb/${later.id}`)).value.state, "cancelled");
+  t.is((await ask(`GET /jobs/other/${id}`)).code, "JOB_NOT_FOUND");
+  const brief = (await ask("POST /jobs/a%2Fb?keepMs=1000")).value;
+  while ((await ask(`GET /jobs/a%2Fb/${brief.id}`)).status === 200) await sleep(200);
+});
+
+test("HTTP: the oldest results make room when a name has too many", async (t) => {
+  const { cluster, ask } = await start(t);
+  await (await cluster.tasks()).work("big", () => new Uint8Array(260_000), { concurrency: 20 });
+  const added = await Promise.all(Array.from({ length: 132 }, () => ask("POST /jobs/big")));
+  const ids = added.map(({ value }) => value.id).sort((a, b) => a - b);
+  const stateOf = async (id) => (await ask(`GET /jobs/big/${id}?waitMs=60000`)).value.state;
+  await stateOf(ids.at(-1));
+  while (await stateOf(ids[0])) await ask("POST /jobs/big?delayMs=60000").then(() => sleep(100));
+  t.is(await stateOf(ids[60]), "done");
+});
+
+test("HTTP: each route demands its scope, and a revocation ends a request that waits", async (t) => {
+  const { ask } = await start(t);
+  const scopes = ["jobs:write:mail", "store:write:own/", "store:read:shared/", "workflows:read:order"];
+  const { token } = (await ask("POST /tokens", { name: "mailer", scopes })).value;
+  const refused = [
+    "POST /jobs/other",
+    "GET /jobs/other/1",
+    "PUT /kv/shared/a",
+    "DELETE /kv/shared/a",
+    "GET /kv/other",
+    "POST /workflows/order/1",
+    "POST /workflows/order/1/events/paid",
+    "GET /workflows/other/1",
+    "GET /tokens",
+    "DELETE /tokens/mailer",
+  ];
+  for (const line of refused)
+    t.like(await ask(line, undefined, { token }), { status: 403, code: denied }, line);
+  t.is((await ask("POST /tokens", { scopes }, { token })).status, 403);
+  t.is((await ask("PUT /kv/own/a", "one", { token, "if-none-match": "*" })).status, 200);
+  t.is((await ask("PUT /kv/own/a", "two", { token, "if-none-match": "*" })).code, "KEY_EXISTS");
+  t.is((await ask("GET /kv/own/a", undefined, { token })).value, "one");
+  t.is((await ask("DELETE /kv/own/a", undefined, { token })).status, 204);
+  t.is((await ask("GET /kv/shared/a", undefined, { token })).code, "KEY_NOT_FOUND");
+  const { id } = (await ask("POST /jobs/mail", undefined, { token })).value;
+  const waiting = ask(`GET /jobs/mail/${id}?waitMs=60000`, undefined, { token });
+  t.is((await ask("GET /tokens")).value.tokens.at(-1).name, "mailer");
+  await sleep(100);
+  t.is((await ask("DELETE /tokens/mailer")).status, 204);
+  t.is((await waiting).code, denied);
+  for (const wrong of [token, ""]) {
+    const { status, headers, value } = await ask("GET /kv/own/a", undefined, { token: wrong });
+    t.deepEqual([status, headers.get("www-authenticate")], [401, "Bearer"]);
+    t.false(value.error.message.includes(token));
+  }
+});
+
+test("HTTP: a workflow starts without a worker, gets an event, and keeps its result", async (t) => {
+  const { cluster, ask } = await start(t);
+  t.is((await ask("GET /workflows/order/a%2F1")).status, 404);
+  t.like(await ask("POST /workflows/order/a%2F1", { price: 2 }), { status: 201, value: { isNew: true } });
+  t.like(await ask("POST /workflows/order/a%2F1", { price: 9 }), { status: 200, value: { isNew: false } });
+  t.deepEqual((await ask("POST /workflows/order/a%2F1/events/paid?id=e", "3")).value, { isAccepted: true });
+  await cluster.objects({
+    order: defineWorkflow({ run: async (run, { price }) => price * (await run.waitForEvent("paid")) }),
+  });
+  t.like((await ask("GET /workflows/order/a%2F1?waitMs=60000")).value, { id: "a/1", result: 6 });
+  t.is((await ask("POST /workflows/order/other/events/paid")).status, 404);
+});
+
+test("HTTP: without tokens, only programs on this machine are served; bad requests get advice", async (t) => {
+  const { ask, url } = await start(t, {});
+  const local = (line, body?, headers?) => ask(line, body, { token: "", ...headers });
+  for (const headers of [
+    { "x-forwarded-for": "192.0.2.1" },
+    { origin: url },
+    { authorization: "Basic a" },
+    { token: admin },
+  ])
+    t.is((await local("GET /tokens", undefined, headers)).status, 401);
+  const cases = [
+    ["POST /jobs/a", "{", "MALFORMED_REQUEST"],
+    ["POST /jobs/a?delay=5", "", "MALFORMED_REQUEST"],
+    ["POST /jobs/a?waitMs=60001", "", "MALFORMED_REQUEST"],
+    ["POST /jobs/coterie.schedules", "", "MALFORMED_REQUEST"],
+    ["POST /tokens", "null", "MALFORMED_REQUEST"],
+    ["POST /jobs/%", "", "MALFORMED_URL"],
+    ["PUT /kv/a", Buffer.alloc(2 ** 20 + 1), "VALUE_TOO_LARGE"],
+    ["PUT /kv/a", Buffer.alloc(1_000_000), undefined],
+    ["PUT /jobs/a", "", "METHOD_NOT_ALLOWED"],
+    ["POST /jobs/", "", "ROUTE_UNKNOWN"],
+    ["GET /connect", undefined, "UPGRADE_REQUIRED"],
+  ];
+  for (const [line, body, code] of cases) t.is((await local(line, body)).code, code, line);
+  t.is((await fetch(`${url}/other?next=/coterie/v1/`)).status, 418);
+});
+
+test("HTTP: a token that exceeds its rate is told to wait, and other tokens are not", async (t) => {
+  const { ask } = await start(t, { tokens: [admin, `${admin}2`], bytesPerSecond: 1_024 });
+  t.is((await ask("PUT /kv/a", Buffer.alloc(500_000))).status, 200);
+  const { code, headers } = await ask("GET /tokens");
+  t.true(code === "TOO_MANY_REQUESTS" && headers.get("retry-after") > 100);
+  t.is((await ask("GET /tokens", undefined, { token: `${admin}2` })).status, 200);
+});
+
+test("HTTP: a client passes requests on with their own tokens, also after a middleware has parsed them", async (t) => {
+  const { url, cluster } = await start(t);
+  const likeExpress = async (request) => {
+    [request.originalUrl, request.url] = [request.url, "/"];
+    if (request.headers["content-type"] === "application/json") request.body = await parse(request);
+  };
+  const { ask } = await serve(t, await openCluster({ url, token: admin }), likeExpress);
+  const asJson = { "content-type": "application/json" };
+  await (await cluster.tasks()).work("echo", ({ input }) => input);
+  for (const n of [1, 2])
+    t.deepEqual((await ask("POST /jobs/echo?waitMs=60000", { n }, asJson)).value.output, { n });
+  t.is((await ask("PUT /kv/a", {}, asJson)).code, "BODY_PARSED");
+  await ask("PUT /kv/a", "text");
+  t.is((await ask("GET /kv/a")).value, "text");
+  t.is((await ask("GET /kv/a", undefined, { token: "" })).status, 401);
+});
+
+test("HTTP: the description has exactly the routes", async (t) => {
+  const { cluster, ask } = await start(t);
+  const { paths } = (await ask("GET /openapi.json", undefined, { token: "" })).value;
+  const linesOf = (routes) =>
+    Object.entries(routes).flatMap(([path, methods]) =>
+      Object.keys(methods)
+        .filter((name) => name !== "parameters")
+        .map((name) => `${name.toUpperCase()} ${path.replace(/\/$/, "/{key}")}`),
+    );
+  t.deepEqual(linesOf(paths).sort(), linesOf((await cluster.gateway.http()).routesFor(localAccess)).sort());
+});
+
+test("a client on a WebSocket gets the first token, and a revocation stops a client", async (t) => {
+  const { url, cluster } = await start(t, {});
+  await using anonymous = await openCluster({ url });
+  const { token } = await anonymous.tokens.create({ name: "admin", scopes: ["all"] });
+  await t.throwsAsync(openCluster({ url }), { code: denied });
+  await using client = await openCluster({ url, token });
+  await (await client.store()).put("a", "1");
+  const stopped = once(client.host.failed, "abort");
+  await cluster.tokens.revoke("admin");
+  await stopped;
+  t.regex(client.host.failed.reason.message, /admin was revoked/);
+});
+
+test("HTTP: after a lost connection, a client passes a job on again, but not the change of a key", async (t) => {
+  const { url, cluster } = await start(t);
+  const { ask } = await serve(t, await openCluster({ url, token: admin }));
+  const cutAfter = (service, method) => {
+    const original = service[method];
+    service[method] = async (...values) => {
+      service[method] = original;
+      await original.apply(service, values);
+      cluster.gateway.gateway.dismiss(new Error("cut"));
+    };
+  };
+  const { store, tasks } = await cluster.services(["store", "tasks"]);
+  cutAfter(tasks, "addFlow");
+  t.is((await ask("POST /jobs/a")).status, 201);
+  t.is((await tasks.counts("a")).waiting, 1);
+  cutAfter(store, "txn");
+  t.like(await ask("PUT /kv/a", "1"), { status: 503, value: { error: { mayHaveHappened: true } } });
+});
