@@ -87,7 +87,7 @@ export async function startMember(
   return member;
 }
 
-async function watchAll({ store, told }: Member): Promise<void> {
+export async function watchAll({ store, told }: Member): Promise<void> {
   for (let from = 2; ; ) {
     try {
       for await (const change of store.watch({}, { from })) told.push(change);

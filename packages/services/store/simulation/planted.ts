@@ -186,4 +186,22 @@ export const planted: readonly PlantedBug[] = [
     20,
     "store-groups-registers",
   ),
+  bug(
+    "resent-without-a-session",
+    "sends a client's command again without a session",
+    "remote/remote-store.ts",
+    'isRepeatable: ({ type }) => type === "renew" ||',
+    'isRepeatable: ({ type }) => type === "transaction" || type === "renew" ||',
+    10,
+    "store-clients-registers",
+  ),
+  bug(
+    "poll-starts-at-the-gateway",
+    "continues a client's watch where its new gateway is",
+    "remote/change-polls.ts",
+    "return attempt(after);",
+    "return attempt(Math.max(after, group.revision));",
+    5,
+    "store-clients",
+  ),
 ];

@@ -105,16 +105,14 @@ export const suite: Suite<Member, Call> = {
   invariants: storeInvariants,
   // In the end leases are over, and all hold and have told the same.
   converged: (members) => {
-    const [first] = members;
-    return members.every(({ store, states, told }) => {
-      const { keyspace, leases } = states()[0]!;
+    const first = members[0]!.states()[0]!.keyspace;
+    return members.every(({ states, told }) => {
       const last = told.at(-1);
       const toldUpTo = last === undefined ? 1 : "revision" in last ? last.revision : last.beginsBehind;
-      return (
-        leases.size === 0 &&
-        keyspace.digest === first!.states()[0]!.keyspace.digest &&
-        toldUpTo === store.revision
-      );
+      // A client has no state.
+      const [state] = states();
+      const isSame = !state || (state.leases.size === 0 && state.keyspace.digest === first.digest);
+      return isSame && toldUpTo === first.revision;
     });
   },
 };

@@ -1,6 +1,8 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/store.suite.ts";
+import { suite as clients } from "../simulation/store-clients.suite.ts";
+import { suite as clientsRegisters } from "../simulation/store-clients-registers.suite.ts";
 import { suite as groups } from "../simulation/store-groups.suite.ts";
 import { suite as groupsRegisters } from "../simulation/store-groups-registers.suite.ts";
 import { suite as registers } from "../simulation/store-registers.suite.ts";
@@ -23,4 +25,11 @@ test("the same is true while keys migrate between groups", async (t) => {
   t.true(lists.ok, lists.story);
   const alone = await simulate({ ...groupsRegisters, ...short, seed: 1 });
   t.true(alone.ok, alone.story);
+});
+
+test("the same is true for clients whose gateways fail and whose connections are cut", async (t) => {
+  for (const one of [clients, clientsRegisters]) {
+    const report = await simulate({ ...one, ...short, seed: 1 });
+    t.true(report.ok, report.story);
+  }
 });

@@ -1,0 +1,55 @@
+import { type Host, type NodeId, sleep } from "@coterie/host";
+import { Gateway } from "@coterie/service-kit/gateway";
+import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
+import type { Invariant, Suite } from "@coterie/simulation";
+import type { StoreNode } from "../src/node/store-node.ts";
+import { remoteStore, storeMethods } from "../src/remote.ts";
+import { type Member, startMember, watchAll } from "./member.ts";
+
+/** The first three nodes are members and gateways. The others are clients, whose connections are cut several times a second. */
+async function startNode(host: Host, nodes: readonly NodeId[]): Promise<Member> {
+  const gateways = nodes.slice(0, 3);
+  if (gateways.includes(host.id)) {
+    const member = await startMember(host, gateways);
+    const store = async (gateway: Gateway) => storeMethods(gateway, member.store);
+    serveSimulated(new Gateway(host, { services: { store } }));
+    return member;
+  }
+  const { clock } = host;
+  const { link, cut } = simulatedLink(host, gateways);
+  const random = host.random.fork("cuts");
+  const cutLater = (): unknown =>
+    clock.wake(clock.now() + random.between(1, random.float() < 0.9 ? 100 : 3_000), () => {
+      cut();
+      cutLater();
+    });
+  cutLater();
+  const store = remoteStore(host, link) as StoreNode;
+  const client: Member = { store, states: () => [], pause: (ms) => sleep(clock, ms), told: [] };
+  watchAll(client).catch(() => {});
+  return client;
+}
+
+function revisionsRise(): Invariant<Member> {
+  const latest = new WeakMap<Member, number>();
+  return {
+    name: "a client's revision never goes back",
+    check(member, id) {
+      const [before = 0, now] = [latest.get(member), member.store.revision];
+      latest.set(member, now);
+      return now < before ? `${id} went from revision ${before} to ${now}` : undefined;
+    },
+  };
+}
+
+/** The same suite, with half of its calls made by clients. */
+export function withClients<Call>(name: string, suite: Suite<Member, Call>): Suite<Member, Call> {
+  return {
+    ...suite,
+    name,
+    nodes: 6,
+    node: startNode,
+    heals: "all",
+    invariants: () => [...(suite.invariants?.() ?? []), revisionsRise()],
+  };
+}
