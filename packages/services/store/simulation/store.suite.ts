@@ -105,7 +105,7 @@ export const suite: Suite<Member, Call> = {
   invariants: storeInvariants,
   // In the end leases are over, and all hold and have told the same.
   converged: (members) => {
-    const first = members[0]!.states()[0]!.keyspace;
+    const first = members.flatMap(({ states }) => states())[0]!.keyspace;
     return members.every(({ states, told }) => {
       const last = told.at(-1);
       const toldUpTo = last === undefined ? 1 : "revision" in last ? last.revision : last.beginsBehind;

@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./clients.simulation.cases.ts";
 import "./colocation.simulation.cases.ts";
 import "./endings.simulation.cases.ts";
 import "./groups.simulation.cases.ts";

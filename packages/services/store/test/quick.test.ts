@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./balance.cases.ts";
+import "./batches.cases.ts";
 import "./bounds.cases.ts";
 import "./calls.cases.ts";
 import "./damage.cases.ts";
@@ -13,6 +14,7 @@ import "./placement.cases.ts";
 import "./planted.cases.ts";
 import "./rebalancing.cases.ts";
 import "./sharding.cases.ts";
+import "./sleeping.cases.ts";
 import "./state.cases.ts";
 import "./stored.cases.ts";
 import "./templates.cases.ts";

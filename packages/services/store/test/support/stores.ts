@@ -1,4 +1,3 @@
-import { withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { Gateway } from "@coterie/service-kit/gateway";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
@@ -22,11 +21,7 @@ export async function members(seed, nodes = 1) {
 export const gateways = ["g1", "g2", "g3"];
 
 /** The clients n1, n2, ... of a store whose members are g1, g2 and g3. `world.links` has their links. */
-export async function clients(
-  seed,
-  count = 1,
-  { accessOf, methods, client, isCut = false, store, warn } = {},
-) {
+export async function clients(seed, count = 1, { accessOf, methods, isCut = false } = {}) {
   const names = Array.from({ length: count }, (_, i) => `n${i + 1}`);
   const links = {};
   const world = new World({
@@ -42,9 +37,9 @@ export async function clients(
             cutLater();
           });
         if (isCut) cutLater();
-        return remoteStore(warn ? withHost(host, { warn }) : host, link, client);
+        return remoteStore(host, link);
       }
-      const own = await createStore(host, { log: createRaft, voters: gateways, ...store?.(host) });
+      const own = await createStore(host, { log: createRaft, voters: gateways });
       const services = { store: async (gateway) => storeMethods(gateway, own, methods) };
       serveSimulated(new Gateway(host, { services }), accessOf);
       return own;
