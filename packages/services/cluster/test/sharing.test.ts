@@ -142,7 +142,7 @@ test.serial("the members for operators work on a client", async (t) => {
   t.regex(client.prometheus(), /^coterie_raft_term\{group="store"\} \d.*^coterie_client_connected 1/ms);
   t.deepEqual((await checkBackup(client.backup())).services, ["store"]);
   for (let i = 0; i < 3; i++) for await (const _ of client.backup()) break;
-  await t.throwsAsync(client.remove("nobody"), { instanceOf: ClusterMemberError });
+  await t.throwsAsync(client.remove("unknown"), { instanceOf: ClusterMemberError });
   const decided = new Promise((resolve) => client.on("decision", resolve));
   await folder(t)({ id: "b", seeds: [owner.host.transport.address] });
   t.like(await decided, { change: { node: "b" } });
