@@ -1,6 +1,7 @@
 // Several handles on one folder. They are in one process here, but use the same socket as the processes of sharing.trial.ts.
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, statSync } from "node:fs";
+import { createServer } from "node:http";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -106,7 +107,7 @@ test.serial("only a reader of the folder is served, and a copy of the folder is 
   await open();
   const notice = join(open.directory, "host/local");
   if (process.platform !== "win32") t.is(statSync(notice).mode & 0o004, 0);
-  const stranger = connect(JSON.parse(readFileSync(notice, "utf8")).address);
+  const stranger = connect(JSON.parse(readFileSync(notice, "utf8")).endpoint.address);
   stranger.resume().write("0".repeat(32));
   await once(stranger, "close");
   t.is(stranger.bytesRead, 0);
@@ -197,4 +198,52 @@ test.serial("a thread runs the node, serves other handles, and passes on its log
   t.false(isNode(threaded) || isNode(other));
   await threaded.close();
   t.is((await (await other.store()).get("key")).value, "value");
+});
+
+test.serial(
+  "a client of a folder passes remote clients on to the node, which checks their tokens",
+  async (t) => {
+    const open = folder(t);
+    const [owner, other] = [await open(), await open()];
+    const server = createServer()
+      .on("upgrade", (...args) => other.upgrade(...args))
+      .listen(0, "127.0.0.1");
+    t.teardown(() => server.close());
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${server.address().port}`;
+    const warned = once(process, "warning");
+    await using remote = await openCluster({ url, voters: 5 });
+    t.regex((await warned)[0].message, /does not use these settings of a node: voters/);
+    await (await remote.store()).put("key", "value");
+    t.regex(remote.prometheus(), /^coterie_client_connected 1$/m);
+    await remote.leave();
+    const { token } = await other.tokens.create({ scopes: ["store:read"] });
+    await t.throwsAsync(openCluster({ url, token: `${token}x` }), { code: "COTERIE_ACCESS_DENIED" });
+    await using reader = await openCluster({ url, token });
+    await reader.ready();
+    t.throws(() => reader.status(), { code: "COTERIE_ACCESS_DENIED" });
+    for (const call of [
+      reader.reports(),
+      reader.remove("a"),
+      reader.transferLeadership(),
+      Array.fromAsync(reader.backup()),
+    ].map((one) => one.catch(({ code }) => code)))
+      t.is(await call, "COTERIE_ACCESS_DENIED");
+    await owner.close();
+    t.is((await (await reader.store()).get("key")).value, "value");
+  },
+);
+
+test.serial("a later handle replaces the definitions of objects, until it closes", async (t) => {
+  const open = folder(t);
+  const typeOf = (version) => ({ initial: 0, methods: { add: (object) => `${version}: ${++object.state}` } });
+  const first = await (await open()).objects({ counter: typeOf("old"), other: typeOf("only old") });
+  t.is(await first.get("counter", "a").add(), "old: 1");
+  const reloaded = await open();
+  const second = await reloaded.objects({ counter: typeOf("new") });
+  t.is(await second.get("counter", "a").add(), "new: 2");
+  t.is(await first.get("counter", "a").add(), "new: 3");
+  t.is(await first.get("other", "a").add(), "only old: 1");
+  await reloaded.close();
+  t.is(await first.get("counter", "a").add(), "old: 4");
 });

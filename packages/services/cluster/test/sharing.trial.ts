@@ -66,7 +66,10 @@ const take = (name, timeoutMs) => `async (cluster) => {
 }`;
 
 /** Leases that never end in a trial. */
-const longLeases = { coordination: { leaseMs: 300_000 }, queues: { leaseMs: 300_000 } };
+const longLeases = {
+  coordination: { leaseMs: 300_000, timeoutMs: 60_000 },
+  queues: { leaseMs: 300_000, timeoutMs: 60_000 },
+};
 
 for (const thread of [false, true])
   test.serial(
@@ -81,7 +84,9 @@ for (const thread of [false, true])
       );
       const [name] = await Promise.all([owner, ...others].map(({ run }) => run(hold)));
       await owner.kill();
-      t.deepEqual(await others[0].run(take(name, 30_000)), ["lock", "job"]);
+      // The queue gives the job of a crashed process only to a process that runs no other.
+      const fresh = await start(t, options);
+      t.deepEqual(await fresh.run(take(name, 60_000)), ["lock", "job"]);
       for (const { run } of others)
         t.deepEqual(
           await run(async (_, kept) => [

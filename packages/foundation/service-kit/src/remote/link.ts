@@ -31,6 +31,8 @@ export interface LinkOptions {
   /** Its wake-ups must not keep the process running. */
   readonly clock: Clock;
   readonly random: Random;
+  /** The second part of the client's id: at most 32 small letters and digits, which no other client uses. Default: random. */
+  readonly name?: string | undefined;
   /** Connects to a gateway, and to the next one on each call. An `AccessDeniedError` or an `OptionError` stops the link. */
   readonly dial: (signal: AbortSignal) => Promise<Carrier>;
   /** Called when the link begins or ceases to need the process. */
@@ -104,7 +106,7 @@ export class Link implements Disposable {
     this.clock = options.clock;
     this.#options = options;
     this.#waiting = new Waiting(options.clock);
-    const name = [0, 0, 0].map(() => options.random.uint32().toString(36)).join("");
+    const name = options.name ?? [0, 0, 0].map(() => options.random.uint32().toString(36)).join("");
     this.#hello = encode(["hello", { version: protocolVersion, name }]);
   }
 

@@ -5,19 +5,20 @@ import { ClusterOptionError } from "../errors.ts";
 /** The error for a part of the API that needs a node in this thread. */
 export function onlyOnNodes(what: string): Error {
   return new ClusterOptionError(
-    `${what} is only available on a node, and this process is a client. Use it in a process that has its own data folder, and neither url nor thread.`,
+    `${what} is only available on a node, and this process is a client. Use it in a process that does not share its data folder, and has neither url nor thread.`,
   );
 }
 
 const warn = (text: string): void => withoutContext(() => process.emitWarning(text, "CoterieWarning"));
 
 /** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
-export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>): Link {
+export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>, name?: string): Link {
   const timer = withoutContext(() => setInterval(() => {}, 2 ** 30).unref());
   const link = new Link({
     clock: systemClock({ keepAlive: false }),
     random: seededRandom(crypto.randomUUID()),
     dial,
+    name,
     keepAlive: (isNeeded) => void (isNeeded ? timer.ref() : timer.unref()),
     warn,
   });

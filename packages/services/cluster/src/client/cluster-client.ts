@@ -197,8 +197,9 @@ export class ClusterClient implements ClusterHandle {
     yield* remoteBackup(this.#link, this.#begin(wait).timeoutMs, wait.signal);
   }
 
+  /** A client with a URL serves no other clients, and leaves their requests to the application. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
-    return this.#node("upgrade").upgrade(request, socket, head);
+    return this.#local?.upgrade(request, socket, head) ?? false;
   }
 
   /** No other process reports the metrics of a node that is shared, or in a thread. */

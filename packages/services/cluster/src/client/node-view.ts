@@ -9,7 +9,7 @@ const retryMs = 1_000;
 const chunkMs = 120_000;
 
 /** The node of a client that shares a folder, or has a thread. */
-export interface LocalNode {
+export interface LocalNode extends Pick<ClusterHandle, "upgrade"> {
   /** Defined while the node runs in this thread. */
   readonly handle: ClusterHandle | undefined;
   /** Whether the node has left its cluster. */

@@ -7,6 +7,9 @@ import type { WebSocket } from "ws";
 export const connectPath = "/coterie/v1/connect";
 export const subprotocol = "coterie.v1";
 
+export const isConnectRequest = ({ url }: { readonly url?: string | undefined }): boolean =>
+  url?.split("?")[0]?.endsWith(connectPath) === true;
+
 /** How long a closing handshake may take. */
 const closeMs = 2_000;
 

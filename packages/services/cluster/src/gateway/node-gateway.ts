@@ -9,7 +9,7 @@ import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service
 import { storeMethods } from "@coterie/store/remote";
 import { type Scheduler, tasksMethods } from "@coterie/tasks/remote";
 import type { WebSocketServer } from "ws";
-import { connectPath, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
+import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
 import { authenticate } from "./authenticate.ts";
 import type { HttpApi } from "./http-api.ts";
@@ -77,7 +77,7 @@ export class NodeGateway implements Disposable {
 
   /** Takes over the socket if the request is a client's. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
-    if (!request.url?.split("?")[0]?.endsWith(connectPath)) return false;
+    if (!isConnectRequest(request)) return false;
     // Node has removed its own listener, so a reset by the client would end the process.
     socket.on("error", () => {});
     this.#accept(request, socket, head).catch((error: unknown) => {

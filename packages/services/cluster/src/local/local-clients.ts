@@ -1,50 +1,72 @@
-import { errorText, type Host } from "@coterie/host";
-import type { Carrier } from "@coterie/service-kit/remote";
+import type { Socket } from "node:net";
+import { errorText, type Host, withoutContext } from "@coterie/host";
+import { frameBytesMax } from "@coterie/service-kit/remote";
 import type { ClusterNode } from "../node/cluster-node.ts";
-import { listenOnFolder } from "./folder-socket.ts";
-import type { SharedSettings } from "./shared-settings.ts";
+import { releaseFormerProcess } from "./former-process.ts";
+import { serveForwarded } from "./forwarding.ts";
+import { type Endpoint, listenLocally, type Purpose } from "./local-socket.ts";
+import { type Notice, readNotice, removeNotice, writeNotice } from "./notice.ts";
+import { socketCarrier } from "./socket-carrier.ts";
 import { after } from "./timers.ts";
 
 /** How long a connection waits for a node that is starting. The client then connects again. */
 const waitMs = 2_000;
 const failedCloseMs = 1_000;
 
-/** Passes the connections of the folder's other processes to the node, which may still be starting. */
+/** Passes the connections from this machine to the node, which may still be starting. */
 export class LocalClients implements AsyncDisposable {
   readonly #host: Host;
-  readonly #waiting: Set<Carrier> = new Set();
-  #socket: AsyncDisposable | undefined;
+  readonly #waiting: Map<Socket, Purpose> = new Map();
+  #endpoint: (Endpoint & Disposable) | undefined;
+  /** The folder that has this node's notice. */
+  #directory: string | undefined;
+  /** A process that closes removes its notice. So this one is from a process that has died with the folder's lock. */
+  #former: Notice | undefined;
   #node: ClusterNode | undefined;
   #hasClients = false;
-  #closed: PromiseLike<void> | undefined;
+  #closed: Promise<void> | undefined;
 
   constructor(host: Host) {
     this.#host = host;
   }
 
-  /** The node also runs if it cannot be shared, for instance on a full disk. */
-  async listen(directory: string, settings: SharedSettings): Promise<void> {
-    try {
-      this.#socket = await listenOnFolder(directory, settings, (carrier) => this.#accept(carrier));
-    } catch (error) {
-      this.#host.warn?.(`Other processes cannot share node ${this.#host.id}: ${errorText(error)}`);
-    }
+  /** The node also runs if it cannot be shared. */
+  async listen(): Promise<Endpoint | undefined> {
+    this.#endpoint = await listenLocally((socket, purpose) => this.#accept(socket, purpose)).catch(
+      this.#warn,
+    );
+    return this.#endpoint && { address: this.#endpoint.address, keys: this.#endpoint.keys };
   }
 
+  async announce(directory: string, notice: Notice): Promise<void> {
+    this.#former = await readNotice(directory);
+    this.#directory = directory;
+    await writeNotice(directory, notice).catch(this.#warn);
+  }
+
+  readonly #warn = (error: unknown): undefined =>
+    void this.#host.warn?.(`Other processes cannot share node ${this.#host.id}: ${errorText(error)}`);
+
   serve(node: ClusterNode): void {
+    const former = this.#former;
     this.#node = node;
+    if (former) withoutContext(() => releaseFormerProcess(node, former.client));
+    if (this.#endpoint === undefined) return;
     node.share(() => void this[Symbol.asyncDispose]());
     this.#host.failed.addEventListener("abort", () => this.#giveWayIfFailed());
-    for (const carrier of this.#waiting) this.#accept(carrier);
+    for (const [socket, purpose] of this.#waiting) this.#accept(socket, purpose);
     this.#waiting.clear();
   }
 
-  #accept(carrier: Carrier): void {
+  #accept(socket: Socket, purpose: Purpose): void {
+    const node = this.#node;
     this.#hasClients = true;
     this.#giveWayIfFailed();
-    if (this.#node) return this.#node.acceptLocal(carrier);
-    this.#waiting.add(carrier);
-    after(waitMs, () => this.#waiting.delete(carrier) && carrier.close());
+    if (node === undefined) {
+      this.#waiting.set(socket, purpose);
+      after(waitMs, () => this.#waiting.delete(socket) && socket.destroy());
+    } else if (purpose === "http") void serveForwarded(node, socket);
+    else node.acceptLocal(socketCarrier(socket, frameBytesMax));
   }
 
   /** A node that has failed would keep the folder from the other processes until its own program reacts. */
@@ -54,8 +76,9 @@ export class LocalClients implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#closed ??= this.#socket?.[Symbol.asyncDispose]();
-    for (const carrier of this.#waiting) carrier.close();
+    this.#endpoint?.[Symbol.dispose]();
+    for (const socket of this.#waiting.keys()) socket.destroy();
+    if (this.#directory !== undefined) this.#closed ??= removeNotice(this.#directory);
     await this.#closed;
   }
 }

@@ -1,20 +1,27 @@
+import { randomBytes } from "node:crypto";
+import type { IncomingMessage } from "node:http";
 import { resolve } from "node:path";
+import type { Duplex } from "node:stream";
 import { errorText, folderOwner, StoppedError, sleep, systemClock, type Wait } from "@coterie/host";
 import type { Carrier, Link } from "@coterie/service-kit/remote";
 import { FolderInUseError } from "@coterie/storage";
 import { createLink } from "../client/client-host.ts";
 import { openClient } from "../client/connect.ts";
 import type { LocalNode } from "../client/node-view.ts";
+import { isConnectRequest } from "../client/web-socket.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import type { ClusterOptions } from "../cluster-options.ts";
+import { localAccess } from "../gateway/authenticate.ts";
 import { type NodeMode, openNode } from "../node/open-node.ts";
 import { prometheusText } from "../node/prometheus.ts";
 import { settingsOf } from "../settings.ts";
 import { startThread, threadOptions } from "../thread/start-thread.ts";
-import { connectToFolder, type Owner } from "./folder-socket.ts";
+import { forwardUpgrade } from "./forwarding.ts";
 import { nodeInThisThread, noteNode } from "./handles.ts";
+import type { Endpoint } from "./local-socket.ts";
+import { connectToOwner, type Owner } from "./notice.ts";
 import { type OwnNode, ownNode } from "./own-node.ts";
-import { demandSameNode, optionsForTakeover, type SharedSettings } from "./shared-settings.ts";
+import { demandSameNode, hasTokens, optionsForTakeover } from "./shared-settings.ts";
 import { keepRunning } from "./timers.ts";
 
 /** How long a start waits for a process that has the folder, but does not answer. A reload of pm2 takes less. */
@@ -24,6 +31,7 @@ const retryMs = { min: 25, max: 250 };
 
 const isInUse = (error: unknown): boolean =>
   (error as FolderInUseError | undefined)?.code === "HOST_FOLDER_IN_USE";
+const clientId = (name: string): string => `${localAccess.name}.${name}`;
 const pauseAfter = (waitedMs: number): number => Math.min(retryMs.max, retryMs.min + waitedMs / 20);
 
 async function startNode(options: ClusterOptions, directory: string, mode: NodeMode): Promise<OwnNode> {
@@ -41,9 +49,11 @@ export async function openFolder(options: ClusterOptions): Promise<ClusterHandle
   // While a start waits, neither its sockets nor its link keep the process running.
   const release = keepRunning();
   try {
-    const found = await connectOrStart(options, directory);
+    const name = randomBytes(10).toString("hex");
+    const client = options.thread ? clientId(name) : undefined;
+    const found = await connectOrStart(options, directory, { keepAlive: true, client });
     if ("handle" in found && found.handle) return found.handle;
-    const shared = new SharedNode({ ...options, directory }, directory, found);
+    const shared = new SharedNode({ ...options, directory }, directory, name, found);
     // Like a node, the client waits for the cluster without a time limit.
     return await openClient(shared.link, { ...options, timeoutMs: Infinity }, shared).catch(async (error) => {
       await shared.close({});
@@ -54,13 +64,17 @@ export async function openFolder(options: ClusterOptions): Promise<ClusterHandle
   }
 }
 
-async function connectOrStart(options: ClusterOptions, directory: string): Promise<Owner | OwnNode> {
-  if (options.inMemory || options.exclusive) return startNode(options, directory, { keepAlive: true });
+async function connectOrStart(
+  options: ClusterOptions,
+  directory: string,
+  mode: NodeMode,
+): Promise<Owner | OwnNode> {
+  if (options.inMemory || options.exclusive) return startNode(options, directory, mode);
   const clock = systemClock();
   for (const since = clock.now(); ; await sleep(clock, pauseAfter(clock.now() - since), options.signal)) {
-    const owner = await connectToFolder(directory, options.signal);
+    const owner = await connectToOwner(directory, options.signal);
     try {
-      if (owner === undefined) return await startNode(options, directory, { keepAlive: true });
+      if (owner === undefined) return await startNode(options, directory, mode);
       demandSameNode(directory, options, owner.settings);
       return owner;
     } catch (error) {
@@ -75,26 +89,43 @@ async function connectOrStart(options: ClusterOptions, directory: string): Promi
 
 /** Connects a client to the node of its folder. Whenever no process runs that node, this process tries to. */
 class SharedNode implements LocalNode {
-  readonly link: Link = createLink((signal) => this.#dial(signal));
+  readonly link: Link;
+  readonly #client: string;
   readonly #options: ClusterOptions;
   readonly #directory: string;
   #unused: Carrier | undefined;
-  /** The settings of the process that ran the node last. */
-  #former: SharedSettings | undefined;
+  /** The other process that ran the node last. */
+  #former: Owner | undefined;
   #own: OwnNode | undefined;
   #starting: Promise<void> | undefined;
   isRemoved = false;
   readonly prometheus: LocalNode["prometheus"] = prometheusText;
 
-  constructor(options: ClusterOptions, directory: string, found: Owner | OwnNode) {
+  constructor(options: ClusterOptions, directory: string, name: string, found: Owner | OwnNode) {
+    this.link = createLink((signal) => this.#dial(signal), name);
+    this.#client = clientId(name);
     this.#options = options;
     this.#directory = directory;
-    if ("carrier" in found) [this.#unused, this.#former] = [found.carrier, found.settings];
+    if ("carrier" in found) [this.#unused, this.#former] = [found.carrier, found];
     else this.#adopt(found);
   }
 
   get handle(): ClusterHandle | undefined {
     return this.#former && nodeInThisThread(this.#directory);
+  }
+
+  /** A script that has taken over may lack the tokens of this process, and would refuse their clients for good. */
+  get #endpoint(): Endpoint | undefined {
+    if (this.link.stopped.aborted) return undefined;
+    if (this.#own) return this.#own.endpoint;
+    return this.#former?.settings.hasTokens || !hasTokens(this.#options) ? this.#former?.endpoint : undefined;
+  }
+
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
+    if (this.#own?.handle) return this.#own.handle.upgrade(request, socket, head);
+    if (!isConnectRequest(request)) return false;
+    void forwardUpgrade(this.#endpoint, request, socket, head);
+    return true;
   }
 
   #adopt(own: OwnNode): void {
@@ -116,14 +147,14 @@ class SharedNode implements LocalNode {
       stopped.throwIfAborted();
       if (this.#own) return this.#own.connect();
       if (this.#starting) continue;
-      const owner = await connectToFolder(this.#directory, late);
+      const owner = await connectToOwner(this.#directory, late);
       if (owner) {
-        this.#former = owner.settings;
+        this.#former = owner;
         return owner.carrier;
       }
       // A node that has left would join again.
       if (this.isRemoved || stopped.aborted) continue;
-      const options = optionsForTakeover(this.#options, this.#former!);
+      const options = optionsForTakeover(this.#options, this.#former!.settings);
       if (options === undefined)
         throw new Error("no process runs the node, and this process cannot, because it lacks the secret");
       this.#starting ??= this.#takeOver(options).finally(() => {
@@ -138,7 +169,10 @@ class SharedNode implements LocalNode {
     try {
       if ((await folderOwner(directory)) === undefined) throw new Error("its data is gone");
       this.#adopt(
-        await startNode({ ...options, signal: this.link.stopped }, directory, { keepAlive: false }),
+        await startNode({ ...options, signal: this.link.stopped }, directory, {
+          keepAlive: false,
+          client: this.#client,
+        }),
       );
     } catch (cause) {
       if (isInUse(cause)) return;

@@ -11,9 +11,13 @@ const compared = ["id", "cluster", "listen", "advertise", "seeds"] as const;
 export interface SharedSettings {
   readonly pid: number;
   readonly hasSecret: boolean;
+  readonly hasTokens: boolean;
   /** A process that takes over uses these where it has none of its own. */
   readonly options: Pick<ClusterOptions, (typeof compared)[number] | (typeof inherited)[number]>;
 }
+
+export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
+  Boolean((gateway?.tokens ?? process.env.COTERIE_TOKENS)?.length);
 
 /** The settings of a node that has started with these options, id and cluster name. */
 export function sharedSettings(options: ClusterOptions, id: string, cluster: string): SharedSettings {
@@ -23,7 +27,7 @@ export function sharedSettings(options: ClusterOptions, id: string, cluster: str
   if (typeof options.store?.folder === "string")
     others.store = { ...options.store, folder: resolve(options.store.folder) };
   const all = { ...others, id, cluster, listen, advertise, seeds } as SharedSettings["options"];
-  return { pid: process.pid, hasSecret: Boolean(secret), options: all };
+  return { pid: process.pid, hasSecret: Boolean(secret), hasTokens: hasTokens(options), options: all };
 }
 
 /** Throws `FolderInUseError` if the options describe another node than the one that runs on the folder. */

@@ -324,6 +324,11 @@ export class ClusterNode implements ClusterHandle {
     this.#sharers.push(onStopping);
   }
 
+  /** Whether the node is running, and any node has used this service. */
+  uses(name: ServiceName): boolean {
+    return !this.#closed && this.#used().includes(name);
+  }
+
   /** Serves a client that may use this node's folder. */
   acceptLocal(carrier: Carrier): void {
     this.gateway.gateway.accept(carrier, localAccess);

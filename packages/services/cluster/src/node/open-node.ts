@@ -10,6 +10,7 @@ import { type ClusterOptions, logOf } from "../cluster-options.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { withTokenVariable } from "../gateway/token-options.ts";
 import { LocalClients } from "../local/local-clients.ts";
+import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
 import { settingsAtStart } from "../settings.ts";
 import type { ClusterNode } from "./cluster-node.ts";
@@ -26,6 +27,9 @@ export interface NodeMode {
   readonly keepAlive: boolean;
   /** libzmq can abort the process when a worker thread ends. */
   readonly isInThread?: boolean;
+  /** The id of the client through which this process will use the node. */
+  readonly client?: string | undefined;
+  readonly onListening?: (endpoint: Endpoint | undefined) => void;
 }
 
 /** Starts a node in this thread. Unless it is exclusive or in memory, it serves the other processes of its folder. Throws like `openCluster`. */
@@ -72,9 +76,14 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     closing.push(() => real[Symbol.asyncDispose]());
     failed = real.failed;
     for (const line of lines) withoutContext(() => log(line));
-    const locals = scratch || options.exclusive ? undefined : new LocalClients(real);
-    if (locals) closing.push(() => locals[Symbol.asyncDispose]());
-    await locals?.listen(directory, sharedSettings(options, id, cluster));
+    const locals = new LocalClients(real);
+    closing.push(() => locals[Symbol.asyncDispose]());
+    const isShared = !scratch && !options.exclusive;
+    const endpoint = isShared || mode.isInThread ? await locals.listen() : undefined;
+    mode.onListening?.(endpoint);
+    const notice = { endpoint: isShared ? endpoint : undefined, client: mode.client };
+    if (!scratch)
+      await locals.announce(directory, { ...notice, settings: sharedSettings(options, id, cluster) });
     const host = inStep(real);
     const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
     // Raft notices a failed leader by itself, so gossip may take its time.
@@ -96,7 +105,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       { ...options, ...more, gateway },
       close,
     )) as ClusterNode;
-    locals?.serve(node);
+    locals.serve(node);
     return node;
   } catch (error) {
     await close();

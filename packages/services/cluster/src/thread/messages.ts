@@ -2,9 +2,11 @@
 import type { MessagePort } from "node:worker_threads";
 import type { SentError } from "@coterie/service-kit/remote";
 import type { ClusterOptions } from "../cluster-options.ts";
+import type { Endpoint } from "../local/local-socket.ts";
 
 export interface ThreadData {
   readonly nodeOptions: ClusterOptions;
+  readonly client: string | undefined;
 }
 
 export type ToThread =
@@ -13,7 +15,7 @@ export type ToThread =
   | { readonly type: "close"; readonly timeoutMs: number | undefined };
 
 export type FromThread =
-  | { readonly type: "started" }
+  | { readonly type: "started"; readonly endpoint: Endpoint | undefined }
   | { readonly type: "log"; readonly line: string }
   | { readonly type: "warning"; readonly name: string; readonly message: string }
   /** The node could not start or close, or has failed. */

@@ -1,22 +1,27 @@
 import type { MessagePort } from "node:worker_threads";
 import { sentError } from "@coterie/service-kit/remote";
+import type { Endpoint } from "../local/local-socket.ts";
 import { after } from "../local/timers.ts";
 import { openNode } from "../node/open-node.ts";
 import type { FromThread, ThreadData, ToThread } from "./messages.ts";
 import { portCarrier } from "./port-carrier.ts";
 
 /** Runs a node in this worker thread, and ends the thread when the node has closed. */
-export async function runNode(parent: MessagePort, { nodeOptions }: ThreadData): Promise<void> {
+export async function runNode(parent: MessagePort, { nodeOptions, client }: ThreadData): Promise<void> {
   const send = (message: FromThread): void => parent.postMessage(message);
   const fail = (error: unknown): void => send({ type: "failed", error: sentError(error) });
   process.removeAllListeners("warning");
   process.on("warning", ({ name, message }) => send({ type: "warning", name, message }));
   const stop = new AbortController();
   const closing = Promise.withResolvers<number | undefined>();
+  let endpoint: Endpoint | undefined;
+  const onListening = (own: Endpoint | undefined): void => {
+    endpoint = own;
+  };
   const log = (line: string): void => send({ type: "log", line });
   const opening = openNode(
     { ...nodeOptions, log, signal: stop.signal },
-    { keepAlive: true, isInThread: true },
+    { keepAlive: true, isInThread: true, client, onListening },
   );
   parent.on("message", (message: ToThread) => {
     if (message.type === "connect")
@@ -27,7 +32,7 @@ export async function runNode(parent: MessagePort, { nodeOptions }: ThreadData):
   try {
     const node = await opening;
     node.host.failed.addEventListener("abort", () => fail(node.host.failed.reason));
-    send({ type: "started" });
+    send({ type: "started", endpoint });
     await node.close({ timeoutMs: await closing.promise });
   } catch (error) {
     fail(error);

@@ -77,7 +77,7 @@ export async function startThread(
   mode: NodeMode,
 ): Promise<OwnNode> {
   const { signal } = options;
-  const workerData: ThreadData = { nodeOptions: threadOptions(options) };
+  const workerData: ThreadData = { nodeOptions: threadOptions(options), client: mode.client };
   const entry = await entryOf(options);
   // A thread takes much longer to start than this takes to fail.
   if (!options.inMemory && existsSync(join(directory, "host")))
@@ -90,7 +90,7 @@ export async function startThread(
   const send = (message: ToThread): void =>
     worker.postMessage(message, "port" in message ? [message.port] : []);
   const failure = new AbortController();
-  const started = Promise.withResolvers<boolean>();
+  const started = Promise.withResolvers<Pick<OwnNode, "endpoint"> | undefined>();
   const exited = new Promise((resolve) => worker.once("exit", resolve));
   let isClosing = false;
   const close = async ({ timeoutMs }: { readonly timeoutMs?: number | undefined } = {}): Promise<void> => {
@@ -100,7 +100,7 @@ export async function startThread(
     await exited;
   };
   worker.on("message", (message: FromThread) => {
-    if (message.type === "started") started.resolve(true);
+    if (message.type === "started") started.resolve(message);
     else if (message.type === "log") guarded("The option log", () => logOf(options)(message.line));
     else if (message.type === "warning") process.emitWarning(message.message, message.name);
     else failure.abort(receivedError(message.error, errors));
@@ -113,19 +113,20 @@ export async function startThread(
       failure.abort(
         new StoppedError(`The node's thread has ended. Its entry ${entry} must import ${entryName}.`),
       );
-    started.resolve(false);
+    started.resolve(undefined);
   });
   if (!mode.keepAlive) worker.unref();
   const giveUp = (): void => void close();
   signal?.addEventListener("abort", giveUp);
-  const hasStarted = await started.promise;
+  const running = await started.promise;
   signal?.removeEventListener("abort", giveUp);
-  if (!hasStarted || isClosing) {
+  if (!running || isClosing) {
     await exited;
     throw signal?.aborted ? signal.reason : failure.signal.reason;
   }
   return {
     failed: failure.signal,
+    endpoint: running.endpoint,
     connect() {
       const { port1, port2 } = new MessageChannel();
       send({ type: "connect", port: port2 });

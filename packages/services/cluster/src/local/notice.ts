@@ -1,0 +1,72 @@
+// The file `host/local`, in which the process that has a data folder tells the others how to reach its node. The socket itself is
+// not in the folder: the folder's path may be too long or its file system unfit, and a socket stops programs that copy the folder.
+import { chmod, chown, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Carrier } from "@coterie/service-kit/remote";
+import { connectLocally, type Endpoint } from "./local-socket.ts";
+import type { SharedSettings } from "./shared-settings.ts";
+import { socketCarrier } from "./socket-carrier.ts";
+
+export interface Notice {
+  /** Missing if the node is exclusive. */
+  readonly endpoint: Endpoint | undefined;
+  readonly settings: SharedSettings;
+  /** The id of the client through which the process uses its own node, if it has one. */
+  readonly client: string | undefined;
+}
+
+const resultBytesMax = 2 ** 30;
+
+const pathIn = (directory: string): string => join(directory, "host/local");
+
+/** A copy of the folder has the notice too, but another lock file. */
+async function folderIdOf(directory: string): Promise<string> {
+  const { dev, ino } = await stat(join(directory, "host/lock"), { bigint: true });
+  return `${dev}/${ino}`;
+}
+
+/** Only those who may write to the folder can read the file. The caller must hold the folder's lock. */
+export async function writeNotice(directory: string, notice: Notice): Promise<void> {
+  const path = pathIn(directory);
+  const { uid, gid, mode } = await stat(join(directory, "host"));
+  await removeNotice(directory);
+  await writeFile(path, JSON.stringify({ folder: await folderIdOf(directory), ...notice }), {
+    mode: 0o600,
+    flag: "wx",
+  });
+  // Only root can give a file away, and some file systems have no owners.
+  await chown(path, process.getuid?.() === 0 ? uid : -1, gid)
+    .then(() => chmod(path, 0o600 | ((mode & 0o022) << 1)))
+    .catch(() => {});
+}
+
+export function removeNotice(directory: string): Promise<void> {
+  return rm(pathIn(directory), { force: true }).catch(() => {});
+}
+
+/** Resolves with undefined if the file is missing, half written, copied, or not for this user. */
+export async function readNotice(directory: string): Promise<Notice | undefined> {
+  try {
+    const notice = JSON.parse(await readFile(pathIn(directory), "utf8")) as Notice & {
+      readonly folder: string;
+    };
+    return notice.folder === (await folderIdOf(directory)) ? notice : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A connection to the process that runs the node of a folder. */
+export interface Owner {
+  readonly carrier: Carrier;
+  readonly endpoint: Endpoint;
+  readonly settings: SharedSettings;
+}
+
+/** Resolves with undefined if no process answers. */
+export async function connectToOwner(directory: string, signal?: AbortSignal): Promise<Owner | undefined> {
+  const { endpoint, settings } = (await readNotice(directory)) ?? {};
+  // A damaged file may have an invalid address.
+  const socket = endpoint && (await connectLocally(endpoint, "calls", signal).catch(() => undefined));
+  return socket && settings && { carrier: socketCarrier(socket, resultBytesMax), endpoint, settings };
+}
