@@ -1642,9 +1642,6 @@ importers:
 
   packages/services/client:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
       croner:
         specifier: 'catalog:'
         version: 11.2.0
