@@ -77,9 +77,9 @@ test("HTTP: a job is added once, and keeps its output, its error or its cancella
 test("HTTP: the oldest results make room when a name has too many", async (t) => {
   const { cluster, ask } = await start(t);
   await (await cluster.tasks()).work("big", () => new Uint8Array(260_000), { concurrency: 20 });
-  const added = await Promise.all(Array.from({ length: 132 }, () => ask("POST /jobs/big")));
+  const added = await Promise.all(Array.from({ length: 132 }, () => ask("POST /jobs/big?timeoutMs=60000")));
   const ids = added.map(({ value }) => value.id).sort((a, b) => a - b);
-  const stateOf = async (id) => (await ask(`GET /jobs/big/${id}?waitMs=60000`)).value.state;
+  const stateOf = async (id) => (await ask(`GET /jobs/big/${id}?waitMs=60000&timeoutMs=60000`)).value.state;
   await stateOf(ids.at(-1));
   while (await stateOf(ids[0])) await ask("POST /jobs/big?delayMs=60000").then(() => sleep(100));
   t.is(await stateOf(ids[60]), "done");

@@ -11,7 +11,7 @@ export interface BackupParts extends CutParts {
   /** Catches up with all services that any node has used, and returns their names. */
   readonly catchUp: () => Promise<readonly string[]>;
   /** The tokens as of the last `catchUp`. */
-  readonly tokens: () => TokenTable | undefined;
+  readonly tokens?: () => TokenTable | undefined;
   /** Gets all documents from the other nodes. Undefined if the cluster has no documents. */
   readonly documents: () => Promise<DocumentServer | undefined>;
 }
@@ -41,7 +41,7 @@ export async function* takeBackup(
       for await (const { name, bytes } of documents?.export({ signal }) ?? [])
         yield { document: name, chunks: [bytes] };
     };
-    for await (const chunk of writeBackup({ cluster, takenAt, services, tokens: parts.tokens() }, all())) {
+    for await (const chunk of writeBackup({ cluster, takenAt, services, tokens: parts.tokens?.() }, all())) {
       signal?.throwIfAborted();
       yield chunk;
     }
