@@ -64,7 +64,7 @@ export function serveClients(
 export function clientPlace(
   own: Host,
   servers: readonly NodeId[],
-  runs: boolean,
+  runs = true,
 ): Place & { link: Link; cut(): void } {
   const { link, cut } = simulatedLink(own, servers);
   const host = withHost(own, { transport: undefined as never });
@@ -74,6 +74,6 @@ export function clientPlace(
     store,
     link,
     cut,
-    open: (types, options) => remoteObjects(host, link, store, types, { ...options, runs }),
+    open: (types, options) => remoteObjects(host, link, store, types, { runs, ...options }),
   };
 }

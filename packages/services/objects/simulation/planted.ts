@@ -158,4 +158,20 @@ export const planted: readonly PlantedBug[] = [
     "record.state === null && after === null;",
     "record.state === null && after === null && record.b[2] === 0;",
   ),
+  bug(
+    "stored-event-sleeps",
+    "A process stores an event while no worker is up, and does not set the run's alarm.",
+    "workflows/methods.ts",
+    "object.setAlarm({ afterMs: 0 })",
+    "void object",
+    "objects-clients",
+  ),
+  bug(
+    "client-not-followed",
+    "A node sends to a client's former gateway for ever.",
+    "node/relay.ts",
+    " && this.#host.clock.now() - place.at < placeMs",
+    "",
+    "objects-clients",
+  ),
 ];

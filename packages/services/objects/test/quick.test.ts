@@ -17,3 +17,5 @@ import "./placement.simulation.cases.ts";
 import "./channels.simulation.cases.ts";
 import "./runs.simulation.cases.ts";
 import "./removals.simulation.cases.ts";
+import "./clients.simulation.cases.ts";
+import "./copies.cases.ts";

@@ -424,7 +424,8 @@ export class Caller {
       return new ObjectVersionError(
         `The state of ${object} has version ${version}, and no running node has that version. Start a node with the newer code.`,
       );
-    const hasNoWorker = !this.#registry.isStale && this.#registry.placement.newest(type) === 0 && !target;
+    const hasNoWorker =
+      !this.#registry.isStale && this.#registry.placement.newest(type) === 0 && call.standInAt === undefined;
     const hint = hasNoWorker
       ? `No running process defines ${type}. Start one that does.`
       : "Are most voters up?";

@@ -3,8 +3,9 @@ import { ChangeWaiter } from "@coterie/service-kit";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import type { Listed, Listing, Roster } from "../node/wiring.ts";
 
-/** A client that has missed more changes gets the whole list. */
-const changesMax = 1_000;
+/** A client that has missed more changes than fit into this length gets the whole list. */
+const changesLengthMax = 1024 * 1024;
+const lengthOf = ({ value }: Listed): number => value.length + 256;
 const retryMs = 200;
 
 /** A gateway's copy of the list of workers. One watch serves all clients, so other writes cost them nothing. */
@@ -18,6 +19,7 @@ export class Directory {
   readonly #members: Map<string, Member> = new Map();
   /** All changes after the revision `#floor`, in order. */
   #changes: Listed[] = [];
+  #changesLength = 0;
   #floor = 0;
   #revision = 0;
   #placement: Placement | undefined;
@@ -62,11 +64,22 @@ export class Directory {
     }
   }
 
+  #remember(change: Listed): void {
+    this.#changes.push(change);
+    this.#changesLength += lengthOf(change);
+    while (this.#changesLength > changesLengthMax) {
+      const oldest = this.#changes.shift()!;
+      this.#changesLength -= lengthOf(oldest);
+      this.#floor = oldest.revision;
+    }
+  }
+
   #apply({ isWhole, revision, entries }: Listing): void {
     if (isWhole) {
       this.#entries.clear();
       this.#members.clear();
       this.#changes = [];
+      this.#changesLength = 0;
       this.#floor = revision;
     }
     for (const entry of entries) {
@@ -78,8 +91,7 @@ export class Directory {
         this.#entries.delete(entry.id);
         this.#members.delete(entry.id);
       }
-      if (!isWhole) this.#changes.push(entry);
-      if (this.#changes.length > changesMax) this.#floor = this.#changes.shift()!.revision;
+      if (!isWhole) this.#remember(entry);
     }
     this.#revision = revision;
     this.#placement = undefined;

@@ -39,7 +39,8 @@ export class DueReader {
   }
 
   /** Throws the store's errors. */
-  read(address: string, type: string, range: KeyRange): Promise<DuePage> {
+  async read(address: string, type: string, range: KeyRange): Promise<DuePage> {
+    if (!this.#parts.directory.placement.members.has(address)) return { dues: [], rest: null };
     return new Promise((resolve, reject) =>
       this.#batcher.add({ address, type, range, dues: [], resolve, reject }),
     );

@@ -19,6 +19,8 @@ interface Mailbox {
   readonly arrivals: ChangeWaiter;
   length: number;
   heardAt: number;
+  /** Counts the polls. Only the latest one waits. */
+  polls: number;
 }
 
 function lengthOf(message: Message): number {
@@ -60,8 +62,11 @@ export class Mailboxes implements Clients {
   /** Waits for messages, and removes a batch of them. */
   async take(caller: Caller, signal: AbortSignal): Promise<Letter[]> {
     const box = this.open(caller);
-    while (box.letters.length === 0 && !signal.aborted) await box.arrivals.next([signal]);
-    if (signal.aborted) return [];
+    const poll = ++box.polls;
+    const isOver = (): boolean => signal.aborted || box.polls !== poll;
+    box.arrivals.onChange();
+    while (box.letters.length === 0 && !isOver()) await box.arrivals.next([signal]);
+    if (isOver()) return [];
     box.heardAt = this.#clock.now();
     let [count, length] = [0, 0];
     while (count < box.letters.length && length < batchLengthMax)
@@ -76,7 +81,7 @@ export class Mailboxes implements Clients {
     const earlier = this.#boxes.get(address);
     if (earlier?.caller === caller) return earlier;
     const arrivals = new ChangeWaiter(this.#clock);
-    const box: Mailbox = { caller, letters: [], arrivals, length: 0, heardAt: this.#clock.now() };
+    const box: Mailbox = { caller, letters: [], arrivals, length: 0, polls: 0, heardAt: this.#clock.now() };
     this.#boxes.set(address, box);
     caller.closed.addEventListener("abort", () => {
       box.letters.length = 0;

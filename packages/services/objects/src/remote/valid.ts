@@ -35,8 +35,6 @@ const objectName: Check<string> = (_, value: unknown) => {
   return value;
 };
 
-const version: Check<number> = (name, value: number) => whole(name, value);
-
 /** A time that is left may be negative. */
 const duration: Check<number> = (name, value: number) => {
   demand(Number.isFinite(value), name, "be a number");
@@ -80,7 +78,7 @@ const messageFields: Readonly<Record<Message["kind"], Fields>> = {
     to: addressText,
     type: typeName,
     name: objectName,
-    version,
+    version: whole,
     method: text(256),
     values,
     id: optional(text(idLengthMax)),
@@ -93,7 +91,7 @@ const messageFields: Readonly<Record<Message["kind"], Fields>> = {
   probe: { ...attemptFields, withdraw: optional(flag) },
   done: { ...attemptFields, outcome, revision: whole },
   rejected: { ...attemptFields, outcome: failure },
-  redirected: { ...attemptFields, version },
+  redirected: { ...attemptFields, version: whole },
   unknown: attemptFields,
 };
 
@@ -119,7 +117,7 @@ interface Registration extends Pick<Member, "session" | "isLeaving" | "seen"> {
   readonly lease: number;
 }
 
-const typeFields: Fields = { type: typeName, version, isWorkflow: flag };
+const typeFields: Fields = { type: typeName, version: whole, isWorkflow: flag };
 const registrationFields: Fields = {
   session: addressText,
   types: listOf((name, value) => fieldsOf(name, value, typeFields), 1_000),
