@@ -1,4 +1,4 @@
-import type { Host, NodeId } from "@coterie/host";
+import { type Host, type NodeId, sleep } from "@coterie/host";
 import type { Settings, Suite } from "@coterie/simulation";
 import type { Call } from "./calls.ts";
 import { durationMs, Member } from "./member.ts";
@@ -21,7 +21,9 @@ async function start(host: Host, nodes: readonly NodeId[], settings: Settings): 
     nowAndThen(host, 8_000, serveClients(place, servers));
     return new Member(place, observerOf(nodes), settings);
   }
-  const place = clientPlace(host, servers, host.id !== nodes.at(-1));
+  const isWorker = host.id !== nodes.at(-1);
+  if (isWorker) await sleep(host.clock, Number(settings.workersLateMs));
+  const place = clientPlace(host, servers, isWorker);
   nowAndThen(host, 3_000, place.cut);
   return new Member(place, observerOf(nodes), settings);
 }
@@ -31,7 +33,7 @@ export const suite: Suite<Member, Call> = {
   ...objects,
   name: "objects-clients",
   nodes: [6, 5],
-  settings: { ...objects.settings, nodeRuns: [0, 1] },
+  settings: { ...objects.settings, nodeRuns: [0, 0, 1], workersLateMs: [0, 5_000] },
   node: start,
   heals: "all",
 };

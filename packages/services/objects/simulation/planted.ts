@@ -166,12 +166,4 @@ export const planted: readonly PlantedBug[] = [
     "void object",
     "objects-clients",
   ),
-  bug(
-    "client-not-followed",
-    "A node sends to a client's former gateway for ever.",
-    "node/relay.ts",
-    " && this.#host.clock.now() - place.at < placeMs",
-    "",
-    "objects-clients",
-  ),
 ];

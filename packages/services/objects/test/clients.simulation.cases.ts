@@ -14,7 +14,9 @@ const order = (version = 1) =>
 test("clients: runs start, get events and are cancelled while no worker is up, and take the worker's version", async (t) => {
   const { ask, open, call, world, warnings } = await withClients({ web: "n2", worker: "n1" });
   await open("web", { order: order(), box }, calls);
-  await ask("n1", async (_, place) => void (place.objects = await namedWorkflows(place.host, place.store)));
+  await ask("n1", async (_, place) => {
+    place.objects = await namedWorkflows(place.host, place.store);
+  });
   const starts = [await call("web", "order", "a", "start", 1), await call("n1", "order", "a", "start", 2)];
   t.deepEqual(starts, [true, false]);
   t.true(await call("n1", "order", "a", "send", "paid", new Date(5)));
@@ -57,7 +59,7 @@ test("clients: one that only calls is not listed, writes nothing, and falls sile
 });
 
 test("clients: a running step survives the loss of its gateway, and calls follow the worker", async (t) => {
-  const { open, call, ask, world, steer } = await withClients({ web: "n1", worker: "n2" });
+  const { open, call, ask, world, steer } = await withClients({ web: "n3", worker: "n2" });
   const attempts = [];
   const work = ({ objects, signal }) => attempts.push(signal) && sleep(objects.host, 20_000);
   const slow = defineWorkflow({ run: (run) => run.step("work", work) });
@@ -167,7 +169,7 @@ test("clients: the gateway checks scopes and sessions itself, and a caller hears
   await open("worker", { slow });
   await open("n1", { box });
   const own = JSON.parse((await ask("n1", (_, { store }) => store.get(`${prefix}nodes/n1`))).value).session;
-  let result;
+  let result = "";
   world.on("n1", ({ objects }) => objects.call("slow", "a", "read").then((value) => (result = value)));
   await world.runFor(50);
   await raw("send", {

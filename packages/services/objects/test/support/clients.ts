@@ -60,10 +60,12 @@ export async function withClients(via, { scopes = {}, plain = [] } = {}) {
     warnings,
     ask,
     open: (id, types, options = {}) =>
-      ask(id, async (_, place) => void (place.objects = await place.open(types, options))),
+      ask(id, async (_, place) => {
+        place.objects = await place.open(types, options);
+      }),
     call: (id, type, name, method, ...args) => ask(id, (objects) => objects.call(type, name, method, args)),
     /** The gateway to which the client connects next. */
-    steer: (id, node) => void (gateways[id][0] = node),
+    steer: (id, node) => gateways[id].splice(0, 1, node),
     revision: () => world.node("n1").store.revision,
   };
 }
