@@ -11,6 +11,8 @@ export interface Handler {
   /** The handlers of two handles are rivals if they have a name in common, with different values. */
   readonly names: ReadonlyMap<string, unknown>;
   readonly definitions?: Definitions;
+  /** Its rivals go on until this settles. */
+  readonly started?: Promise<void> | undefined;
   suspend(): Promise<void>;
   resume(): Promise<void>;
   /** Called if the handle closes while the handler is suspended. */
@@ -98,8 +100,12 @@ export class Handlers {
       entry.running.delete(rival);
       entry.suspended.add(rival);
       replaced.set(rival, entry);
+      const suspend = (): Promise<void> => rival.suspend();
       const name = conflictOf(handler.names, rival)!;
-      this.#run(() => rival.suspend(), `stop ${name} of an earlier handle`);
+      this.#run(
+        () => handler.started?.then(suspend, suspend) ?? suspend(),
+        `stop ${name} of an earlier handle`,
+      );
       if (!reported.has(name))
         withoutContext(() => this.#log(`This process has opened the cluster again, and replaces ${name}.`));
       reported.add(name);

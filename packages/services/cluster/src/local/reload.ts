@@ -4,7 +4,7 @@
 import type { Wait } from "@coterie/host";
 import { type Definitions, drainObjects, type Objects } from "@coterie/objects";
 import type { Consumer } from "@coterie/queue";
-import type { Tasks } from "@coterie/tasks";
+import type { Schedule, Tasks } from "@coterie/tasks";
 import type { ClusterHandle, ClusterObjectsOptions } from "../cluster.ts";
 import { type Handler, Handlers } from "./handles.ts";
 
@@ -82,19 +82,22 @@ function adaptTasks(tasks: Tasks, handlers: Handlers): void {
   const [work, every] = [tasks.work.bind(tasks), tasks.every.bind(tasks)];
   Object.assign(tasks, {
     work: (...args: Parameters<Tasks["work"]>) => replaceableWorker(args[0], () => work(...args), handlers),
-    every(...args: Parameters<Tasks["every"]>): Disposable {
+    every(...args: Parameters<Tasks["every"]>): Schedule {
       const [name, , , options] = args;
       let schedule = every(...args);
       const remove = handlers.add({
         names: new Map([
           [`the schedule of ${name}${options?.id === undefined ? "" : ` with the id ${options.id}`}`, args],
         ]),
+        started: schedule.stored,
         suspend: async () => schedule[Symbol.dispose](),
         async resume() {
-          schedule = every(...args);
+          // The stored schedule of the later handle outlives that handle.
+          if (schedule.stored === undefined) schedule = every(...args);
         },
       });
       return {
+        ...schedule,
         [Symbol.dispose]() {
           remove();
           schedule[Symbol.dispose]();

@@ -71,7 +71,9 @@ async function connectOrStart(
 ): Promise<Owner | OwnNode> {
   if (options.inMemory || options.exclusive) return startNode(options, directory, mode);
   const clock = systemClock();
-  for (const since = clock.now(); ; await sleep(clock, pauseAfter(clock.now() - since), options.signal)) {
+  /** When the folder was first found in use. The first attempt itself may take long. */
+  let since: number | undefined;
+  for (; ; await sleep(clock, pauseAfter(clock.now() - since), options.signal)) {
     const owner = await connectToOwner(directory, options.signal);
     try {
       if (owner === undefined) return await startNode(options, directory, mode);
@@ -80,6 +82,7 @@ async function connectOrStart(
     } catch (error) {
       owner?.carrier.close();
       if (owner || !isInUse(error)) throw error;
+      since ??= clock.now();
       if (clock.now() - since < patienceMs) continue;
       const message = `${directory} is in use by another process, which has not shared its node within ${patienceMs / 1_000} s. That process may hang, run an earlier release, have the option exclusive, or belong to another user or container. Stop it, or connect to it with COTERIE_URL.`;
       throw Object.assign(new FolderInUseError(directory, { cause: error }), { message });
