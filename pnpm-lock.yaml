@@ -1938,6 +1938,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/services/store:
     dependencies:

@@ -16,6 +16,8 @@ class QueueModel {
   readonly #ids: Map<string, number> = new Map();
   /** The latest message of each key that was started. */
   readonly #latest: Map<string, number> = new Map();
+  /** The deliveries that were started. */
+  readonly #begun: Set<string> = new Set();
 
   /** Answers what is wrong with it. */
   learn(act: Act): string | undefined {
@@ -33,7 +35,10 @@ class QueueModel {
     if (act.type === "put") message.isConfirmed = true;
     if (act.type === "done") message.isDone = true;
     if (act.type === "acknowledged") message.isAcknowledged = true;
-    return act.type === "begun" ? this.#begin(message, id, act.key) : undefined;
+    if (act.type !== "begun") return undefined;
+    if (this.#begun.has(`${id}/${act.attempt}`)) return `attempt ${act.attempt} at ${value} was begun twice`;
+    this.#begun.add(`${id}/${act.attempt}`);
+    return this.#begin(message, id, act.key);
   }
 
   #begin({ value, isAcknowledged }: Known, id: number, key: string | undefined): string | undefined {

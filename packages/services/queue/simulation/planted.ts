@@ -6,7 +6,7 @@ function bug(
   file: string,
   change: { readonly find: string; readonly replace: string },
   withinSeeds: number,
-  suite: "queue" | "queue-steady" | "queue-clusters" = "queue",
+  suite: "queue" | "queue-steady" | "queue-clusters" | "queue-clients" = "queue",
 ): PlantedBug {
   return {
     name,
@@ -103,6 +103,22 @@ export const planted: readonly PlantedBug[] = [
     "node/inbox.ts",
     { find: "void held.requeue().catch(() => {});", replace: "" },
     60,
+  ),
+  bug(
+    "cursor-ignored",
+    "After a failover, the next gateway repeats the deliveries that the client has got.",
+    "remote/feeds.ts",
+    { find: "all.filter(({ turn }) => turn > after)", replace: "all.slice()" },
+    10,
+    "queue-clients",
+  ),
+  bug(
+    "missed-between-gateways",
+    "Messages that are delivered while a client has no gateway stay with its session for ever.",
+    "remote/feeds.ts",
+    { find: "all.filter(({ turn }) => turn > after)", replace: "all.slice(0, 0)" },
+    10,
+    "queue-clients",
   ),
   bug(
     "gone-before-it-arrives",

@@ -19,13 +19,13 @@ export const suite: Suite<Member, Call> = {
   callTimeoutMs: 20_000,
   isChief: ({ queues, host }) => queues.log.status().leader === host.id,
   // In the end all was done or is among the dead letters, and all members hold the same messages. Sessions may come and go.
-  converged: (members) =>
-    members
-      .filter(({ isClient }) => !isClient)
-      .every(
-        ({ machine: { state } }) =>
-          state.lastId === members[0]!.machine.state.lastId &&
-          state.bytes === members[0]!.machine.state.bytes &&
-          [...state.queues].every(([name, { bytes }]) => name === "work.dead" || bytes === 0),
-      ),
+  converged(all) {
+    const states = all.filter(({ isClient }) => !isClient).map(({ machine }) => machine.state);
+    return states.every(
+      ({ lastId, bytes, queues }) =>
+        lastId === states[0]!.lastId &&
+        bytes === states[0]!.bytes &&
+        [...queues].every(([name, queue]) => name === "work.dead" || queue.bytes === 0),
+    );
+  },
 };

@@ -156,3 +156,8 @@ export function rethrowAfter(changed: number, error: unknown): never {
     changed > 0 && (error as { readonly mayCommit?: boolean } | undefined)?.mayCommit === false;
   throw isUntrue ? Object.assign(error as Error, { mayCommit: true }) : error;
 }
+
+/** Whether a gateway has refused a client's command. It would refuse the command again. */
+export function isDenial(error: unknown): boolean {
+  return (error as Error | undefined)?.name === "AccessDeniedError";
+}

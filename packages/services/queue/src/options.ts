@@ -348,7 +348,7 @@ export interface ListQueuesOptions extends PageOptions, ReadOptions {
 export interface ListMessagesOptions extends PageOptions, ReadOptions {
   /** Lists only messages in these states, in the order of delivery. Default: all messages, by id. */
   readonly state?: MessageState | readonly MessageState[] | undefined;
-  /** Lists only messages with this key. The call may read all messages of the queue to find them. Default: all messages. */
+  /** Lists only messages with this key. With `state`, the call may read all messages in those states. Default: all messages. */
   readonly key?: string | undefined;
 }
 

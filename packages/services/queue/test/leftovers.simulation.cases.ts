@@ -1,8 +1,8 @@
 import { getEventListeners } from "node:events";
 import { createRaft } from "@coterie/raft";
 import { collectionSizes, World, watchTimers } from "@coterie/simulation";
-import test from "ava";
 import { createQueues } from "../src/index.ts";
+import { test, testOnNodes } from "./roles.ts";
 import { run } from "./two-nodes.ts";
 
 const never = () => new Promise(() => {});
@@ -117,11 +117,11 @@ test("closing ends all waiting calls, and aborts the held messages", (context) =
   }));
 
 test("a node holds no messages of a session that has ended", (context) =>
-  run(context, async ({ t, a, b, sleep, world }) => {
+  run(context, async ({ t, a, b, sleep, world, member }) => {
     const queue = await b.open("q");
     await queue.put("x");
     const message = await queue.get();
-    const heal = world.partition(["n1"], ["n2"]);
+    const heal = world.partition([member], ["n2"]);
     await (await a.existing("q").get()).acknowledge();
     heal();
     await sleep(10_000);
@@ -179,40 +179,43 @@ test("a worker gives back the messages behind an overdue handler each time, and 
     }
   }));
 
-test("a node that closes without a majority leaves no timer running, and can be opened again", async (t) => {
-  let timers = null;
-  const world = new World({
-    seed: "closing",
-    nodes: 2,
-    start(host, voters) {
-      if (host.id === "n1") timers ??= watchTimers(host.clock);
-      return createQueues(host, { log: createRaft, voters });
-    },
-  });
-  await world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
-  let isClosed = false;
-  let refusal = null;
-  world.on("n1", async (node) => {
-    const queue = await node.open("q");
-    await queue.put("later", { delayMs: 600_000 });
-    await queue.put("x");
-    const message = await queue.get();
-    world.crash("n2");
-    const acknowledged = message.acknowledge().catch((error) => error);
-    const calls = [queue.get(), queue.put("y")].map(codeOf);
-    await node[Symbol.asyncDispose]();
-    await Promise.all(calls);
-    refusal = await acknowledged;
-    isClosed = true;
-  });
-  t.true(await world.until(() => isClosed, 30_000));
-  t.like(refusal, { name: "StoppedError", mayCommit: true });
-  await world.runFor(200);
-  t.is(timers.size, 0);
-  let again = null;
-  world.on("n1", async () => {
-    again = await createQueues(world.host("n1"), { log: createRaft, voters: world.ids });
-  });
-  t.true(await world.until(() => again !== null, 10_000));
-  t.deepEqual(world.failures, []);
-});
+testOnNodes(
+  "a node that closes without a majority leaves no timer running, and can be opened again",
+  async (t) => {
+    let timers = null;
+    const world = new World({
+      seed: "closing",
+      nodes: 2,
+      start(host, voters) {
+        if (host.id === "n1") timers ??= watchTimers(host.clock);
+        return createQueues(host, { log: createRaft, voters });
+      },
+    });
+    await world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
+    let isClosed = false;
+    let refusal = null;
+    world.on("n1", async (node) => {
+      const queue = await node.open("q");
+      await queue.put("later", { delayMs: 600_000 });
+      await queue.put("x");
+      const message = await queue.get();
+      world.crash("n2");
+      const acknowledged = message.acknowledge().catch((error) => error);
+      const calls = [queue.get(), queue.put("y")].map(codeOf);
+      await node[Symbol.asyncDispose]();
+      await Promise.all(calls);
+      refusal = await acknowledged;
+      isClosed = true;
+    });
+    t.true(await world.until(() => isClosed, 30_000));
+    t.like(refusal, { name: "StoppedError", mayCommit: true });
+    await world.runFor(200);
+    t.is(timers.size, 0);
+    let again = null;
+    world.on("n1", async () => {
+      again = await createQueues(world.host("n1"), { log: createRaft, voters: world.ids });
+    });
+    t.true(await world.until(() => again !== null, 10_000));
+    t.deepEqual(world.failures, []);
+  },
+);

@@ -976,6 +976,10 @@ export class QueuesModel {
       after = next;
     } while (after);
     deepStrictEqual(machine.state.queues.get(queue).numbers.size, all.length, `the index of ${queue}`);
+    const keyed = [...machine.state.messages.values()].filter(
+      (one) => one.queue === queue && (one.onward ?? one).key !== "",
+    );
+    deepStrictEqual(machine.state.queues.get(queue).keyed.size, keyed.length, `the keys of ${queue}`);
   }
 
   stateOf(message) {

@@ -1,6 +1,7 @@
 import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/queue.suite.ts";
+import { suite as clients } from "../simulation/queue-clients.suite.ts";
 import { suite as clusters } from "../simulation/queue-clusters.suite.ts";
 import { suite as jobs } from "../simulation/queue-jobs.suite.ts";
 import { suite as steady } from "../simulation/queue-steady.suite.ts";
@@ -20,6 +21,11 @@ test("invariants hold under all faults", async (t) => {
 
 test("without suspended clocks, no consumer starts a message that others may have", async (t) => {
   const report = await simulate({ ...steady, ...short, seed: 1 });
+  t.true(report.ok, report.story);
+});
+
+test("invariants hold for clients whose gateways fail", async (t) => {
+  const report = await simulate({ ...clients, seed: 1, durationMs: 6_000, calls: 60 });
   t.true(report.ok, report.story);
 });
 

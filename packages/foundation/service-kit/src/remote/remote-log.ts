@@ -129,9 +129,12 @@ export class RemoteLog<Command, Result, Query, Answer> {
     }
   }
 
-  /** Waits for one attempt, which all callers share. */
-  async #openSession(deadline: Deadline): Promise<void> {
-    deadline.left.signal?.throwIfAborted();
+  /** Begins to open the session for a command that is likely to follow, which then needs one round trip less. */
+  prepare(): void {
+    this.#attempt().catch(() => {});
+  }
+
+  #attempt(): Promise<void> {
     this.#opening ??= this.call<OpenedSession>("session", null, { isBackground: true, isUrgent: true }).then(
       (opened) => {
         this.#session = this.#sessionOf(opened);
@@ -141,9 +144,16 @@ export class RemoteLog<Command, Result, Query, Answer> {
         throw error;
       },
     );
+    return this.#opening;
+  }
+
+  /** Waits for one attempt, which all callers share. */
+  async #openSession(deadline: Deadline): Promise<void> {
+    deadline.left.signal?.throwIfAborted();
+    const opening = this.#attempt();
     const release = this.link.hold();
     try {
-      await deadline.race(this.#opening, "");
+      await deadline.race(opening, "");
     } catch (error) {
       if ((error as Error | undefined)?.name !== "TimeoutError" || deadline.left.signal?.aborted) throw error;
       if (deadline.left.timeoutMs === 0) throw this.link.timedOut(deadline.timeoutMs, false);

@@ -77,7 +77,7 @@ export function inspect(state: State, query: Inspection): Findings[keyof Finding
   if (queue === undefined) return null;
   if (query.type === "describe") return describe(state, queue);
   const { wanted, key, after, limit } = query;
-  const all = wanted ? inStates(queue, wanted, after) : byId(state, queue, after);
+  const all = wanted ? inStates(queue, wanted, after) : byId(state, queue, after, key);
   return pageOf(state, key === undefined ? all : withKey(all, key), limit);
 }
 
@@ -117,11 +117,19 @@ function inspected(state: State, message: Message): Inspected {
   return { message, heldBy: state.sessions.get(message.session)?.client };
 }
 
-function* byId(state: State, queue: Queue, after: Cursor | undefined): Iterable<Message> {
-  for (const id of queue.numbers.keys(after && after.id + 1)) {
+function* byId(state: State, queue: Queue, after: Cursor | undefined, key = ""): Iterable<Message> {
+  const from = after && after.id + 1;
+  for (const id of key === "" ? queue.numbers.keys(from) : idsWithKey(queue, key, from)) {
     const message = state.messages.get(id);
     // Version 0 of `move` can leave the ids of messages that have left the queue.
     if (message?.queue === queue.name) yield message;
+  }
+}
+
+function* idsWithKey(queue: Queue, key: string, from = 0): Iterable<number> {
+  for (const keyed of queue.keyed.keys({ key, id: from })) {
+    if (keyed.key !== key) return;
+    yield keyed.id;
   }
 }
 

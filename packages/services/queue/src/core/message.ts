@@ -132,7 +132,9 @@ export function byTurn(a: Message, b: Message): number {
   return b.priority - a.priority || a.id - b.id;
 }
 
-export function byKey(a: Message, b: Message): number {
+export type Keyed = Pick<Message, "key" | "id">;
+
+export function byKey(a: Keyed, b: Keyed): number {
   if (a.key !== b.key) return a.key < b.key ? -1 : 1;
   return a.id - b.id;
 }

@@ -1,4 +1,4 @@
-import { byKey, byTurn, holdsKey, type Message, type Place, placeOf, sizeOf } from "./message.ts";
+import { byKey, byTurn, holdsKey, type Keyed, type Message, type Place, placeOf, sizeOf } from "./message.ts";
 import { PutIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
 import type { Consumer } from "./sessions.ts";
@@ -22,7 +22,7 @@ export class Queue {
     ready: tree(byTurn),
     suspect: tree(byTurn),
     delayed: tree(byTurn),
-    behind: tree(byKey),
+    behind: tree<Message>(byKey),
     parent: tree(byTurn),
     held: tree(byTurn),
   };
@@ -33,6 +33,8 @@ export class Queue {
   readonly #putIds: Map<string, number> = new Map();
   /** The ids of all messages, oldest first. `State` updates them, because they do not change with a message's place. */
   readonly numbers: Tree<number> = tree((a, b) => a - b);
+  /** The same for the messages that have a key, sorted by key first. */
+  readonly keyed: Tree<Keyed> = tree(byKey);
   /** Consumers that can get a message. The consumer that has waited longest comes first. */
   readonly takers: Tree<Consumer> = tree((a, b) => a.turn - b.turn);
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
@@ -92,6 +94,20 @@ export class Queue {
   /** The number of the message that was put with this id; undefined if the id is unknown. */
   numberOf(id: string | undefined): number | undefined {
     return id === undefined ? undefined : (this.#putIds.get(id) ?? this.ids.get(id));
+  }
+
+  /** Must be called when a message comes to this queue. */
+  list(message: Message): void {
+    const { key } = message.onward ?? message;
+    this.numbers.set(message.id, undefined);
+    if (key !== "") this.keyed.set({ key, id: message.id }, undefined);
+  }
+
+  /** Must be called when a message goes to another queue, or is deleted. */
+  unlist(message: Message): void {
+    const { key } = message.onward ?? message;
+    this.numbers.delete(message.id);
+    if (key !== "") this.keyed.delete({ key, id: message.id });
   }
 
   enter(message: Message): void {

@@ -88,8 +88,8 @@ export class State {
   change(before: Message | undefined, after: Message | undefined): void {
     if (before !== undefined) this.#leave(before);
     if (before?.queue !== after?.queue) {
-      if (before !== undefined) this.queues.get(before.queue)!.numbers.delete(before.id);
-      if (after !== undefined) this.queues.get(after.queue)!.numbers.set(after.id, undefined);
+      if (before !== undefined) this.queues.get(before.queue)!.unlist(before);
+      if (after !== undefined) this.queues.get(after.queue)!.list(after);
     }
     if (after !== undefined) this.#enter(after);
     else if (before !== undefined) this.messages.delete(before.id);

@@ -10,7 +10,7 @@ import {
 import { type BatchSize, takeFitting } from "@coterie/service-kit";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import { DeliveryLostError } from "../errors.ts";
+import { DeliveryLostError, isDenial } from "../errors.ts";
 import type { QueuesLog, Sessions } from "../options.ts";
 
 /** A delivery that has ended on this node, but not yet in the group. */
@@ -85,9 +85,9 @@ export class AckBatcher {
     return settled;
   }
 
-  /** Whether the group has answered all endings. */
+  /** Whether no more endings will be sent. */
   get isIdle(): boolean {
-    return this.#waiting.length === 0 && this.#inFlight === undefined;
+    return this.#closed !== undefined || (this.#waiting.length === 0 && this.#inFlight === undefined);
   }
 
   get #canSend(): boolean {
@@ -136,8 +136,8 @@ export class AckBatcher {
       }
       this.#countMax = Math.min(limits.stepMax, 2 * this.#countMax);
     } catch (error) {
-      if (error instanceof StoppedError) {
-        for (const { number } of batch) this.#callers.refuse(number, error);
+      if (error instanceof StoppedError || isDenial(error)) {
+        for (const { number } of batch) this.#callers.refuse(number, error as Error);
         return;
       }
       if (!(isTooLarge(error) && this.#makeSmaller(batch))) {

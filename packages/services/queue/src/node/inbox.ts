@@ -2,7 +2,7 @@ import { type Chosen, type Clock, type Host, StoppedError, type Wait } from "@co
 import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-kit";
 import type { Result, Wanted } from "../core/commands.ts";
 import type { QueueSettings } from "../core/settings.ts";
-import { errorOf } from "../errors.ts";
+import { errorOf, isDenial } from "../errors.ts";
 import type { QueuesLog, QueuesOptions, Sessions } from "../options.ts";
 import { AckBatcher, closingMs } from "./ack-batcher.ts";
 import { type Delivered, HeldMessage } from "./delivery.ts";
@@ -332,9 +332,4 @@ export class Inbox {
     this.#view.onSession?.(undefined);
     await waitForGroup(this.#host, this.#log, closingMs, () => this.#sessions.close(closingMs));
   }
-}
-
-/** Whether a gateway has refused a client's command. It would refuse the command again. */
-function isDenial(error: unknown): boolean {
-  return (error as Error | undefined)?.name === "AccessDeniedError";
 }

@@ -18,6 +18,8 @@ type SetAside = Extract<Addition, { readonly type: "set-aside" }>;
 const clientEpoch = 0;
 /** No session has this number. */
 const noSession = 0;
+/** Opening a session searches all sessions, so it counts as this many calls. */
+const sessionCost = 500;
 /** This many messages in a command cost as much as a call. */
 const messagesPerCall = 4;
 
@@ -68,6 +70,7 @@ export class ClientCommands {
       case "open-queue":
         return this.#openQueue(command, call);
       case "open":
+        caller.charge(sessionCost);
         this.#permissions.demandAny(caller, "write");
         return { ...command, client: caller.id, epoch: clientEpoch, supports: this.#node.view.supports };
       default:

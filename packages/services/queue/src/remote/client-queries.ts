@@ -1,7 +1,9 @@
+import { OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { type Caller, denied, fieldsByType } from "@coterie/service-kit/gateway";
 import type { Answer, Found, Query } from "../core/commands.ts";
 import { type Inspected, type Inspection, listQueues } from "../core/inspection.ts";
+import type { Message } from "../core/message.ts";
 import type { QueuesNode } from "../node/queues.ts";
 import type { Permissions } from "./permissions.ts";
 import { queryFields } from "./request-fields.ts";
@@ -13,6 +15,8 @@ export interface ClientQuery {
 
 /** Reading this many names or messages costs as much as a call. */
 const scansPerCall = 100;
+/** Unlike a page, the result of `peek` does not end early. */
+const peekBytesMax = 16_777_216;
 /** A query that costs nothing. Reading it gives the consistency that the caller wants. */
 const nothing: Query = { type: "find", id: 0 };
 
@@ -37,16 +41,23 @@ export class ClientQueries {
     }
     const queue = this.#node.catalog.nameHere(query.queue);
     this.#permissions.demand(caller, queue, "read");
-    if ("key" in query && query.key !== undefined)
+    if (query.type === "list-messages" && (query.wanted ? query.key !== undefined : query.key === ""))
       caller.charge((queues.get(queue)?.numbers.size ?? 0) / scansPerCall);
     return { query: { ...query, queue }, caller };
   }
 
-  async read({ query, caller }: ClientQuery, options?: ReadOptions): Promise<Answer> {
-    const { log, machine } = this.#node;
+  /** Resolves once this node's state is as recent as the caller wants. */
+  async prepare(options?: ReadOptions): Promise<void> {
+    await this.#node.log.read(nothing, options);
+  }
+
+  /** Throws `OptionError` and `AccessDeniedError`. */
+  answerOf({ query, caller }: ClientQuery): Answer {
+    const { machine } = this.#node;
     const isShown = (queue: string): boolean => this.#permissions.allows(caller, queue, "read");
-    const answer = await log.read(query.type === "list-queues" ? nothing : (query as Query), options);
     if (query.type === "list-queues") return listQueues(machine.state, query, isShown) as unknown as Answer;
+    if (query.type === "peek") demandSmall(machine.state.queues.get(query.queue)?.waiting(query.limit) ?? []);
+    const answer = machine.query(query);
     if (query.type === "queues") return (answer as readonly string[]).filter(isShown);
     if ("id" in query && answer !== null) {
       const { queue, death } =
@@ -56,4 +67,12 @@ export class ClientQueries {
     }
     return answer;
   }
+}
+
+function demandSmall(messages: readonly Message[]): void {
+  const bytes = messages.reduce((sum, { body }) => sum + body.length, 0);
+  if (bytes > peekBytesMax && messages.length > 1)
+    throw new OptionError(
+      `A client can peek at ${peekBytesMax} bytes, but these messages have ${bytes}. Pass a lower limit, or use list.`,
+    );
 }

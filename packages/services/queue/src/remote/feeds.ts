@@ -31,8 +31,8 @@ export class Feeds implements Observer {
   readonly #node: QueuesNode;
   /** By session. */
   readonly #feeds: Map<number, Feed> = new Map();
-  /** The session that each connection has polled for last. */
-  readonly #sessions: WeakMap<Caller, number> = new WeakMap();
+  /** The sessions that each connection has polled for. */
+  readonly #sessions: WeakMap<Caller, Set<number>> = new WeakMap();
   #closed: Error | undefined;
 
   constructor(node: QueuesNode) {
@@ -104,7 +104,7 @@ export class Feeds implements Observer {
       : { after, delivered: [], settings: new Map(), overdue: [] };
   }
 
-  /** Replaces the session's feed, and the connection's. Also returns the ids of the deliveries that the client has got. */
+  /** Replaces the session's feed. Also returns the ids of the deliveries that the client has got. */
   #begin(
     { session, after }: Cursor,
     caller: Caller,
@@ -112,10 +112,7 @@ export class Feeds implements Observer {
     const { state } = this.#node.machine;
     const own = sessionOf(state, session, caller);
     if (own === undefined) return undefined;
-    const earlier = this.#sessions.get(caller);
-    if (earlier !== undefined) this.#drop(earlier, caller);
-    else caller.closed.addEventListener("abort", () => this.#drop(this.#sessions.get(caller)!, caller));
-    this.#sessions.set(caller, session);
+    this.#sessionsOf(caller).add(session);
     this.#drop(session, this.#feeds.get(session)?.caller ?? caller);
     caller.charge(own.held.size / 100);
     const all = Array.from(own.held, (id) => state.messages.get(id)!).sort((a, b) => a.turn - b.turn);
@@ -123,6 +120,22 @@ export class Feeds implements Observer {
     const feed: Feed = { caller, after, delivered, overdue: [], wake: undefined };
     this.#feeds.set(session, feed);
     return { feed, held: all.filter(({ turn }) => turn <= after).map(({ id }) => id) };
+  }
+
+  /** Also drops the connection's feeds whose sessions have ended, and arranges that the others end with the connection. */
+  #sessionsOf(caller: Caller): Set<number> {
+    const sessions = this.#sessions.get(caller) ?? new Set();
+    if (!this.#sessions.has(caller))
+      caller.closed.addEventListener("abort", () => {
+        for (const session of sessions) this.#drop(session, caller);
+      });
+    this.#sessions.set(caller, sessions);
+    for (const session of sessions) {
+      if (this.#node.view.hasSession(session)) continue;
+      sessions.delete(session);
+      this.#drop(session, caller);
+    }
+    return sessions;
   }
 
   #take(feed: Feed): News {

@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/host";
-import type { ProposeOptions } from "@coterie/log-engine";
+import type { ProposeOptions, ReadOptions } from "@coterie/log-engine";
 import { ChangeWaiter } from "@coterie/service-kit";
 import {
   type Call,
@@ -12,7 +12,6 @@ import {
   whole,
 } from "@coterie/service-kit/gateway";
 import type { Command, Result } from "../core/commands.ts";
-import type { Addition } from "../core/operations.ts";
 import type { Queues } from "../node/base-queues.ts";
 import { hasSessions } from "../node/producer.ts";
 import type { QueuesNode } from "../node/queues.ts";
@@ -22,6 +21,7 @@ import { ClientCommands } from "./client-commands.ts";
 import { ClientQueries, type ClientQuery } from "./client-queries.ts";
 import { Feeds, sentSettings } from "./feeds.ts";
 import { Permissions, type QueuesGuard } from "./permissions.ts";
+import { proposeFor } from "./proposing.ts";
 import type { Cursor, LookedUp, TimedAnswer } from "./protocol.ts";
 import { cursorFields, lackFields, lookUpFields } from "./request-fields.ts";
 
@@ -61,10 +61,14 @@ export function queuesMethods(
   });
   const served = {
     propose: (command: Command, options: ProposeOptions = {}): Promise<Result> =>
-      propose(node, command, options),
-    async read(query: ClientQuery, options: Parameters<typeof log.read>[1]): Promise<TimedAnswer> {
-      const answer = await queries.read(query, options);
-      return { answer, logTime: node.parts.inspector.logTime, wall: clock.wall() };
+      proposeFor(node, command, options),
+    async read(query: ClientQuery, options?: ReadOptions): Promise<() => TimedAnswer> {
+      await queries.prepare(options);
+      return () => ({
+        answer: queries.answerOf(query),
+        logTime: node.parts.inspector.logTime,
+        wall: clock.wall(),
+      });
     },
     barrier: log.barrier.bind(log),
     openSession: log.openSession.bind(log),
@@ -132,22 +136,4 @@ async function lookUp(
     await node.log.barrier({ timeoutMs: call.timeoutMs });
   const current = node.view.settingsOf(queue);
   return { isOpen: node.catalog.has(queue, settings), settings: current && sentSettings(current) };
-}
-
-function propose(node: QueuesNode, command: Command, options: ProposeOptions): Promise<Result> {
-  const any = command as Command | Addition;
-  if (any.type === "put-flows")
-    return node.log.propose(command, options).then(async (result) => {
-      if (result.refused === undefined)
-        await node.view.checkAfterPut(any.flows, result.values, { timeoutMs: options.timeoutMs });
-      return result;
-    });
-  if (any.type !== "purge" && any.type !== "move") return node.log.propose(command, options);
-  const half = { ...options, timeoutMs: options.timeoutMs! / 2 };
-  return node.log.propose(command, half).catch((error: Error) => {
-    if (error.name !== "MembersBehindError") throw error;
-    // A member is down or runs an earlier release, and cannot confirm that it supports version 1.
-    const { version: _, ...earlier } = any;
-    return node.log.propose(earlier, half);
-  });
 }

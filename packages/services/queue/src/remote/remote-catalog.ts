@@ -45,6 +45,8 @@ export class RemoteCatalog implements Catalog {
     if (this.#closed) throw this.#closed();
     const log = this.#log;
     const deadline = new Deadline(log.link.clock, wait, this.#timeoutMs);
+    // A caller that only reads uses `existing`.
+    log.prepare();
     const found = await log.call<LookedUp>("lookUp", { queue, settings, seen: log.seen }, wait);
     // The gateway adds the defaults.
     const command = { type: "open-queue", queue, settings } as Command;

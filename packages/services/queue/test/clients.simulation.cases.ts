@@ -1,0 +1,291 @@
+import { Access } from "@coterie/service-kit/gateway";
+import { AccessDeniedError, RemoteLog } from "@coterie/service-kit/remote";
+import { simulatedLink } from "@coterie/service-kit/testing";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { serve } from "../simulation/clients.ts";
+import { limits } from "../src/core/limits.ts";
+import { createQueues } from "../src/index.ts";
+import { remoteQueues } from "../src/remote.ts";
+import { calmRaft } from "./calm-raft.ts";
+import { lowerLimits } from "./lagging-nodes.ts";
+
+/** Gateways `g1` and so on, and the clients `a` and `b`. `scopes` limits `b`. */
+async function open(seed, { gateways = 1, scopes = "all", guard } = {}) {
+  const voters = Array.from({ length: gateways }, (_, i) => `g${i + 1}`);
+  const revocation = new AbortController();
+  const accessOf = (id) => new Access(id, id === "b" ? scopes : "all", revocation.signal);
+  const world = new World({
+    seed,
+    nodes: [...voters, "a", "b"],
+    async start(host) {
+      if (voters.includes(host.id)) {
+        const queues = await createQueues(host, { log: calmRaft, voters });
+        return { host, queues, gateway: serve(host, queues, { accessOf, guard }) };
+      }
+      const { link, cut } = simulatedLink(host, voters);
+      return { host, link, cut, queues: remoteQueues(host, link) };
+    },
+  });
+  await world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
+  const ask = (id, act) => world.call(id, async (node) => act(node.queues, node), 60_000);
+  const start = (id, act) => world.on(id, (node) => void act(node.queues, node));
+  const codeOf = (id, act) =>
+    ask(id, act).then(
+      () => "none",
+      ({ code }) => code,
+    );
+  const calls = (id) => world.node(id).link.metrics().calls_total;
+  return { world, ask, start, codeOf, calls, revocation, state: world.node("g1").queues.machine.state };
+}
+
+const denied = "COTERIE_ACCESS_DENIED";
+
+test("a running job, a waiting consumer and puts on their way survive the loss of the gateway, and nothing happens twice", async (t) => {
+  const { world, ask, start } = await open("failover", { gateways: 3 });
+  const [begun, numbers] = [[], []];
+  const running = await ask("a", async (queues) => {
+    const queue = await queues.open("q");
+    await queue.put("long");
+    const message = await queue.get();
+    queue.notify(({ body }) => void begun.push(body), { concurrency: 3 });
+    return message;
+  });
+  const { link } = world.node("a");
+  const lost = link.node;
+  const bodies = Array.from({ length: 20 }, (_, i) => i);
+  start("a", (queues) => bodies.map(async (body) => numbers.push(await queues.existing("q").put(body))));
+  t.true(await world.until(() => world.node(lost).queues.machine.state.lastId > 1, 1_000));
+  world.crash(lost);
+  t.is(numbers.length, 0, "a put has taken effect, but the client does not know");
+  await world.runFor(15_000);
+  t.not(link.node, lost);
+  t.false(running.signal.aborted);
+  await ask("a", () => running.acknowledge());
+  t.deepEqual(begun, bodies);
+  t.like(await ask("b", (queues) => queues.existing("q").counts()), { put: 21, acknowledged: 21 });
+});
+
+test("a client learns of a time limit that has passed while it had no gateway", async (t) => {
+  const { world, ask, start } = await open("overdue");
+  const [late, timely] = await ask("a", async (queues) => {
+    const all = [await queues.open("q", { holdMsMax: 1_000 }), await queues.open("r", { holdMsMax: 60_000 })];
+    for (const queue of all) await queue.put("x");
+    return [await all[0].get(), await all[1].get()];
+  });
+  const heal = world.partition(["a"], ["g1", "b"]);
+  start("a", (_, { cut }) => cut());
+  await world.runFor(1_500);
+  t.false(late.signal.aborted);
+  heal();
+  await world.runFor(3_500);
+  t.regex(late.signal.reason.message, /holdMsMax/);
+  t.false(timely.signal.aborted);
+});
+
+test("a client has a session only while it consumes, and makes no calls for the messages of others", async (t) => {
+  const { world, ask, calls, state } = await open("idle");
+  await ask("a", async (queues) => {
+    for (let i = 0; i < 3; i++) await (await queues.open(i === 0 ? "other" : "q")).put(i);
+  });
+  t.is(calls("a"), 8, "a session of the log, a look-up and a command for each queue, and the puts");
+  t.is(state.sessions.size, 0);
+  const worker = await ask("b", async (queues) => (await queues.open("none")).notify(() => {}));
+  await world.runFor(200);
+  const before = calls("b");
+  await ask("a", async (queues) => {
+    for (let i = 0; i < 20; i++) await (await queues.existing("q").get()).requeue();
+  });
+  t.true(calls("b") <= before + 1, "at most a renewal");
+  await ask("b", () => worker.close());
+  await world.runFor(7_000);
+  t.is(state.sessions.size, 0);
+  const idle = [calls("a"), calls("b")];
+  await world.runFor(30_000);
+  t.deepEqual([calls("a"), calls("b")], idle);
+  t.is(world.node("b").link.metrics().calls_open, 0);
+  t.is(await ask("b", async (queues) => (await queues.existing("q").get()).body), 1);
+});
+
+test.serial("clients leave the last sessions to the nodes", async (t) => {
+  lowerLimits(t, { sessionsMax: 2 });
+  const { ask, codeOf } = await open("limit");
+  await ask("a", async (queues) => (await queues.open("q")).poll());
+  const poll = (queues) => queues.existing("q").poll();
+  t.deepEqual([await codeOf("b", poll), await codeOf("g1", poll)], ["QUEUE_GROUP_LIMIT", "none"]);
+});
+
+test("a client cannot make its gateway copy a whole queue", async (t) => {
+  const { ask, codeOf, state } = await open("peek");
+  await ask("a", async (queues) => (await queues.open("q")).putAll(["x", "y"]));
+  const large = state.messages.get(2);
+  state.change(large, { ...large, body: "y".repeat(2 ** 24) });
+  const peek = (limit) => codeOf("a", (queues) => queues.existing("q").peek({ limit }));
+  t.deepEqual([await peek(1), await peek(2)], ["none", "COTERIE_OPTION"]);
+});
+
+test("the gateway's clock decides on dates and ages", async (t) => {
+  const { world, ask } = await open("clock");
+  world.jump("a", -3_600_000);
+  const wall = world.node("g1").host.clock.wall();
+  const id = await ask("a", async (queues) =>
+    (await queues.open("q")).put("x", { at: new Date(wall + 10_000) }),
+  );
+  await world.runFor(2_000);
+  const { dueInMs, putAt } = await ask("a", (queues) => queues.inspect(id));
+  const { oldestAgeMs } = await ask("a", (queues) => queues.existing("q").counts());
+  const seconds = [dueInMs, putAt - wall, oldestAgeMs].map((ms) => Math.round(ms / 2_000) * 2);
+  t.deepEqual(seconds, [8, 0, 2]);
+});
+
+test("while a member is down, a client can do what a node can do", async (t) => {
+  const { world, ask, state } = await open("behind", { gateways: 3 });
+  world.crash("g3");
+  await ask("a", async (queues) => (await queues.open("q")).put("x", { id: "x", key: "k" }));
+  t.is(await ask("a", (queues) => queues.existing("q").purge()), 1);
+  t.false(state.isUpgraded);
+  const pause = (queues) => queues.existing("q").pause();
+  await t.throwsAsync(ask("a", pause), { name: "MembersBehindError" });
+});
+
+test("a put waits while the dead-letter queue is full, and a flow that repeats an id with another shape fails", async (t) => {
+  const { world, ask, start, codeOf, state } = await open("dead letters");
+  await ask("a", (queues) => Promise.all([queues.open("q"), queues.open("q.dead")]));
+  state.queues.get("q.dead").bytes += limits.bytesMax;
+  t.is(await codeOf("a", (queues) => queues.existing("q").put("x", { timeoutMs: 500 })), "QUEUE_FULL");
+  let id = null;
+  start("a", async (queues) => (id = await queues.existing("q").put("y")));
+  await world.runFor(1_000);
+  t.is(id, null);
+  state.queues.get("q.dead").bytes -= limits.bytesMax;
+  await ask("b", (queues) => queues.open("a change"));
+  t.true(await world.until(() => id === 1, 1_000));
+  const flow = (count) => ({
+    queue: "q",
+    body: 0,
+    id: "f",
+    children: Array(count).fill({ queue: "q", body: 1 }),
+  });
+  const both = await ask("a", (queues) =>
+    Promise.allSettled([queues.putFlow(flow(1)), queues.putFlow(flow(2))]),
+  );
+  t.like(both, [{ value: [2, 3] }, { reason: { code: "QUEUE_FLOW_CONFLICT" } }]);
+  t.is(
+    await codeOf("b", (queues) => queues.putFlow([{ queue: "q", body: 2 }, flow(3)])),
+    "QUEUE_FLOW_CONFLICT",
+  );
+  t.is(state.lastId, 3);
+});
+
+test("a client hears of changes while it listens, and of unserved queues for a while after a put", async (t) => {
+  const { world, ask, calls } = await open("listeners");
+  const [changes, unserved] = [[], []];
+  const end = await ask("a", (queues) => {
+    queues.onUnserved((ready) => unserved.push([...ready].join()));
+    return queues.onChange(() => changes.push(0));
+  });
+  const queue = await ask("b", (queues) => queues.open("q"));
+  await world.runFor(6_000);
+  changes.length = 0;
+  await ask("b", () => queue.put("x"));
+  await world.runFor(1_000);
+  t.deepEqual([changes, unserved], [[0], []]);
+  await ask("a", (queues) => [end(), queues.existing("q").put("y")][1]);
+  await world.runFor(30_000);
+  t.deepEqual([changes, unserved.slice(-2)], [[0], ["q,2", ""]]);
+  const before = calls("a");
+  await world.runFor(15_000);
+  t.is(calls("a"), before);
+});
+
+test("no call reaches a queue outside the token's scopes", async (t) => {
+  const scopes = [
+    { service: "queues", right: "write", prefix: "my." },
+    { service: "queues", right: "read", prefix: "seen" },
+  ];
+  const guard = ({ caller, queue, use }) =>
+    caller.access.name === "a" || { "my.reserved": false, box: use === "put" }[queue];
+  const { ask, codeOf, state } = await open("scopes", { scopes, guard });
+  const [secret, seen] = await ask("a", async (queues) => {
+    await queues.open("box");
+    const all = [await queues.open("secret", { subjects: ["both"] }), await queues.open("seen")];
+    await queues.open("my.q", { subjects: ["both", "one"] });
+    return Promise.all(all.map((queue) => queue.put("x")));
+  });
+  const onQueue = ["purge", "pause", "remove", "get", "poll"].map((name) => (queue) => queue[name]());
+  onQueue.push(
+    (queue) => queue.put("x"),
+    (queue) => queue.delete([seen]),
+    (queue) => queue.move([seen], "my.q"),
+    (queue) => queue.moveTo("my.q"),
+    (queue) => queue.reschedule(seen, 5),
+    (queue) => queue.reschedule(seen, 5, { keyOrder: "due" }),
+    (queue) => queue.notify(() => {}).closed,
+  );
+  const refused = [
+    ...onQueue.map((act) => (queues) => act(queues.existing("seen"))),
+    ...["peek", "list", "counts", "options"].map((name) => (queues) => queues.existing("secret")[name]()),
+    (queues) => queues.open("secret"),
+    (queues) => queues.open("seen.new"),
+    (queues) => queues.open("seen", { ttlMs: 1 }),
+    (queues) => queues.open("my.q", { deadLetters: "seen" }),
+    (queues) => queues.open("my.q", { subjects: ["#"] }),
+    (queues) => queues.open("my.q", { subjects: ["*.my."] }),
+    (queues) => queues.find(secret),
+    (queues) => queues.inspect(secret),
+    (queues) => queues.publish("both", "x"),
+    (queues) => queues.putFlow({ queue: "my.q", body: 1, children: [{ queue: "seen", body: 2 }] }),
+    (queues) => queues.existing("my.q").moveTo("seen"),
+    (queues) => queues.existing("my.q").move([1], "seen"),
+    (queues) => queues.existing("my.reserved").put("x"),
+    (queues) => queues.existing("box").peek(),
+  ];
+  for (const act of refused) t.is(await codeOf("b", act), denied, String(act));
+  t.deepEqual([state.lastId, state.messages.size], [2, 2]);
+  const allowed = [
+    (queues) => queues.open("seen"),
+    (queues) => queues.inspect(seen),
+    (queues) => queues.publish("one", "x"),
+    (queues) => queues.open("my.new", { subjects: ["my.#"] }),
+    async (queues) => (await queues.open("box")).put("x"),
+  ];
+  for (const act of allowed) t.is(await codeOf("b", act), "none", String(act));
+  t.deepEqual(await ask("b", (queues) => queues.existing("my.q").delete([secret])), []);
+  t.deepEqual((await ask("b", (queues) => queues.names())).toSorted(), ["my.new", "my.q", "seen"]);
+  t.like(await ask("b", (queues) => queues.list({ limit: 1 })), {
+    queues: [{ name: "my.new" }],
+    next: "my.new",
+  });
+});
+
+test("a client cannot use the session of another, and its consumers end when its token does", async (t) => {
+  const { world, ask, start, state, revocation } = await open("sessions");
+  const message = await ask("a", async (queues) => {
+    const queue = await queues.open("q");
+    await queue.put("x");
+    return queue.get();
+  });
+  const [session] = state.sessions.keys();
+  const results = await ask("b", (_, { link }) => {
+    const log = new RemoteLog(link, { service: "queues", timeoutMs: 1_000 });
+    const fields = { session, consumer: 1, queue: "q", prefetch: 1, wants: 1, mayWait: true };
+    const endings = [{ id: message.id, attempt: 1, how: "acknowledged" }];
+    const types = ["renew", "consume", "cancel", "settle", "close"];
+    const commands = types.map((type) => log.propose({ type, ...fields, endings }));
+    return Promise.all([log.call("deliveries", { session, after: 0 }), ...commands]);
+  });
+  t.deepEqual(results, [null, ...Array(5).fill({ refused: "session" })]);
+  t.is(state.messages.get(message.id).session, session);
+  let ended = null;
+  start("a", (queues) =>
+    queues
+      .existing("q")
+      .notify(() => {})
+      .closed.catch((error) => (ended = error)),
+  );
+  await world.runFor(100);
+  start("g1", () => revocation.abort(new AccessDeniedError("The token was revoked.")));
+  await world.runFor(100);
+  t.is(ended?.code, denied);
+  t.true(message.signal.aborted);
+});
