@@ -4,8 +4,8 @@ import { queuesMethods, remoteQueues } from "@coterie/queue/remote";
 import { type Access, Gateway } from "@coterie/service-kit/gateway";
 import type { Link } from "@coterie/service-kit/remote";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
-import type { Tasks, TasksOptions } from "../src/index.ts";
-import { remoteTasks, Scheduler, tasksMethods } from "../src/remote.ts";
+import type { Tasks } from "../src/index.ts";
+import { type RemoteTasksParts, remoteTasks, Scheduler, tasksMethods } from "../src/remote.ts";
 
 /** Makes a member a gateway that fires the stored schedules. */
 export function serve(host: Host, queues: Queues, accessOf?: (client: NodeId) => Access): Scheduler {
@@ -18,7 +18,7 @@ export function serve(host: Host, queues: Queues, accessOf?: (client: NodeId) =>
   return scheduler;
 }
 
-export interface ClientOptions extends TasksOptions {
+export interface ClientOptions extends RemoteTasksParts {
   /** Cuts the connection at this interval. */
   readonly cutEveryMs?: number;
 }
@@ -26,7 +26,7 @@ export interface ClientOptions extends TasksOptions {
 export function connect(
   host: Host,
   gateways: readonly NodeId[],
-  { cutEveryMs, ...options }: ClientOptions = {},
+  { cutEveryMs, ...parts }: ClientOptions = {},
 ): { readonly link: Link; readonly queues: Queues; readonly tasks: Tasks } {
   const { link, cut } = simulatedLink(host, gateways);
   const cutLater = (ms: number): void =>
@@ -36,5 +36,5 @@ export function connect(
     });
   if (cutEveryMs !== undefined) cutLater(cutEveryMs);
   const queues = remoteQueues(host, link, { leaseMs: 3_000 });
-  return { link, queues, tasks: remoteTasks(host, link, queues, options) };
+  return { link, queues, tasks: remoteTasks(host, link, queues, {}, parts) };
 }

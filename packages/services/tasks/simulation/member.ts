@@ -3,7 +3,9 @@ import { type Consumer, createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
 import * as policies from "../src/index.ts";
-import { createTasks, type Policy, type Task, type Tasks } from "../src/index.ts";
+import { type Policy, type Task, type Tasks } from "../src/index.ts";
+import { nodeTasks } from "../src/remote.ts";
+import { connect, serve } from "./clients.ts";
 
 /** What a task asks for. `fails`: how many attempts do. */
 export interface Job {
@@ -32,6 +34,8 @@ export interface Member {
   worker: Consumer | undefined;
   /** The times of the schedule that have run here, with the ids of their tasks. */
   readonly ticks: [at: number, id: number][];
+  /** How many runs of the schedule have started here. */
+  runs: number;
 }
 
 export const concurrency = 2;
@@ -49,19 +53,22 @@ const made: Readonly<Record<string, () => Policy>> = {
   twoChoices: policies.twoChoices,
 };
 
-export async function startMember(
-  host: Host,
-  nodes: readonly NodeId[],
-  { policy }: Settings,
-): Promise<Member> {
+async function open(host: Host, nodes: readonly NodeId[], { policy, others }: Settings): Promise<Pick<Member, "queues" | "tasks">> {
   const voters = nodes.slice(0, votersMax);
+  const votes = voters.includes(host.id);
+  if (others === "clients" && !votes) return connect(host, voters, { cutEveryMs: 3_700 });
   const queues = await createQueues(host, {
     log: (on, options) => createRaft(on, { ...options, snapshotEntries: 50, trailingEntries: 10 }),
     voters,
-    votes: voters.includes(host.id),
+    votes,
     leaseMs: 3_000,
   });
-  const tasks = createTasks(host, queues, { assign: made[String(policy)] ?? null });
+  const scheduler = others === "clients" ? serve(host, queues) : undefined;
+  return { queues, tasks: nodeTasks(host, queues, { assign: made[String(policy)] ?? null }, scheduler) };
+}
+
+export async function startMember(host: Host, nodes: readonly NodeId[], settings: Settings): Promise<Member> {
+  const { queues, tasks } = await open(host, nodes, settings);
   const member: Member = {
     host,
     queues,
@@ -70,9 +77,12 @@ export async function startMember(
     added: [],
     done: [],
     ticks: [],
+    runs: 0,
     worker: undefined,
   };
-  tasks.every("job", "*/10 * * * * *", tick, { timeZone: "UTC", catchUp: "latest" });
+  const options = { timeZone: "UTC", catchUp: "latest" } as const;
+  if (settings.others !== "clients") tasks.every("job", "*/10 * * * * *", tick, options);
+  else if (nodes.indexOf(host.id) >= votersMax) tasks.every("job", "*/2 * * * * *", tick, options);
   void begin(member);
   return member;
 }
@@ -99,10 +109,12 @@ export async function restartWorker(member: Member): Promise<void> {
 }
 
 /** Runs to its end even if its signal is aborted, as most handlers do. */
-async function perform({ host: { clock }, running, done, ticks }: Member, task: Task<Job>): Promise<string> {
+async function perform(member: Member, task: Task<Job>): Promise<string> {
+  const { host: { clock }, running, done, ticks } = member;
   const { id, attempt, signal, input, scheduledAt, progress } = task;
   const text = input.isLarge ? large : "as it was told to";
   if (scheduledAt) ticks.push([scheduledAt.getTime(), id]);
+  if (scheduledAt) member.runs++;
   progress(text);
   const here: Running = { id, attempt, signal };
   running.add(here);

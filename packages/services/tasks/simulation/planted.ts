@@ -6,6 +6,7 @@ function bug(
   file: string,
   change: { readonly find: string; readonly replace: string },
   withinSeeds: number,
+  suite = "tasks",
 ): PlantedBug {
   return {
     name,
@@ -13,7 +14,7 @@ function bug(
     file: new URL(`../src/${file}`, import.meta.url),
     ...change,
     withinSeeds,
-    suite: "tasks",
+    suite,
   };
 }
 
@@ -45,5 +46,13 @@ export const planted: readonly PlantedBug[] = [
       replace: "message.acknowledge().catch(() => {});",
     },
     5,
+  ),
+  bug(
+    "new-leader-fires-nothing",
+    "A node that becomes the leader does not start the stored schedules.",
+    "schedules/scheduler.ts",
+    { find: "for (const identity of this.#stored.all.keys()) this.#onChange(identity);", replace: "" },
+    10,
+    "tasks-clients",
   ),
 ];

@@ -1,7 +1,7 @@
 import { type Invariant, pick, type Suite } from "@coterie/simulation";
 import { concurrency, type Job, type Member, restartWorker, startMember } from "./member.ts";
 
-interface Call extends Job {
+export interface Call extends Job {
   readonly op: "add" | "run" | "flow" | "restart";
   readonly key?: string;
   readonly delayMs?: number;

@@ -2,8 +2,9 @@ import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";
 import { start } from "./small-world.ts";
+import { testOnNodes } from "./through-clients.ts";
 
-test("a task gets its input and attempt, and its caller the latest progress and the output", async (t) => {
+testOnNodes("a task gets its input and attempt, and its caller the latest progress and the output", async (t) => {
   const { world, ask, sleep } = await start();
   const seen = [];
   const heard = [];
@@ -125,7 +126,7 @@ test("a task whose output cannot be sent is done once, and its caller gets an er
   t.is(count, outputs.length);
 });
 
-test("closing waits for running tasks, which may still add others, and leaves no schedule behind", async (t) => {
+testOnNodes("closing waits for running tasks, which may still add others, and leaves no schedule behind", async (t) => {
   const { world, begin, ask, sleep } = await start();
   const order = [];
   const unanswered = begin(({ tasks }) => tasks.run("idle", 1));
@@ -239,7 +240,7 @@ test("the controller gives tasks to workers on other nodes, and to none that was
   t.deepEqual(warnings, []);
 });
 
-test("without a controller on the leader, workers take tasks after ten seconds, and operators are warned", async (t) => {
+testOnNodes("without a controller on the leader, workers take tasks after ten seconds, and operators are warned", async (t) => {
   const { world, warnings, ask } = await start({ n1: {}, n2: { assign: leastLoaded } }, 2);
   const done = [];
   await ask(({ tasks }) => tasks.work("job", ({ input }) => void done.push(input), { concurrency: 2 }), "n2");
@@ -280,7 +281,7 @@ test("a function that creates no policy is refused when the first worker starts"
   );
 });
 
-test("a caller in the worker's process gets a copy of a small output without a stored reply", async (t) => {
+testOnNodes("a caller in the worker's process gets a copy of a small output without a stored reply", async (t) => {
   const { ask } = await start();
   const outputs = { small: { bytes: new Uint8Array([1]) }, large: "x".repeat(20_000) };
   await ask(({ tasks }) => tasks.work("job", ({ input }) => outputs[input]));

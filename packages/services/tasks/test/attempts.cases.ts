@@ -2,6 +2,7 @@ import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { leastLoaded } from "../src/index.ts";
 import { start } from "./small-world.ts";
+import { testOnNodes } from "./through-clients.ts";
 
 const aborted = (signal) => new Promise((resolve) => signal.addEventListener("abort", resolve));
 
@@ -90,7 +91,7 @@ test("disposing of a single worker aborts the signals of its own tasks only", as
   t.deepEqual([signals.a.aborted, signals.b.aborted, Math.round(world.now / 1_000)], [true, false, 5]);
 });
 
-test("a burst of first tasks shares the command that creates their queue", async (t) => {
+testOnNodes("a burst of first tasks shares the command that creates their queue", async (t) => {
   const { ask } = await start();
   const types = await ask(async ({ queues, tasks }) => {
     const { log } = queues;
@@ -129,7 +130,7 @@ test("a handler that returns early because its task was lost gives the caller no
   );
   const output = begin(({ tasks }) => tasks.run("job", null));
   await world.runFor(1_000);
-  const heal = world.partition(["n1"], ["n2"]);
+  const heal = world.partition(["n2"], world.ids.filter((id) => id !== "n2"));
   await world.runFor(4_000);
   heal();
   await world.until(() => output.isOver, 30_000);

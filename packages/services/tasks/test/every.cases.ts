@@ -234,7 +234,7 @@ test("every warns once per name if its options are in the place of the input", a
 
 for (const [overlap, expected] of Object.entries({ allow: [3, 9], wait: [1, 9], skip: [1, 3] }))
   test(`overlap "${overlap}" with a task that takes longer than the interval`, async (t) => {
-    const { world, ask, every, sleep } = await startIdle(2);
+    const { world, ids, ask, every, sleep } = await startIdle(2);
     let [running, most] = [0, 0];
     await world.run(3_500);
     await ask(async ({ host, tasks }) => {
@@ -246,7 +246,7 @@ for (const [overlap, expected] of Object.entries({ allow: [3, 9], wait: [1, 9], 
       await tasks.work("job", handler, { concurrency: 9 });
       await tasks.add("job", "unrelated", { key: "other", delayMs: minute });
     });
-    for (const id of world.ids) await every(id, "* * * * * *", 1, { overlap });
+    for (const id of ids) await every(id, "* * * * * *", 1, { overlap });
     await world.run(12_500);
     const { put } = await ask(({ queues }) => queues.existing("job").counts());
     t.deepEqual([most, put - 1], expected);

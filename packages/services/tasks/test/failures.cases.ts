@@ -1,6 +1,7 @@
 import test from "ava";
 import { createTasks, leastLoaded } from "../src/index.ts";
 import { start } from "./small-world.ts";
+import { testOnNodes } from "./through-clients.ts";
 
 const quiet = { onError: () => {} };
 
@@ -46,7 +47,7 @@ for (const [how, options] of Object.entries({
         tasks: [{ input: "bad" }, undefined],
       });
       t.true(warnings.some((text) => /of job has failed permanently.*was lost/.test(text)));
-      t.like(world.node("n1").queues.metrics(), { died: 1, lost: crashesMax + 2 });
+      t.like(world.node(world.ids.at(-1)).queues.metrics(), { died: 1, lost: crashesMax + 2 });
     });
 
 test("the error of a task keeps its name, code, stack and causes in other processes", async (t) => {
@@ -77,7 +78,7 @@ test("the error of a task keeps its name, code, stack and causes in other proces
   t.true(causes[0].cause instanceof AggregateError);
 });
 
-test("many failures of one name give one warning a minute", async (t) => {
+testOnNodes("many failures of one name give one warning a minute", async (t) => {
   const { world, warnings, ask } = await start();
   await ask(async ({ tasks }) => {
     await tasks.configure("bad", { attemptsMax: 1, deadLetters: null });
@@ -160,6 +161,7 @@ test("a repeated flow returns its own ids or an error, also after it has ended",
     begin(({ tasks }) => tasks.addFlow(album("race", "x", "x")), "n2"),
   ];
   await world.runFor(1_000);
+  race.sort((a, b) => Number("error" in a) - Number("error" in b));
   t.like(race, [{ error: undefined }, { error: { ...conflict, mayCommit: false } }]);
 });
 

@@ -45,11 +45,11 @@ for (const [how, options] of Object.entries({
   "assigned workers": { assign: leastLoaded },
 })) {
   test(`${how}: limits hold over all processes`, async (t) => {
-    const { world, ask, sleep } = await start(options, 2);
+    const { world, ids, ask, sleep } = await start(options, 2);
     let [running, most] = [0, 0];
     const starts = [];
     await ask(({ tasks }) => tasks.configure("job", { concurrencyMax: 2, rateMax: 3 }));
-    for (const id of world.ids)
+    for (const id of ids)
       await ask(({ host, tasks }) => {
         const handler = async () => {
           starts.push(world.now);

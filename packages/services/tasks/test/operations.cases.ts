@@ -3,13 +3,16 @@ import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createTasks, leastLoaded } from "../src/index.ts";
+import { startAround, throughClients } from "./through-clients.ts";
 
 /** Runs a program in virtual time, and returns its result. `other` has the tasks of a second process. */
 async function run(program, options = {}) {
+  const hasGateway = throughClients.isOn && !options.assign;
   const world = new World({
     seed: "operations",
-    nodes: 2,
+    nodes: hasGateway ? 3 : 2,
     start: async (host) => {
+      if (hasGateway) return startAround("n3", host);
       const queues = await createQueues(host, { log: createRaft, voters: ["n1"], votes: host.id === "n1" });
       return { host, queues, tasks: createTasks(host, queues, options) };
     },

@@ -48,4 +48,20 @@ export const planted = [
     replace: "    return ((this as any).first ??= this.#queues.log.status().leader);",
     test: "test/nodes.simulation.test.ts",
   },
+  {
+    name: "checkpoint-ignored",
+    what: "a new leader repeats the runs of stored schedules",
+    file: "src/schedules/scheduler.ts",
+    find: "checkpoint && id <= checkpoint.upTo ?",
+    replace: "checkpoint && id < 0 ?",
+    test: "test/clients.simulation.test.ts",
+  },
+  {
+    name: "two-versions-for-ever",
+    what: "a changed schedule without an id leaves the earlier version firing",
+    file: "src/schedules/stored-schedules.ts",
+    find: "if (!isNeeded(other)) retired.add(this.all.get(other)!);",
+    replace: "void other;",
+    test: "test/clients.simulation.test.ts",
+  },
 ];

@@ -3,6 +3,7 @@ import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { OutsideLog } from "../../../testing/simulation/test/services.ts";
 import { createTasks } from "../src/index.ts";
+import { startAround, throughClients } from "./through-clients.ts";
 
 // The simulator reads a stack trace each time that croner creates a date.
 Error.stackTraceLimit = 4;
@@ -13,11 +14,13 @@ Error.stackTraceLimit = 4;
  */
 export async function start(options = {}, nodes = 1, without = undefined) {
   const [warnings, outside] = [[], new OutsideLog()];
+  const gateway = throughClients.isOn && !options.assign ? `n${nodes + 1}` : undefined;
   const world = new World({
     seed: "alone",
-    nodes,
+    nodes: gateway ? nodes + 1 : nodes,
     start: async (host) => {
       Object.assign(host, { warn: (text) => warnings.push(text) });
+      if (gateway) return startAround(gateway, host);
       const votes = host.id === "n1";
       const log = nodes === 1 ? outside.on(host) : createRaft;
       const queues = await createQueues(host, { log, voters: ["n1"], votes, leaseMs: 3_000 });
@@ -46,5 +49,5 @@ export async function start(options = {}, nodes = 1, without = undefined) {
     return ending.value;
   };
   const sleep = (host, ms) => new Promise((resolve) => host.clock.wake(host.clock.now() + ms, resolve));
-  return { world, warnings, begin, ask, sleep };
+  return { world, ids: world.ids.slice(0, nodes), warnings, begin, ask, sleep };
 }
