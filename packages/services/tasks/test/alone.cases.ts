@@ -179,7 +179,7 @@ testOnNodes("closing waits for running tasks, which may still add others, and le
 test("a schedule of several declarations adds each task once", async (t) => {
   const { world, ask } = await start();
   const schedules = await ask(({ tasks }) => [1, 2, 3].map(() => tasks.every("tick", "*/2 * * * * *", 7)));
-  await world.runFor(10_000);
+  await world.runFor(10_500);
   const peek = () => ask(async ({ queues }) => (await queues.open("tick")).peek());
   const added = await peek();
   t.is(added.length, 5);

@@ -1,6 +1,7 @@
 import test from "ava";
 import { fingerprintOf } from "../src/schedules/identity.ts";
 import { start } from "./small-world.ts";
+import { throughClients } from "./through-clients.ts";
 
 const minute = 60_000;
 const utc = { timeZone: "UTC" };
@@ -16,6 +17,8 @@ async function startIdle(nodes = 1) {
   /** All processes are down for this time. Only the wall clock moves, which is quicker. */
   const restartAfter = async (ms) => {
     world.crash("n1");
+    // A client returns with a new id, so its earlier workers get tasks until their lease ends.
+    if (throughClients.isOn) await world.runFor(4_000);
     world.jump("n1", ms);
     world.start("n1");
     await world.until(() => world.node("n1") !== undefined, 10_000);

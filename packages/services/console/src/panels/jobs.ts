@@ -120,17 +120,32 @@ export function jobsPanels(reader: QueueReader): readonly Panel[] {
   return stages.map((stage) => stagePanel(reader, stage));
 }
 
+type Schedule = ReturnType<Awaited<ReturnType<ConsoleCluster["tasks"]>>["schedules"]>[number];
+
+async function schedulesOf(
+  cluster: ConsoleCluster,
+  signal: AbortSignal,
+): Promise<(Schedule & { readonly keeper: string })[]> {
+  const tasks = await cluster.tasks({ signal });
+  // Without a majority, the process's own schedules are still known.
+  const stored = await tasks.storedSchedules?.({ signal, timeoutMs: 3_000 }).catch(() => []);
+  return [
+    ...tasks.schedules().map((schedule) => ({ ...schedule, keeper: "this process" })),
+    ...(stored ?? []).map((schedule) => ({ ...schedule, keeper: `the cluster, as ${schedule.id}` })),
+  ];
+}
+
 export function schedulesPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Schedules",
     section: "Jobs",
-    columns: ["job", "pattern", "time zone", "next run", "input"],
+    columns: ["job", "pattern", "time zone", "next run", "input", "kept by"],
     rows: ({ signal, pageOf }) =>
       pageFrom(cluster, "queues", async () => ({
         ...pageOf(
-          (await cluster.tasks({ signal })).schedules().entries(),
+          (await schedulesOf(cluster, signal)).entries(),
           ([i, { name }]) => `${name} ${i}`,
-          ([i, { name, pattern, timeZone, nextRun, input }]) => ({
+          ([i, { name, pattern, timeZone, nextRun, input, keeper }]) => ({
             id: String(i),
             cells: [
               { text: name, link: { panel: "Waiting jobs", within: name } },
@@ -138,12 +153,13 @@ export function schedulesPanel(cluster: ConsoleCluster): Panel {
               timeZone ?? "that of the process",
               nextRun === undefined ? "never" : timeOf(nextRun),
               previewOf(input),
+              keeper,
             ],
             details: detailsOf(input),
           }),
         ),
-        summary: `A schedule belongs to the process that calls tasks.every. These are the schedules of ${cluster.host.id}.`,
-        empty: "This process has no schedules.",
+        summary: `These are the stored schedules, and those that end with the process of ${cluster.host.id}.`,
+        empty: "No schedule is stored, and this process has none.",
       })),
   };
 }

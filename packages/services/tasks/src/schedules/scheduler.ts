@@ -198,8 +198,7 @@ export class Scheduler implements Disposable {
         await Promise.all([this.#writeCheckpoint(time), this.#stored.deleteOutdated(time)]);
       await this.#stored.renewRetired((stored) => this.#isDeclared(stored), time);
     } catch {
-      // There is no majority, or a member runs an earlier release.
-      this.#hasAdvanced = true;
+      // There is no majority, or a member runs an earlier release. The next look tries again.
     }
     this.#isTidying = false;
   }
@@ -212,7 +211,12 @@ export class Scheduler implements Disposable {
     let at = Math.floor(clock.wall());
     for (const { stored, runs } of this.#firing.values())
       if (stored.body.declaration.catchUp === "none") at = Math.min(at, runs.doneUntil);
-    await this.#stored.put([{ kind: "checkpoint", at, upTo: this.#stored.lastId, node }], time);
+    try {
+      await this.#stored.put([{ kind: "checkpoint", at, upTo: this.#stored.lastId, node }], time);
+    } catch (error) {
+      this.#hasAdvanced = true;
+      throw error;
+    }
   }
 
   /** The caller must check that the process may add the names that it changes or removes. Default: this node's process. */
