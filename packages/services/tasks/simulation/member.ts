@@ -2,8 +2,8 @@ import type { Host, NodeId } from "@coterie/host";
 import { type Consumer, createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
+import type { Policy, Task, Tasks } from "../src/index.ts";
 import * as policies from "../src/index.ts";
-import { type Policy, type Task, type Tasks } from "../src/index.ts";
 import { nodeTasks } from "../src/remote.ts";
 import { connect, serve } from "./clients.ts";
 
@@ -53,7 +53,11 @@ const made: Readonly<Record<string, () => Policy>> = {
   twoChoices: policies.twoChoices,
 };
 
-async function open(host: Host, nodes: readonly NodeId[], { policy, others }: Settings): Promise<Pick<Member, "queues" | "tasks">> {
+async function open(
+  host: Host,
+  nodes: readonly NodeId[],
+  { policy, others }: Settings,
+): Promise<Pick<Member, "queues" | "tasks">> {
   const voters = nodes.slice(0, votersMax);
   const votes = voters.includes(host.id);
   if (others === "clients" && !votes) return connect(host, voters, { cutEveryMs: 3_700 });
@@ -110,7 +114,12 @@ export async function restartWorker(member: Member): Promise<void> {
 
 /** Runs to its end even if its signal is aborted, as most handlers do. */
 async function perform(member: Member, task: Task<Job>): Promise<string> {
-  const { host: { clock }, running, done, ticks } = member;
+  const {
+    host: { clock },
+    running,
+    done,
+    ticks,
+  } = member;
   const { id, attempt, signal, input, scheduledAt, progress } = task;
   const text = input.isLarge ? large : "as it was told to";
   if (scheduledAt) ticks.push([scheduledAt.getTime(), id]);

@@ -4,6 +4,7 @@ export type { Task } from "./attempts.ts";
 export { type Act, type Balancer, createBalancer } from "./balancer.ts";
 export { TaskCancelledError, TaskFailedError } from "./errors.ts";
 export type { AddedTask, ChildResult, NewTask } from "./flows.ts";
+export { createTasks } from "./node-tasks.ts";
 export type {
   BalancerOptions,
   ScheduleOptions,
@@ -21,9 +22,8 @@ export type {
   TasksPage,
 } from "./stored-tasks.ts";
 export type { AddAllOptions } from "./task-producer.ts";
-export {
-  createTasks,
-  type RunOptions,
-  type StoredSchedulesOptions,
-  type Tasks,
+export type {
+  RunOptions,
+  StoredSchedulesOptions,
+  Tasks,
 } from "./tasks.ts";

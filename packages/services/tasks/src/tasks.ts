@@ -1,18 +1,8 @@
-import { chooseOptions, type Host, type NoFaults, type Storable, type Wait } from "@coterie/host";
-import type { Consumer, PutOptions, QueueOptions, Queues } from "@coterie/queue";
-import { Assigner } from "./assigner.ts";
+import type { NoFaults, Storable, Wait } from "@coterie/host";
+import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
 import type { TaskHandler } from "./attempts.ts";
 import type { AddedTask, NewTask } from "./flows.ts";
-import {
-  checkParts,
-  type ScheduleOptions,
-  type TasksOptions,
-  tasksTable,
-  type WorkOptions,
-} from "./options.ts";
-import { QueuedTasks } from "./queued-tasks.ts";
-import { ReplyQueue } from "./reply-queues.ts";
-import type { Scheduler } from "./schedules/scheduler.ts";
+import type { ScheduleOptions, WorkOptions } from "./options.ts";
 import type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
 import type { ListTasksOptions, TaskCounts, TaskInfo, TaskReadOptions, TasksPage } from "./stored-tasks.ts";
 import type { AddAllOptions } from "./task-producer.ts";
@@ -118,25 +108,4 @@ export interface Tasks extends AsyncDisposable {
    * `add` and `run` work until `close`. The result of `createTasks` always has this method.
    */
   drain?(wait?: Wait): Promise<void>;
-}
-
-/** Creates tasks on the queues of this host. Tasks with the same name share a queue with that name. Throws `OptionError`. */
-export function createTasks(host: Host, queues: Queues, options: TasksOptions = {}): Tasks {
-  return nodeTasks(host, queues, options);
-}
-
-/** Like `createTasks`. With the node's scheduler, the tasks can also store schedules. */
-export function nodeTasks(
-  host: Host,
-  queues: Queues,
-  options: TasksOptions = {},
-  scheduler?: Scheduler,
-): Tasks {
-  const { assign } = chooseOptions("createTasks", options, tasksTable);
-  checkParts(host, queues);
-  return new QueuedTasks(host, queues, {
-    replies: new ReplyQueue(host, queues),
-    assigner: assign && new Assigner(host, queues, assign),
-    storing: scheduler && { store: scheduler.storeFor(), isDefault: false },
-  });
 }

@@ -4,42 +4,45 @@ import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";
 import { start } from "./small-world.ts";
 import { testOnNodes } from "./through-clients.ts";
 
-testOnNodes("a task gets its input and attempt, and its caller the latest progress and the output", async (t) => {
-  const { world, ask, sleep } = await start();
-  const seen = [];
-  const heard = [];
-  await ask(async ({ host, tasks }) => {
-    const handler = async ({ input, id, attempt, signal, progress }) => {
-      seen.push([input, typeof id, attempt, signal.aborted]);
-      for (let i = 1; i <= 50; i++) progress(i);
-      await sleep(host, 500);
-      progress("later");
-      await sleep(host, 500);
-      if (attempt === 1) throw new Error("once");
-      return { input };
-    };
-    await tasks.work("job", handler, { concurrency: 2, onError: () => {} });
-  });
-  const output = ask(({ tasks }) => tasks.run("job", 5, { onProgress: (share) => heard.push(share) }));
-  t.deepEqual(await output, { input: 5 });
-  t.deepEqual(seen, [
-    [5, "number", 1, false],
-    [5, "number", 2, false],
-  ]);
-  // Reports that are made while another one is under way are combined.
-  t.deepEqual(heard, [50, "later", 50, "later"]);
-  await ask(async ({ host, queues }) => {
-    const replies = await queues.open("replies.n1");
-    await replies.put({ epoch: host.epoch, call: 1, progress: "too late" });
-    await sleep(host, 100);
-    t.is((await replies.counts()).ready, 0);
-    const { settings } = await queues.log.read({ type: "queue", queue: "replies.n1" });
-    // A process that has ended never consumes its replies.
-    t.like(settings, { ttlMs: 3_600_000, deadLetters: null });
-  });
-  t.is(heard.length, 4);
-  t.deepEqual(world.failures, []);
-});
+testOnNodes(
+  "a task gets its input and attempt, and its caller the latest progress and the output",
+  async (t) => {
+    const { world, ask, sleep } = await start();
+    const seen = [];
+    const heard = [];
+    await ask(async ({ host, tasks }) => {
+      const handler = async ({ input, id, attempt, signal, progress }) => {
+        seen.push([input, typeof id, attempt, signal.aborted]);
+        for (let i = 1; i <= 50; i++) progress(i);
+        await sleep(host, 500);
+        progress("later");
+        await sleep(host, 500);
+        if (attempt === 1) throw new Error("once");
+        return { input };
+      };
+      await tasks.work("job", handler, { concurrency: 2, onError: () => {} });
+    });
+    const output = ask(({ tasks }) => tasks.run("job", 5, { onProgress: (share) => heard.push(share) }));
+    t.deepEqual(await output, { input: 5 });
+    t.deepEqual(seen, [
+      [5, "number", 1, false],
+      [5, "number", 2, false],
+    ]);
+    // Reports that are made while another one is under way are combined.
+    t.deepEqual(heard, [50, "later", 50, "later"]);
+    await ask(async ({ host, queues }) => {
+      const replies = await queues.open("replies.n1");
+      await replies.put({ epoch: host.epoch, call: 1, progress: "too late" });
+      await sleep(host, 100);
+      t.is((await replies.counts()).ready, 0);
+      const { settings } = await queues.log.read({ type: "queue", queue: "replies.n1" });
+      // A process that has ended never consumes its replies.
+      t.like(settings, { ttlMs: 3_600_000, deadLetters: null });
+    });
+    t.is(heard.length, 4);
+    t.deepEqual(world.failures, []);
+  },
+);
 
 test("a caller learns that a task has failed for good, or was deleted", async (t) => {
   const { world, begin, ask } = await start();
@@ -126,55 +129,64 @@ test("a task whose output cannot be sent is done once, and its caller gets an er
   t.is(count, outputs.length);
 });
 
-testOnNodes("closing waits for running tasks, which may still add others, and leaves no schedule behind", async (t) => {
-  const { world, begin, ask, sleep } = await start();
-  const order = [];
-  const unanswered = begin(({ tasks }) => tasks.run("idle", 1));
-  const closing = await ask(async ({ host, queues, tasks }) => {
-    const old = await tasks.work("job", () => order.push("by the old worker"));
-    await old[Symbol.asyncDispose]();
-    const worker = await tasks.work("job", async ({ input }) => {
-      await sleep(host, 1_000);
-      if (input === "first") await tasks.add("job", "next");
-      order.push(input);
+testOnNodes(
+  "closing waits for running tasks, which may still add others, and leaves no schedule behind",
+  async (t) => {
+    const { world, begin, ask, sleep } = await start();
+    const order = [];
+    const unanswered = begin(({ tasks }) => tasks.run("idle", 1));
+    const closing = await ask(async ({ host, queues, tasks }) => {
+      const old = await tasks.work("job", () => order.push("by the old worker"));
+      await old[Symbol.asyncDispose]();
+      const worker = await tasks.work("job", async ({ input }) => {
+        await sleep(host, 1_000);
+        if (input === "first") await tasks.add("job", "next");
+        order.push(input);
+      });
+      tasks.every("tick", "* * * * * *", 1);
+      tasks.every("never", "* * * * * *", 1)[Symbol.dispose]();
+      await sleep(host, 1_100);
+      await tasks.add("job", "first", { id: "first" });
+      await tasks.add("job", "first", { id: "first" });
+      await sleep(host, 500);
+      t.is(worker.running, 1);
+      return begin(async () => {
+        await tasks[Symbol.asyncDispose]();
+        order.push("closed");
+        await t.throwsAsync(tasks.add("job", 1), { name: "StoppedError" });
+        t.deepEqual((await queues.names()).sort(), [
+          "coterie.schedules",
+          "idle",
+          "job",
+          "replies.n1",
+          "tick",
+        ]);
+      });
     });
-    tasks.every("tick", "* * * * * *", 1);
-    tasks.every("never", "* * * * * *", 1)[Symbol.dispose]();
-    await sleep(host, 1_100);
-    await tasks.add("job", "first", { id: "first" });
-    await tasks.add("job", "first", { id: "first" });
-    await sleep(host, 500);
-    t.is(worker.running, 1);
-    return begin(async () => {
-      await tasks[Symbol.asyncDispose]();
-      order.push("closed");
-      await t.throwsAsync(tasks.add("job", 1), { name: "StoppedError" });
-      t.deepEqual((await queues.names()).sort(), ["coterie.schedules", "idle", "job", "replies.n1", "tick"]);
+    await world.runFor(300);
+    await t.throwsAsync(
+      ask(({ tasks }) => tasks.work("job", () => 1)),
+      { name: "StoppedError" },
+    );
+    await t.throwsAsync(
+      ask(({ tasks }) => tasks.every("tick", "* * * * * *", 1)),
+      { name: "StoppedError" },
+    );
+    await world.until(() => closing.isOver, 5_000);
+    t.falsy(closing.error);
+    t.like(unanswered.error, { name: "StoppedError", mayCommit: true });
+    t.deepEqual(order, ["first", "closed"]);
+    const counts = () => ask(async ({ queues }) => (await queues.open("tick")).counts());
+    const { put } = await counts();
+    await world.runFor(5_000);
+    t.is((await counts()).put, put);
+    t.like(await ask(async ({ queues }) => (await queues.open("job")).counts()), {
+      put: 2,
+      acknowledged: 1,
+      ready: 1,
     });
-  });
-  await world.runFor(300);
-  await t.throwsAsync(
-    ask(({ tasks }) => tasks.work("job", () => 1)),
-    { name: "StoppedError" },
-  );
-  await t.throwsAsync(
-    ask(({ tasks }) => tasks.every("tick", "* * * * * *", 1)),
-    { name: "StoppedError" },
-  );
-  await world.until(() => closing.isOver, 5_000);
-  t.falsy(closing.error);
-  t.like(unanswered.error, { name: "StoppedError", mayCommit: true });
-  t.deepEqual(order, ["first", "closed"]);
-  const counts = () => ask(async ({ queues }) => (await queues.open("tick")).counts());
-  const { put } = await counts();
-  await world.runFor(5_000);
-  t.is((await counts()).put, put);
-  t.like(await ask(async ({ queues }) => (await queues.open("job")).counts()), {
-    put: 2,
-    acknowledged: 1,
-    ready: 1,
-  });
-});
+  },
+);
 
 test("a schedule of several declarations adds each task once", async (t) => {
   const { world, ask } = await start();
@@ -240,17 +252,23 @@ test("the controller gives tasks to workers on other nodes, and to none that was
   t.deepEqual(warnings, []);
 });
 
-testOnNodes("without a controller on the leader, workers take tasks after ten seconds, and operators are warned", async (t) => {
-  const { world, warnings, ask } = await start({ n1: {}, n2: { assign: leastLoaded } }, 2);
-  const done = [];
-  await ask(({ tasks }) => tasks.work("job", ({ input }) => void done.push(input), { concurrency: 2 }), "n2");
-  for (const input of [1, 2, 3]) await ask(({ tasks }) => tasks.add("job", input));
-  await world.runFor(8_000);
-  t.deepEqual(done, []);
-  await world.until(() => done.length === 3, 10_000);
-  t.deepEqual(done.sort(), [1, 2, 3]);
-  t.is(warnings.filter((text) => text.startsWith("No process assigns tasks")).length, 1);
-});
+testOnNodes(
+  "without a controller on the leader, workers take tasks after ten seconds, and operators are warned",
+  async (t) => {
+    const { world, warnings, ask } = await start({ n1: {}, n2: { assign: leastLoaded } }, 2);
+    const done = [];
+    await ask(
+      ({ tasks }) => tasks.work("job", ({ input }) => void done.push(input), { concurrency: 2 }),
+      "n2",
+    );
+    for (const input of [1, 2, 3]) await ask(({ tasks }) => tasks.add("job", input));
+    await world.runFor(8_000);
+    t.deepEqual(done, []);
+    await world.until(() => done.length === 3, 10_000);
+    t.deepEqual(done.sort(), [1, 2, 3]);
+    t.is(warnings.filter((text) => text.startsWith("No process assigns tasks")).length, 1);
+  },
+);
 
 test("the failing handler of an assigned worker is reported, and its task retried", async (t) => {
   const { ask } = await start({ assign: leastLoaded });
@@ -281,18 +299,21 @@ test("a function that creates no policy is refused when the first worker starts"
   );
 });
 
-testOnNodes("a caller in the worker's process gets a copy of a small output without a stored reply", async (t) => {
-  const { ask } = await start();
-  const outputs = { small: { bytes: new Uint8Array([1]) }, large: "x".repeat(20_000) };
-  await ask(({ tasks }) => tasks.work("job", ({ input }) => outputs[input]));
-  const stored = async () => (await ask(({ queues }) => queues.existing("replies.n1").counts())).put;
-  const small = await ask(({ tasks }) => tasks.run("job", "small"));
-  t.deepEqual(small, outputs.small);
-  t.not(small.bytes, outputs.small.bytes);
-  t.is(await stored(), 0);
-  t.is(await ask(({ tasks }) => tasks.run("job", "large")), outputs.large);
-  t.is(await stored(), 1);
-});
+testOnNodes(
+  "a caller in the worker's process gets a copy of a small output without a stored reply",
+  async (t) => {
+    const { ask } = await start();
+    const outputs = { small: { bytes: new Uint8Array([1]) }, large: "x".repeat(20_000) };
+    await ask(({ tasks }) => tasks.work("job", ({ input }) => outputs[input]));
+    const stored = async () => (await ask(({ queues }) => queues.existing("replies.n1").counts())).put;
+    const small = await ask(({ tasks }) => tasks.run("job", "small"));
+    t.deepEqual(small, outputs.small);
+    t.not(small.bytes, outputs.small.bytes);
+    t.is(await stored(), 0);
+    t.is(await ask(({ tasks }) => tasks.run("job", "large")), outputs.large);
+    t.is(await stored(), 1);
+  },
+);
 
 test("after createTasks is called again, a call does not get the output of an earlier call", async (t) => {
   const { ask, sleep } = await start();

@@ -130,7 +130,10 @@ test("a handler that returns early because its task was lost gives the caller no
   );
   const output = begin(({ tasks }) => tasks.run("job", null));
   await world.runFor(1_000);
-  const heal = world.partition(["n2"], world.ids.filter((id) => id !== "n2"));
+  const heal = world.partition(
+    ["n2"],
+    world.ids.filter((id) => id !== "n2"),
+  );
   await world.runFor(4_000);
   heal();
   await world.until(() => output.isOver, 30_000);
@@ -171,29 +174,32 @@ for (const [isForEver, expected] of [
   [false, /^output$/],
   [true, /is done, but its output could not be sent: busy/],
 ])
-  test(`while the log is busy ${isForEver ? "for good" : "for a while"}, an output is retried and its task done once`, async (t) => {
-    const { world, ask, begin } = await start();
-    const errors = [
-      new BusyError("busy"),
-      new TimeoutError("slow"),
-      Object.assign(new Error("?"), { mayCommit: true }),
-    ];
-    let [tries, count] = [0, 0];
-    await ask(async ({ queues, tasks }) => {
-      const open = queues.open.bind(queues);
-      queues.open = async (...given) => {
-        const queue = await open(...given);
-        const put = queue.put.bind(queue);
-        const fails = (body) => "output" in body && (isForEver || tries < errors.length);
-        queue.put = (body, options) =>
-          fails(body) ? Promise.reject(errors[tries++] ?? errors[0]) : put(body, options);
-        return queue;
-      };
-      await tasks.work("job", () => ++count && "output");
-    });
-    // With `onProgress`, the output goes through the queue even within one process.
-    const ending = begin(({ tasks }) => tasks.run("job", 1, { onProgress() {} }));
-    await world.until(() => ending.isOver, 62_000);
-    t.regex(ending.value ?? ending.error.message, expected);
-    t.is(count, 1);
-  });
+  testOnNodes(
+    `while the log is busy ${isForEver ? "for good" : "for a while"}, an output is retried and its task done once`,
+    async (t) => {
+      const { world, ask, begin } = await start();
+      const errors = [
+        new BusyError("busy"),
+        new TimeoutError("slow"),
+        Object.assign(new Error("?"), { mayCommit: true }),
+      ];
+      let [tries, count] = [0, 0];
+      await ask(async ({ queues, tasks }) => {
+        const open = queues.open.bind(queues);
+        queues.open = async (...given) => {
+          const queue = await open(...given);
+          const put = queue.put.bind(queue);
+          const fails = (body) => "output" in body && (isForEver || tries < errors.length);
+          queue.put = (body, options) =>
+            fails(body) ? Promise.reject(errors[tries++] ?? errors[0]) : put(body, options);
+          return queue;
+        };
+        await tasks.work("job", () => ++count && "output");
+      });
+      // With `onProgress`, the output goes through the queue even within one process.
+      const ending = begin(({ tasks }) => tasks.run("job", 1, { onProgress() {} }));
+      await world.until(() => ending.isOver, 62_000);
+      t.regex(ending.value ?? ending.error.message, expected);
+      t.is(count, 1);
+    },
+  );

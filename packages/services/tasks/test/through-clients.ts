@@ -11,7 +11,8 @@ export const testOnNodes = (title, act) => throughClients.isOn || test(title, ac
 
 /** Starts the gateway, or one of its clients. They fire their own schedules, as the processes that share a folder do. */
 export async function startAround(gateway, host) {
-  if (host.id !== gateway) return { host, ...connect(host, [gateway], { cutEveryMs: 700, storesSchedules: false }) };
+  if (host.id !== gateway)
+    return { host, ...connect(host, [gateway], { cutEveryMs: 700, storesSchedules: false }) };
   const queues = await createQueues(host, { log: createRaft, voters: [gateway] });
   serve(host, queues);
   return { host, queues };

@@ -127,8 +127,7 @@ async function schedulesOf(
   signal: AbortSignal,
 ): Promise<(Schedule & { readonly keeper: string })[]> {
   const tasks = await cluster.tasks({ signal });
-  // Without a majority, the process's own schedules are still known.
-  const stored = await tasks.storedSchedules?.({ signal, timeoutMs: 3_000 }).catch(() => []);
+  const stored = await tasks.storedSchedules?.({ signal });
   return [
     ...tasks.schedules().map((schedule) => ({ ...schedule, keeper: "this process" })),
     ...(stored ?? []).map((schedule) => ({ ...schedule, keeper: `the cluster, as ${schedule.id}` })),

@@ -1,0 +1,29 @@
+import { chooseOptions, type Host } from "@coterie/host";
+import type { Queues } from "@coterie/queue";
+import { Assigner } from "./assigner.ts";
+import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
+import { QueuedTasks } from "./queued-tasks.ts";
+import { ReplyQueue } from "./reply-queues.ts";
+import type { Scheduler } from "./schedules/scheduler.ts";
+import type { Tasks } from "./tasks.ts";
+
+/** Creates tasks on the queues of this host. Tasks with the same name share a queue with that name. Throws `OptionError`. */
+export function createTasks(host: Host, queues: Queues, options: TasksOptions = {}): Tasks {
+  return nodeTasks(host, queues, options);
+}
+
+/** Like `createTasks`. With the node's scheduler, the tasks can also store schedules. */
+export function nodeTasks(
+  host: Host,
+  queues: Queues,
+  options: TasksOptions = {},
+  scheduler?: Scheduler,
+): Tasks {
+  const { assign } = chooseOptions("createTasks", options, tasksTable);
+  checkParts(host, queues);
+  return new QueuedTasks(host, queues, {
+    replies: new ReplyQueue(host, queues),
+    assigner: assign && new Assigner(host, queues, assign),
+    storing: scheduler && { store: scheduler.storeFor(), isDefault: false },
+  });
+}
