@@ -9,9 +9,7 @@ import { shareClass } from "./core/copies.ts";
 export class ObjectOptionError extends OptionError {
   override readonly code = "OBJECTS_OPTION";
   override readonly name = "ObjectOptionError";
-  static {
-    shareClass(ObjectOptionError, "ObjectOptionError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(ObjectOptionError, "ObjectOptionError");
 }
 
 /**
@@ -24,9 +22,10 @@ export class UnknownMethodError extends Error {
   readonly code = "OBJECTS_UNKNOWN_METHOD";
   override readonly name = "UnknownMethodError";
   readonly mayCommit = false;
-  static {
-    shareClass(UnknownMethodError, "UnknownMethodError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    UnknownMethodError,
+    "UnknownMethodError",
+  );
 }
 
 /**
@@ -39,9 +38,7 @@ export class ObjectValueError extends Error {
   readonly code = "OBJECTS_VALUE";
   override readonly name = "ObjectValueError";
   readonly mayCommit = false;
-  static {
-    shareClass(ObjectValueError, "ObjectValueError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(ObjectValueError, "ObjectValueError");
 }
 
 /**
@@ -54,9 +51,7 @@ export class ObjectLimitError extends Error {
   readonly code = "OBJECTS_LIMIT";
   override readonly name = "ObjectLimitError";
   readonly mayCommit = false;
-  static {
-    shareClass(ObjectLimitError, "ObjectLimitError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(ObjectLimitError, "ObjectLimitError");
 }
 
 /**
@@ -68,9 +63,7 @@ export class CallCycleError extends Error {
   readonly code = "OBJECTS_CALL_CYCLE";
   override readonly name = "CallCycleError";
   readonly mayCommit = false;
-  static {
-    shareClass(CallCycleError, "CallCycleError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(CallCycleError, "CallCycleError");
 }
 
 /**
@@ -82,9 +75,10 @@ export class ObjectVersionError extends Error {
   readonly code = "OBJECTS_VERSION";
   override readonly name = "ObjectVersionError";
   readonly mayCommit = false;
-  static {
-    shareClass(ObjectVersionError, "ObjectVersionError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    ObjectVersionError,
+    "ObjectVersionError",
+  );
 }
 
 /**
@@ -96,9 +90,10 @@ export class OutcomeUnknownError extends Error {
   readonly code = "OBJECTS_OUTCOME_UNKNOWN";
   override readonly name = "OutcomeUnknownError";
   readonly mayCommit = true;
-  static {
-    shareClass(OutcomeUnknownError, "OutcomeUnknownError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    OutcomeUnknownError,
+    "OutcomeUnknownError",
+  );
 }
 
 /**
@@ -117,9 +112,10 @@ export class BroadcastsLostError extends Error {
       `The broadcasts after number ${after} are not stored. Read the object again, and subscribe after its current sequence.`,
     );
   }
-  static {
-    shareClass(BroadcastsLostError, "BroadcastsLostError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    BroadcastsLostError,
+    "BroadcastsLostError",
+  );
 }
 
 /**
@@ -136,7 +132,5 @@ export class MethodError extends Error {
     this.name = name;
     this.code = code;
   }
-  static {
-    shareClass(MethodError, "MethodError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(MethodError, "MethodError");
 }

@@ -21,6 +21,7 @@ function scene(options = {}) {
   const registry = { revision: 3, knows: () => true };
   const parts = {
     ...{ host: { clock }, store, stopped: stop.signal, session: "own", counters: new Counters(), warn() {} },
+    wiring: { demand() {} },
     types: new Map([["box", { version: 1 }]]),
     options: { timeoutMs: 30_000, queueMax: 9, callsMax: 9, leaseMs: 3_000, ...options },
   };

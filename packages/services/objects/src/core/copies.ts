@@ -1,8 +1,8 @@
 // A process may have two copies of this package, because @coterie/client contains one. The definitions may then come from one
 // copy, and the code that runs them from the other.
 
-/** Makes `instanceof` accept the errors of this class from all copies. */
-export function shareClass(Class: abstract new (...args: never[]) => Error, name: string): void {
+/** Makes `instanceof` accept the errors of this class from all copies. Assign the result to a static field, so that a bundler can drop an unused class. */
+export function shareClass(Class: abstract new (...args: never[]) => Error, name: string): symbol {
   const mark = Symbol.for(`coterie.objects.${name}`);
   Object.defineProperty(Class.prototype, mark, { value: true });
   Object.defineProperty(Class, Symbol.hasInstance, {
@@ -12,6 +12,7 @@ export function shareClass(Class: abstract new (...args: never[]) => Error, name
         : Function.prototype[Symbol.hasInstance].call(this, value);
     },
   });
+  return mark;
 }
 
 /** Recognizes an error of another package, which may have several copies too. */

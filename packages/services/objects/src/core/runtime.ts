@@ -6,9 +6,7 @@ import type { Counters } from "./counters.ts";
 
 /** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
 export class InterruptedError extends StoppedError {
-  static {
-    shareClass(InterruptedError, "InterruptedError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(InterruptedError, "InterruptedError");
 }
 
 /** What the node offers a run during one call. */

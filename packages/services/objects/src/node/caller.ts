@@ -38,7 +38,7 @@ interface Call
   /** From this time on, the process stores the call itself instead of waiting for a worker. Undefined if it cannot. */
   readonly standInAt: number | undefined;
   since: number;
-  /** How often the call has begun anew, because its `since` was too old. */
+  /** How often the call has begun again, because its `since` was too old. */
   restarts: number;
   startBy: number | undefined;
   version: number;
@@ -129,9 +129,11 @@ export class Caller {
     options: CallOptions = {},
     origin?: Origin,
   ): Promise<unknown> {
-    const { host, stopped, counters, options: settings } = this.#parts;
+    const { host, types, wiring, stopped, counters, options: settings } = this.#parts;
     const version = this.#versionFor(type, name, method);
     checkCall(method, args, options);
+    const isWorkflow = types.get(type)?.workflow !== undefined;
+    wiring.demand(isWorkflow && isReading(method) ? "read" : "write", type);
     const values = [
       encode(options.caller, "The caller"),
       ...Array.from(args, (arg) => encode(arg, "An argument")),
@@ -155,8 +157,7 @@ export class Caller {
       );
     const timeoutMs = Math.min(options.timeoutMs ?? settings.timeoutMs, timeoutMsMax);
     const number = ++this.#numbers;
-    const mayStandIn =
-      settings.runs === false && this.#parts.types.get(type)?.workflow && canStandIn(method, values);
+    const mayStandIn = settings.runs === false && isWorkflow && canStandIn(method, values);
     const call: Call = {
       number,
       type,
@@ -331,7 +332,7 @@ export class Caller {
 
   /**
    * A client does not hear of every revision, so a busy object may take its new call for one that it has forgotten. If no earlier
-   * attempt can have had an effect, the call may begin anew.
+   * attempt can have had an effect, the call may begin again.
    */
   #mayRestart({ isRetry, since, restarts }: Call, outcome: Outcome): boolean {
     if (isRetry || restarts >= restartsMax || !isFailure(outcome) || since >= this.#since) return false;

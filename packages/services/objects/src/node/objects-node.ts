@@ -39,7 +39,7 @@ import type { Parts } from "./parts.ts";
 import { Quarantine } from "./quarantine.ts";
 import { Registry } from "./registry.ts";
 import { Removals } from "./removals.ts";
-import { AnyWorkflow, isReading, standInAddress, standInOwnership, standInType } from "./stand-in.ts";
+import { AnyWorkflow, standInAddress, standInOwnership, standInType } from "./stand-in.ts";
 import { checkEveryMs, StrandedAlarms } from "./stranded.ts";
 import { stubOf } from "./stub.ts";
 import { Subscriptions } from "./subscriptions.ts";
@@ -252,16 +252,12 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     const { wiring, options: settings } = this.#parts;
     const call = (): Promise<unknown> => this.#caller.call(type, name, method, args, options);
     if (this.stopped.aborted || (settings.runs && !isClient(wiring.address))) return call();
-    return this.#whileCalling(type, method, call);
+    return this.#whileCalling(call);
   }
 
   /** Keeps the process running, and the list of nodes current. */
-  async #whileCalling(type: string, method: string, call: () => Promise<unknown>): Promise<unknown> {
+  async #whileCalling(call: () => Promise<unknown>): Promise<unknown> {
     const { wiring, options } = this.#parts;
-    wiring.demand(
-      isReading(method) && this.#parts.types.get(type)?.workflow ? "read" : "write",
-      String(type),
-    );
     const releases = [wiring.hold(), options.runs ? undefined : this.#registry.use()];
     try {
       return await call();

@@ -11,7 +11,7 @@ import type { Listing } from "./wiring.ts";
 const retryMs = 200;
 /** A node that joins waits at most this long for the other nodes to say which objects they hold. */
 const admissionMs = 2_000;
-/** With more members than this, nobody confirms a client, because every member would hear of every confirmation. */
+/** With more members than this, a client is not confirmed, because every member would hear of every confirmation. */
 const confirmingMax = 16;
 
 /** What the objects in a process ask the registry. */

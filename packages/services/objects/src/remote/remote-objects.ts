@@ -58,7 +58,7 @@ class ClientWiring implements Wiring, Roster {
     this.#opened = opened;
   }
 
-  /** These calls let the process exit. Whoever waits for their effect holds the link. */
+  /** These calls let the process exit. A caller that waits for their effect holds the link. */
   readonly #ask: Ask = async (method, argument, options) => {
     const all = { ...options, isBackground: true, errors: { StoreLimitError } };
     const reply = await this.#link.call<Reply<never>>(

@@ -18,9 +18,7 @@ export class StepFailedError extends Error {
     super(`Step "${step}" has failed: ${cause.message}`, { cause });
     this.step = step;
   }
-  static {
-    shareClass(StepFailedError, "StepFailedError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(StepFailedError, "StepFailedError");
 }
 
 /**
@@ -31,9 +29,7 @@ export class StepFailedError extends Error {
 export class NonRetryableError extends Error {
   override readonly name = "NonRetryableError";
   readonly code = "WORKFLOW_NON_RETRYABLE";
-  static {
-    shareClass(NonRetryableError, "NonRetryableError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(NonRetryableError, "NonRetryableError");
 }
 
 /**
@@ -44,9 +40,7 @@ export class NonRetryableError extends Error {
 export class EventTimeoutError extends Error {
   override readonly name = "EventTimeoutError";
   readonly code = "WORKFLOW_EVENT_TIMEOUT";
-  static {
-    shareClass(EventTimeoutError, "EventTimeoutError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(EventTimeoutError, "EventTimeoutError");
 }
 
 /**
@@ -57,9 +51,10 @@ export class EventTimeoutError extends Error {
 export class WorkflowCancelledError extends Error {
   override readonly name = "WorkflowCancelledError";
   readonly code = "WORKFLOW_CANCELLED";
-  static {
-    shareClass(WorkflowCancelledError, "WorkflowCancelledError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    WorkflowCancelledError,
+    "WorkflowCancelledError",
+  );
 }
 
 /**
@@ -71,9 +66,10 @@ export class WorkflowFailedError extends Error {
   override readonly name = "WorkflowFailedError";
   readonly code = "WORKFLOW_FAILED";
   declare readonly cause: ErrorInfo;
-  static {
-    shareClass(WorkflowFailedError, "WorkflowFailedError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    WorkflowFailedError,
+    "WorkflowFailedError",
+  );
 }
 
 /**
@@ -84,9 +80,10 @@ export class WorkflowFailedError extends Error {
 export class WorkflowNotFoundError extends Error {
   override readonly name = "WorkflowNotFoundError";
   readonly code = "WORKFLOW_NOT_FOUND";
-  static {
-    shareClass(WorkflowNotFoundError, "WorkflowNotFoundError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    WorkflowNotFoundError,
+    "WorkflowNotFoundError",
+  );
 }
 
 /**
@@ -97,9 +94,10 @@ export class WorkflowNotFoundError extends Error {
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";
   readonly code = "WORKFLOW_CHANGED";
-  static {
-    shareClass(WorkflowChangedError, "WorkflowChangedError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    WorkflowChangedError,
+    "WorkflowChangedError",
+  );
 }
 
 /**
@@ -110,9 +108,10 @@ export class WorkflowChangedError extends Error {
 export class WorkflowParkedError extends Error {
   override readonly name = "WorkflowParkedError";
   readonly code = "WORKFLOW_PARKED";
-  static {
-    shareClass(WorkflowParkedError, "WorkflowParkedError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    WorkflowParkedError,
+    "WorkflowParkedError",
+  );
 }
 
 /**
@@ -124,7 +123,8 @@ export class WorkflowParkedError extends Error {
 export class WorkflowUsageError extends Error {
   override readonly name = "WorkflowUsageError";
   readonly code = "WORKFLOW_USAGE";
-  static {
-    shareClass(WorkflowUsageError, "WorkflowUsageError");
-  }
+  protected static readonly mark: symbol = /* @__PURE__ */ shareClass(
+    WorkflowUsageError,
+    "WorkflowUsageError",
+  );
 }
