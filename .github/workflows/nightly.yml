@@ -49,3 +49,15 @@ jobs:
         with:
           node-version: 24
       - run: npm run nx -- contract @coterie/nodes --outputStyle=stream
+
+  frameworks:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm run nx -- frameworks @coterie/frameworks

@@ -22,6 +22,7 @@ const contents: readonly Item[] = [
       "shared-list-in-react collaborative-editor durable-objects transactions state-machine testing",
     ),
   ),
+  group("Frameworks and hosts", within("guides", "nestjs nextjs pm2 diskless-hosts")),
   group("Concepts", within("concepts", "quorums writes errors leases context glossary")),
   group(
     "Operations",
