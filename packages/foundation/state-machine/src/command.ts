@@ -36,8 +36,8 @@ export function encodeCommand(logged: LoggedCommand): Uint8Array {
       return bytes;
     }
     case "once": {
-      const bytes = new Uint8Array(onceHeaderBytes + logged.command.length);
-      const view = new DataView(bytes.buffer);
+      const bytes = allocate(onceHeaderBytes + logged.command.length);
+      const view = new DataView(bytes.buffer, bytes.byteOffset, onceHeaderBytes);
       bytes[0] = kinds.once;
       setCounter(view, 1, logged.session);
       setCounter(view, 9, logged.sequence);

@@ -35,12 +35,12 @@ export class ValueReader {
     return this.#bytes[this.#at];
   }
 
-  /** The length of the next value, if it is a text. */
-  protected get nextLength(): number {
+  /** The number after the next value's kind: the length of a text, or the number of an earlier object. */
+  protected get nextNumber(): number {
     const start = this.#at++;
-    const length = this.#count();
+    const number = this.#varint();
     this.#at = start;
-    return length;
+    return number;
   }
 
   read(): unknown {
@@ -222,7 +222,8 @@ export class ValueReader {
  */
 export class BoundedReader extends ValueReader {
   readonly #costMax: number;
-  readonly #objectCosts: Map<unknown, number> = new Map();
+  /** By the number of the object. It is 0 until the object is complete. */
+  readonly #objectCosts: number[] = [];
   #overhead = 0;
 
   constructor(bytes: Uint8Array, costMax: number) {
@@ -236,15 +237,19 @@ export class BoundedReader extends ValueReader {
 
   /** Throws `RangeError` as soon as the cost is too high. */
   override read(): unknown {
-    const [before, kind] = [this.cost, this.nextKind!];
-    this.#overhead += kind >= kinds.date && kind !== kinds.again ? costs.object : costs.value;
+    const before = this.cost;
+    const kind = this.nextKind!;
+    const isObject = kind >= kinds.date && kind !== kinds.again;
+    this.#overhead += isObject ? costs.object : costs.value;
+    if (kind === kinds.again) this.#overhead += this.#objectCosts[this.nextNumber] ?? 0;
     // Parsing a number takes more than linear time.
-    if (kind === kinds.bigint) this.#overhead += 100 * this.nextLength;
-    if (kind === kinds.units) this.#overhead += 8 * this.nextLength;
+    else if (kind === kinds.bigint) this.#overhead += 100 * this.nextNumber;
+    else if (kind === kinds.units) this.#overhead += 8 * this.nextNumber;
     if (this.cost > this.#costMax) throw new RangeError("The value is too large.");
+    if (!isObject) return super.read();
+    const number = this.#objectCosts.push(0) - 1;
     const value = super.read();
-    if (kind === kinds.again) this.#overhead += this.#objectCosts.get(value) ?? 0;
-    else if (kind >= kinds.date) this.#objectCosts.set(value, this.cost - before);
+    this.#objectCosts[number] = this.cost - before;
     return value;
   }
 }

@@ -14,7 +14,7 @@ export const peers: Readonly<Record<string, string>> = { etcd3: "1.1.2" };
 
 const ids = ["a", "b", "c"];
 /** How many times as fast as etcd, by the number of callers; and how fast beside idle clients. */
-const goals = { 1: 1.3, 64: 4, besideIdle: 1 / 1.2 };
+const goals = { 1: 1.3, 64: 4, besideIdle: 0.84 };
 
 interface Settings {
   readonly rounds: number;

@@ -6,7 +6,10 @@ import type { StoreNode } from "../src/node/store-node.ts";
 import { remoteStore, storeMethods } from "../src/remote.ts";
 import { type Member, startMember, watchAll } from "./member.ts";
 
-/** The first three nodes are members and gateways. The others are clients, whose connections are cut several times a second. */
+/** How often a call is followed by a cut, which may come before or after the call takes effect. */
+const cutChance = 0.4;
+
+/** The first three nodes are members and gateways. The others are clients. */
 async function startNode(host: Host, nodes: readonly NodeId[]): Promise<Member> {
   const gateways = nodes.slice(0, 3);
   if (gateways.includes(host.id)) {
@@ -18,12 +21,11 @@ async function startNode(host: Host, nodes: readonly NodeId[]): Promise<Member> 
   const { clock } = host;
   const { link, cut } = simulatedLink(host, gateways);
   const random = host.random.fork("cuts");
-  const cutLater = (): unknown =>
-    clock.wake(clock.now() + random.between(1, random.float() < 0.9 ? 100 : 3_000), () => {
-      cut();
-      cutLater();
-    });
-  cutLater();
+  const call = link.call.bind(link);
+  link.call = (method, argument, options) => {
+    if (random.float() < cutChance) clock.wake(clock.now() + random.float() ** 2 * 40, cut);
+    return call(method, argument, options);
+  };
   const store = remoteStore(host, link) as StoreNode;
   const client: Member = { store, states: () => [], pause: (ms) => sleep(clock, ms), told: [] };
   watchAll(client).catch(() => {});

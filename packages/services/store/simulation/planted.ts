@@ -191,9 +191,9 @@ export const planted: readonly PlantedBug[] = [
     "sends a client's command again without a session",
     "remote/remote-store.ts",
     'isRepeatable: ({ type }) => type === "renew" ||',
-    'isRepeatable: ({ type }) => type === "transaction" || type === "renew" ||',
-    10,
-    "store-clients-registers",
+    'isRepeatable: ({ type }) => type === "transaction" || type === "put" || type === "renew" ||',
+    5,
+    "store-clients",
   ),
   bug(
     "poll-starts-at-the-gateway",

@@ -1,5 +1,5 @@
 import * as kit from "@coterie/host";
-import type { Done, Refusal, Result } from "./core/commands.ts";
+import type { Done, Refusal } from "./core/commands.ts";
 
 /**
  * An option or argument is invalid, such as an empty key or a page size above the limit.
@@ -91,9 +91,9 @@ export class StoreCorruptError extends Error {
 }
 
 /** Throws if the store refused the command. */
-export function done(result: Result): Done {
-  if (result.refused === undefined) return result;
-  throw errorOf(result);
+export function done<Value extends Pick<Done, "refused"> = Done>(result: Value | Refusal): Value {
+  if (result.refused === undefined) return result as Value;
+  throw errorOf(result as Refusal);
 }
 
 function errorOf(refusal: Refusal): Error {

@@ -130,7 +130,11 @@ function operationOf(step: Step): Operation {
   );
 }
 
-export function putOf(key: Data, value: Data, { lease }: PutOptions): Operation {
+export function putOf(
+  key: Data,
+  value: Data,
+  { lease }: PutOptions,
+): Extract<Operation, { readonly type: "put" }> {
   const id = lease === undefined ? 0 : lease?.id;
   if (!Number.isSafeInteger(id) || (lease && id === 0))
     throw new StoreOptionError("lease must be a lease that store.lease() has returned.");

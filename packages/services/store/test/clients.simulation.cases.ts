@@ -124,7 +124,8 @@ test("no request of a client stops a node, or raises the version that members ne
     operand: of("a", 1),
   });
   const request = fc.record({
-    type: of("transaction", "transaction", "grant", "compact", "renew"),
+    type: of("transaction", "transaction", "put", "grant", "compact", "renew"),
+    ...{ key: text, value: text },
     ...{ if: list(condition), do: list(step), else: list(step), ttlMs: number, revision: number },
     ...{ version: of(2, 9), guard: number, after: of(2 ** 40), lease: number, exactLease: of(2n ** 60n) },
   });

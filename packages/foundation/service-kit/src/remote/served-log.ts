@@ -13,7 +13,7 @@ export interface LogRules<Command, Query> {
   /** Whether the command only extends a lease. */
   isRenewal?(command: Command): boolean;
   /** Changes the result of a command for this client. */
-  result?(result: unknown, call: Call): unknown;
+  result?(result: unknown, call: Call, sent: unknown): unknown;
 }
 
 /** If `read` resolves with a function, that function gives the answer once the client has room for it. */
@@ -90,14 +90,17 @@ export function logMethods<Command, Result, Query, Answer>(
         const { caller } = call;
         const { once, signatures, seen, command } = fieldsOf<Proposal>("The call", argument, proposalFields);
         if (once) demandOwn(once.session, signatures, caller);
-        const submit = async (valid: Command): Promise<LogReply<unknown>> => {
+        const submit = async (valid: Command, sent: unknown): Promise<LogReply<unknown>> => {
           if (rules.isRenewal?.(valid) && call.timeoutMs > 1_000) await gateway.gather();
           const result = await log.propose(valid, { timeoutMs: call.timeoutMs, once });
-          return reply(rules.result ? rules.result(result, call) : result);
+          return reply(rules.result ? rules.result(result, call, sent) : result);
         };
         const begin = (): Promise<LogReply<unknown>> => {
-          const checked = rules.command(decoded("The command", command).value, call);
-          return checked instanceof Promise ? checked.then(submit) : submit(checked);
+          const sent = decoded("The command", command).value;
+          const checked = rules.command(sent, call);
+          return checked instanceof Promise
+            ? checked.then((valid) => submit(valid, sent))
+            : submit(checked, sent);
         };
         // The rules may look at the state, such as at the owner of a session.
         const catchingUp = catchUp(log, seen, call);

@@ -1,6 +1,6 @@
 import type { Cancel, Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
-import type { Command, Done, Query, Result } from "../core/commands.ts";
+import type { Command, Done, Operation, Query, Refusal, Result } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
 import type { Version } from "../core/keyspace.ts";
 
@@ -16,9 +16,14 @@ export interface Base extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
   /** Whether every call goes over a network. */
   readonly isRemote?: boolean;
+  /** Puts one key, if that is cheaper than a transaction whose result contains the previous entry. */
+  put?(put: Put, wait: Wait): Promise<Written | Refusal>;
   /** Called for each new lease, if its commands need more than `propose`. */
   keepLease?(granted: Done): KeptLease;
 }
+
+export type Put = Extract<Operation, { readonly type: "put" }>;
+export type Written = Pick<Done, "refused" | "revision">;
 
 export interface KeptLease extends Pick<Base, "propose"> {
   /** Called when the lease is no longer renewed. */

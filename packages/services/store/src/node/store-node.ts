@@ -29,7 +29,7 @@ import {
   type TxnResult,
   transactionOf,
 } from "../transaction.ts";
-import type { Base } from "./base.ts";
+import type { Base, Written } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import { LeaseKeeper } from "./lease.ts";
 import { Watcher } from "./watch.ts";
@@ -72,6 +72,7 @@ export class StoreNode implements Store {
   async put(key: Data, value: Data, options?: PutOptions & Wait): Promise<number> {
     const { lease, ...wait } = given("put", options);
     const put = putOf(key, value, { lease });
+    if (this.base.put) return done<Written>(await this.base.put(put, wait)).revision;
     const { revision } = await this.#propose({ type: "transaction", if: [], do: [put], else: [] }, wait);
     return revision;
   }

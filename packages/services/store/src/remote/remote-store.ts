@@ -1,11 +1,18 @@
 import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
 import { type Link, RemoteLog } from "@coterie/service-kit/remote";
-import { type Command, type Done, isListing, type Query, type Result } from "../core/commands.ts";
+import {
+  type Command,
+  type Done,
+  isListing,
+  type Query,
+  type Refusal,
+  type Result,
+} from "../core/commands.ts";
 import { type KeyRange, oneKey } from "../core/key-range.ts";
 import type { Page } from "../core/keyspace.ts";
 import { StoreLimitError, StoreOptionError } from "../errors.ts";
-import type { Base, KeptLease, Position } from "../node/base.ts";
+import type { Base, KeptLease, Position, Put, Written } from "../node/base.ts";
 import { ChangeFeed } from "../node/change-feed.ts";
 import { StoreNode } from "../node/store-node.ts";
 import type { Store } from "../store.ts";
@@ -29,7 +36,7 @@ class RemoteBase implements Base {
   readonly isRemote = true;
   /** The latest revision in any reply. An empty store has revision 1. */
   revision = 1;
-  readonly #log: RemoteLog<Command, Result, Query, Result>;
+  readonly #log: RemoteLog<Command | Put, Result, Query, Result>;
   readonly #parts: PositionParts;
   #isClosed = false;
 
@@ -60,9 +67,13 @@ class RemoteBase implements Base {
     return result;
   }
 
-  async propose(command: Command, wait?: Wait): Promise<Result> {
+  async propose(command: Command | Put, wait?: Wait): Promise<Result> {
     this.#demandOpen();
     return this.#seen(await this.#log.propose(command, wait));
+  }
+
+  put(put: Put, wait: Wait): Promise<Written | Refusal> {
+    return this.propose(put, wait);
   }
 
   async read(query: Query, options: ReadOptions = {}): Promise<Result> {

@@ -4,6 +4,7 @@ import { keyBytesMax } from "../bytes.ts";
 import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
 import { StoreOptionError } from "../errors.ts";
+import type { Put } from "../node/base.ts";
 import { demandTtl } from "../options.ts";
 import { demandDistinct, limitOf, partsMax } from "../transaction.ts";
 import type { Cursor, Signed } from "./messages.ts";
@@ -57,6 +58,7 @@ const signedLease = { lease: whole, signatures: listOf(text(64), 32) };
 /** The other commands are for nodes only. */
 const commands = {
   transaction: transactionFields(operations),
+  put: operations.put,
   grant: { ttlMs: (name: string, value: never) => demandTtl(whole(name, value)) },
   renew: signedLease,
   revoke: signedLease,
@@ -66,6 +68,7 @@ const queryFields = { revision: whole, ...transactionFields(reads) };
 const cursorFields = { keys, after: whole, skip: whole };
 
 export type ClientCommand =
+  | Put
   | Extract<Command, { readonly type: "transaction" | "grant" | "compact" }>
   | (Extract<Command, { readonly type: "renew" | "revoke" }> & Signed);
 

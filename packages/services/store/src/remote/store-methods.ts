@@ -27,7 +27,7 @@ import type { Store } from "../store.ts";
 import { pollChanges } from "./change-polls.ts";
 import { batchBytes, costOf } from "./costs.ts";
 import { KeyRights, type PrefixRule } from "./key-rights.ts";
-import { commandOf, cursorOf, queryOf } from "./requests.ts";
+import { type ClientCommand, commandOf, cursorOf, queryOf } from "./requests.ts";
 
 /** Looking at this many keys counts as one call against the client's rate. */
 const keysPerCall = 10;
@@ -69,9 +69,11 @@ export function storeMethods(
     const rights = rightsOf(call.caller);
     rights.demandAny("write");
     if (valid.type === "grant") return valid;
-    if (valid.type === "transaction") {
-      rights.demandFor(valid);
-      return afford(valid, call);
+    if (valid.type === "transaction" || valid.type === "put") {
+      const transaction =
+        valid.type === "put" ? ({ type: "transaction", if: [], do: [valid], else: [] } as const) : valid;
+      rights.demandFor(transaction);
+      return afford(transaction, call);
     }
     if (valid.type === "compact") {
       rights.demand("write", allKeys);
@@ -90,8 +92,9 @@ export function storeMethods(
       return valid;
     },
     isRenewal: ({ type }) => type === "renew",
-    result(result, { caller }) {
-      const { refused, lease } = result as Done;
+    result(result, { caller }, sent) {
+      const { refused, lease, revision } = result as Done;
+      if (!refused && (sent as ClientCommand).type === "put") return { revision };
       return refused || !lease ? result : { ...(result as Done), signatures: signaturesOf(lease, caller) };
     },
   });
