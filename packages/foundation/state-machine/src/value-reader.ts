@@ -217,7 +217,7 @@ export class ValueReader {
 }
 
 /**
- * Decodes bytes that nobody has checked. A few bytes can describe a huge value, so this reader adds up the memory that the value
+ * Decodes bytes from an untrusted sender. A few bytes can describe a huge value, so this reader adds up the memory that the value
  * takes. An object that occurs twice counts twice, because a copy of the value would contain it twice.
  */
 export class BoundedReader extends ValueReader {

@@ -307,6 +307,11 @@ test("the id of the history changes only when all founders have changed, and all
     ids.map((id) => ids.indexOf(id)),
     [0, 0, 0, 3, 3, 5],
   );
+  const stored = await until(stores[0].get("$history"));
+  t.false(
+    stored.value.split("\n").includes("a"),
+    "gateways sign with the marks, so clients must not read them",
+  );
   t.not(await until(ask(["a"], 0, "other/")), ids[5]);
   await t.throwsAsync(historyId({ store: stores[0] }), { name: "StoreOptionError" });
 });
