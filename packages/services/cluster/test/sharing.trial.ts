@@ -1,7 +1,7 @@
 // Real processes that share a folder, or run their node in a thread.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -193,3 +193,21 @@ test.serial(
     t.deepEqual(await second.run(groups), before);
   },
 );
+
+test.serial("a thread that crashes fails its host, and another process takes over", async (t) => {
+  const directory = newFolder();
+  const thread = join(newFolder(), "thread.mjs");
+  const entry = JSON.stringify(new URL("../src/thread.ts", import.meta.url));
+  writeFileSync(
+    thread,
+    `import ${entry}; new BroadcastChannel("crash").onmessage = () => { throw new Error("planned"); };`,
+  );
+  const [owner, other] = [await start(t, { directory, thread }), await start(t, { directory })];
+  const reason = await owner.run(async ({ host }) => {
+    new BroadcastChannel("crash").postMessage(null);
+    await new Promise((resolve) => host.failed.addEventListener("abort", resolve));
+    return host.failed.reason.message;
+  });
+  t.is(reason, "The node's thread has failed: planned");
+  t.is(await other.run((cluster) => cluster.ready()), null);
+});

@@ -103,7 +103,8 @@ export async function startThread(
     if (message.type === "started") started.resolve(message);
     else if (message.type === "log") guarded("The option log", () => logOf(options)(message.line));
     else if (message.type === "warning") process.emitWarning(message.message, message.name);
-    else failure.abort(receivedError(message.error, errors));
+    // Node and preloaded modules may send messages of their own.
+    else if (message.type === "failed") failure.abort(receivedError(message.error, errors));
   });
   worker.on("error", (cause) =>
     failure.abort(new StoppedError(`The node's thread has failed: ${errorText(cause)}`, { cause })),
