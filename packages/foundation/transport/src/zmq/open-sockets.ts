@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { errorText } from "@coterie/node-kit";
+import { errorText, warnOfSetting } from "@coterie/node-kit";
 import { InvalidOptionError } from "../errors.ts";
 import { endpointOf } from "../zmtp/endpoint.ts";
 import type { ZmqSettings } from "./options.ts";
@@ -7,9 +7,22 @@ import type { Reports, Sockets } from "./sockets.ts";
 
 /** Loads the implementation that the settings select, and listens. Throws `AddressInUseError`, `InvalidAddressError`, `InvalidOptionError`. */
 export async function openSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
-  if (implementationFor(settings) === "net")
-    return (await import("../zmtp/sockets.ts")).openNetSockets(settings, reports);
-  return (await loadLibzmq()).openLibzmqSockets(settings, reports);
+  const libzmq = implementationFor(settings) === "libzmq" ? await libzmqOrFallback(settings) : undefined;
+  if (libzmq) return libzmq.openLibzmqSockets(settings, reports);
+  return (await import("../zmtp/sockets.ts")).openNetSockets(settings, reports);
+}
+
+/** Bundlers and Next.js leave out files of the addon. If no setting needs it, the node runs without it. */
+async function libzmqOrFallback({ sockets, listen }: ZmqSettings) {
+  try {
+    return await loadLibzmq();
+  } catch (error) {
+    if (sockets !== "auto" || !canNetListen(listen)) throw error;
+    warnOfSetting(
+      `The package zeromq cannot be loaded, so this node uses the sockets of node:net, which encrypt more slowly. Set COTERIE_SOCKETS=net to choose them without this warning. The cause: ${errorText((error as Error).cause).split("\n")[0]}`,
+    );
+    return undefined;
+  }
 }
 
 /** Throws `InvalidOptionError` if the addon cannot run here. */
