@@ -1,16 +1,19 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { seededRandom } from "@coterie/host";
+import { type Random, seededRandom } from "@coterie/host";
 import { type Operation, pick, type RegisterCall, registers } from "@coterie/simulation";
+import type { LoadCalls } from "./load-calls.ts";
 import type { SoakNode } from "./soak-node.ts";
+
+type Loaded = Pick<SoakNode<LoadCalls & { ready(): unknown }>, "isServing" | "call">;
 
 const clientsEach = 3;
 const pauseMs = 200;
 
 /** Clients that use the store, tasks and a lock at all serving nodes, and record what they see. */
 export class Load {
-  readonly #nodes: readonly SoakNode[];
-  readonly #random = seededRandom("load");
-  readonly #workload = registers<SoakNode>({
+  readonly #nodes: readonly Loaded[];
+  readonly #random: Random;
+  readonly #workload = registers<Loaded>({
     get: async (node, key) => JSON.parse((await node.call("get", key)) ?? "null"),
     put: (node, key, value) => node.call("put", key, String(value)),
     keys: 20,
@@ -28,9 +31,11 @@ export class Load {
   #isRunning = true;
   answered = 0;
 
-  constructor(nodes: readonly SoakNode[]) {
+  /** The list of nodes may change. */
+  constructor(nodes: readonly Loaded[], random: Random = seededRandom("load")) {
+    this.#random = random;
     this.#nodes = nodes;
-    const kinds: Record<string, (node: SoakNode, index: number) => Promise<unknown>> = {
+    const kinds: Record<string, (node: Loaded, index: number) => Promise<unknown>> = {
       register: (node, index) => this.#register(node, index),
       write: (node, index) =>
         node.call("put", `kept/${index}`, "").then(() => this.#promised.push(`kept/${index}`)),
@@ -47,7 +52,7 @@ export class Load {
     );
   }
 
-  async #client(kind: string, call: (node: SoakNode, index: number) => Promise<unknown>): Promise<void> {
+  async #client(kind: string, call: (node: Loaded, index: number) => Promise<unknown>): Promise<void> {
     this.#succeededAt.set(kind, performance.now());
     while (this.#isRunning) {
       await sleep(pauseMs);
@@ -65,7 +70,7 @@ export class Load {
     }
   }
 
-  async #register(node: SoakNode, index: number): Promise<void> {
+  async #register(node: Loaded, index: number): Promise<void> {
     const input = this.#workload.draw(this.#random, { client: 0, index });
     const call = { process: String(index), input, invokedAt: performance.now() };
     try {
@@ -86,7 +91,7 @@ export class Load {
   }
 
   /** Stops the clients, waits for the last tasks, and returns what is wrong. */
-  async judge(node: SoakNode): Promise<readonly string[]> {
+  async judge(node: Loaded): Promise<readonly string[]> {
     this.#isRunning = false;
     await Promise.all(this.#clients);
     let missing = this.#promised;

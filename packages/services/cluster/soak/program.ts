@@ -1,5 +1,6 @@
 // The program that runs on every machine. Only environment variables configure it. It serves the calls of its parent process.
 import type { Cluster } from "../src/index.ts";
+import { loadCalls } from "./load-calls.ts";
 import { serveCalls } from "./serve-calls.ts";
 
 /** The module of this checkout, or of an earlier one. */
@@ -13,17 +14,8 @@ const [store, tasks, coordination] = await Promise.all([
 ]);
 await tasks.work("note", ({ input }) => store.put(`done/${input}`, "").then(() => {}), { concurrency: 4 });
 
-const wait = { timeoutMs: 2_000 };
 const calls = {
-  get: async (key: string) => (await store.get(key, wait))?.value ?? null,
-  put: (key: string, value: string) => store.put(key, value, wait).then(() => null),
-  add: (id: string) => tasks.add("note", id, wait).then(() => null),
-  lock: (name: string) => coordination.withLock(name, ({ token }) => token, wait),
-  keys: async (prefix: string) => {
-    const keys: string[] = [];
-    for await (const { key } of store.entries({ prefix })) keys.push(key);
-    return keys;
-  },
+  ...loadCalls({ store, tasks, coordination }),
   status: async () => cluster.status(),
   ready: () => cluster.ready({ timeoutMs: 120_000 }),
   leave: () => cluster.leave(),

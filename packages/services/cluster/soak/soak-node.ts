@@ -43,7 +43,7 @@ export class SoakNode<
   }
 
   /** Passes `argument` to the program, and resolves once the node is ready. */
-  async start(argument: string, settings: Readonly<Record<string, string>>): Promise<void> {
+  async start(argument: string, settings: Readonly<Record<string, string | undefined>>): Promise<void> {
     const program = [process.execPath, "--conditions=@coterie/source", this.#program, argument];
     const [command, ...args] = [...this.machine.enter, ...program];
     const env = { ...process.env, COTERIE_ID: this.id, COTERIE_DATA: this.directory, ...settings };
@@ -79,14 +79,26 @@ export class SoakNode<
     return value;
   }
 
+  get isRunning(): boolean {
+    return this.#process?.exitCode === null && this.#process.signalCode === null;
+  }
+
+  /** Suspends the process, or lets it continue. */
+  freeze(isFrozen: boolean): void {
+    this.isServing = !isFrozen && this.isRunning;
+    this.#process?.kill(isFrozen ? "SIGSTOP" : "SIGCONT");
+  }
+
   async stop(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     this.isServing = false;
-    const child = this.#process;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    child.kill(signal);
-    await once(child, "exit");
+    if (!this.isRunning) return;
+    this.#process!.kill(signal);
+    await once(this.#process!, "exit");
   }
 }
+
+/** This machine, for programs that need no network of their own. */
+export const thisMachine: Machine = { address: "127.0.0.1", enter: [], plug: () => {} };
 
 /** A free port below the range from which the system takes the ports of outgoing connections, so that it stays free. */
 export async function freePort(): Promise<number> {

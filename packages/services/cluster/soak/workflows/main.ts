@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { freePort, SoakNode } from "../soak-node.ts";
+import { freePort, SoakNode, thisMachine } from "../soak-node.ts";
 import type { Calls } from "./program.ts";
 
 const { values } = parseArgs({
@@ -19,9 +19,8 @@ const stepMsMax = 4_000;
 const batch = 10_000;
 
 const folder = mkdtempSync(join(tmpdir(), "coterie-workflows-"));
-const machine = { address: "127.0.0.1", enter: [], plug: () => {} };
 const program = join(import.meta.dirname, "program.ts");
-const nodes = [0, 1, 2].map((i) => new SoakNode<Calls>(`app-${i}`, machine, folder, say, program));
+const nodes = [0, 1, 2].map((i) => new SoakNode<Calls>(`app-${i}`, thisMachine, folder, say, program));
 const seeds: string[] = [];
 for (const _ of nodes) seeds.push(`tcp://127.0.0.1:${await freePort()}`);
 
