@@ -1,5 +1,6 @@
 import { type Command, Option } from "commander";
 import type { NodeExtension } from "../node/extension.ts";
+import { whole } from "./arguments.ts";
 import { consensusOption, groupsOption, locksOption, socketsOption } from "./options.ts";
 import { interrupted, say } from "./terminal.ts";
 
@@ -10,16 +11,33 @@ export interface ExtensionOptions {
   load(flags: Readonly<Record<string, unknown>>): Promise<NodeExtension>;
 }
 
+/** Containers set options by environment variables. Switches have no variable, because even `false` would enable them. */
+function withVariables(command: Command): Command {
+  command.createOption = (flags, description) => {
+    const option = new Option(flags, description);
+    return option.isBoolean()
+      ? option
+      : option.env(`COTERIE_${option.name().toUpperCase().replaceAll("-", "_")}`);
+  };
+  return command;
+}
+
 /** Adds the commands that run or prepare a server on this machine. */
 export function nodeCommands(program: Command, extension: ExtensionOptions): void {
-  const nodeCommand = program.command("node");
-  // Containers set options by environment variables. Switches have no variable, because even `false` would enable them.
-  nodeCommand.createOption = (flags, description) => {
-    const option = new Option(flags, description);
-    return option.isBoolean() ? option : option.env(`COTERIE_${option.name().toUpperCase()}`);
-  };
+  withVariables(program.command("serve"))
+    .summary("run a node with the store, locks, queues, jobs and workflows, for clients")
+    .description(
+      "Run a node with the store, locks, queues, jobs and workflows, for clients that have COTERIE_URL. It reads the variables of openCluster: COTERIE_DATA, COTERIE_SEEDS, COTERIE_FOUNDERS, COTERIE_SECRET, COTERIE_TOKENS and others.",
+    )
+    .option("--http <host:port>", "where to serve clients, the console, probes and metrics", "127.0.0.1:7200")
+    .option("--voters <count>", "1, 3, 5 or 7 voters once there are enough nodes; default: 3", whole(1, 7))
+    .option("--tls-cert <file>", "serve HTTPS with this certificate")
+    .option("--tls-key <file>", "the certificate's key")
+    .action(async (flags) => (await import("../commands/serve.ts")).serve(flags, program.version() ?? ""));
+
+  const nodeCommand = withVariables(program.command("node"));
   nodeCommand
-    .description("run one node until it is told to stop")
+    .description("run one node of the demo's key-value store until it is told to stop")
     .requiredOption("--id <name>", "this node's name")
     .requiredOption("--cluster <name>", "the cluster's name")
     .requiredOption("--directory <path>", "where this node keeps its data")

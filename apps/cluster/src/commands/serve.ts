@@ -1,0 +1,110 @@
+import { readFileSync } from "node:fs";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createSecureServer } from "node:https";
+import { type ClusterHandle, openCluster } from "@coterie/cluster";
+import { createConsole } from "@coterie/console";
+import { errorText } from "@coterie/host";
+import { listenOn } from "@coterie/service-kit/node";
+import { isLoopback } from "@coterie/service-kit/page-server";
+import { aborted, note } from "../command-line/terminal.ts";
+import { SettingsError } from "../errors.ts";
+import { parseEndpoint } from "../node/settings.ts";
+
+export interface ServeFlags {
+  readonly http: string;
+  readonly voters?: number;
+  readonly tlsCert?: string;
+  readonly tlsKey?: string;
+}
+
+type Route = (request: IncomingMessage, response: ServerResponse) => unknown;
+
+/** Longer than the idle limit of common load balancers, so that they never send a request on a connection that is closing. */
+const keepAliveTimeout = 65_000;
+const readyMs = 1_000;
+
+const answer = (response: ServerResponse, status: number, text: string): void =>
+  void response.writeHead(status, { "content-type": "text/plain; charset=utf-8" }).end(text);
+
+/** Runs a node of `openCluster` that only serves clients, until SIGINT or SIGTERM. Throws the failure that stops the node. */
+export async function serve(flags: ServeFlags, version: string): Promise<void> {
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  // npm and a terminal may both send the same Ctrl-C, so a second signal changes nothing.
+  for (const name of ["SIGINT", "SIGTERM"] as const) process.on(name, () => stopping.abort());
+  const { host, port } = parseEndpoint("http", flags.http);
+  let cluster: ClusterHandle | undefined;
+  let route: Route = (_, response) => answer(response, 503, "The node is waiting for its cluster.\n");
+  const server = serverOf(flags)
+    .on("request", (request, response) =>
+      pathOf(request) === "/livez" ? answer(response, 200, "ok\n") : route(request, response),
+    )
+    .on("upgrade", (request, socket, head) => {
+      if (cluster?.upgrade(request, socket, head)) return;
+      const status = cluster ? "404 Not Found" : "503 Service Unavailable";
+      socket
+        .on("error", () => {})
+        .end(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`, () => socket.destroy());
+    });
+  // The probes must answer while the node waits for the other founders.
+  const url = `${flags.tlsCert ? "https" : "http"}://${await listenOn(server, port, host)}`;
+  try {
+    const voters = flags.voters === undefined ? {} : { voters: flags.voters };
+    // Nodes and clients often share one file of variables, so COTERIE_URL may be set.
+    cluster = await openCluster({ ...voters, url: [], version, signal });
+    route = routesOf(cluster);
+    note(`${cluster.host.id} serves clients at ${url}, and the console at ${url}/console`);
+    if (!isLoopback(host) && !flags.tlsCert)
+      note(
+        "tokens and data travel unencrypted: keep this port in a private network, or set --tls-cert and --tls-key",
+      );
+    await aborted(AbortSignal.any([signal, cluster.host.failed]));
+    cluster.host.failed.throwIfAborted();
+  } catch (error) {
+    if (error !== signal.reason) throw error;
+  } finally {
+    server.close();
+    await cluster?.close();
+    server.closeAllConnections();
+  }
+}
+
+const pathOf = ({ url = "" }: IncomingMessage): string => url.split("?", 1)[0]!;
+
+function serverOf({ tlsCert, tlsKey }: ServeFlags): Server {
+  if (tlsCert === undefined && tlsKey === undefined) return createServer({ keepAliveTimeout });
+  if (tlsCert === undefined || tlsKey === undefined)
+    throw new SettingsError("--tls-cert and --tls-key go together: set both.");
+  try {
+    return createSecureServer({ keepAliveTimeout, cert: readFileSync(tlsCert), key: readFileSync(tlsKey) });
+  } catch (error) {
+    throw new SettingsError(
+      `--tls-cert and --tls-key must be PEM files that belong together: ${errorText(error)}`,
+    );
+  }
+}
+
+function routesOf(cluster: ClusterHandle): Route {
+  const pages = createConsole(cluster);
+  return (request, response) => {
+    switch (pathOf(request)) {
+      case "/readyz":
+        return cluster.ready({ timeoutMs: readyMs }).then(
+          () => answer(response, 200, "ok\n"),
+          (error: unknown) => answer(response, 503, `${errorText(error)}\n`),
+        );
+      case "/metrics":
+        return answer(response, 200, cluster.prometheus());
+      case "/":
+        return response.writeHead(302, { location: "console" }).end();
+      case "/console":
+        return pages(request, response);
+      default:
+        return answer(
+          response,
+          404,
+          "This node serves /coterie/v1/, /console, /livez, /readyz and /metrics.\n",
+        );
+    }
+  };
+}
