@@ -12,6 +12,8 @@ export const suite: Suite<Client, Call> = {
   workload: { ...workload, probe: { op: "transaction", steps: [["r", "n1/a", null]] } },
   converged: isSettled,
   heals: "majority",
+  // The node whose links stay slow may go on leading a log. Each transaction that was left waiting then takes many seconds.
+  livenessMs: 120_000,
   async node(host, voters) {
     const common = { log: createRaft, voters };
     const stores = await Promise.all(

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import { type Host, sleep } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
@@ -139,4 +139,32 @@ test("write skew: two transactions that each read what the other writes take eff
     const { result } = await run(world, "n3", read);
     t.deepEqual(result.toSorted(), [1, 2], `seed ${seed}`);
   }
+});
+
+test("a node proposes a repeated question only once while the log of decisions is slow", async (t) => {
+  const proposers = [];
+  const slowLog = async (host, options) => {
+    const log = await createRaft(host, options);
+    const propose = log.propose.bind(log);
+    log.propose = async (command) => {
+      if (command.commit) proposers.push(host.id);
+      await sleep(host.clock, 8_000);
+      return propose(command);
+    };
+    return log;
+  };
+  const world = new World<Member>({
+    seed: 1,
+    nodes: 3,
+    async start(host, voters) {
+      const open = (name) => openReplicatedKeyValues(host, { log: createRaft, voters, name });
+      const [savings, orders] = [await open("savings"), await open("orders")];
+      const options = { log: slowLog, voters, termination: "replicated", participants: [savings, orders] };
+      return { coordinator: await createCoordinator(host, options), savings, orders };
+    },
+  });
+  await world.runFor(2_000);
+  t.is((await run(world, "n1", transfer)).status, "committed");
+  // The coordinator has asked every node in turn, and then again.
+  t.deepEqual(proposers.sort(), ["n1", "n2", "n3"]);
 });

@@ -66,6 +66,8 @@ export class CoordinatorNode implements Coordinator {
   readonly #byKey: Map<string, Promise<Outcome<unknown>>> = new Map();
   readonly #endings: { [Status in Ending["status"]]: number } = { committed: 0, aborted: 0, "in-doubt": 0 };
   readonly #decisionLog: DecisionLog | undefined;
+  /** The questions that this node has proposed to the log of decisions. */
+  readonly #deciding: Set<string> = new Set();
   readonly #retries: Retries;
 
   constructor(
@@ -281,12 +283,18 @@ export class CoordinatorNode implements Coordinator {
 
   async #decideInLog(effect: Extract<OwnEffect, { type: "decide" }>): Promise<void> {
     const { transaction, commit, ended, asker } = effect;
+    // A node repeats its question while the log is slow. An entry for each repetition would keep the log from catching up.
+    const question = `${asker}/${transaction}/${ended.length}`;
+    if (this.#deciding.has(question)) return;
+    this.#deciding.add(question);
     try {
       const holds = await this.#decisionLog!.propose({ transaction, commit, ended });
       this.#core.decisions.answered(asker, transaction, holds);
       this.#driver.touch();
     } catch {
       // The log has no majority or is busy. The node that asked will ask again.
+    } finally {
+      this.#deciding.delete(question);
     }
   }
 
