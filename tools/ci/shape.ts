@@ -68,8 +68,11 @@ function testFaultsOf(folder: string): string[] {
     // ava runs such a file only if another test file imports it.
     const hasCases = file.endsWith(".cases.ts") || (isOfTypes && texts[i]!.includes('from "ava"'));
     if (hasCases && !all.includes(`/${basename(file)}"`)) return [`no test file imports ${file}`];
-    if (file.endsWith(".trial.ts") && !manifestOf(folder).scripts.trials?.includes(basename(file)))
-      return [`the script "trials" does not run ${file}`];
+    if (
+      file.endsWith(".trial.ts") &&
+      !Object.values(manifestOf(folder).scripts).join().includes(basename(file))
+    )
+      return [`no script, such as "trials", runs ${file}`];
     if (isOfTypes && !configs.some((config) => config.includes("test/**/*.types.ts")))
       return [`no tsconfig file includes ${file}: add "test/**/*.types.ts" to one`];
     if (!isOfTypes && /^\s*\/\/ @ts-/m.test(texts[i]!))
