@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { type ClusterHandle, openCluster } from "@coterie/cluster";
-import { createConsole } from "@coterie/console";
+import { AccessDeniedError, type ClusterHandle, openCluster } from "@coterie/cluster";
+import { type Access, createConsole } from "@coterie/console";
 import { errorText } from "@coterie/host";
 import { listenOn } from "@coterie/service-kit/node";
-import { isLoopback } from "@coterie/service-kit/page-server";
+import { isLocalRequest, isLoopback } from "@coterie/service-kit/page-server";
 import { aborted, note } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
 import { parseEndpoint } from "../node/settings.ts";
@@ -51,7 +51,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
   try {
     const voters = flags.voters === undefined ? {} : { voters: flags.voters };
     // Nodes and clients often share one file of variables, so COTERIE_URL may be set.
-    cluster = await openCluster({ ...voters, url: [], version, signal });
+    cluster = await openCluster({ ...voters, url: [], exclusive: true, version, signal });
     route = routesOf(cluster);
     note(`${cluster.host.id} serves clients at ${url}, and the console at ${url}/console`);
     if (!isLoopback(host) && !flags.tlsCert)
@@ -85,8 +85,28 @@ function serverOf({ tlsCert, tlsKey }: ServeFlags): Server {
 }
 
 function routesOf(cluster: ClusterHandle): Route {
-  const pages = createConsole(cluster);
+  // A browser asks for a name and a password. The password is a token.
+  const authorize = async (request: IncomingMessage): Promise<Access> => {
+    const login = /^Basic +(\S+)$/i.exec(request.headers.authorization ?? "")?.[1];
+    if (login === undefined && !isLocalRequest(request)) return undefined;
+    const token = login && Buffer.from(login, "base64").toString().replace(/^[^:]*:/, "");
+    const { name, scopes } = await cluster.tokens.check(token);
+    return scopes.includes("all") ? { user: name, may: "write" } : undefined;
+  };
+  const rights = new WeakMap<object, Access>();
+  const pages = createConsole(cluster, { authorize: (request) => rights.get(request) });
+  const showConsole: Route = async (request, response) => {
+    try {
+      rights.set(request, await authorize(request));
+    } catch (error) {
+      if (!(error instanceof AccessDeniedError)) return answer(response, 503, `${errorText(error)}\n`);
+    }
+    if (rights.get(request)) return pages(request, response);
+    response.setHeader("www-authenticate", 'Basic realm="Coterie"');
+    answer(response, 401, "Log in with any name, and with a token that has the scope all as the password.\n");
+  };
   return (request, response) => {
+    if (cluster.handle(request, response)) return;
     switch (pathOf(request)) {
       case "/readyz":
         return cluster.ready({ timeoutMs: readyMs }).then(
@@ -98,7 +118,7 @@ function routesOf(cluster: ClusterHandle): Route {
       case "/":
         return response.writeHead(302, { location: "console" }).end();
       case "/console":
-        return pages(request, response);
+        return showConsole(request, response);
       default:
         return answer(
           response,

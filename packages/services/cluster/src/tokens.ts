@@ -39,13 +39,18 @@ export interface Tokens {
   create(options: TokenOptions): Promise<CreatedToken>;
   /** The tokens that are valid. */
   list(wait?: Wait): Promise<readonly TokenInfo[]>;
+  /**
+   * Describes a valid token, for a login of your own, and otherwise throws `AccessDeniedError`. A missing token is valid for as
+   * long as the cluster has had no tokens.
+   */
+  check(token: string | undefined, wait?: Wait): Promise<TokenInfo>;
   /** Ends a token, and its connections on all nodes. The tokens that it has created stay valid. */
   revoke(name: string, wait?: Wait): Promise<void>;
 }
 
 /** Calls a method of `TokenKeeper`, on this node or through a link. */
 export type TokenCall = (
-  method: "add" | "list" | "revoke",
+  method: "add" | "list" | "check" | "revoke",
   argument: object | null,
   wait: Wait,
 ) => Promise<unknown>;
@@ -59,6 +64,8 @@ export function tokensThrough(call: TokenCall): Tokens {
     call("list", null, wait) as Promise<readonly TokenInfo[]>;
   return {
     list,
+    check: async (token, wait = {}) =>
+      (await call("check", { hash: token === undefined ? token : hashOf(String(token)) }, wait)) as TokenInfo,
     async create(options) {
       const { name, scopes, ttlMs, signal, timeoutMs, ...others } = options ?? {};
       // A misspelled `ttlMs` must not create a token that lasts forever.
@@ -83,7 +90,7 @@ export const remoteTokens = (link: Link): Tokens =>
   tokensThrough((method, argument, wait) =>
     link.call(`tokens.${method}`, argument, {
       ...wait,
-      isChange: method !== "list",
+      isChange: method === "add" || method === "revoke",
       errors: { ClusterOptionError },
     }),
   );

@@ -33,5 +33,3 @@ true satisfies Same<Awaited<ReturnType<typeof openCluster>>, ClusterHandle>;
 true satisfies Same<Awaited<ReturnType<typeof startCluster>>, ClusterHandle>;
 
 export const annotated = (handle: ClusterHandle): [Cluster, ClusterWithObjects] => [handle, handle];
-// This holds for as long as the handle has no further required member. The version policy does not promise it.
-export const faked = (fake: ClusterWithObjects): Awaited<ReturnType<typeof openCluster>> => fake;

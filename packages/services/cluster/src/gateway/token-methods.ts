@@ -5,6 +5,7 @@ import {
   fieldsOf,
   type Method,
   type Methods,
+  optional,
   text,
 } from "@coterie/service-kit/gateway";
 import { AccessDeniedError } from "@coterie/service-kit/remote";
@@ -98,6 +99,13 @@ async function list(
   );
 }
 
+async function check(keeper: TokenKeeper, access: Access, sent: unknown, deadline: Deadline): Promise<TokenInfo> {
+  const { hash } = fieldsOf<Partial<KnownToken>>("The token", sent, { hash: optional(hashField) });
+  access.demand("cluster", "read", "");
+  const { token } = await deadline.race(keeper.accessOf(hash), "The token could not be checked in time.");
+  return structuredClone(infoOf(token));
+}
+
 async function revoke(keeper: TokenKeeper, access: Access, sent: unknown, deadline: Deadline): Promise<void> {
   const fields = { name: text(24), createdAt: (_: string, value: unknown) => value };
   const { name, createdAt } = fieldsOf<TokenInfo>("The token", sent, fields);
@@ -111,7 +119,7 @@ async function revoke(keeper: TokenKeeper, access: Access, sent: unknown, deadli
 /** Manages the tokens with the rights of `access`. */
 export function tokenCall(keeper: TokenKeeper, access: Access): TokenCall {
   return async (method, argument, wait: Wait) =>
-    ({ add, list, revoke })[method](keeper, access, argument, deadlineOf(keeper.host.clock, wait, defaultMs));
+    ({ add, list, check, revoke })[method](keeper, access, argument, deadlineOf(keeper.host.clock, wait, defaultMs));
 }
 
 /** Each change copies the whole table on all nodes. */
@@ -125,5 +133,5 @@ export function tokenMethods(keeper: TokenKeeper): Methods {
       return tokenCall(keeper, caller.access)(name, argument as object, { timeoutMs });
     },
   });
-  return { add: method("add"), list: method("list"), revoke: method("revoke") };
+  return { add: method("add"), list: method("list"), check: method("check"), revoke: method("revoke") };
 }
