@@ -89,7 +89,11 @@ function routesOf(cluster: ClusterHandle): Route {
   const authorize = async (request: IncomingMessage): Promise<Access> => {
     const login = /^Basic +(\S+)$/i.exec(request.headers.authorization ?? "")?.[1];
     if (login === undefined && !isLocalRequest(request)) return undefined;
-    const token = login && Buffer.from(login, "base64").toString().replace(/^[^:]*:/, "");
+    const token =
+      login &&
+      Buffer.from(login, "base64")
+        .toString()
+        .replace(/^[^:]*:/, "");
     const { name, scopes } = await cluster.tokens.check(token);
     return scopes.includes("all") ? { user: name, may: "write" } : undefined;
   };

@@ -33,6 +33,7 @@ test("the metrics reference lists exactly the metrics of a node with all service
   t.teardown(() => rmSync(directory, { recursive: true }));
   await using cluster = await openCluster({ id: "a", directory });
   await cluster.services(["store", "queues", "tasks", "coordination", "documents"]);
+  await using _client = await openCluster({ directory });
   await cluster.objects({ counter: { initial: 0, methods: {} } });
   const expected = (plain, inGroup) =>
     documented

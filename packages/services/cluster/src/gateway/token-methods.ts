@@ -99,7 +99,12 @@ async function list(
   );
 }
 
-async function check(keeper: TokenKeeper, access: Access, sent: unknown, deadline: Deadline): Promise<TokenInfo> {
+async function check(
+  keeper: TokenKeeper,
+  access: Access,
+  sent: unknown,
+  deadline: Deadline,
+): Promise<TokenInfo> {
   const { hash } = fieldsOf<Partial<KnownToken>>("The token", sent, { hash: optional(hashField) });
   access.demand("cluster", "read", "");
   const { token } = await deadline.race(keeper.accessOf(hash), "The token could not be checked in time.");
@@ -119,7 +124,12 @@ async function revoke(keeper: TokenKeeper, access: Access, sent: unknown, deadli
 /** Manages the tokens with the rights of `access`. */
 export function tokenCall(keeper: TokenKeeper, access: Access): TokenCall {
   return async (method, argument, wait: Wait) =>
-    ({ add, list, check, revoke })[method](keeper, access, argument, deadlineOf(keeper.host.clock, wait, defaultMs));
+    ({ add, list, check, revoke })[method](
+      keeper,
+      access,
+      argument,
+      deadlineOf(keeper.host.clock, wait, defaultMs),
+    );
 }
 
 /** Each change copies the whole table on all nodes. */

@@ -1,6 +1,7 @@
 // The `# HELP` text of each metric, by type. A test compares these tables with docs/reference/metrics.md.
 
 export const gauges: Readonly<Record<string, string>> = {
+  gateway_clients: "Number of clients that are connected to this node.",
   cluster_ready:
     "1 if this node can do its work, otherwise 0. A scrape starts a read in each group, and later scrapes show the result.",
   cluster_nodes_with_problems: "Number of running nodes that report a problem, such as a disk that hangs.",
@@ -69,6 +70,11 @@ export const gauges: Readonly<Record<string, string>> = {
 };
 
 export const counters: Readonly<Record<string, string>> = {
+  gateway_calls_total: "Calls that clients have sent to this node.",
+  gateway_errors_total: "Calls of clients that have failed.",
+  gateway_throttled_total: "Times that this node paused a client, because of its rate or its unread results.",
+  gateway_dropped_total:
+    "Connections that this node ended, because of malformed messages or too many unread results.",
   health_damage_found: "Number of times this node found damaged data.",
   health_repairs: "Number of times this node repaired damaged data.",
   health_scrub_passes: "Completed passes of the background check of stored data.",
