@@ -46,6 +46,8 @@ test.runIf(process.platform === "linux")(
       COTERIE_TOKEN: randomBytes(32).toString("hex"),
     };
     const network = `127.${randomInt(1, 250)}.${randomInt(250)}`;
+    // Another program may listen on the usual ports of all addresses.
+    const ports = randomInt(100, 300);
     const running = {};
     let output = "";
     t.teardown(() => {
@@ -59,6 +61,7 @@ test.runIf(process.platform === "linux")(
         value
           .replace(/\$\{(\w+).*\}/, (_, secret) => secrets[secret])
           .replaceAll(/\/\/node(\d)/g, `//${network}.$1`)
+          .replaceAll(":72", `:${ports}`)
           .replace("0.0.0.0", address)
           .replace("/data", join(folder, name)),
       ]);
@@ -73,10 +76,10 @@ test.runIf(process.platform === "linux")(
         await sleep(100);
       }
     };
-    const urlOf = (node, path) => `http://${network}.${node}:7200${path}`;
+    const urlOf = (node, path) => `http://${network}.${node}:${ports}00${path}`;
     const startNode = (i) => {
       const { hostname, command } = services[`node${i}`];
-      const more = { COTERIE_ID: hostname, COTERIE_LISTEN: `tcp://${network}.${i}:7201` };
+      const more = { COTERIE_ID: hostname, COTERIE_LISTEN: `tcp://${network}.${i}:${ports}01` };
       start(hostname, `${network}.${i}`, [join(root, "apps/cluster/src/main.ts"), ...command], more);
     };
 
@@ -99,10 +102,10 @@ test.runIf(process.platform === "linux")(
     for (const name of ["web", "worker"]) {
       const program = readFileSync(services[name].command[0].replace("/coterie", deploy), "utf8");
       writeFileSync(join(folder, `${name}.mjs`), program.replace("coterie/cluster", source.href));
-      start(name, `${network}.4`, [join(folder, `${name}.mjs`)]);
+      start(name, `${network}.4`, [join(folder, `${name}.mjs`)], { PORT: `${ports}80` });
     }
     const welcome = async (body) => {
-      await until(async () => (await fetch(`http://${network}.4:8080/`, { method: "POST", body })).ok);
+      await until(async () => (await fetch(`http://${network}.4:${ports}80/`, { method: "POST", body })).ok);
       await until(() => output.includes(`Welcome, ${body}`));
     };
     await welcome("ada");
