@@ -108,8 +108,9 @@ export class ScheduledRuns {
     while (this.#due !== undefined && !signal.aborted)
       try {
         const { catchUp } = this.declaration;
-        await stored?.confirm();
         await turns.take();
+        // After an election, thousands of schedules get their confirmation together.
+        if (stored) await stored.confirm().then(() => turns.take());
         if (stored && signal.aborted) break;
         const doneUntil = await (catchUp === "none" ? this.#addIfRecent(this.#due) : this.#catchUp(catchUp));
         this.#reached = doneUntil;
@@ -156,10 +157,12 @@ export class ScheduledRuns {
 
   /** Adds the runs since the last recorded run of any process. Returns the time reached. */
   async #catchUp(catchUp: keyof typeof catchUpMax): Promise<number> {
-    const { queues, records } = this.#parts;
+    const { queues, records, turns } = this.#parts;
     const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
     const record = await records.lastRunOf(this.identity);
     let last = await this.#catchUpFrom(record);
+    // Thousands of schedules may have shared the read.
+    await turns.take();
     const now = this.#wall();
     const isGap = now - (this.times.after(last) ?? now) > gapMs;
     const steadySince = isGap ? now : (record?.steadySince ?? last);
