@@ -44,6 +44,6 @@ test("repeated loss of leaders ends no session", async (t) => {
 
 for (const one of [clients, exclusionClients, failOverClients])
   test(`the invariants of ${one.name} hold`, async (t) => {
-    const report = await simulate({ ...one, ...short, seed: 1 });
+    const report = await simulate({ ...one, durationMs: 5_000, calls: 50, seed: 1 });
     t.true(report.ok, report.story);
   });
