@@ -15,7 +15,8 @@ const list = defineObject({
 });
 
 const folder = process.env.STORE_FOLDER;
-const cluster = await openCluster(folder ? { store: { folder } } : {}).catch((error) => {
+const exclusive = process.env.EXCLUSIVE === "1";
+const cluster = await openCluster({ exclusive, ...(folder && { store: { folder } }) }).catch((error) => {
   console.error(error.code);
   throw error;
 });

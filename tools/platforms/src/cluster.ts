@@ -77,5 +77,8 @@ export async function oneProcess(testbed: Testbed, env: Variables): Promise<void
 
 export async function folderLock(testbed: Testbed): Promise<void> {
   await startMember(testbed, {}).call("ready");
-  assert.equal(await startMember(testbed, {}).prints(/FOLDER_IN_USE|^ready at/m), "FOLDER_IN_USE");
+  assert.equal(
+    await startMember(testbed, { EXCLUSIVE: "1" }).prints(/FOLDER_IN_USE|^ready at/m),
+    "FOLDER_IN_USE",
+  );
 }

@@ -2,6 +2,7 @@
 import { Deadline, TimeoutError } from "@coterie/host";
 import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/service-kit/node";
 import test from "ava";
+import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
 import { inStep } from "../src/node/in-step.ts";
 import { moveLeader } from "../src/node/leaders.ts";
@@ -25,6 +26,7 @@ function node(up = "abcd", voters = "abc", learners = "d") {
     ...scene,
     ...{ log: { lines: [], write() {} }, options: {}, version: "" },
     damagedLogs: { [Symbol.dispose]: () => scene.ended.push("repairs") },
+    gateway: gatewaySettings(undefined),
     voting: { voters: 3, steadyMs: 0, replaceAfterMs: 60_000 },
     release: async () => void scene.ended.push("groups"),
   });
