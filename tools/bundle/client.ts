@@ -3,7 +3,7 @@
 //   node tools/bundle/client.ts
 //
 // The code is CommonJS, so that `import`, `require` and Jest all load the same file, and each error class exists once.
-import { mkdirSync, readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
 import { type BuildOptions, build, type OutputChunk } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
@@ -82,7 +82,7 @@ function bytesOf(link: string): number {
   ].reduce((sum, bytes) => sum + bytes, 0);
 }
 
-async function oneFile(options: BuildOptions): Promise<OutputChunk> {
+async function chunksOf(options: BuildOptions): Promise<OutputChunk[]> {
   const { output } = await build({
     input: join(folder, "src/index.ts"),
     cwd: root,
@@ -96,64 +96,83 @@ async function oneFile(options: BuildOptions): Promise<OutputChunk> {
     write: false,
     ...options,
   });
-  if (output.length > 1)
-    throw new Error(`The client has several files: ${output.map((one) => one.fileName)}`);
-  return output[0];
+  return output.filter((one) => one.type === "chunk");
 }
 
-/** Loads each dependency where it is used. Most scripts never parse a schedule, for example. */
+/** The services that a script does not need to add a job. Their errors and definers are exported, so they load at once. */
+const lazyServices = {
+  objects: /\/(hashing\/src|objects\/src\/(node|remote))\//,
+  coordination: /\/coordination\/src\/(core|node|remote)\//,
+  store: /\/store\/src\/(node|remote)\//,
+};
+
+/** All else, except the entry. For an `import`, Node scans the entry for its exports, which is faster in a short file. */
+const core = /^(?!.*\/services\/client\/src\/)/;
+
+/** Loads each dependency and each lazy service where it is used. */
 function withLazyDependencies(code: string): string {
   let result = code;
-  for (const [line, name, call] of code.matchAll(/^let (\w+) = (require\("(?!node:)[^"]+"\));\n/gm)) {
+  for (const [line, name, call] of code.matchAll(
+    /^(?:let|const) (\w+) = (require\("(?!node:|\.\/core|\.\/rolldown)[^"]+"\));\n/gm,
+  )) {
     result = result
       .replace(line, "")
-      .replaceAll(new RegExp(String.raw`(?<![\w.$])${name}(\.\w+)`, "g"), `(${call}$1)`);
+      .replaceAll(new RegExp(String.raw`(?<![\w.$])${name}(\.[\w$]+)`, "g"), `(${call}$1)`);
   }
   return result;
 }
 
-/** For an `import`, Node scans a CommonJS file for its exports. In a short file, that takes 20 ms less. */
-const facadeOf = (names: readonly string[]): string =>
-  `"use strict";\nconst code = require("./code.cjs");\n${names.map((name) => `exports.${name} = code.${name};\n`).join("")}`;
-
 /** Writes `dist`, and resolves with what it contains. */
 export async function bundleClient(): Promise<Contents> {
-  const code = await oneFile({
+  const chunks = await chunksOf({
+    preserveEntrySignatures: "allow-extension",
     transform: { target: "node22" },
     output: {
       format: "cjs",
       strict: true,
+      entryFileNames: "index.cjs",
+      chunkFileNames: "[name].cjs",
+      codeSplitting: {
+        includeDependenciesRecursively: false,
+        groups: Object.entries({ ...lazyServices, core }).map(([name, test]) => ({
+          name,
+          test: (id: string) => test.test(id.replaceAll(sep, "/")),
+        })),
+      },
       // Jest supports `import()` only with a flag.
       dynamicImportInCjs: false,
       keepNames: true,
       comments: { jsdoc: false },
     },
   });
-  const types = await oneFile({
+  const [types] = await chunksOf({
     plugins: [
       dts({ dtsOnly: true, generator: "oxc", cwd: root, tsconfig: "tsconfig.base.json", sourcemap: false }),
     ],
   });
-  mkdirSync(join(folder, "dist"), { recursive: true });
-  writeFileSync(join(folder, "dist/code.cjs"), withLazyDependencies(code.code));
-  writeFileSync(join(folder, "dist/index.cjs"), facadeOf(code.exports));
+  rmSync(join(folder, "dist"), { recursive: true, force: true });
+  mkdirSync(join(folder, "dist"));
+  for (const { fileName, code } of chunks)
+    writeFileSync(join(folder, "dist", fileName), withLazyDependencies(code));
+  const code = chunks.map((one) => one.code).join("");
   // Private members would make these classes incompatible with the same classes of `@coterie/cluster`.
-  writeFileSync(join(folder, "dist/index.d.cts"), types.code.replaceAll(/^ *#private;\n/gm, ""));
+  writeFileSync(join(folder, "dist/index.d.cts"), types!.code.replaceAll(/^ *#private;\n/gm, ""));
   const dependencies = dependenciesOf(folder);
   const namesIn = (text: string, pattern: RegExp): string[] => [
     ...new Set(Array.from(text.matchAll(pattern), ([, name]) => name!)),
   ];
   return {
-    files: Object.entries(code.modules)
+    files: chunks
+      .flatMap((one) => Object.entries(one.modules))
       .filter(([id, { renderedLength }]) => renderedLength > 0 && !id.startsWith("\0"))
       .map(([id]) => relative(root, id).replaceAll(sep, "/"))
       .map((path) => path.replace(/^packages\/[^/]+\/([^/]+)\/src\//, "$1/")),
-    imports: namesIn(code.code, /\b(?:require|import)\("(node:[^"]+|(?:@[^/"]+\/)?[^/"]+)/g),
-    typeImports: namesIn(types.code, /(?:^import .*?|^export .* from |\bimport\()"([^"]+)"/gm),
+    imports: namesIn(code, /\b(?:require|import)\("(node:[^"]+|(?:@[^/"]+\/)?[^./"][^/"]*)/g),
+    typeImports: namesIn(types!.code, /(?:^import .*?|^export .* from |\bimport\()"([^"]+)"/gm),
     dependencies,
     installedBytes: dependencies.reduce(
       (sum, name) => sum + bytesOf(join(folder, "node_modules", name)),
-      Buffer.byteLength(code.code + types.code),
+      Buffer.byteLength(code + types!.code),
     ),
   };
 }

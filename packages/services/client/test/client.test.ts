@@ -1,7 +1,10 @@
 // These tests run the built package, as a user's script does.
 import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { openCluster } from "@coterie/cluster";
 import test from "ava";
 import * as source from "../src/index.ts";
 
@@ -28,4 +31,23 @@ test("connect never starts a node, and says what is missing", async (t) => {
   await refused({ url: [] }, /Set COTERIE_URL/);
   await refused("http://127.0.0.1:1", /takes an object/);
   await refused({ inMemory: true }, /cannot run a node/);
+});
+
+test("the built package uses every service, and its script ends by itself", async (t) => {
+  await using node = await openCluster({ inMemory: true, log: () => {} });
+  await using server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const code = `import { connect, defineWorkflow, resultOf, TaskFailedError } from "@coterie/client";
+    const client = await connect();
+    const { tasks, store, coordination } = await client.services(["tasks", "store", "coordination"]);
+    await coordination.withLock("lock", () => store.put("key", "value"));
+    await tasks.configure("fail", { attemptsMax: 1 });
+    await tasks.work("fail", () => Promise.reject(new Error("no")), { onError() {} });
+    const error = await tasks.run("fail", null).catch((error) => error);
+    await tasks.every("nightly", "0 3 * * *", null).stored;
+    const objects = await client.objects({ double: defineWorkflow({ run: (run, n) => run.step("a", () => 2 * n) }) });
+    await objects.get("double", "a").start(21);
+    console.log((await store.get("key")).value, error instanceof TaskFailedError, await resultOf(objects, "double", "a"));
+    await client.close();`;
+  t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "value true 42");
 });
