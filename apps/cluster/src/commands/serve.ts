@@ -10,6 +10,7 @@ import { aborted, note } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
 import { parseEndpoint } from "../node/settings.ts";
 
+/** Also from `COTERIE_HTTP`, `COTERIE_VOTERS`, `COTERIE_TLS_CERT` and `COTERIE_TLS_KEY`. */
 export interface ServeFlags {
   readonly http: string;
   readonly voters?: number;

@@ -59,7 +59,11 @@ test("a pending wake-up keeps the process running, unless the clock was told not
   for (const keepAlive of [undefined, false]) {
     const [clock, before] = [systemClock({ keepAlive }), active()];
     const cancels = [0, 60_000].map((ms) => clock.wake(clock.now() + ms, () => {}));
-    t.is(active() - before, keepAlive === false ? 1 : 2, "a wake-up that is due must keep the event loop awake");
+    t.is(
+      active() - before,
+      keepAlive === false ? 1 : 2,
+      "a wake-up that is due must keep the event loop awake",
+    );
     for (const cancel of cancels) cancel();
     t.is(active(), before);
   }

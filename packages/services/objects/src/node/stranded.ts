@@ -64,7 +64,7 @@ export class StrandedAlarms {
     this.#warnAt.set(type, host.clock.now() + repeatMs);
     const more = others.length > 0 ? ` and ${others.length} more` : "";
     host.warn?.(
-      `${type}/${first.name}${more} cannot continue, because no running node defines ${type} with version ${first.version || 1} or higher. Start a node that does.`,
+      `${type}/${first.name}${more} cannot continue, because no running node defines ${type} with version ${first.version || 1} or higher. Start a node or a worker that does.`,
     );
   }
 }
