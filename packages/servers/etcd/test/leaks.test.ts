@@ -106,8 +106,8 @@ test.serial("clients of gRPC and JSON leave nothing behind", async (t) => {
         ({ name }) =>
           visit(name, server.address, resident),
     ),
-    // The store shortens its list of compacted revisions in large steps.
-    except: /^Array item: \{revision,/,
+    // The store shortens its list of compacted revisions in large steps, and keeps up to 256 samples of recent ones.
+    except: /^Array item: \{revision,|\{at,revision\}$/,
     async clean(names) {
       const revoke = (name) =>
         start(resident, "/etcdserverpb.Lease/LeaseRevoke", wire.LeaseRequest, { ID: leaseOf(name) });

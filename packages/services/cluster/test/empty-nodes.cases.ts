@@ -34,7 +34,6 @@ for (const [what, settings] of [
   ["that are still founders", { founders }],
 ])
   test(`emptied nodes ${what} join a recovered node, although they meet each other first`, async (t) => {
-    t.timeout(60_000);
     const start = await starter(t);
     const folder = mkdtempSync(join(tmpdir(), "cluster-"));
     t.teardown(() => rmSync(folder, { recursive: true }));
