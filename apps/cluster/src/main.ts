@@ -20,7 +20,7 @@ program.showHelpAfterError("Add --help to list the options.").addHelpText(
   "after",
   `
 Exits with 0 on success, 1 on failure, 130 after Ctrl-C; lock exits as its program does.
-Begin with: coterie start`,
+Begin with coterie start for the demo, or with coterie serve for a node that your application can use.`,
 );
 program.hook("preSubcommand", async (_, command) => {
   // Most client commands have no variables, and start faster without this module.

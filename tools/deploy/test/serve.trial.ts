@@ -98,6 +98,9 @@ test.runIf(process.platform === "linux")(
       [401, 401, 200],
     );
 
+    const headers = { authorization: `Bearer ${secrets.COTERIE_TOKEN}` };
+    t.like(await (await fetch(urlOf(2, "/console/status"), { headers })).json(), { id: "node2" });
+
     const source = pathToFileURL(join(root, "packages/services/cluster/src/index.ts"));
     for (const name of ["web", "worker"]) {
       const program = readFileSync(services[name].command[0].replace("/coterie", deploy), "utf8");

@@ -48,7 +48,12 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
         .end(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`, () => socket.destroy());
     });
   // The probes must answer while the node waits for the other founders.
-  const url = `${flags.tlsCert ? "https" : "http"}://${await listenOn(server, port, host)}`;
+  const address = await listenOn(server, port, host).catch((error: unknown) => {
+    throw new SettingsError(
+      `Cannot serve on ${flags.http}: ${errorText(error)}. Stop the program that listens there, or change --http (COTERIE_HTTP).`,
+    );
+  });
+  const url = `${flags.tlsCert ? "https" : "http"}://${address}`;
   try {
     const voters = flags.voters === undefined ? {} : { voters: flags.voters };
     // Nodes and clients often share one file of variables, so COTERIE_URL may be set.
@@ -85,16 +90,18 @@ function serverOf({ tlsCert, tlsKey }: ServeFlags): Server {
   }
 }
 
+/** The command line sends a token as such. A browser asks for a name and a password, and the password is the token. */
+function tokenOf({ headers }: IncomingMessage): string | undefined {
+  const [, scheme = "", text] = /^(Basic|Bearer) +(\S+)$/i.exec(headers.authorization ?? "") ?? [];
+  if (scheme.toLowerCase() !== "basic") return text;
+  const login = Buffer.from(text!, "base64").toString();
+  return login.slice(login.indexOf(":") + 1);
+}
+
 function routesOf(cluster: ClusterHandle): Route {
-  // A browser asks for a name and a password. The password is a token.
   const authorize = async (request: IncomingMessage): Promise<Access> => {
-    const login = /^Basic +(\S+)$/i.exec(request.headers.authorization ?? "")?.[1];
-    if (login === undefined && !isLocalRequest(request)) return undefined;
-    const token =
-      login &&
-      Buffer.from(login, "base64")
-        .toString()
-        .replace(/^[^:]*:/, "");
+    const token = tokenOf(request);
+    if (token === undefined && !isLocalRequest(request)) return undefined;
     const { name, scopes } = await cluster.tokens.check(token);
     return scopes.includes("all") ? { user: name, may: "write" } : undefined;
   };
@@ -112,6 +119,7 @@ function routesOf(cluster: ClusterHandle): Route {
   };
   return (request, response) => {
     if (cluster.handle(request, response)) return;
+    if (/^\/console(\/|$)/.test(pathOf(request))) return showConsole(request, response);
     switch (pathOf(request)) {
       case "/readyz":
         return cluster.ready({ timeoutMs: readyMs }).then(
@@ -122,8 +130,6 @@ function routesOf(cluster: ClusterHandle): Route {
         return answer(response, 200, cluster.prometheus());
       case "/":
         return response.writeHead(302, { location: "console" }).end();
-      case "/console":
-        return showConsole(request, response);
       default:
         return answer(
           response,

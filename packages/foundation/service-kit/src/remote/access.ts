@@ -50,6 +50,6 @@ export class Access {
 export function denied(service: string, right: Right, name: string): AccessDeniedError {
   const scope = [service, right, ...(name === "" ? [] : [name.slice(0, 200)])].join(":");
   return new AccessDeniedError(
-    `The client's token does not allow this call. It needs a scope such as ${scope}.`,
+    `The client's token does not allow this call. It needs a scope such as ${scope}${right === "read" ? ", or the right write to make changes" : ""}.`,
   );
 }

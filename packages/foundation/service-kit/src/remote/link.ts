@@ -120,6 +120,11 @@ export class Link implements Disposable {
     return this.#welcome?.node;
   }
 
+  /** Why the last connection has ended, or could not be made. */
+  get problem(): string {
+    return this.#problem;
+  }
+
   /** The public marks of the cluster's founders, as the last gateway has told them. */
   get marks(): readonly string[] {
     return this.#welcome?.cluster ?? [];
@@ -327,7 +332,7 @@ export class Link implements Disposable {
 
   #drop(problem: string): void {
     const connection = this.#connection;
-    this.#problem = problem.replace(/\.$/, "");
+    if (!this.stopped.aborted) this.#problem = problem.replace(/\.$/, "");
     this.#connection = undefined;
     for (const call of this.#calls.all().filter(({ isSent, options }) => isSent && options.isOnce)) {
       const message = `The connection has ended before the answer: ${this.#problem}. The call may have taken effect.`;

@@ -9,7 +9,7 @@ export function onlyOnNodes(what: string): Error {
   );
 }
 
-const warn = (text: string): void => withoutContext(() => process.emitWarning(text, "CoterieWarning"));
+export const warn = (text: string): void => withoutContext(() => process.emitWarning(text, "CoterieWarning"));
 
 /** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
 export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>, name?: string): Link {

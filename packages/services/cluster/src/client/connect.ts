@@ -1,12 +1,15 @@
-import { plainValue, splitList, type Wait } from "@coterie/host";
+import { plainValue, splitList, TimeoutError, type Wait } from "@coterie/host";
 import type { Link } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../node/services.ts";
-import { clientHost, createLink } from "./client-host.ts";
+import { clientHost, createLink, warn } from "./client-host.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import { type LocalNode, NodeView } from "./node-view.ts";
 import { webSocketDialer } from "./web-socket.ts";
+
+/** How long a client tries to connect before it says so. */
+const quietMs = 5_000;
 
 /** Where a client finds the cluster. */
 export interface ClientOptions {
@@ -23,7 +26,7 @@ export interface ClientOptions {
 export function urlsOf({ url = process.env.COTERIE_URL ?? "" }: ClientOptions): readonly URL[] {
   const texts: readonly unknown[] = typeof url === "string" ? splitList(plainValue(url)) : [url].flat();
   return texts.map((text) => {
-    const parsed = URL.parse(String(text));
+    const parsed = URL.parse(String(text).replace(/^(?=[^/@]+:\d+$)/, "http://"));
     if (
       parsed &&
       /^(http|ws)s?:$/.test(parsed.protocol) &&
@@ -33,21 +36,36 @@ export function urlsOf({ url = process.env.COTERIE_URL ?? "" }: ClientOptions): 
     )
       return parsed;
     const shown = JSON.stringify(String(text).replace(/[^/]*@/, ""));
+    const advice = String(text).includes("@") ? " Put a token into token (COTERIE_TOKEN)." : "";
     throw new ClusterOptionError(
-      `url (COTERIE_URL) must be the address of a gateway, such as http://coterie:7200, not ${shown}. Put a token into token (COTERIE_TOKEN).`,
+      `url (COTERIE_URL) must be the address of a gateway, such as http://coterie:7200, not ${shown}.${advice}`,
     );
   });
 }
 
 /** Connects to one of these gateways. Throws `ClusterOptionError`, `AccessDeniedError`, `TimeoutError`, or the signal's reason. */
-export function connectTo(
+export async function connectTo(
   urls: readonly URL[],
   options: ClientOptions & ServicesOptions & Wait,
 ): Promise<ClusterClient> {
   const token = options.token ?? (plainValue(process.env.COTERIE_TOKEN ?? "") || undefined);
   if (token !== undefined && (typeof token !== "string" || !/^[!-~]+$/.test(token)))
     throw new ClusterOptionError("token (COTERIE_TOKEN) must be the text of a token, without spaces.");
-  return openClient(createLink(webSocketDialer(urls, token)), options);
+  const link = createLink(webSocketDialer(urls, token));
+  const advice = (): string =>
+    `No node answers at url (COTERIE_URL): ${link.problem || "the connection is still pending"}. Is the address right, and does coterie serve run there?`;
+  const cancel = link.clock.wake(
+    link.clock.now() + quietMs,
+    () => link.node ?? warn(`${advice()} The client keeps trying.`),
+  );
+  try {
+    return await openClient(link, options);
+  } catch (error) {
+    if (!(error instanceof TimeoutError) || link.node !== undefined) throw error;
+    throw new TimeoutError(advice());
+  } finally {
+    cancel();
+  }
 }
 
 /** Resolves once the link has connected. If it throws, the link is closed. */

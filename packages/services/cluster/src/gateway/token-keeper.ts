@@ -96,7 +96,9 @@ export class TokenKeeper implements Disposable {
 
   #refusal(hash: string | undefined, token: KnownToken | undefined): Error {
     if (hash === undefined)
-      return new AccessDeniedError("This cluster has tokens, so every client needs one. Set COTERIE_TOKEN.");
+      return new AccessDeniedError(
+        "This cluster has tokens, so every client needs one. Set COTERIE_TOKEN, or send the header Authorization: Bearer TOKEN.",
+      );
     if (token) return new AccessDeniedError(`The token ${token.name} has expired. Create a new one.`);
     return new AccessDeniedError(
       "The token is unknown, has expired or was revoked. Use one from COTERIE_TOKENS of the nodes, or create a new one.",

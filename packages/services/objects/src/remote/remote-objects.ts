@@ -111,7 +111,7 @@ class ClientWiring implements Wiring, Roster {
   demand(right: "read" | "write", type: string): void {
     if (!this.#opened[right].some((prefix) => type.startsWith(prefix)))
       throw new AccessDeniedError(
-        `The client's token does not allow this call. It needs a scope such as objects:${right}:${type}.`,
+        `The client's token does not allow this call. It needs a scope such as objects:${right}:${type}${right === "read" ? ", or the right write to make changes" : ""}.`,
       );
   }
 }
