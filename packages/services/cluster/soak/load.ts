@@ -95,9 +95,11 @@ export class Load {
     this.#isRunning = false;
     await Promise.all(this.#clients);
     let missing = this.#promised;
+    // The tasks of killed workers run again one at a time, so the wait goes on for as long as any of them arrive.
     for (let tries = 0; tries < 30 && missing.length > 0; tries++) {
       await sleep(1_000);
       const keys = new Set(await node.call("keys", ""));
+      if (missing.some((key) => keys.has(key))) tries = 0;
       missing = missing.filter((key) => !keys.has(key));
     }
     const lost =
