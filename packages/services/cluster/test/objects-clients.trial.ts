@@ -28,6 +28,7 @@ test("a script starts a run and exits, and a later worker stays up and finishes 
   t.teardown(() => server.close());
   const env = {
     ...process.env,
+    FORCE_COLOR: "0",
     COTERIE_URL: `http://127.0.0.1:${server.address().port}`,
     COTERIE_TOKEN: token,
   };

@@ -20,14 +20,18 @@ async function serve(t, options) {
   const url = `http://127.0.0.1:${server.address().port}`;
   /** The script never closes its client. */
   const run = (script) =>
-    promisify(execFile)(process.execPath, [
-      "--conditions=@coterie/source",
-      "--input-type=module",
-      "--eval",
-      `import { openCluster } from "${new URL("../src/index.ts", import.meta.url)}";
+    promisify(execFile)(
+      process.execPath,
+      [
+        "--conditions=@coterie/source",
+        "--input-type=module",
+        "--eval",
+        `import { openCluster } from "${new URL("../src/index.ts", import.meta.url)}";
       const tasks = await (await openCluster({ url: "${url}" })).tasks();
       ${script}`,
-    ]);
+      ],
+      { env: { ...process.env, FORCE_COLOR: "0" } },
+    );
   const fires = async () => {
     const queue = await (await cluster.queues()).open("report");
     const { put } = await queue.counts();
