@@ -115,13 +115,13 @@ async function copyWorkspace(to: string): Promise<void> {
     });
 }
 
-// Takes half a minute, so it has its own target: `npm run nx -- generated @coterie/plugin`.
+// Takes minutes, so it has its own target: `npm run nx -- generated @coterie/plugin`.
 const inCopy = process.env.GENERATED ? test : test.skip;
 
 inCopy(
   "in a copy of this workspace the package generates, passes lint and layers, typechecks and passes its tests",
   async (t) => {
-    t.timeout(300_000);
+    t.timeout(900_000);
     const copy = await mkdtemp(join(tmpdir(), "coterie-plugin-"));
     t.teardown(() => rm(copy, { recursive: true, force: true }));
     await copyWorkspace(copy);
