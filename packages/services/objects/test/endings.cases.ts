@@ -73,26 +73,29 @@ test("endings: a deleted object leaves the store, and its sequence numbers are n
   t.is(await objects.get("room", "other").say("a"), 1);
 });
 
-test("endings: a node removes the records that earlier releases have kept for deleted objects", async (t) => {
-  await using objects = await onNode({ room, flow: defineWorkflow({ run: async () => {} }) });
-  const { store, prefix } = objects;
-  const kept =
-    '{"format":1,"version":1,"alarm":null,"retry":null,"purgeAt":null,"i":[4,4,3],"b":[8,8,7],"r":[1,1,0],"sessions":{"open":[],"evicted":-1}}';
-  const leftovers = Array.from(
-    { length: 450 },
-    (_, i) => new ObjectKeys(prefix, ["room", "flow", "gone"][i % 3]!, `${i}`),
-  );
-  await store.txn({ do: leftovers.map(({ record }) => ({ put: record, value: kept })) });
-  for (const name of ["1", "2"]) await objects.get("room", name).say("hello");
-  await objects.get("room", "2").close();
-  const others = (await keysOf(objects)).filter((key) => !leftovers.some(({ record }) => record === key));
-  await store.delete(`${prefix}swept`);
-  const swept = store.watch(`${prefix}swept`).next();
-  await objects.restart();
-  await swept;
-  t.deepEqual(await keysOf(objects), others);
-  t.is(await objects.get("room", "0").say("again"), 8);
-});
+test.serial(
+  "endings: a node removes the records that earlier releases have kept for deleted objects",
+  async (t) => {
+    await using objects = await onNode({ room, flow: defineWorkflow({ run: async () => {} }) });
+    const { store, prefix } = objects;
+    const kept =
+      '{"format":1,"version":1,"alarm":null,"retry":null,"purgeAt":null,"i":[4,4,3],"b":[8,8,7],"r":[1,1,0],"sessions":{"open":[],"evicted":-1}}';
+    const leftovers = Array.from(
+      { length: 450 },
+      (_, i) => new ObjectKeys(prefix, ["room", "flow", "gone"][i % 3]!, `${i}`),
+    );
+    await store.txn({ do: leftovers.map(({ record }) => ({ put: record, value: kept })) });
+    for (const name of ["1", "2"]) await objects.get("room", name).say("hello");
+    await objects.get("room", "2").close();
+    const others = (await keysOf(objects)).filter((key) => !leftovers.some(({ record }) => record === key));
+    await store.delete(`${prefix}swept`);
+    const swept = store.watch(`${prefix}swept`).next();
+    await objects.restart();
+    await swept;
+    t.deepEqual(await keysOf(objects), others);
+    t.is(await objects.get("room", "0").say("again"), 8);
+  },
+);
 
 test("endings: a failed run warns, counts, and keeps the stack and the causes of its error", async (t) => {
   const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
