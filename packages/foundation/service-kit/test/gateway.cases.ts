@@ -1,6 +1,7 @@
 // What one client can and cannot do to a gateway.
 import { sleep } from "@coterie/host";
 import test from "ava";
+import { Access } from "../src/gateway.ts";
 import { decode, encode, FrameWriter, kinds, messagesIn, protocolVersion } from "../src/remote/frames.ts";
 import { TestClock } from "./clock.ts";
 import { echo, gatewaysOf, never } from "./gateways.ts";
@@ -146,7 +147,8 @@ test("large results are made only as fast as the client reads them", async (t) =
   t.deepEqual([made, gateways[0].size], [23, 0]);
 });
 
-test("the event loop turns between a client's slow calls", async (t) => {
+/** A gateway whose method `work` blocks it for some milliseconds. */
+function busyGateway() {
   const clock = new TestClock();
   let busyMs = 0;
   const { now, wake } = TestClock.prototype;
@@ -159,12 +161,36 @@ test("the event loop turns between a client's slow calls", async (t) => {
     ran.push(ms);
     busyMs += ms;
   };
-  const { client, until } = gatewaysOf({ work: { run } }, { clock });
+  return { ...gatewaysOf({ work: { run } }, { clock }), ran };
+}
+
+test("the event loop turns between a client's slow calls", async (t) => {
+  const { client, until, ran } = busyGateway();
   const [heavy, light] = [client(), client()];
   for (const { link } of [heavy, light]) await until(link.call("test.work", 0));
   const calls = Array.from({ length: 100 }, () => heavy.link.call("test.work", 10));
   await until(Promise.all([...calls, light.link.call("test.work", 1)]));
   t.true(ran.indexOf(1) < 10, `${ran.indexOf(1)} calls came first`);
+});
+
+test("many connections of one token leave time for the node's timers, and half of the rest for another token", async (t) => {
+  const { client, until, ran, clock } = busyGateway();
+  const [shared, other] = [new Access("shared", "all"), new Access("other", "all")];
+  const crowd = Array.from({ length: 40 }, () => client({ access: shared }));
+  const single = client({ access: other });
+  await until(Promise.all([...crowd, single].map(({ link }) => link.call("test.work", 0))));
+  const sum = (list) => list.reduce((total, ms) => total + ms, 0);
+  const stalls = [];
+  const beat = (before) => {
+    stalls.push(sum(ran.slice(before)));
+    clock.wake(clock.now() + 1, beat.bind(null, ran.length));
+  };
+  beat(0);
+  const work = ({ link }, count, ms) => Array.from({ length: count }, () => link.call("test.work", ms));
+  await until(Promise.all([...crowd.flatMap((one) => work(one, 3, 10)), ...work(single, 100, 1)]));
+  t.true(Math.max(...stalls) <= 40, `${Math.max(...stalls)} ms of work between two timers`);
+  const meanwhile = sum(ran.slice(0, ran.lastIndexOf(1)).filter((ms) => ms === 10));
+  t.true(meanwhile >= 80 && meanwhile <= 200, `the crowd got ${meanwhile} ms while the other got 100`);
 });
 
 test("a client has a limited number of calls and polls, and silent clients are dropped", async (t) => {

@@ -15,6 +15,7 @@ import {
 } from "./frames.ts";
 import { Queue } from "./queue.ts";
 import { type GatewayLimits, Throttle } from "./throttle.ts";
+import type { Turns } from "./turns.ts";
 
 export type { GatewayLimits };
 
@@ -54,6 +55,7 @@ export type Methods = Readonly<Record<string, Method>>;
 export interface Served {
   readonly host: Host;
   readonly limits: GatewayLimits;
+  readonly turns: Turns;
   readonly counts: { calls: number; errors: number; throttled: number; dropped: number };
   readonly marks: readonly string[];
   method(name: string): Method | undefined | Promise<Method | undefined>;
@@ -168,22 +170,30 @@ export class Connection implements Caller {
         this.#pause(now, resumeAt);
         break;
       }
+      if (!this.#gateway.turns.take(this.access, this.#resume, now)) {
+        this.#pause(now, Number.POSITIVE_INFINITY);
+        break;
+      }
       const ready = this.#ready.take();
       if (ready) this.#continue(...ready);
       else this.#readNext();
-      now = this.#throttle.worked(now);
+      now = this.#gateway.turns.worked(now);
     }
     this.#isWorking = false;
   }
 
+  readonly #resume = (): void => {
+    if (this.closed.aborted) return;
+    this.#cancelPause?.();
+    this.#cancelPause = undefined;
+    this.#work();
+    if (!this.#cancelPause) this.#carrier.pause(false);
+  };
+
   #pause(now: number, until: number): void {
     this.#gateway.counts.throttled++;
     this.#carrier.pause(true);
-    this.#cancelPause = this.#gateway.host.clock.wake(Math.min(until, now + signOfLifeMs), () => {
-      this.#cancelPause = undefined;
-      this.#work();
-      if (!this.#cancelPause) this.#carrier.pause(false);
-    });
+    this.#cancelPause = this.#gateway.host.clock.wake(Math.min(until, now + signOfLifeMs), this.#resume);
     if (now - this.#signedAt < signOfLifeMs / 2 || this.#carrier.bufferedBytes > 0) return;
     this.#signedAt = now;
     this.#writer.add({ kind: kinds.result, number: 0, value: nothing });

@@ -6,6 +6,7 @@ import { Connection, type GatewayLimits, type Method, type Methods } from "./con
 import { remoteLimits } from "./frames.ts";
 import { publicMarkOf } from "./public-mark.ts";
 import { defaultLimits } from "./throttle.ts";
+import { Turns } from "./turns.ts";
 
 export interface GatewayOptions {
   /** Opens the methods of each service. A call of `store.read` opens `store`. After an error, the next call tries again. */
@@ -24,6 +25,7 @@ const gatherMs = 250;
 export class Gateway implements Disposable {
   readonly host: Host;
   readonly limits: GatewayLimits;
+  readonly turns: Turns;
   readonly counts = { calls: 0, errors: 0, throttled: 0, dropped: 0 };
   readonly #services: GatewayOptions["services"];
   readonly #methods: Map<string, Method> = new Map();
@@ -39,6 +41,7 @@ export class Gateway implements Disposable {
   constructor(host: Host, { services, limits }: GatewayOptions) {
     this.host = host;
     this.limits = { ...defaultLimits, ...limits };
+    this.turns = new Turns(host.clock);
     this.#services = services;
     this.#unmeasure = host.measure?.("gateway", () => {
       const totals = Object.entries(this.counts).map(([name, count]) => [`${name}_total`, count]);
@@ -126,5 +129,6 @@ export class Gateway implements Disposable {
     this.#cancelSweep?.();
     this.#unmeasure?.();
     this.dismiss(this.closed.reason);
+    this.turns.stop();
   }
 }

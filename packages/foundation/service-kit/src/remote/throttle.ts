@@ -11,18 +11,13 @@ export const defaultLimits: GatewayLimits = { callsPerSecond: 50_000, bytesPerSe
 
 /** A client may be this far ahead of its rate. */
 const burstMs = 100;
-/** One client's calls may take this share of the node's time. The rest is for the other clients and the cluster. */
-const busyShare = 0.8;
-/** A client may be this far ahead of its share. So the event loop turns after about 20 ms of work for it. */
-const busyBurstMs = 5;
 
 /** Decides when a gateway may do more for one client. */
 export class Throttle {
   readonly #clock: Clock;
   readonly #limits: GatewayLimits;
-  /** The times at which the client will have used no more than its rates, and no more than its share of the time. */
+  /** The time at which the client will have used no more than its rates. */
   #paidAt = 0;
-  #restedAt = 0;
 
   constructor(clock: Clock, limits: GatewayLimits) {
     this.#clock = clock;
@@ -30,7 +25,7 @@ export class Throttle {
   }
 
   get resumeAt(): number {
-    return Math.max(this.#paidAt - burstMs, this.#restedAt - busyBurstMs);
+    return this.#paidAt - burstMs;
   }
 
   charge(calls: number, bytes: number): void {
@@ -42,13 +37,5 @@ export class Throttle {
   /** Takes the same time at a low rate as at the default rate. Otherwise, one costly call could stop a client for minutes. */
   chargeWork(calls: number, bytes: number): void {
     this.charge(calls * Math.min(1, this.#limits.callsPerSecond / defaultLimits.callsPerSecond), bytes);
-  }
-
-  /** Notes that the gateway has worked for the client since this time. Returns the current time. */
-  worked(since: number): number {
-    const now = this.#clock.now();
-    // The whole process may have been paused meanwhile.
-    this.#restedAt = Math.max(this.#restedAt, since) + Math.min(now - since, 500) / busyShare;
-    return now;
   }
 }
