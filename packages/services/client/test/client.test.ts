@@ -23,6 +23,12 @@ test("import and require give the same exports as the source", async (t) => {
   t.is(printed, Object.keys(source).sort().join());
 });
 
+test("importing the package loads neither a service nor a dependency", async (t) => {
+  const printed = await print(`import "@coterie/client"; import { createRequire } from "node:module";
+    console.log(Object.keys(createRequire(import.meta.url).cache).map((path) => path.split(/[\\\\/]/).at(-1)).join())`);
+  t.is(printed, "index.cjs,core.cjs,rolldown-runtime.cjs");
+});
+
 test("connect never starts a node, and says what is missing", async (t) => {
   const refused = (options, message) =>
     t.throwsAsync(source.connect(options), { code: "CLUSTER_OPTION", message });
