@@ -10,4 +10,4 @@ export { batches, type SnapshotRecords, snapshotRecords } from "./snapshot-recor
 export { sortedPage } from "./sorted-page.ts";
 export { type ByteCodec, bytes, json, type LogPosition, type StateMachine } from "./state-machine.ts";
 export { Topics } from "./topics.ts";
-export { decodeWithin, values } from "./values.ts";
+export { decodeWithin, encodePooled, values } from "./values.ts";

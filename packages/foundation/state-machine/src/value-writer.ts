@@ -247,10 +247,10 @@ export class ValueWriter {
     }
   }
 
-  /** Returns the pieces, in order. The writer must not be used afterwards. */
-  finish(): Uint8Array[] {
+  /** Returns the pieces, in order. A small value is copied with `copy`. The writer must not be used afterwards. */
+  finish(copy: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes.slice()): Uint8Array[] {
     sparePiece = this.#first;
-    if (this.#piece === this.#first) return [this.#first.slice(0, this.#at)];
+    if (this.#piece === this.#first) return [copy(this.#first.subarray(0, this.#at))];
     return [...this.#pieces, this.#piece.subarray(0, this.#at)];
   }
 }

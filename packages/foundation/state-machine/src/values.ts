@@ -15,6 +15,16 @@ export function values<Value>(): ByteCodec<Value> {
   };
 }
 
+/**
+ * Like `values().encode`, but faster, for bytes that are soon dropped. Small results share Node's pool of buffers, so each one
+ * that is kept holds several kilobytes.
+ */
+export function encodePooled(value: unknown): Uint8Array {
+  const writer = new ValueWriter();
+  writer.write(value);
+  return joined(writer.finish((bytes) => Buffer.from(bytes)));
+}
+
 /** Encodes a value of any size in pieces of at most 256 KiB. */
 export function piecesOf(value: unknown): Uint8Array[] {
   const writer = new ValueWriter();

@@ -1,4 +1,5 @@
 import { BusyError, type Cancel, type Host, OptionError, StoppedError, withoutContext } from "@coterie/host";
+import { encodePooled } from "@coterie/state-machine";
 import type { Access } from "./access.ts";
 import type { Carrier } from "./carrier.ts";
 import { sentError } from "./errors.ts";
@@ -314,7 +315,7 @@ export class Connection implements Caller {
   }
 
   #answer(kind: Message["kind"], number: number, result: unknown): void {
-    const value = encode(result);
+    const value = encodePooled(result);
     this.#throttle.charge(0, value.length);
     this.#writer.add({ kind, number, value });
   }

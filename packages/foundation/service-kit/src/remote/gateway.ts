@@ -16,6 +16,7 @@ export interface GatewayOptions {
 
 /** A client pings more often than this, unless its process is frozen or its machine is gone. */
 const silenceMs: number = 3 * remoteLimits.pingMs;
+const signatureBytes = 16;
 const helloMs = 10_000;
 /** With more clients than this, their renewals wait for each other, and share the writes to the disk. */
 const fewClients = 32;
@@ -94,7 +95,9 @@ export class Gateway implements Disposable {
 
   /** Returns signatures of a text. Any gateway of this cluster computes at least one of them too, and no client can. */
   sign(text: string): readonly string[] {
-    return this.#secrets.map((mark) => createHmac("sha256", mark).update(text).digest("base64url"));
+    return this.#secrets.map((mark) =>
+      createHmac("sha256", mark).update(text).digest().toString("base64url", 0, signatureBytes),
+    );
   }
 
   /** If there are many clients, returns a promise that all callers of the next 250 ms share. */

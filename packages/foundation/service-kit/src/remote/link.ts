@@ -13,6 +13,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
+import { encodePooled } from "@coterie/state-machine";
 import type { Carrier } from "./carrier.ts";
 import { AccessDeniedError, type ErrorClasses, receivedError, type SentError } from "./errors.ts";
 import {
@@ -156,7 +157,7 @@ export class Link implements Disposable {
       throw new OptionError(`timeoutMs must be a number of milliseconds, not ${String(timeoutMs)}.`);
     options.signal?.throwIfAborted();
     if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, false);
-    const value = encode([method, argument]);
+    const value = (options.isPoll ? encode : encodePooled)([method, argument]);
     if (value.length > remoteLimits.callBytesMax)
       throw new CommandTooLargeError(value.length, remoteLimits.callBytesMax);
     const call = this.#calls.add(value, this.clock.now() + timeoutMs, options);

@@ -7,9 +7,8 @@ import {
   type ReadOptions,
   Session,
 } from "@coterie/log-engine";
-import { AnswerForgottenError, SessionExpiredError } from "@coterie/state-machine";
+import { AnswerForgottenError, encodePooled, SessionExpiredError } from "@coterie/state-machine";
 import type { ErrorClasses } from "./errors.ts";
-import { encode } from "./frames.ts";
 import type { CallOptions, Link } from "./link.ts";
 
 /** The result of a log's method, with the position of the node that has answered. */
@@ -21,7 +20,8 @@ export interface LogReply<Value> {
 
 export interface OpenedSession {
   readonly id: number;
-  readonly signatures: readonly string[];
+  /** Every command carries them. They are encoded, because a gateway needs them only once for each connection. */
+  readonly signatures: Uint8Array;
 }
 
 export interface Proposal {
@@ -29,7 +29,7 @@ export interface Proposal {
   /** The highest index in any reply that the client has got. */
   readonly seen: number;
   readonly once?: OnceOptions | undefined;
-  readonly signatures?: readonly string[];
+  readonly signatures?: Uint8Array;
 }
 
 export interface Reading extends Pick<ReadOptions, "consistency" | "maxStalenessMs"> {
@@ -97,7 +97,7 @@ export class RemoteLog<Command, Result, Query, Answer> {
   ): Promise<Result> {
     const { signal, timeoutMs, isBackground = false } = options;
     if (this.#options.isRepeatable?.(command)) {
-      const proposal: Proposal = { command: encode(command), seen: this.#seen };
+      const proposal: Proposal = { command: encodePooled(command), seen: this.#seen };
       return this.call("propose", proposal, {
         signal,
         timeoutMs,
@@ -164,7 +164,7 @@ export class RemoteLog<Command, Result, Query, Answer> {
 
   #sessionOf({ id, signatures }: OpenedSession): Session<Command, Result> {
     return new Session(id, {
-      encode,
+      encode: encodePooled,
       propose: (command, { once, signal, timeoutMs = 0 }) => {
         const proposal: Proposal = { command, seen: this.#seen, once, signatures };
         const options = { signal, timeoutMs: Math.max(0, timeoutMs), isChange: true };

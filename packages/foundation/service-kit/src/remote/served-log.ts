@@ -1,5 +1,5 @@
 import type { LogStatus, OnceOptions, ReadOptions, ReplicatedLog } from "@coterie/log-engine";
-import { SessionExpiredError } from "@coterie/state-machine";
+import { encodePooled, SessionExpiredError } from "@coterie/state-machine";
 import type { Call, Caller, Methods } from "./connection.ts";
 import { type Check, decoded, fieldsOf, listOf, oneOf, optional, text, whole } from "./fields.ts";
 import type { Gateway } from "./gateway.ts";
@@ -26,12 +26,13 @@ export type ServedLog<Command, Result, Query, Answer> = Pick<
 const sessionCost = 2_500;
 
 const any: Check = (_, value) => value;
+const signatureList: Check<string[]> = listOf(text(64), 32);
 const onceFields = { session: whole, sequence: whole, answered: whole };
 const proposalFields = {
   command: any,
   seen: whole,
   once: optional((name, value) => fieldsOf<OnceOptions>(name, value, onceFields)),
-  signatures: optional(listOf(text(64), 32)),
+  signatures: any,
 };
 const readingFields = {
   query: any,
@@ -71,8 +72,9 @@ export function logMethods<Command, Result, Query, Answer>(
   /** The last command of each client that waits for this node to catch up. Later commands must not overtake it. */
   const delayed = new WeakMap<Caller, Promise<unknown>>();
   const verified = new WeakMap<Caller, number>();
-  const demandOwn = (session: number, signatures: readonly string[] = [], caller: Caller): void => {
+  const demandOwn = (session: number, sent: Uint8Array | undefined, caller: Caller): void => {
     if (verified.get(caller) === session) return;
+    const signatures = sent ? signatureList("signatures", decoded("signatures", sent).value as never) : [];
     if (!signaturesOf(session, caller).some((one) => signatures.includes(one)))
       throw new SessionExpiredError(session);
     verified.set(caller, session);
@@ -82,7 +84,7 @@ export function logMethods<Command, Result, Query, Answer>(
       async run(_, { caller, timeoutMs }): Promise<LogReply<OpenedSession>> {
         caller.charge(sessionCost);
         const { id } = await log.openSession({ timeoutMs });
-        return reply({ id, signatures: signaturesOf(id, caller) });
+        return reply({ id, signatures: encodePooled(signaturesOf(id, caller)) });
       },
     },
     propose: {
