@@ -1,5 +1,5 @@
 // Several handles on one folder. They are in one process here, but use the same socket as the processes of sharing.trial.ts.
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:http";
 import { connect } from "node:net";
@@ -181,6 +181,67 @@ test.serial("a later handle replaces workers and schedules, until it closes", as
   t.is(first.tasks.schedules().length, 1);
   await first.worker.close();
   await first.worker.closed;
+});
+
+test.serial("a later handle replaces the consumers of queues, until it closes", async (t) => {
+  const open = folder(t);
+  const seen = new EventEmitter();
+  const load = async (version) => {
+    const cluster = await open();
+    const queues = await cluster.queues();
+    await queues.open("loop");
+    const consumer = (await queues.open("notify")).notify(({ body }) => seen.emit(body, version));
+    const loop = (async () => {
+      for await (const { body } of queues.existing("loop")) seen.emit(body, version);
+    })().catch(({ name }) => name);
+    return { cluster, queues, consumer, loop };
+  };
+  const first = await load(1);
+  const versions = async () => {
+    const all = new Set();
+    for (const name of ["notify", "loop", "notify", "loop", "notify", "loop"]) {
+      const [[version]] = await Promise.all([once(seen, name), first.queues.existing(name).put(name)]);
+      all.add(version);
+    }
+    return [...all];
+  };
+  const [second, third] = [await load(2), await load(3)];
+  t.deepEqual(await versions(), [3]);
+  await second.cluster.close();
+  t.deepEqual([await second.consumer.closed, await second.loop], [undefined, "StoppedError"]);
+  await third.cluster.close();
+  t.deepEqual(await versions(), [1]);
+  await first.consumer.close();
+  await first.consumer.closed;
+});
+
+test.serial("a later handle replaces the work of a leader, until it closes", async (t) => {
+  const open = folder(t);
+  const events = new EventEmitter();
+  const load = async (version) => {
+    const [cluster, stop] = [await open(), new AbortController()];
+    const work = async ({ signal }) => {
+      events.emit("leads", version);
+      await (version === 1 ? once(signal, "abort") : sleep(600_000, undefined, { signal }));
+      return "done";
+    };
+    const leads = once(events, "leads");
+    const ended = (await cluster.coordination())
+      .lead("cleanup", work, { signal: stop.signal })
+      .catch(({ name }) => name);
+    t.deepEqual(await leads, [version]);
+    return { cluster, stop, ended };
+  };
+  const [first, second, third] = [await load(1), await load(2), await load(3)];
+  t.is(await Promise.race([first.ended, second.ended, "waiting"]), "waiting");
+  second.stop.abort();
+  t.is(await second.ended, "AbortError");
+  const leads = once(events, "leads");
+  await second.cluster.close();
+  await third.cluster.close();
+  t.deepEqual(await leads, [1]);
+  first.stop.abort();
+  t.is(await first.ended, "done");
 });
 
 test.serial("a thread runs the node, serves other handles, and passes on its log and errors", async (t) => {

@@ -1,12 +1,14 @@
 // A development server evaluates a module again after each edit, and perhaps Coterie's modules too. The module then opens another
 // handle in the same process, and nothing closes the earlier one. So the handlers of the latest handle replace those with the same
 // name. They return when that handle closes, because it may also belong to another module.
-import type { Wait } from "@coterie/host";
+import type { Coordination } from "@coterie/coordination";
+import type { Host, Wait } from "@coterie/host";
 import { type Definitions, drainObjects, type Objects } from "@coterie/objects";
-import type { Consumer } from "@coterie/queue";
+import type { Queue, Queues } from "@coterie/queue";
 import type { Schedule, Tasks } from "@coterie/tasks";
 import type { ClusterHandle, ClusterObjectsOptions } from "../cluster.ts";
 import { type Handler, Handlers } from "./handles.ts";
+import { replaceableConsumer, replaceableLead, replaceableLoop } from "./replaceable.ts";
 
 export interface ReloadParts {
   /** Handles with the same key replace each other's handlers. */
@@ -16,15 +18,31 @@ export interface ReloadParts {
   readonly openAnother: (signal: AbortSignal) => Promise<ClusterHandle>;
 }
 
-/** Changes `tasks`, `objects` and `close` of the handle. */
+/** What the services of one handle share. */
+interface Own {
+  readonly handlers: Handlers;
+  readonly host: Host;
+  /** The consumers of these queues are parts of workers, which are replaced as a whole. */
+  readonly taskNames: Set<string>;
+}
+
+/** Changes the services and `close` of the handle. */
 export function replaceOnReload(handle: ClusterHandle, parts: ReloadParts): void {
   const handlers = new Handlers(parts.key, parts.log, (text) => handle.host.warn?.(text));
-  const [tasks, objects, close] = [
-    handle.tasks.bind(handle),
-    handle.objects.bind(handle),
-    handle.close.bind(handle),
-  ];
-  const adapted = new WeakSet<Tasks | Objects>();
+  const [objects, close] = [handle.objects.bind(handle), handle.close.bind(handle)];
+  const adapted = new WeakSet<object>();
+  const adapting =
+    <Service extends object>(
+      open: (wait?: Wait) => Promise<Service>,
+      adapt: (service: Service, own: Own) => void,
+    ) =>
+    async (wait?: Wait): Promise<Service> => {
+      const service = await open.call(handle, wait);
+      if (!adapted.has(service)) adapt(service, own);
+      adapted.add(service);
+      return service;
+    };
+  const own: Own = { handlers, host: handle.host, taskNames: new Set() };
   const closing = new AbortController();
   let inherited: Definitions | undefined;
   let substitute: Promise<ClusterHandle> | undefined;
@@ -34,12 +52,9 @@ export function replaceOnReload(handle: ClusterHandle, parts: ReloadParts): void
     await (await opening?.catch(() => undefined))?.close(wait);
   };
   Object.assign(handle, {
-    async tasks(wait?: Wait): Promise<Tasks> {
-      const opened = await tasks(wait);
-      if (!adapted.has(opened)) adaptTasks(opened, handlers);
-      adapted.add(opened);
-      return opened;
-    },
+    tasks: adapting(handle.tasks, adaptTasks),
+    queues: adapting(handle.queues, adaptQueues),
+    coordination: adapting(handle.coordination, adaptCoordination),
     async objects(given: Definitions, options?: ClusterObjectsOptions): Promise<Objects> {
       const runs = (options as { readonly runs?: boolean } | undefined)?.runs !== false;
       if (!runs || typeof given !== "object" || given === null) return objects(given, options);
@@ -78,10 +93,14 @@ const namesOf = (definitions: Definitions): Handler["names"] =>
     Object.entries(definitions).map(([type, definition]) => [`the objects of type ${type}`, definition]),
   );
 
-function adaptTasks(tasks: Tasks, handlers: Handlers): void {
+function adaptTasks(tasks: Tasks, { handlers, taskNames }: Own): void {
   const [work, every] = [tasks.work.bind(tasks), tasks.every.bind(tasks)];
   Object.assign(tasks, {
-    work: (...args: Parameters<Tasks["work"]>) => replaceableWorker(args[0], () => work(...args), handlers),
+    async work(...args: Parameters<Tasks["work"]>) {
+      const start = (): ReturnType<Tasks["work"]> => work(...args);
+      taskNames.add(args[0]);
+      return replaceableConsumer(`the worker of ${args[0]}`, await start(), start, handlers);
+    },
     every(...args: Parameters<Tasks["every"]>): Schedule {
       const [name, , , options] = args;
       let schedule = every(...args);
@@ -107,56 +126,25 @@ function adaptTasks(tasks: Tasks, handlers: Handlers): void {
   });
 }
 
-/** A worker that is replaced does not count as closed, because its program may exit then. */
-async function replaceableWorker(
-  name: string,
-  start: () => Promise<Consumer>,
-  handlers: Handlers,
-): Promise<Consumer> {
-  const { promise: closed, resolve, reject } = Promise.withResolvers<void>();
-  /** Those that were replaced may still run tasks. */
-  const all = new Set<Consumer>();
-  let current: Consumer | undefined;
-  let wanted: Promise<Consumer> | undefined;
-  let remove = (): void => {};
-  const resume = async (): Promise<void> => {
-    const starting = start();
-    wanted = starting;
-    const worker = await starting;
-    all.add(worker);
-    if (wanted === starting) current = worker;
-    void worker.closed
-      .then(() => current === worker && resolve(), reject)
-      .then(() => {
-        all.delete(worker);
-        if (current === worker) remove();
-      });
+function adaptQueues(queues: Queues, { handlers, host, taskNames }: Own): void {
+  const [open, existing] = [queues.open.bind(queues), queues.existing.bind(queues)];
+  const adapt = (queue: Queue): Queue => {
+    if (taskNames.has(queue.name)) return queue;
+    const { notify, [Symbol.asyncIterator]: iterate } = queue;
+    queue.notify = (...args) => {
+      const start = (): ReturnType<Queue["notify"]> => notify.apply(queue, args);
+      return replaceableConsumer(`the consumer of ${queue.name}`, start(), start, handlers);
+    };
+    queue[Symbol.asyncIterator] = () => replaceableLoop(queue, iterate, handlers, host);
+    return queue;
   };
-  const suspend = async (): Promise<void> => {
-    const starting = wanted;
-    [current, wanted] = [undefined, undefined];
-    await (await starting)?.close({ timeoutMs: Infinity });
-  };
-  await resume();
-  remove = handlers.add({
-    names: new Map([[`the worker of ${name}`, start]]),
-    suspend,
-    resume,
-    end: resolve,
+  Object.assign(queues, {
+    open: (...args: Parameters<Queues["open"]>) => open(...args).then(adapt),
+    existing: (name: string) => adapt(existing(name)),
   });
-  const close = async (wait?: Wait): Promise<void> => {
-    if (current === undefined) await wanted?.catch(() => {});
-    const closing = Promise.all([...all].map((worker) => worker.close(wait)));
-    remove();
-    await closing;
-    resolve();
-  };
-  return {
-    closed,
-    get running() {
-      return [...all].reduce((sum, { running }) => sum + running, 0);
-    },
-    close,
-    [Symbol.asyncDispose]: () => close(),
-  };
+}
+
+function adaptCoordination(coordination: Coordination, { handlers, host }: Own): void {
+  const lead = coordination.lead.bind(coordination);
+  coordination.lead = (...args) => replaceableLead(lead, args, handlers, host);
 }
