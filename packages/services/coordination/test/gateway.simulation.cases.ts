@@ -203,6 +203,27 @@ test("a token's scopes limit locks, paths, listings and endSession", async (t) =
   t.false(secret.signal.aborted);
 });
 
+test("writers do not wait for a client that may only read, and its cache reads the latest content", async (t) => {
+  for (const more of [[], [["write", "/own/"]]]) {
+    const accessOf = scoped(["read", "/config/"], ...more);
+    const group = await Clients.with({ seed: "reader", lease: longLease, accessOf });
+    const log = rawLog(group, "n1");
+    // This client never confirms a change.
+    const caching = async () => {
+      const { session } = await log.propose({ type: "open", ttlMs: 600_000 });
+      await log.propose({ type: "cache", session, request: 1, folder: "/config" });
+    };
+    const refusal = await group.ask("n1", () => endOf(caching()));
+    const cache = await group.ask("n1", async ({ files }) => files.cache("/config"));
+    for (const content of ["old", "new"]) {
+      await group.ask("n2", ({ files }) => files.write("/config/a", content, { timeoutMs: 1_000 }));
+      t.is((await group.ask("n1", () => cache.read("/config/a"))).content, content);
+    }
+    const hasSession = (await sessionNames(group)).includes(group.nameOf("n1"));
+    t.deepEqual([refusal, cache.isCurrent, hasSession], ["AccessDeniedError", false, more.length > 0]);
+  }
+});
+
 test("a client cannot use the session of another, even with all scopes", async (t) => {
   const group = await Clients.with({ seed: "owners" });
   const { signal } = await hold(group, "n2", "x");

@@ -10,13 +10,13 @@ export function allowsAll(access: Access, right: Right): boolean {
   return access.allows(service, right, "");
 }
 
-function demandAny(access: Access): void {
-  if (access.prefixes(service, "read").length === 0) throw denied(service, "read", "");
+function demandAny(access: Access, right: Right = "read"): void {
+  if (access.prefixes(service, right).length === 0) throw denied(service, right, "");
 }
 
-/** The prefix `/config/` allows to list, watch and cache the folder `/config`. */
-function demandFolder(access: Access, folder: string): void {
-  access.demand(service, "read", folder === "/" ? folder : `${folder}/`);
+/** The prefix `/config/` covers the folder `/config`. */
+function demandFolder(access: Access, folder: string, right: Right = "read"): void {
+  access.demand(service, right, folder === "/" ? folder : `${folder}/`);
 }
 
 /** Throws `AccessDeniedError`. */
@@ -33,7 +33,11 @@ export function demandForCommand(access: Access, command: Order): void {
         access.demand(service, type === "check" ? "read" : "write", path);
       return demandAny(access);
     case "cache":
-      return demandFolder(access, command.folder);
+      // Writers wait for a cache. A refused cache reads from the group.
+      return demandFolder(access, command.folder, "write");
+    case "open":
+      // A reader needs no session, and must not use up those of the others.
+      return demandAny(access, "write");
     case "acl":
       // An ACL gives rights to others.
       return access.demand(service, "write", "");
