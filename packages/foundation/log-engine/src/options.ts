@@ -55,6 +55,11 @@ export interface LogOptions<Command, Result, Query, Answer> {
 export interface ProposeOptions extends Wait {
   /** With these numbers, the command takes effect only once, even if it is proposed several times. See `openSession`. */
   readonly once?: OnceOptions | undefined;
+  /**
+   * For commands of clients that may never confirm their results. If the stored results of all sessions take more bytes than
+   * this before or after the command, this member ends the largest sessions. Default: no limit.
+   */
+  readonly answerBytesMax?: number | undefined;
 }
 
 export interface OnceOptions {

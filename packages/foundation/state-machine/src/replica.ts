@@ -127,6 +127,11 @@ export class Replica<Command, Result, Query, Answer> {
     return this.#sessions.answersMax;
   }
 
+  /** If the stored results take more than `bytesMax`, returns the largest sessions. Without them, a quarter of it is free. */
+  sessionsBeyond(bytesMax: number): readonly number[] | undefined {
+    return this.#sessions.bytes > bytesMax ? this.#sessions.largest(0.75 * bytesMax) : undefined;
+  }
+
   /** Applies a log entry. Throws `CommandFormatError` and errors of the state machine, which must stop the node. */
   apply(entry: Uint8Array, at: LogPosition): Outcome<Result> {
     const logged = decodeCommand(entry);

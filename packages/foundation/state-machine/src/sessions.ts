@@ -13,6 +13,15 @@ export interface SessionOptions {
   readonly answersMax?: number;
 }
 
+/** The memory that a stored result takes in addition to its bytes. */
+const answerOverhead = 200;
+
+function bytesOf({ answers }: Session): number {
+  let bytes = 0;
+  for (const answer of answers.values()) bytes += answer.length + answerOverhead;
+  return bytes;
+}
+
 /**
  * Stores the results of commands by session and sequence number. If a client sends a command again, it gets the stored result,
  * and the command is not applied twice (Ongaro's thesis, §6.3). The table is part of the replicated state: it is the same on
@@ -24,6 +33,7 @@ export class Sessions {
   readonly answersMax: number;
   /** In the order of their last use: the first session was idle longest. */
   #sessions: Map<number, Session> = new Map();
+  #bytes = 0;
 
   /** The changes since the last call to `takeChanges`; null if changes are not collected. */
   readonly #changes: SessionChanges | null;
@@ -40,6 +50,24 @@ export class Sessions {
     return this.#sessions.size;
   }
 
+  /** About the memory that all stored results take. No command may depend on it. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The fewest sessions that must end so that the results of the others take at most this many bytes. O(results). */
+  largest(bytesLeft: number): number[] {
+    const sizes = Array.from(this.#sessions, ([id, session]) => ({ id, bytes: bytesOf(session) }));
+    const ids: number[] = [];
+    let left = this.#bytes;
+    for (const { id, bytes } of sizes.sort((a, b) => b.bytes - a.bytes)) {
+      if (left <= bytesLeft) break;
+      ids.push(id);
+      left -= bytes;
+    }
+    return ids;
+  }
+
   open({ index, time }: LogPosition): void {
     this.expire(time);
     this.#sessions.set(index, { lastActive: time, forgotten: 0, answers: new Map() });
@@ -51,6 +79,7 @@ export class Sessions {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
     this.#sessions.delete(id);
+    this.#bytes -= bytesOf(session);
     this.#changes?.ended(id, session);
   }
 
@@ -76,6 +105,7 @@ export class Sessions {
     if (sequence <= session.forgotten) throw new AnswerForgottenError(id, sequence);
     const answer = apply();
     session.answers.set(sequence, answer);
+    this.#bytes += answer.length + answerOverhead;
     this.#changes?.answered(id, sequence, at.index, answer);
     this.#forget(id, session, answered);
     return answer;
@@ -91,10 +121,11 @@ export class Sessions {
   #forget(id: number, session: Session, answered: number): void {
     session.forgotten = Math.max(session.forgotten, answered);
     // Results are in the order in which their commands were applied, which is nearly the order of their numbers.
-    for (const sequence of session.answers.keys()) {
+    for (const [sequence, answer] of session.answers) {
       const tooMany = session.answers.size > this.answersMax;
       if (sequence > session.forgotten && !tooMany) return;
       session.answers.delete(sequence);
+      this.#bytes -= answer.length + answerOverhead;
       session.forgotten = Math.max(session.forgotten, sequence);
       this.#changes?.forgotten(id, sequence);
     }
@@ -106,7 +137,13 @@ export class Sessions {
 
   /** Replaces the table with an encoded table. Throws if the bytes are invalid. */
   load(bytes: Uint8Array): void {
-    this.#sessions = new Map(table.decode(bytes));
+    this.#replace(new Map(table.decode(bytes)));
+  }
+
+  #replace(sessions: Map<number, Session>): void {
+    this.#sessions = sessions;
+    this.#bytes = 0;
+    for (const session of sessions.values()) this.#bytes += bytesOf(session);
     this.#changes?.clear();
   }
 
@@ -122,7 +159,6 @@ export class Sessions {
 
   /** Throws `RecordFormatError`. */
   loadRecords(records: ReplicaRecords): void {
-    this.#sessions = sessionsFrom(records);
-    this.#changes?.clear();
+    this.#replace(sessionsFrom(records));
   }
 }

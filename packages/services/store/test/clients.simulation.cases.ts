@@ -1,8 +1,10 @@
 // What only clients have: scopes, and the loss of their gateway.
 import { Access } from "@coterie/service-kit/gateway";
+import { RemoteLog } from "@coterie/service-kit/remote";
 import { values } from "@coterie/state-machine";
 import test from "ava";
 import fc from "fast-check";
+import { servedLogLimits } from "../../../foundation/service-kit/src/remote/served-log.ts";
 import { run } from "./support/run.ts";
 import { clients, gateways } from "./support/stores.ts";
 
@@ -80,6 +82,54 @@ test("a client that may only read writes nothing to the log", async (t) => {
   for (const call of [(store) => store.put("a", ""), (store) => store.lease({ ttlMs: 1_000 })])
     t.is(await codeOf(run(world, call)), "COTERIE_ACCESS_DENIED");
   t.is(world.node("g1").status().lastIndex, before);
+});
+
+test.serial(
+  "the nodes end the sessions whose unconfirmed results take too much room, and no others",
+  async (t) => {
+    const before = { ...servedLogLimits };
+    t.teardown(() => Object.assign(servedLogLimits, before));
+    servedLogLimits.answerBytesMax = 100_000;
+    const world = await clients(5, 2);
+    await run(world, (store) => store.put("large", "x".repeat(10_000)), "n2");
+    const log = new RemoteLog(world.links.n1, { service: "store", timeoutMs: 10_000 });
+    const get = { type: "get", keys: { from: "large", to: "large\0" }, limit: 1 };
+    const command = encode({ type: "transaction", if: [], do: [get], else: [] });
+    /** Opens a session, and returns how many results it gets without confirming any. */
+    const hoard = (count) =>
+      run(world, async () => {
+        const { id: session, signatures } = await log.call("session", null);
+        for (let i = 0; i < count; i++) {
+          const once = { session, sequence: i + 1, answered: 0 };
+          const code = await codeOf(log.call("propose", { command, seen: 0, once, signatures }));
+          if (code !== "allowed") return [i, code];
+        }
+        return [count];
+      });
+    const sessions = async () => {
+      await world.runFor(500);
+      return gateways.map((id) => world.node(id).metrics().sessions);
+    };
+    t.deepEqual(await hoard(30), [10, "STATE_MACHINE_SESSION_EXPIRED"]);
+    t.deepEqual(await sessions(), [1, 1, 1]);
+    // The tenth result exceeds the limit. Three sessions end, so that a quarter of it is free.
+    for (let i = 0; i < 10; i++) await hoard(1);
+    t.deepEqual(await sessions(), [8, 8, 8]);
+
+    // A correct client continues in a new session, and each of its commands takes effect once.
+    const both = { do: [{ get: "large" }, { put: "count", value: "" }] };
+    for (let round = 0; round < 3; round++)
+      await run(world, (store) => Promise.all(Array.from({ length: 20 }, () => store.txn(both))), "n2");
+    t.is((await run(world, (store) => store.get("count"), "n2")).version, 60);
+  },
+);
+
+test("the limit on a transaction's results includes what the transaction puts itself", async (t) => {
+  const world = await clients(6);
+  const putAndGet = (put, get) => (store) =>
+    store.txn({ do: [{ put, value: "x".repeat(10_000) }, ...Array(2_000).fill({ get })] });
+  t.is(await codeOf(run(world, putAndGet("a", "a"))), "STORE_LIMIT");
+  t.is(await codeOf(run(world, putAndGet("a", "b"))), "allowed");
 });
 
 test("a lease survives the loss of its gateway, and no other client can renew or revoke it", async (t) => {

@@ -43,6 +43,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #opened: Opened<Message, Command, Result, Query, Answer>;
   readonly #ordering: Ordering<Message, Own>;
   readonly #checks: Checks;
+  #isEndingSessions = false;
   readonly #applier: Applier;
   readonly #pausing: ApplyPause;
   readonly #proposer: Proposer<Result>;
@@ -373,10 +374,24 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       options = { ...options, timeoutMs: await this.#agreement.allCan(version, options, timeoutMs) };
     }
     const logged: LoggedCommand = once ? { kind: "once", ...once, command } : { kind: "plain", command };
+    this.#limitAnswers(options);
     const outcome = await this.#submit(logged, options);
+    this.#limitAnswers(options);
     if (outcome.type === "refused") throw outcome.error;
     if (outcome.type !== "result") throw new TypeError(`a command was answered by ${outcome.type}`);
     return outcome.result;
+  }
+
+  /** The sessions end through the log, so members need not agree on the limit. After an error, the next command tries again. */
+  #limitAnswers({ answerBytesMax }: ProposeOptions): void {
+    if (answerBytesMax === undefined || this.#isEndingSessions) return;
+    const sessions = this.#opened.replica.sessionsBeyond(answerBytesMax);
+    if (sessions === undefined) return;
+    this.#isEndingSessions = true;
+    const endings = sessions.map(async (session) => this.#submit({ kind: "close", session }, {}));
+    void Promise.allSettled(endings).then(() => {
+      this.#isEndingSessions = false;
+    });
   }
 
   #submit(command: LoggedCommand, options: ProposeOptions): Promise<Outcome<Result>> {

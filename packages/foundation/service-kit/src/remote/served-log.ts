@@ -25,6 +25,11 @@ export type ServedLog<Command, Result, Query, Answer> = Pick<
 /** A new session may displace the session that was idle longest, so it counts as many calls. */
 const sessionCost = 2_500;
 
+export const servedLogLimits: { answerBytesMax: number } = {
+  /** The results that one log keeps until their clients confirm them. Beyond this size, the largest sessions end. */
+  answerBytesMax: 128 * 1024 * 1024,
+};
+
 const any: Check = (_, value) => value;
 const signatureList: Check<string[]> = listOf(text(64), 32);
 const onceFields = { session: whole, sequence: whole, answered: whole };
@@ -94,7 +99,8 @@ export function logMethods<Command, Result, Query, Answer>(
         if (once) demandOwn(once.session, signatures, caller);
         const submit = async (valid: Command, sent: unknown): Promise<LogReply<unknown>> => {
           if (rules.isRenewal?.(valid) && call.timeoutMs > 1_000) await gateway.gather();
-          const result = await log.propose(valid, { timeoutMs: call.timeoutMs, once });
+          const { answerBytesMax } = servedLogLimits;
+          const result = await log.propose(valid, { timeoutMs: call.timeoutMs, once, answerBytesMax });
           return reply(rules.result ? rules.result(result, call, sent) : result);
         };
         const begin = (): Promise<LogReply<unknown>> => {
