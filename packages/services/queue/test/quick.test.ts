@@ -9,6 +9,7 @@ import "./machine.cases.ts";
 import "./model.cases.ts";
 import "./planted.cases.ts";
 import "./producer.cases.ts";
+import "./quotas.cases.ts";
 import "./real.cases.ts";
 import "./reason.cases.ts";
 import "./stored.cases.ts";

@@ -3,6 +3,9 @@ import { type Tree, tree } from "./tree.ts";
 
 type Ids = Tree<string, number>;
 
+/** About the memory that a remembered id takes. */
+const idBytes = (id: string): number => id.length + 64;
+
 function ids(): Ids {
   return tree<string, number>((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 }
@@ -18,6 +21,12 @@ export class PutIds {
   since = 0;
   /** The shapes of each generation's flows, by the numbers of their roots. Entries never change, so snapshots need no copy. */
   shapes: Readonly<Record<"recent" | "older", Map<number, string>>> = { recent: new Map(), older: new Map() };
+  /** The size of each generation. No command may depend on it. */
+  #bytes = { recent: 0, older: 0 };
+
+  get bytes(): number {
+    return this.#bytes.recent + this.#bytes.older;
+  }
 
   /** The number of the message that was put with this id; undefined if the id is unknown. */
   get(id: string): number | undefined {
@@ -30,8 +39,12 @@ export class PutIds {
 
   add(id: string, message: number, time: number, forMs: number, shape = ""): void {
     if (time - this.since >= forMs || this.recent.size >= limits.idsMax / 2) this.rotate(time, forMs);
-    this.recent.set(id, message);
-    if (shape !== "") this.shapes.recent.set(message, shape);
+    this.set("recent", id, message, shape);
+  }
+
+  set(generation: "recent" | "older", id: string, message: number, shape = ""): void {
+    if (this[generation].set(id, message)) this.#bytes[generation] += idBytes(id);
+    if (shape !== "") this.shapes[generation].set(message, shape);
   }
 
   /** Whether there are ids, and all of them are older than `forMs`. */
@@ -46,6 +59,7 @@ export class PutIds {
     this.older = isKept ? this.recent : ids();
     this.recent = ids();
     this.shapes = { recent: new Map(), older: isKept ? this.shapes.recent : new Map() };
+    this.#bytes = { recent: 0, older: isKept ? this.#bytes.recent : 0 };
     this.since = time;
   }
 }

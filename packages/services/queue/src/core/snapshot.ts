@@ -167,10 +167,7 @@ function take(state: State, record: Exclude<StoredRecord, Head>): void {
   if ("received" in record) for (const [origin, upTo] of record.received) state.received.set(origin, upTo);
   else if ("idsOf" in record) {
     const { ids } = state.queues.get(record.idsOf)!;
-    for (const [id, message, shape] of record.ids) {
-      ids[record.generation].set(id, message);
-      if (shape !== undefined) ids.shapes[record.generation].set(message, shape);
-    }
+    for (const [id, message, shape] of record.ids) ids.set(record.generation, id, message, shape);
   } else if ("session" in record) takeSession(state, record.session);
   else if ("messages" in record)
     for (const { body, ...stored } of record.messages) {

@@ -8,6 +8,7 @@ import { QueueFullError } from "../errors.ts";
 import { type DatedPut, type PutCommand, versioned, wantsUpgrade } from "../node/put-commands.ts";
 import type { QueuesNode } from "../node/queues.ts";
 import { chooseQueueOptions } from "../options.ts";
+import { ClientQuotas } from "./client-quotas.ts";
 import type { Permissions } from "./permissions.ts";
 import { commandFields } from "./request-fields.ts";
 
@@ -34,6 +35,7 @@ export class ClientCommands {
   readonly #node: QueuesNode;
   readonly #permissions: Permissions;
   readonly #clock: Clock;
+  readonly #quotas: ClientQuotas;
   /** The attempt to upgrade. All puts wait for it, so that they stay in order. */
   #upgrading: Promise<void> | undefined;
 
@@ -41,6 +43,7 @@ export class ClientCommands {
     this.#node = node;
     this.#permissions = permissions;
     this.#clock = clock;
+    this.#quotas = new ClientQuotas(node.machine, clock);
   }
 
   /** Throws `OptionError`, `AccessDeniedError`, and the errors that a node finds before it proposes. */
@@ -110,6 +113,7 @@ export class ClientCommands {
       if (command.type === "put-flows") view.checkBeforePut(command.flows);
       const lack = view.lackFor(command);
       if (lack) throw Object.assign(new QueueFullError(lack.queue, lack.lacks, lack.limit), lack);
+      this.#quotas.demandIds(command);
       return versioned(command, messages, view.upgrade.isDone);
     };
     if (!view.upgrade.isDone && wantsUpgrade(messages)) this.#upgrade(caller);
@@ -135,6 +139,7 @@ export class ClientCommands {
     if (deadLetters) this.#permissions.demand(caller, deadLetters, "put");
     for (const pattern of settings.subjects ?? []) this.#permissions.demandSubject(caller, pattern);
     const command = catalog.commandOf(queue, settings);
+    if (settings.subjects) this.#quotas.reserveSubjects(queue, settings.subjects);
     if (settings.deadLetters && catalog.isElsewhere(settings.deadLetters))
       await this.#node.open(settings.deadLetters, { timeoutMs });
     return command;
