@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { lockFolder } from "@coterie/host";
+import { leastLoaded } from "@coterie/tasks";
 import test from "ava";
 import { ClusterMemberError, checkBackup, openCluster } from "../src/index.ts";
 
@@ -153,6 +154,17 @@ test.serial("the members for operators work on a client", async (t) => {
   await t.throwsAsync(client.ready(), { name: "StoppedError" });
 });
 
+test.serial("a client runs tasks without assign, and says how to get what only a node has", async (t) => {
+  const open = folder(t);
+  const options = { tasks: { assign: leastLoaded } };
+  const [owner, other] = [await open(options), await open(options)];
+  const warned = once(process, "warning");
+  await (await other.tasks()).work("echo", ({ input }) => input);
+  t.regex((await warned)[0].message, /tasks.assign applies only to the workers of a node/);
+  t.is(await (await owner.tasks()).run("echo", "hello"), "hello");
+  t.throws(() => other.host.disk, { code: "CLUSTER_OPTION", message: /its own folder \(COTERIE_DATA\)/ });
+});
+
 test.serial("a later handle replaces workers and schedules, until it closes", async (t) => {
   const open = folder(t);
   const load = async (version) => {
@@ -257,6 +269,7 @@ test.serial("a thread runs the node, serves other handles, and passes on its log
   await (await threaded.store()).put("key", "value");
   const other = await open();
   t.false(isNode(threaded) || isNode(other));
+  await t.throwsAsync(threaded.documents(), { message: /Remove the option thread/ });
   await threaded.close();
   t.is((await (await other.store()).get("key")).value, "value");
 });
@@ -277,6 +290,7 @@ test.serial(
     t.regex((await warned)[0].message, /does not use these settings of a node: voters/);
     await (await remote.store()).put("key", "value");
     t.regex(remote.prometheus(), /^coterie_client_connected 1$/m);
+    t.throws(() => remote.membership, { message: /COTERIE_URL.*status\(\)\.members/ });
     await remote.leave();
     const { token } = await other.tokens.create({ scopes: ["store:read"] });
     await t.throwsAsync(openCluster({ url, token: `${token}x` }), { code: "COTERIE_ACCESS_DENIED" });

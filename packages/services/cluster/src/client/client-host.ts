@@ -1,11 +1,16 @@
 import { type Host, MetricsRegistry, seededRandom, systemClock, withoutContext } from "@coterie/host";
 import { type Carrier, Link } from "@coterie/service-kit/remote";
 import { ClusterOptionError } from "../errors.ts";
+import type { LocalNode } from "./node-view.ts";
+
+const urlAdvice =
+  "This process is a client, because url (COTERIE_URL) is set. Move this code to a process that runs a node.";
 
 /** The error for a part of the API that needs a node in this thread. */
-export function onlyOnNodes(what: string): Error {
+export function onlyOnNodes(what: string, local: LocalNode | undefined): Error {
+  const instead = what === "membership" ? " In any process, status().members lists the nodes." : "";
   return new ClusterOptionError(
-    `${what} is only available on a node, and this process is a client. Use it in a process that does not share its data folder, and has neither url nor thread.`,
+    `${what} is only available on a node. ${local?.advice ?? urlAdvice}${instead}`,
   );
 }
 
@@ -27,7 +32,7 @@ export function createLink(dial: (signal: AbortSignal) => Promise<Carrier>, name
 }
 
 /** The host of a client's services. It has no disk and no transport, and fails when the link stops by itself. */
-export function clientHost(link: Link): Host {
+export function clientHost(link: Link, local?: LocalNode): Host {
   const metrics = new MetricsRegistry();
   const failure = new AbortController();
   const fail = (error: Error): void => {
@@ -46,10 +51,10 @@ export function clientHost(link: Link): Host {
     clock: link.clock,
     random: seededRandom(crypto.randomUUID()),
     get transport(): never {
-      throw onlyOnNodes("host.transport");
+      throw onlyOnNodes("host.transport", local);
     },
     get disk(): never {
-      throw onlyOnNodes("host.disk");
+      throw onlyOnNodes("host.disk", local);
     },
     failed: failure.signal,
     fail,

@@ -112,8 +112,18 @@ export class ClusterClient implements ClusterHandle {
     this.#begin({});
     // A process that shares a folder behaves the same whether or not it runs the node.
     const parts = { storesSchedules: this.#local === undefined };
-    this.#tasks ??= remoteTasks(this.host, this.#link, queues, this.#options.tasks, parts);
+    this.#tasks ??= remoteTasks(this.host, this.#link, queues, this.#tasksOptions(), parts);
     return this.#tasks;
+  }
+
+  /** A policy needs the nodes' transport. It decides only which worker gets a task, so the program also works without it. */
+  #tasksOptions(): ServicesOptions["tasks"] {
+    const { tasks } = this.#options;
+    if (typeof tasks?.assign !== "function") return tasks;
+    this.host.warn?.(
+      "The option tasks.assign applies only to the workers of a node. This handle is a client, so its workers take tasks whenever they are free.",
+    );
+    return { ...tasks, assign: null };
   }
 
   async objects<Types extends Definitions>(
@@ -156,7 +166,7 @@ export class ClusterClient implements ClusterHandle {
   /** The node in this thread, for what cannot pass through a connection. */
   #node(what: string): ClusterHandle {
     const node = this.#local?.handle;
-    if (node === undefined) throw onlyOnNodes(what);
+    if (node === undefined) throw onlyOnNodes(what, this.#local);
     return node;
   }
 

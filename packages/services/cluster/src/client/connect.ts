@@ -77,7 +77,7 @@ export async function openClient(
   try {
     const view = new NodeView(link, local);
     await view.start({ signal: options.signal, timeoutMs: options.timeoutMs ?? defaultWaitMs });
-    return new ClusterClient(clientHost(link), link, options, view, local);
+    return new ClusterClient(clientHost(link, local), link, options, view, local);
   } catch (error) {
     link[Symbol.dispose]();
     throw error;

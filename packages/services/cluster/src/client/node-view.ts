@@ -12,6 +12,8 @@ const chunkMs = 120_000;
 export interface LocalNode extends Pick<ClusterHandle, "upgrade"> {
   /** Defined while the node runs in this thread. */
   readonly handle: ClusterHandle | undefined;
+  /** Says why this handle is a client, and how its program gets a node. */
+  readonly advice: string;
   /** Whether the node has left its cluster. */
   isRemoved: boolean;
   /** Formats a node's metrics. A client with a URL does without their descriptions. */

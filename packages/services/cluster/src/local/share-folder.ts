@@ -117,6 +117,11 @@ class SharedNode implements LocalNode {
     return this.#former && nodeInThisThread(this.#directory);
   }
 
+  get advice(): string {
+    if (this.#options.thread) return "The node runs in another thread. Remove the option thread.";
+    return `This handle shares the node of ${this.#directory}, which another call of openCluster has opened first. Either run this code in a single process and start that process first, or give each process its own folder (COTERIE_DATA) and join them with COTERIE_SEEDS.`;
+  }
+
   /** A script that has taken over may lack the tokens of this process, and would refuse their clients for good. */
   get #endpoint(): Endpoint | undefined {
     if (this.link.stopped.aborted) return undefined;
