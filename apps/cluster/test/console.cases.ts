@@ -66,6 +66,13 @@ test.serial("the commands work through a console that gets only its exact path",
     "process.exit(process.env.COTERIE_TOKEN > 0 ? 7 : 8)",
   );
   t.is(process.exitCode, 7);
+  // A program that is a client keeps its access token.
+  process.env.COTERIE_TOKEN = "an-access-token";
+  const check = "process.env.COTERIE_TOKEN === 'an-access-token' && process.env.COTERIE_FENCING_TOKEN > 0";
+  await run("lock", "job", "--", process.execPath, "-e", `process.exit(${check} ? 5 : 6)`).finally(
+    () => delete process.env.COTERIE_TOKEN,
+  );
+  t.is(process.exitCode, 5);
   process.exitCode = 0;
 
   const file = join(await temporaryFolder(t), "shop.backup");

@@ -31,7 +31,8 @@ test.serial("jobs and tokens use a gateway, and a job whose answer is lost is ad
   };
   const inputs = [];
   await (await cluster.tasks()).work("echo", ({ input }) => inputs.push(input) && input);
-  process.env.COTERIE_TOKEN = "";
+  // A fencing token from `coterie lock` is no access token.
+  process.env.COTERIE_TOKEN = "42";
   t.is(await coterie("jobs", "add", "echo", '{"a":1}', "--wait"), '{"a":1}');
   t.deepEqual([inputs, losses < 0, process.exitCode], [[{ a: 1 }], true, undefined]);
   const id = await coterie("jobs", "add", "echo", "--delay", "1h", "--id", "later");

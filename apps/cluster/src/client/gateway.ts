@@ -38,6 +38,12 @@ function gatewaysOf(text: string): URL[] {
   );
 }
 
+/** `coterie lock` may have put a fencing token into the variable. No access token is a number with fewer than 16 digits. */
+export function accessTokenVariable(): string | undefined {
+  const text = plainValue(process.env.COTERIE_TOKEN ?? "");
+  return /^\d{0,15}$/.test(text) || text === process.env.COTERIE_FENCING_TOKEN ? undefined : text;
+}
+
 function tokenOf(text: string): string {
   if (/^[!-~]*$/.test(text)) return text;
   throw new SettingsError("COTERIE_TOKEN must be the text of one token, without spaces.");
@@ -51,7 +57,7 @@ export async function askGateway<Answer>(
   const { method, path, query = {}, body = null, isOnce = false } = request;
   const gateways = gatewaysOf(given);
   const headers = {
-    ...authorization(tokenOf(plainValue(process.env.COTERIE_TOKEN ?? ""))),
+    ...authorization(tokenOf(accessTokenVariable() ?? "")),
     "content-type": "application/json",
   };
   let giveUpAt: number | undefined;

@@ -64,7 +64,7 @@ export function keyCommands(program: Command): void {
     "lock <name>",
     "run a program while holding a lock; without a program, hold the lock until Ctrl-C",
   )
-    .argument("[program...]", "after --; its fencing token is in COTERIE_TOKEN")
+    .argument("[program...]", "after --; its fencing token is in COTERIE_FENCING_TOKEN")
     .option("--now", "exit with 1 at once when another client holds the lock")
     .action(async (name, command, options) => {
       const { lock } = await import("../commands/lock.ts");

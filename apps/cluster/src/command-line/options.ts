@@ -55,7 +55,7 @@ export function clusterCommand(program: Command, usage: string, description: str
         .env("COTERIE_NODES"),
     )
     .addOption(
-      // COTERIE_TOKEN is the fencing token that `coterie lock` passes to its program.
+      // COTERIE_TOKEN is a client's token for a gateway.
       new Option("--token <text>", "for a console's authorize: sent as Authorization: Bearer TEXT")
         .argParser(token)
         .env("COTERIE_API_TOKEN"),

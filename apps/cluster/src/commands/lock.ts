@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { StoreClient } from "../client/client.ts";
+import { accessTokenVariable } from "../client/gateway.ts";
 import { aborted } from "../command-line/terminal.ts";
 import { ClusterUnreachableError, RequestRefusedError } from "../errors.ts";
 
@@ -74,7 +75,9 @@ async function renew(
 /** Runs the program. Resolves with its exit code as a shell reports it. */
 function run([file = "", ...args]: readonly string[], token: number, over: AbortSignal): Promise<number> {
   return new Promise((resolve, reject) => {
-    const env = { ...process.env, COTERIE_TOKEN: String(token) };
+    // Older programs read the fencing token from COTERIE_TOKEN, but a program that is a client needs its access token there.
+    const older = accessTokenVariable() === undefined && { COTERIE_TOKEN: String(token) };
+    const env = { ...process.env, ...older, COTERIE_FENCING_TOKEN: String(token) };
     const child = spawn(file, args, { stdio: "inherit", env });
     over.addEventListener("abort", () => child.kill(), { once: true });
     child.once("error", reject);
@@ -84,7 +87,7 @@ function run([file = "", ...args]: readonly string[], token: number, over: Abort
 
 /**
  * Runs a program while holding a lock. Resolves with the program's exit code, or with 1 when the lock was lost. The environment
- * variable `COTERIE_TOKEN` has the lock's fencing token, which is greater than every earlier holder's token.
+ * variable `COTERIE_FENCING_TOKEN` has the lock's fencing token, which is greater than every earlier holder's token.
  */
 export async function lock(name: string, options: LockOptions): Promise<number> {
   const { command, say, signal } = options;

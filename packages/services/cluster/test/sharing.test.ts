@@ -286,7 +286,11 @@ test.serial(
     await once(server, "listening");
     const url = `http://127.0.0.1:${server.address().port}`;
     const warned = once(process, "warning");
-    await using remote = await openCluster({ url, voters: 5 });
+    // A fencing token from `coterie lock` is no access token.
+    process.env.COTERIE_TOKEN = "42";
+    await using remote = await openCluster({ url, voters: 5 }).finally(
+      () => delete process.env.COTERIE_TOKEN,
+    );
     t.regex((await warned)[0].message, /does not use these settings of a node: voters/);
     await (await remote.store()).put("key", "value");
     t.regex(remote.prometheus(), /^coterie_client_connected 1$/m);

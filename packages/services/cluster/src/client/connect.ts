@@ -43,12 +43,18 @@ export function urlsOf({ url = process.env.COTERIE_URL ?? "" }: ClientOptions): 
   });
 }
 
+/** `coterie lock` may have put a fencing token into the variable. No access token is a number with fewer than 16 digits. */
+function accessTokenVariable(): string | undefined {
+  const text = plainValue(process.env.COTERIE_TOKEN ?? "");
+  return /^\d{0,15}$/.test(text) || text === process.env.COTERIE_FENCING_TOKEN ? undefined : text;
+}
+
 /** Connects to one of these gateways. Throws `ClusterOptionError`, `AccessDeniedError`, `TimeoutError`, or the signal's reason. */
 export async function connectTo(
   urls: readonly URL[],
   options: ClientOptions & ServicesOptions & Wait,
 ): Promise<ClusterClient> {
-  const token = options.token ?? (plainValue(process.env.COTERIE_TOKEN ?? "") || undefined);
+  const token = options.token ?? accessTokenVariable();
   if (token !== undefined && (typeof token !== "string" || !/^[!-~]+$/.test(token)))
     throw new ClusterOptionError("token (COTERIE_TOKEN) must be the text of a token, without spaces.");
   const link = createLink(webSocketDialer(urls, token));
