@@ -6,9 +6,14 @@ export function drawSettings(random) {
   const pick = (items) => items[between(0, items.length - 1)];
   // With a large overhead, few messages fill a record of a snapshot.
   const messageBytes = pick([300, 300, 100_000]);
+  // Many processes that crash often.
+  const isCrashing = random.float() < 0.25;
   return {
+    isCrashing,
     /** Without it, only commands that releases with version 2 know. */
     isNew: random.float() < 0.8,
+    /** Whether the group may be upgraded to version 5. */
+    hasManyJudges: random.float() < (isCrashing ? 0.85 : 0.5),
     names: pick([
       ["q"],
       ["q", "q", "q", "dead"],
@@ -21,11 +26,12 @@ export function drawSettings(random) {
       messageBytes,
       bytesMax: between(6, 20) * messageBytes + between(0, 20),
       queuesMax: between(2, 5),
-      sessionsMax: between(2, 4),
+      sessionsMax: isCrashing ? 6 : between(2, 4),
       consumersMax: between(1, 3),
       originsMax: between(1, 3),
       reasonLengthMax: pick([5, 100]),
       stepMax: between(2, 6),
+      suspectsMax: pick([1, 2, 10]),
       idsMax: pick([4, 100]),
       pageBytes: pick([3, 1_000]),
       outcomesBytesMax: pick([51, 102, 160, 160]),
@@ -45,7 +51,7 @@ export function drawSettings(random) {
 
 export function drawCommand(state, { index, time }, run) {
   const { pick, isLikely, between, oneOf, uses } = run;
-  const { isNew, names, defaults, leaseMs } = run.settings;
+  const { isNew, isCrashing, names, defaults, leaseMs } = run.settings;
   // The model does not know whether the next suspect is delivered before or after the effect of the command.
   if (state.nextDue <= time && [...state.sessions.values()].some(({ judges }) => judges !== null))
     return { type: "tick" };
@@ -168,8 +174,12 @@ export function drawCommand(state, { index, time }, run) {
   };
   const [outgoing] = state.outgoing;
 
+  if (isNew && run.settings.hasManyJudges && !state.hasManyJudges && isLikely(0.08))
+    return { type: "upgrade", version: 5 };
   if (!state.queues.has(queue) && isLikely(0.7)) return openQueue();
   if (state.sessions.size < 2 && isLikely(0.5)) return open();
+  if (isCrashing && isLikely(0.2)) return { ...open(), client: pick([..."vwxyz"]), epoch: index };
+  if (isCrashing && consumers.length === 0) return consume();
   if (consumers.length === 0 && uses("consume") && isLikely(0.4)) return consume();
   return oneOf({
     put: [8, () => ({ type: "put", queue, messages: several(put, 3), ...at, ...version })],

@@ -9,7 +9,7 @@ import { encodeError } from "../src/node/stored-error.ts";
 import { calmRaft } from "./calm-raft.ts";
 
 /** Node `a` runs this release, and node `b` has the given version. */
-async function start(version = 4) {
+async function start(version = 5) {
   const machine = new Machine();
   const nodes = ["a", "b"];
   const world = new World({

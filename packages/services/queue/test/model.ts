@@ -31,6 +31,9 @@ export const situations = [
   "a restarted process ends its earlier session",
   "a suspect is delivered",
   "a session must finish its messages before it tries a suspect",
+  "a queue has several judges",
+  "a lost message is not a suspect yet",
+  "a message becomes a suspect at its second loss",
   "the back-off doubles",
   "the back-off reaches its limit",
   "a dead letter creates its queue",
@@ -89,6 +92,7 @@ export class QueuesModel {
   /** Deliveries that were lost with their session. */
   lost = 0;
   isUpgraded = false;
+  hasManyJudges = false;
 
   constructor(run) {
     this.run = run;
@@ -369,6 +373,7 @@ export class QueuesModel {
       death,
       failures: 0,
       isSuspect: false,
+      wasLost: false,
       holder: undefined,
       expiresAt: never,
       reason: "",
@@ -419,6 +424,7 @@ export class QueuesModel {
     if (message.failures > 1 && typeof retryAfterMs !== "number")
       this.reach(delayMs < settings.backoffMsMax ? "the back-off doubles" : "the back-off reaches its limit");
     Object.assign(message, { holder: undefined, isSuspect: false, error, ...this.after(delayMs) });
+    message.wasLost = false;
     message.reason = reason.slice(0, limits.reasonLengthMax);
   }
 
@@ -711,7 +717,8 @@ export class QueuesModel {
     return { values: [] };
   }
 
-  upgrade() {
+  upgrade({ version }) {
+    this.hasManyJudges ||= version === 5;
     return { values: [] };
   }
 
@@ -778,7 +785,13 @@ export class QueuesModel {
     for (const message of held) {
       Object.assign(message, { holder: undefined, availableAt: 0 });
       if (!isLost) continue;
-      message.isSuspect = true;
+      const suspects = this.in(message.queue).filter((one) => one.isSuspect && this.isReady(one));
+      const areMany = held.length > limits.suspectsMax || suspects.length >= limits.suspectsMax;
+      const mayBeSpared = this.hasManyJudges && areMany && held.length > 1;
+      message.isSuspect = !mayBeSpared || message.wasLost === true;
+      message.wasLost ||= !message.isSuspect;
+      this.reach("a lost message is not a suspect yet", !message.isSuspect);
+      this.reach("a message becomes a suspect at its second loss", mayBeSpared && message.isSuspect);
       this.lost++;
       this.reach(`a process is lost with ${held.length === 1 ? "one message" : "several messages"}`);
       if (held.length === 1) {
@@ -1026,6 +1039,29 @@ export class QueuesModel {
     );
   }
 
+  /** Since version 5, a session whose renewal is overdue gets no suspect. */
+  mayJudge(id) {
+    const { expiresAt, leaseMs } = this.sessions.get(id);
+    return !this.hasManyJudges || expiresAt - this.time >= leaseMs / 2;
+  }
+
+  isIdle(id) {
+    return this.heldBy(id).length === 0 && this.mayJudge(id);
+  }
+
+  /** Whether the queue has as many judges as it may have and can use, and no idle session could replace a busy judge. */
+  hasItsJudges(name, suspects, takers) {
+    if (!this.hasManyJudges) return [...this.sessions.values()].some(({ judges }) => judges === name);
+    const sessions = [...new Set(this.consumersOf(name).map(({ session }) => this.sessions.get(session)))];
+    const own = sessions.filter(({ judges }) => judges === name);
+    const busy = own.filter(({ id }) => !this.heldBy(id)[0].isSuspect);
+    this.reach("a queue has several judges", own.length > 1);
+    if (!takers.some(({ session }) => this.mayJudge(session))) return true;
+    if (busy.length > 0 && takers.some(({ session }) => this.isIdle(session))) return false;
+    const isHalf = sessions.filter(({ judges }) => judges !== null).length >= sessions.length / 2;
+    return own.length > 0 && (isHalf || busy.length >= suspects);
+  }
+
   /** The model does not predict which session tries suspects, but checks that the session has a reason to. */
   compareSessions(machine, deliveries) {
     deepStrictEqual(new Set(machine.state.sessions.keys()), new Set(this.sessions.keys()), "the sessions");
@@ -1041,7 +1077,7 @@ export class QueuesModel {
           this.in(judges).some(({ isSuspect }) => isSuspect),
           `${id} waits for a suspect that does not exist`,
         );
-        const idle = this.takers(judges).filter((one) => this.heldBy(one.session).length === 0);
+        const idle = this.takers(judges).filter((one) => this.isIdle(one.session));
         if (deliveries.length === 0) deepStrictEqual(idle, [], "an idle session could try the suspect");
       }
       session.judges = judges;
@@ -1112,7 +1148,7 @@ export class QueuesModel {
         this.compareFlow(machine, name);
       }
       if (takers.length === 0 || this.queues.get(name).isPaused) continue;
-      const isTried = [...this.sessions.values()].some(({ judges }) => judges === name);
+      const isTried = this.hasItsJudges(name, ready.filter(({ isSuspect }) => isSuspect).length, takers);
       if (this.opensAt(name) > this.time) {
         if (ready.length === 0) continue;
         this.reach(`the ${this.opensAt(name) < never ? "rate" : "concurrency"} holds back a message`);
@@ -1120,7 +1156,7 @@ export class QueuesModel {
         continue;
       }
       ok(!ready.some(({ isSuspect }) => !isSuspect), `a consumer waits, and so does a message in ${name}`);
-      ok(isTried || ready.length === 0, `no session tries the suspects in ${name}`);
+      ok(isTried || ready.length === 0, `too few sessions try the suspects in ${name}`);
     }
     this.compareQueues(machine, descriptions);
     for (const type of ["queue", "peek", "describe", "list-messages", "find", "inspect"])

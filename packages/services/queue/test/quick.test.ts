@@ -14,4 +14,5 @@ import "./real.cases.ts";
 import "./reason.cases.ts";
 import "./stored.cases.ts";
 import "./subjects.cases.ts";
+import "./suspects.cases.ts";
 import "./watchdog.cases.ts";

@@ -62,7 +62,8 @@ function refuse(
   if (failures >= settings.attemptsMax || delayMs === Number.POSITIVE_INFINITY)
     return state.bury(message, reason, error);
   // The consumer was able to reject the message, so the message did not crash the consumer.
-  const failed = { ...message, ...unheld, isSuspect: false, failures, error, ...state.after(delayMs) };
+  const cleared = { isSuspect: false, wasLost: false };
+  const failed = { ...message, ...unheld, ...cleared, failures, error, ...state.after(delayMs) };
   state.change(message, { ...failed, reason: reason.slice(0, limits.reasonLengthMax) });
 }
 

@@ -1,4 +1,5 @@
 import { tellParents } from "./flows.ts";
+import { chooseJudges } from "./judges.ts";
 import { isExpired, type Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
 import type { Consumer, Session } from "./sessions.ts";
@@ -48,7 +49,7 @@ export function dispatch(state: State): void {
   for (const queue of state.touched) {
     state.touched.delete(queue);
     if (queue.isPaused) continue;
-    trySuspect(state, queue);
+    trySuspects(state, queue);
     deliverReady(state, queue);
     // Children may have expired.
     tellParents(state);
@@ -57,7 +58,7 @@ export function dispatch(state: State): void {
 
 /** Finds queues whose limits allow deliveries again. Sorts them, because their order may differ after restoring a snapshot. */
 function touchOpened(state: State): void {
-  const opened = [...state.limited].filter((queue) => queue.hasDemand && queue.opensAt <= state.time);
+  const opened = [...state.limited].filter((queue) => state.hasDemand(queue) && queue.opensAt <= state.time);
   for (const queue of opened.sort((a, b) => (a.name < b.name ? -1 : 1))) state.touched.add(queue);
 }
 
@@ -72,30 +73,46 @@ function deliverReady(state: State, queue: Queue): void {
 }
 
 /**
- * If a process dies while it holds fifty messages, any of them may be the cause. These suspects are redelivered one at a time,
- * to a session that holds no other message. If that session is lost too, the message is to blame. A session that still holds
- * other messages gets no more messages until it has settled them.
+ * If a process dies while it holds several messages, any of them may be the cause. Each suspect is redelivered to a session that
+ * holds no other message. If that session is lost too, the message is to blame. A session that still holds other messages gets
+ * no more messages until it has settled them.
  */
-function trySuspect(state: State, queue: Queue): void {
+function trySuspects(state: State, queue: Queue): void {
+  if (nextSuspect(state, queue) === undefined) return;
+  for (const { consumer, replaces } of chooseJudges(state, queue)) {
+    const suspect = nextSuspect(state, queue);
+    if (suspect === undefined) return;
+    if (replaces) release(state, replaces);
+    const session = state.sessions.get(consumer.session)!;
+    if (!state.hasManyJudges) queue.judge = session.id;
+    session.judges = queue.name;
+    if (session.held.size === 0) deliver(state, suspect, consumer);
+    updateTakers(state, session);
+  }
+}
+
+/** The suspect that can be delivered now. Deletes the expired suspects before it. */
+function nextSuspect(state: State, queue: Queue): Message | undefined {
   let suspect = queue.places.suspect.minKey();
   while (suspect !== undefined && isExpired(suspect, state.time)) {
     state.expire(suspect);
     suspect = queue.places.suspect.minKey();
   }
-  if (suspect === undefined || queue.judge !== 0 || queue.opensAt > state.time) return;
-  const consumer = idleTaker(state, queue) ?? queue.takers.minKey();
-  if (consumer === undefined) return;
-  const session = state.sessions.get(consumer.session)!;
-  queue.judge = session.id;
-  session.judges = queue.name;
-  if (session.held.size === 0) deliver(state, suspect, consumer);
-  updateTakers(state, session);
+  return suspect === undefined || queue.opensAt > state.time ? undefined : suspect;
 }
 
-function idleTaker(state: State, queue: Queue): Consumer | undefined {
-  for (const consumer of queue.takers.keys())
-    if (state.sessions.get(consumer.session)!.held.size === 0) return consumer;
-  return undefined;
+function release(state: State, judge: Session): void {
+  judge.judges = null;
+  updateTakers(state, judge);
+}
+
+/** Must be called when a session was renewed or has become idle. It may now become a judge, or replace a busy one. */
+export function offerAsJudge(state: State, session: Session): void {
+  if (!state.hasManyJudges) return;
+  for (const consumer of session.consumers.values()) {
+    const queue = state.queues.get(consumer.queue)!;
+    if (queue.places.suspect.size > 0) state.touched.add(queue);
+  }
 }
 
 /** Updates the session after one of its messages was settled or has timed out. */
@@ -107,22 +124,22 @@ export function settled(state: State, session: Session, message: Message): void 
     updateTaker(state, consumer, session);
   }
   if (session.judges !== null && session.held.size === 0) endJudging(state, session);
+  else if (session.held.size === 0) offerAsJudge(state, session);
 }
 
 /** Ends the test of a suspect. The next suspect is delivered before the session can get any other message. */
 export function endJudging(state: State, session: Session): void {
   const queue = state.queues.get(session.judges!);
-  session.judges = null;
-  updateTakers(state, session);
+  release(state, session);
   // The queue may have been purged and removed while the session still held messages of other queues.
   if (queue === undefined) return;
   queue.judge = 0;
-  if (!queue.isPaused) trySuspect(state, queue);
+  if (!queue.isPaused) trySuspects(state, queue);
 }
 
 export function addConsumer(state: State, session: Session, consumer: Consumer): void {
   session.consumers.set(consumer.number, consumer);
-  state.queues.get(consumer.queue)!.consumers++;
+  state.queues.get(consumer.queue)!.countConsumer(session, 1);
   updateTaker(state, consumer, session);
 }
 
@@ -130,6 +147,8 @@ export function addConsumer(state: State, session: Session, consumer: Consumer):
 export function removeConsumer(state: State, session: Session, consumer: Consumer): void {
   const queue = state.queues.get(consumer.queue)!;
   queue.takers.delete(consumer);
-  queue.consumers--;
+  queue.countConsumer(session, -1);
+  // A judge that no longer consumes this queue will not take its suspect.
+  if (state.hasManyJudges && session.judges === queue.name) state.touched.add(queue);
   session.consumers.delete(consumer.number);
 }

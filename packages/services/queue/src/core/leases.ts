@@ -1,5 +1,5 @@
 import type { CommandOf } from "./commands.ts";
-import { endJudging, removeConsumer } from "./dispatch.ts";
+import { endJudging, offerAsJudge, removeConsumer } from "./dispatch.ts";
 import { limits } from "./limits.ts";
 import { type Message, storedLostReason, unheld } from "./message.ts";
 import type { Session } from "./sessions.ts";
@@ -9,6 +9,7 @@ export function renew(state: State, session: Session): void {
   // Log time has whole milliseconds. The extra millisecond ensures that the lease is not shorter than the client assumes.
   session.expiresAt = state.time + session.leaseMs + 1;
   state.nextExpiry = Math.min(state.nextExpiry, session.expiresAt);
+  offerAsJudge(state, session);
 }
 
 /** Opens a session. Ends sessions of earlier processes of the same client, without waiting for their leases. */
@@ -31,9 +32,10 @@ export function openSession(
 export function closeSession(state: State, session: Session, isLost: boolean): void {
   for (const consumer of [...session.consumers.values()]) removeConsumer(state, session, consumer);
   const isToBlame = session.held.size === 1;
+  const isCrowd = session.held.size > limits.suspectsMax;
   for (const id of session.held) {
     const message = state.messages.get(id)!;
-    if (isLost) suspect(state, message, isToBlame);
+    if (isLost) suspect(state, message, isToBlame, isCrowd);
     else state.change(message, { ...message, ...unheld });
   }
   session.held.clear();
@@ -42,11 +44,15 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
 }
 
 /** Requeues a message whose session was lost. The message is to blame if the session held no other message. */
-function suspect(state: State, message: Message, isToBlame: boolean): void {
+function suspect(state: State, message: Message, isToBlame: boolean, isCrowd: boolean): void {
   const failures = message.failures + (isToBlame ? 1 : 0);
-  const { attemptsMax } = state.queues.get(message.queue)!.settings;
+  const { settings, places } = state.queues.get(message.queue)!;
   state.lost++;
-  if (failures >= attemptsMax) return state.bury(message, storedLostReason);
+  if (failures >= settings.attemptsMax) return state.bury(message, storedLostReason);
+  // Most processes die for other reasons, and each suspect occupies a whole session. So many suspects cost more than another crash.
+  const areMany = isCrowd || places.suspect.size >= limits.suspectsMax;
+  if (state.hasManyJudges && areMany && !isToBlame && !message.wasLost)
+    return state.change(message, { ...message, ...unheld, wasLost: true });
   const blame = isToBlame && { lost: message.lost + 1, reason: storedLostReason, error: "" };
   state.change(message, { ...message, ...unheld, failures, isSuspect: true, ...blame });
 }

@@ -11,6 +11,8 @@ export const limits = {
   consumersMax: 1_000,
   /** Messages that one consumer may hold. */
   prefetchMax: 10_000,
+  /** Beyond this many messages in a session, or suspects in a queue, a message becomes a suspect only at its second loss. */
+  suspectsMax: 10,
   /** Subject patterns of one queue. */
   subjectsMax: 1_000,
   /** Messages of one `putAll`. */

@@ -26,8 +26,8 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
   readonly restoresInPieces = true;
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 and 4: `Addition`. */
-  readonly version = 4;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 5: `Addition`. */
+  readonly version = 5;
   readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */

@@ -55,8 +55,10 @@ export interface Message {
   readonly attempt: number;
   /** How many of the attempts count as failures. */
   readonly failures: number;
-  /** Whether a session that held the message was lost, perhaps because of the message. */
+  /** Whether the message is delivered alone, because a session that held it was lost, perhaps because of the message. */
   readonly isSuspect: boolean;
+  /** Since version 5: whether the message was lost with a session, but is not a suspect yet. */
+  readonly wasLost: boolean;
   /** The session and the consumer that hold the message; 0: none. */
   readonly session: number;
   readonly consumer: number;

@@ -41,8 +41,12 @@ type Version3 = { readonly version: 3 } & (
     }
 );
 
-/** `forget-ids` discards the outdated ids of queues that get no more puts. */
-export type Addition = Version3 | { readonly type: "forget-ids"; readonly version: 4 };
+export type Addition =
+  | Version3
+  /** Discards the outdated ids of queues that get no more puts. */
+  | { readonly type: "forget-ids"; readonly version: 4 }
+  /** Changes how all later commands treat the messages of lost sessions. */
+  | { readonly type: "upgrade"; readonly version: 5 };
 
 export function isAddition(command: { readonly type: string }): command is Addition {
   return ["upgrade", "put-flows", "shorten-delays", "set-aside", "forget-ids"].includes(command.type);
@@ -51,6 +55,7 @@ export function isAddition(command: { readonly type: string }): command is Addit
 export function performAddition(state: State, command: Addition): Result {
   switch (command.type) {
     case "upgrade":
+      if (command.version === 5) allowManyJudges(state);
       return { values: [] };
     case "forget-ids":
       for (const { ids, settings } of state.queues.values())
@@ -75,6 +80,15 @@ export function performAddition(state: State, command: Addition): Result {
         else state.add(message, { ...message, ...delay, isAside: true });
       });
     }
+  }
+}
+
+function allowManyJudges(state: State): void {
+  state.hasManyJudges = true;
+  for (const name of [...state.queues.keys()].sort()) {
+    const queue = state.queues.get(name)!;
+    queue.judge = 0;
+    state.touched.add(queue);
   }
 }
 

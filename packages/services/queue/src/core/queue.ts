@@ -1,7 +1,7 @@
 import { byKey, byTurn, holdsKey, type Keyed, type Message, type Place, placeOf, sizeOf } from "./message.ts";
 import { PutIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
-import type { Consumer } from "./sessions.ts";
+import type { Consumer, Session } from "./sessions.ts";
 import { type QueueSettings, unlimited } from "./settings.ts";
 import { type Tree, tree } from "./tree.ts";
 
@@ -40,11 +40,13 @@ export class Queue {
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
   readonly keys: Set<string> = new Set();
   readonly ids: PutIds = new PutIds();
-  /** The session that tries the suspects one by one; 0: none. */
+  /** Before version 5: the only session that tries the suspects; 0: none. */
   judge = 0;
   /** Whether deliveries are suspended. */
   isPaused = false;
   consumers = 0;
+  /** The number of consumers of each session that has any. The order may differ after restoring a snapshot. */
+  readonly sessions: Map<Session, number> = new Map();
   bytes = 0;
   totals: Totals = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0 };
 
@@ -84,11 +86,12 @@ export class Queue {
     return this.rate.opensAt(this.#settings);
   }
 
-  /** Whether a consumer could get a message now, if the queue had no limits. */
-  get hasDemand(): boolean {
-    const { ready, suspect } = this.places;
-    const hasMessage = ready.size > 0 || (suspect.size > 0 && this.judge === 0);
-    return hasMessage && this.takers.size > 0 && !this.isPaused;
+  /** Must be called when a consumer is added or removed. */
+  countConsumer(session: Session, change: 1 | -1): void {
+    this.consumers += change;
+    const count = (this.sessions.get(session) ?? 0) + change;
+    if (count > 0) this.sessions.set(session, count);
+    else this.sessions.delete(session);
   }
 
   /** The number of the message that was put with this id; undefined if the id is unknown. */

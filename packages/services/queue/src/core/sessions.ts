@@ -24,7 +24,7 @@ export interface Session {
   expiresAt: number;
   readonly consumers: Map<number, Consumer>;
   readonly held: Set<number>;
-  /** If not null, the session tries this queue's suspects one by one. It always holds a suspect, and gets no other messages. */
+  /** If not null, the session is reserved for a suspect of this queue. It always holds a message, and gets no others. */
   judges: string | null;
   /** The version of the client's state machine. Earlier releases do not record it, so no command may depend on it. */
   supports?: number;

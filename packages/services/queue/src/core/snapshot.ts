@@ -19,6 +19,7 @@ interface Head {
   readonly turn: number;
   readonly nextExpiry: number;
   readonly isUpgraded?: true;
+  readonly hasManyJudges?: true;
   readonly lost?: number;
   readonly shapesAfter?: number;
 }
@@ -76,6 +77,7 @@ const usual: Omit<Message, "id" | "queue" | "body"> = {
   attempt: 0,
   failures: 0,
   isSuspect: false,
+  wasLost: false,
   session: 0,
   consumer: 0,
   turn: 0,
@@ -94,9 +96,10 @@ const fields = Object.keys(usual) as (keyof typeof usual)[];
 
 /** Writes the state at the time of the call, even if the state changes while the snapshot is being written. */
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
-  const { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter } = state;
+  const { time, lastId, turn, nextExpiry, isUpgraded, hasManyJudges, lost, shapesAfter } = state;
+  const upgrades = { ...(isUpgraded && { isUpgraded }), ...(hasManyJudges && { hasManyJudges }) };
   const heads: StoredRecord[] = [
-    { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...(isUpgraded && { isUpgraded }) },
+    { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];
   const ids: [string, StoredIds["generation"], Tree<string, number>, ReadonlyMap<number, string>][] = [];
   for (const { name, settings, totals, judge, ids: remembered, isPaused, rate } of state.queues.values()) {
@@ -148,6 +151,7 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<S
       if (record.format !== 1) throw new Error(`The snapshot has format ${String(record.format)}, not 1.`);
       const { time, lastId, turn, nextExpiry, isUpgraded = false, lost = 0, shapesAfter = lastId } = record;
       Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter });
+      state.hasManyJudges = record.hasManyJudges ?? false;
       isBegun = true;
     } else take(state, record);
   }

@@ -1,5 +1,6 @@
 import { Topics } from "@coterie/state-machine";
 import type { Body } from "./body.ts";
+import { chooseJudges } from "./judges.ts";
 import { limits } from "./limits.ts";
 import {
   asIncoming,
@@ -26,6 +27,8 @@ export class State {
   wall = 0;
   /** Whether a command of version 3 was applied, which shows that all members support such commands. */
   isUpgraded = false;
+  /** Whether the `upgrade` to version 5 was applied. From then on, several sessions try the suspects of a queue. */
+  hasManyJudges = false;
   lastId = 0;
   /** Counts all deliveries. */
   turn = 0;
@@ -63,8 +66,14 @@ export class State {
   get nextDue(): number {
     const timer = this.#timers.minKey();
     let next = Math.min(this.nextExpiry, timer ? dueAt(timer) : Number.POSITIVE_INFINITY);
-    for (const queue of this.limited) if (queue.hasDemand) next = Math.min(next, queue.opensAt);
+    for (const queue of this.limited) if (this.hasDemand(queue)) next = Math.min(next, queue.opensAt);
     return next;
+  }
+
+  /** Whether a consumer could get a message now, if the queue had no limits. */
+  hasDemand(queue: Queue): boolean {
+    if (queue.takers.size === 0 || queue.isPaused) return false;
+    return queue.places.ready.size > 0 || chooseJudges(this, queue).length > 0;
   }
 
   /** Messages with a delay, expiry or time limit, the earliest first. Later changes do not affect the result. */
@@ -233,6 +242,7 @@ export const fresh: Pick<
   | keyof typeof unheld
   | "failures"
   | "isSuspect"
+  | "wasLost"
   | "expiresAt"
   | "reason"
   | "error"
@@ -243,6 +253,7 @@ export const fresh: Pick<
   ...unheld,
   failures: 0,
   isSuspect: false,
+  wasLost: false,
   expiresAt: 0,
   reason: "",
   error: "",

@@ -76,6 +76,7 @@ export type Delivered = Omit<
   | "expiresAt"
   | "isBehind"
   | "isSuspect"
+  | "wasLost"
   | "onward"
   | "putId"
   | "isAside"

@@ -13,7 +13,7 @@ const checkMs = 5_000;
 /** Failures within this time share a warning. */
 const collectMs = 50;
 const warnEveryMs = 60_000;
-/** The pause after the group could not discard ids, for instance during an upgrade. */
+/** The pause after the group has refused a command, for instance during a rolling upgrade. */
 const retryMs = 60_000;
 
 /** The failures of one queue since its last warning. */
@@ -25,7 +25,7 @@ interface Failures {
   cancel: Cancel;
 }
 
-/** Looks after what no caller waits for: messages that have failed, queues without consumers, and outdated ids. */
+/** Looks after what no caller waits for: messages that have failed, queues without consumers, outdated ids, and version 5. */
 export class Watchdog {
   readonly events: Events<{ unserved: ReadonlyMap<string, number> }> = new Events();
   readonly #host: Host;
@@ -36,7 +36,8 @@ export class Watchdog {
   readonly #failures: Map<string, Failures> = new Map();
   /** The queues without consumers at the last check, each with its number of ended deliveries. */
   #idle: Map<string, number> = new Map();
-  #forgetsAt = 0;
+  /** When each type of command may be proposed again. */
+  readonly #retriesAt: Map<string, number> = new Map();
   #cancel: Cancel;
   #isClosed = false;
 
@@ -89,7 +90,10 @@ export class Watchdog {
     const queues = [...this.#machine.state.queues.values()];
     this.#findUnserved(queues.filter((queue) => isIdle(queue, time)));
     if (queues.some(({ ids, settings }) => ids.areOutdated(time, settings.rememberMs)))
-      void this.#forgetIds();
+      void this.#propose({ type: "forget-ids", version: 4 });
+    // The upgrade rules out a rollback, so it waits until the group has a use for it.
+    const { lost, hasManyJudges } = this.#machine.state;
+    if (lost > 0 && !hasManyJudges) void this.#propose({ type: "upgrade", version: 5 });
   }
 
   /** Consumers that poll are not always registered, so a queue counts only if no delivery has ended between two checks. */
@@ -103,18 +107,18 @@ export class Watchdog {
     );
   }
 
-  async #forgetIds(): Promise<void> {
+  async #propose(command: Addition): Promise<void> {
     const { id, clock } = this.#host;
     // In a protocol without a leader, each member proposes the command.
-    if ((this.#log.status().leader ?? id) !== id || clock.now() < this.#forgetsAt) return;
-    const command: Addition = { type: "forget-ids", version: 4 };
+    if ((this.#log.status().leader ?? id) !== id) return;
+    if (clock.now() < (this.#retriesAt.get(command.type) ?? 0)) return;
     // The log asks only members. Consumers without a vote apply the commands too.
     for (const { supports = 0 } of this.#machine.state.sessions.values())
       if (supports < command.version) return;
-    this.#forgetsAt = clock.now() + retryMs;
+    this.#retriesAt.set(command.type, clock.now() + retryMs);
     try {
       await this.#log.propose(command as unknown as Command, { timeoutMs: checkMs });
-      this.#forgetsAt = 0;
+      this.#retriesAt.delete(command.type);
     } catch {
       // There is no majority, or a member runs an earlier release.
     }
