@@ -71,6 +71,21 @@ test("a client has a session and a poll only while it needs them", async (t) => 
   t.deepEqual([refused, await isIdle()], ["EphemeralError", [true, true, true]]);
 });
 
+test("a client keeps a lock that it gets after its session has taken most of a lease to open", async (t) => {
+  // The renewals have fixed times, so the test tries several starts between two of them.
+  for (const offsetMs of [0, 250, 500, 750]) {
+    const group = await Clients.with({ seed: "slow opening" });
+    await group.world.runFor(offsetMs);
+    group.world.pause("g1");
+    const signals = [];
+    group.start("n1", (node) => node.withLock("x", ({ signal }) => signals.push(signal) && never()));
+    await group.world.runFor(2_450);
+    group.world.resume("g1");
+    await group.world.runFor(3_000);
+    t.false(signals[0].aborted, `after ${offsetMs} ms`);
+  }
+});
+
 test("a lock, a change and the end of a session are pushed to the client that they concern, and cost the others nothing", async (t) => {
   const group = await Clients.with({ seed: "pushed", lease: longLease });
   const seen = [];
