@@ -4,7 +4,7 @@ import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import test from "ava";
-import { localAccess } from "../src/gateway/authenticate.ts";
+import { localAccess } from "../src/gateway/token-keeper.ts";
 import { openCluster } from "../src/index.ts";
 
 const admin = "0123456789abcdef0123456789abcdef";

@@ -4,19 +4,21 @@ import { coordinationMethods } from "@coterie/coordination/remote";
 import { type Cancel, errorText, StoppedError, type Wait } from "@coterie/host";
 import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
 import { queuesMethods } from "@coterie/queue/remote";
-import { type Access, Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
+import { Gateway, type GatewayLimits, type Methods, oneOf } from "@coterie/service-kit/gateway";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/service-kit/remote";
 import { storeMethods } from "@coterie/store/remote";
 import { type Scheduler, tasksMethods } from "@coterie/tasks/remote";
 import type { WebSocketServer } from "ws";
 import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { Cluster } from "../cluster.ts";
-import { authenticate } from "./authenticate.ts";
+import { credentialOf } from "../http/credential.ts";
+import { type HttpHandler, httpHandler } from "../http/handler.ts";
+import { type Tokens, tokensThrough } from "../tokens.ts";
 import type { HttpApi } from "./http-api.ts";
 import { operatorMethods } from "./operator-methods.ts";
 import { guardReservedQueues } from "./reserved-queues.ts";
-import type { TokenKeeper } from "./token-keeper.ts";
-import { tokenMethods } from "./token-methods.ts";
+import { localAccess, type TokenKeeper } from "./token-keeper.ts";
+import { tokenCall, tokenMethods } from "./token-methods.ts";
 
 export interface GatewayParts {
   readonly cluster: Cluster;
@@ -37,8 +39,13 @@ const checkEveryMs = 2_000;
 
 /** Serves this node's clients. */
 export class NodeGateway implements Disposable {
-  readonly gateway: Gateway;
+  /** The tokens, as the node's own program manages them. */
+  readonly tokens: Tokens;
+  readonly handle: HttpHandler = httpHandler(async (...request) => (await this.http()).serve(...request));
   readonly #parts: GatewayParts;
+  readonly #sharers: (() => void)[] = [];
+  #gateway: Gateway | undefined;
+  #isStopped = false;
   /** The connections that may find another node. */
   readonly #remote: Set<Carrier> = new Set();
   #sockets: Promise<WebSocketServer> | undefined;
@@ -49,9 +56,15 @@ export class NodeGateway implements Disposable {
   #cancelCheck: Cancel | undefined;
 
   constructor(parts: GatewayParts) {
-    const { cluster } = parts;
     this.#parts = parts;
-    this.gateway = new Gateway(cluster.host, {
+    this.tokens = tokensThrough(tokenCall(parts.tokens, localAccess));
+  }
+
+  /** Created for the first client. */
+  get gateway(): Gateway {
+    const parts = this.#parts;
+    const { cluster } = parts;
+    this.#gateway ??= new Gateway(cluster.host, {
       limits: parts.limits,
       services: {
         http: async () => (await this.http()).methods,
@@ -66,6 +79,23 @@ export class NodeGateway implements Disposable {
         coordination: async (gateway, wait) => coordinationMethods(gateway, await cluster.coordination(wait)),
       },
     });
+    if (this.#isStopped) this.#gateway[Symbol.dispose]();
+    return this.#gateway;
+  }
+
+  /** Whether the node has clients on this machine to serve, or may get some. */
+  get isShared(): boolean {
+    return this.#sharers.length > 0;
+  }
+
+  /** Prepares the node for clients on this machine. Calls `onStopping` when it no longer serves them. */
+  share(onStopping: () => void): void {
+    this.#sharers.push(onStopping);
+  }
+
+  /** Serves a client that may use this node's folder. */
+  acceptLocal(carrier: Carrier): void {
+    this.gateway.accept(carrier, localAccess);
   }
 
   /** The routes for plain HTTP, which are loaded for the first request. */
@@ -95,7 +125,7 @@ export class NodeGateway implements Disposable {
     if (this.#refusal) throw this.#refusal;
     if (this.#isCutOff) throw this.#cutOff();
     if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
-    const access: Access = await authenticate(request, this.#parts.tokens);
+    const access = await this.#parts.tokens.accessOf(credentialOf(request));
     this.#sockets ??= import("ws").then(({ WebSocketServer }) => {
       const options = { noServer: true, clientTracking: false, perMessageDeflate: false };
       return new WebSocketServer({
@@ -116,8 +146,8 @@ export class NodeGateway implements Disposable {
 
   /** Sends the clients that may find another node there, because this node closes. */
   refuseRemote(): void {
-    this.#refusal ??= new StoppedError(`Node ${this.gateway.host.id} is stopping.`);
-    this.gateway.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
+    this.#refusal ??= new StoppedError(`Node ${this.#parts.cluster.host.id} is stopping.`);
+    this.#gateway?.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
   }
 
   #cutOff(): Error {
@@ -141,8 +171,10 @@ export class NodeGateway implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#isStopped = true;
+    for (const onStopping of this.#sharers.splice(0)) onStopping();
     this.#cancelCheck?.();
-    this.gateway[Symbol.dispose]();
+    this.#gateway?.[Symbol.dispose]();
   }
 }
 

@@ -14,7 +14,7 @@ import {
 } from "@coterie/service-kit/gateway";
 import type { Cluster, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
-import { localAccess } from "./authenticate.ts";
+import { localAccess } from "./token-keeper.ts";
 
 /** A node as its client sees it. */
 export interface View {

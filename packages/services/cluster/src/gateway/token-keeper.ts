@@ -18,6 +18,9 @@ export class TokenAccess extends Access {
   }
 }
 
+/** The node's own program, and programs that may open its folder. They need no token. */
+export const localAccess: Access = new Access("local", "all");
+
 /** Stands for the programs on this machine while the cluster has no tokens. */
 export const anonymous: KnownToken = {
   name: "anonymous",

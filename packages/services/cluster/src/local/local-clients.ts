@@ -52,7 +52,7 @@ export class LocalClients implements AsyncDisposable {
     this.#node = node;
     if (former) withoutContext(() => releaseFormerProcess(node, former.client));
     if (this.#endpoint === undefined) return;
-    node.share(() => void this[Symbol.asyncDispose]());
+    node.gateway.share(() => void this[Symbol.asyncDispose]());
     this.#host.failed.addEventListener("abort", () => this.#giveWayIfFailed());
     for (const [socket, purpose] of this.#waiting) this.#accept(socket, purpose);
     this.#waiting.clear();
@@ -66,7 +66,7 @@ export class LocalClients implements AsyncDisposable {
       this.#waiting.set(socket, purpose);
       after(waitMs, () => this.#waiting.delete(socket) && socket.destroy());
     } else if (purpose === "http") void serveForwarded(node, socket);
-    else node.acceptLocal(socketCarrier(socket, frameBytesMax));
+    else node.gateway.acceptLocal(socketCarrier(socket, frameBytesMax));
   }
 
   /** A node that has failed would keep the folder from the other processes until its own program reacts. */

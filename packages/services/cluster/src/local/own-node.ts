@@ -20,7 +20,7 @@ export function ownNode(handle: ClusterNode): OwnNode {
     handle,
     connect() {
       const [client, node] = carrierPair(handle.host.clock);
-      handle.acceptLocal(node);
+      handle.gateway.acceptLocal(node);
       return client;
     },
     close: (wait) => handle.close(wait),

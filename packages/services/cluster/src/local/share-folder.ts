@@ -11,7 +11,7 @@ import type { LocalNode } from "../client/node-view.ts";
 import { isConnectRequest } from "../client/web-socket.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import type { ClusterOptions } from "../cluster-options.ts";
-import { localAccess } from "../gateway/authenticate.ts";
+import { localAccess } from "../gateway/token-keeper.ts";
 import { type NodeMode, openNode } from "../node/open-node.ts";
 import { prometheusText } from "../node/prometheus.ts";
 import { settingsOf } from "../settings.ts";
@@ -37,7 +37,7 @@ const pauseAfter = (waitedMs: number): number => Math.min(retryMs.max, retryMs.m
 async function startNode(options: ClusterOptions, directory: string, mode: NodeMode): Promise<OwnNode> {
   if (options.thread) return startThread(options, directory, mode);
   const handle = await openNode(options, mode);
-  if (!options.inMemory && !options.exclusive) handle.share(noteNode(directory, handle));
+  if (!options.inMemory && !options.exclusive) handle.gateway.share(noteNode(directory, handle));
   return ownNode(handle);
 }
 

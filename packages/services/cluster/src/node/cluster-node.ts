@@ -18,7 +18,6 @@ import { reachClients } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/service-kit/node";
-import type { Carrier } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";
@@ -38,29 +37,25 @@ import type {
 } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
-import { ClusterMemberError } from "../errors.ts";
-import { localAccess } from "../gateway/authenticate.ts";
 import { NodeGateway } from "../gateway/node-gateway.ts";
 import { TokenKeeper } from "../gateway/token-keeper.ts";
-import { tokenCall } from "../gateway/token-methods.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
 import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
-import { type HttpHandler, httpHandler } from "../http/handler.ts";
+import type { HttpHandler } from "../http/handler.ts";
 import type { VotingOptions } from "../options.ts";
-import { type Tokens, tokensThrough } from "../tokens.ts";
+import type { Tokens } from "../tokens.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { patienceMs, warnOfNoLeader } from "./first-start.ts";
 import { awaitsVote, recordGroup } from "./groups.ts";
 import { moveLeader } from "./leaders.ts";
-import { hasDisk, MemberKeeper, processOf } from "./member-keeper.ts";
+import { MemberKeeper } from "./member-keeper.ts";
 import type { Origin } from "./origin.ts";
 import { ProblemWatch, problemsOf } from "./problems.ts";
 import { prometheusText } from "./prometheus.ts";
 import { Readiness } from "./readiness.ts";
+import { Removal } from "./removal.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
-
-const proposeMs = 3_000;
 
 const closedError = (): Error => new StoppedError("The cluster node was closed.");
 
@@ -85,9 +80,8 @@ export class ClusterNode implements ClusterHandle {
   readonly host: Host;
   readonly membership: Membership;
   readonly tokens: Tokens;
-  readonly handle: HttpHandler = httpHandler(async (...request) =>
-    (await this.gateway.http()).serve(...request),
-  );
+  readonly handle: HttpHandler;
+  readonly gateway: NodeGateway;
   readonly tokenKeeper: TokenKeeper;
   readonly #parts: ClusterNodeParts;
   readonly #groups: Map<string, Group> = new Map();
@@ -96,20 +90,16 @@ export class ClusterNode implements ClusterHandle {
   readonly #keeper: MemberKeeper;
   readonly #readiness: Readiness;
   readonly #problems: ProblemWatch;
+  readonly #removal: Removal;
   readonly #events: Events<ClusterEvents> = new Events();
   /** The services with which this node has caught up once. */
   readonly #caughtUp: Map<ServiceName, AsyncDisposable> = new Map();
-  /** The groups of which this node is no longer a member. */
-  readonly #left: Set<string> = new Set();
   #record: ClusterRecord = { services: {}, leaving: {} };
   #tasks: Tasks | undefined;
-  #gateway: NodeGateway | undefined;
   #hasAllDocuments = false;
-  #isRemoved = false;
   #closed: Promise<void> | undefined;
   /** A node that is shared still serves its machine while its own jobs end. Any other node stops when it begins to close. */
   #isStopping = false;
-  readonly #sharers: (() => void)[] = [];
 
   constructor(parts: ClusterNodeParts) {
     const { host, membership, raft, rpc, record, options, voting, version, log, damagedLogs } = parts;
@@ -119,7 +109,19 @@ export class ClusterNode implements ClusterHandle {
     this.membership = membership;
     this.#parts = parts;
     this.tokenKeeper = new TokenKeeper(host, record, parts.gateway.declared);
-    this.tokens = tokensThrough(tokenCall(this.tokenKeeper, localAccess));
+    this.gateway = new NodeGateway({
+      cluster: this,
+      barrier: async (wait) => {
+        this.#demandMember();
+        await this.tokenKeeper.catchUp(wait);
+      },
+      ready: (given = {}) => this.#ready(given),
+      tokens: this.tokenKeeper,
+      scheduler: () => this.#services.scheduler!,
+      limits: parts.gateway.limits,
+    });
+    this.tokens = this.gateway.tokens;
+    this.handle = this.gateway.handle;
     addGroup(groups, recordGroup, record);
     serveGroups(rpc, groups);
     const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
@@ -129,20 +131,26 @@ export class ClusterNode implements ClusterHandle {
     this.#services = new Services({ host, raft, groups, options, peers, discard, checkDocuments });
     reachClients(host, peers);
     this.#objects = new ClusterObjects((...args) => createObjects(host, ...args));
+    const demandOpen = (): void => this.#demandOpen();
+    this.#removal = new Removal({
+      ...{ cluster: this, groups, record, log, demandOpen },
+      leaving: () => this.#record.leaving,
+      synchronizeDocuments: (deadline, leaves) => this.#synchronizeDocuments(deadline, leaves),
+      removed: () => this.#events.emit("removed", undefined),
+    });
     this.#keeper = new MemberKeeper({
       ...{ host, membership, groups, version, log },
       settings: { votersMax, steadyMs, replaceAfterMs, forgetAfterMs: 10 * replaceAfterMs },
       leaving: () => this.#record.leaving,
       forget: (node) => record.propose({ type: "leave", node, epoch: -1 }),
       decided: (decision) => this.#events.emit("decision", decision),
-      left: (group) => this.#onLeft(group),
+      left: (group) => this.#removal.onLeft(group),
     });
     const isLeaving = (id: NodeId): boolean => this.#keeper.isLeaving(id);
-    const demandOpen = (): void => this.#demandOpen();
     this.#readiness = new Readiness({ host, membership, rpc, groups, voting, isLeaving, demandOpen });
     this.#problems = new ProblemWatch({
       ...{ host, membership, groups, damagedLogs },
-      isLeaving: () => this.#isRemoved || isLeaving(host.id),
+      isLeaving: () => this.#removal.isRemoved || isLeaving(host.id),
       // Until the node has joined, it does not know which groups it may begin.
       catchUp: async () => parts.origin.earlierServices && this.#catchUpWithAll(this.#begin({})),
     });
@@ -199,7 +207,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   #demandMember(): void {
-    if (this.#isRemoved)
+    if (this.#removal.isRemoved)
       throw new StoppedError(
         `Node ${this.host.id} has left the cluster. Stop it, or restart it to join again.`,
       );
@@ -300,38 +308,9 @@ export class ClusterNode implements ClusterHandle {
     return openServices(this, names, wait);
   }
 
-  /** Created for the first client. */
-  get gateway(): NodeGateway {
-    const barrier = async (wait: Wait): Promise<void> => {
-      this.#demandMember();
-      await this.tokenKeeper.catchUp(wait);
-    };
-    this.#gateway ??= new NodeGateway({
-      cluster: this,
-      barrier,
-      ready: (options = {}) => this.#ready(options),
-      tokens: this.tokenKeeper,
-      scheduler: () => this.#services.scheduler!,
-      limits: this.#parts.gateway.limits,
-    });
-    if (this.#closed) this.#gateway.refuseRemote();
-    if (this.#isStopping) this.#gateway[Symbol.dispose]();
-    return this.#gateway;
-  }
-
-  /** Prepares the node for clients on this machine. Calls `onStopping` when it no longer serves them. */
-  share(onStopping: () => void): void {
-    this.#sharers.push(onStopping);
-  }
-
   /** Whether the node is running, and any node has used this service. */
   uses(name: ServiceName): boolean {
     return !this.#closed && this.#used().includes(name);
-  }
-
-  /** Serves a client that may use this node's folder. */
-  acceptLocal(carrier: Carrier): void {
-    this.gateway.gateway.accept(carrier, localAccess);
   }
 
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
@@ -390,74 +369,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   async remove(id: NodeId, wait: Wait = {}): Promise<void> {
-    const deadline = this.#begin(wait, leaveMs);
-    const isSelf = id === this.host.id;
-    const { members } = this.status();
-    const member = members.find((one) => one.id === id);
-    if (member === undefined)
-      throw new ClusterMemberError(
-        `${String(id)} is not a member. The members are ${members.map((one) => one.id).join(", ")}.`,
-      );
-    if (!member.isLeaving && !(isSelf && this.#isRemoved)) {
-      const inMemory = (node: NodeId): boolean => hasDisk(this.membership.member(node)) === false;
-      const needsDisk = members.some((one) => hasDisk(this.membership.member(one.id))) && member.votes;
-      const others = members.filter(
-        (one) => one.id !== id && !one.isLeaving && !(needsDisk && inMemory(one.id)),
-      );
-      if (others.length === 0)
-        throw new ClusterMemberError(
-          `No other node could take the data of ${id}. Start another node${needsDisk ? " with a disk" : ""} first.`,
-        );
-      // Right after a start, gossip may not have found the others yet.
-      while (!others.some((one) => this.#alive().includes(one.id)))
-        await deadline.pause(`No other node is up that could take the data of ${id}.`);
-      if (this.#alive().includes(id)) await this.#synchronizeDocuments(deadline, isSelf);
-    }
-    for (;;) {
-      // Repeated if the node has restarted, or if gossip knew only its earlier process.
-      await this.#proposeLeave(id, processOf(this.membership.member(id)), deadline);
-      if (isSelf ? this.#isRemoved : await this.#isOut(id, deadline)) break;
-      const text = `Node ${id} could not pass on its votes and data within ${deadline.timeoutMs} ms. Are the other nodes up? It is still leaving: call again.`;
-      await deadline.pause(text, true);
-      this.#demandOpen();
-    }
-    if (!isSelf) return;
-    await this.#synchronizeDocuments(deadline, true);
-    await this.membership.leave(deadline.rest(5_000));
-  }
-
-  /** This node may be removed before it learns that its own command was committed, so it also watches for the effect. */
-  async #proposeLeave(node: NodeId, epoch: number, deadline: Deadline): Promise<void> {
-    while (this.#record.leaving[node] !== epoch && !(node === this.host.id && this.#left.size > 0)) {
-      try {
-        await this.#parts.record.propose({ type: "leave", node, epoch }, deadline.rest(proposeMs));
-        return;
-      } catch (error) {
-        if (!(error instanceof TimeoutError)) throw error;
-        await deadline.pause(`Node ${node} could not begin to leave. Are most voters up?`, true);
-      }
-    }
-  }
-
-  /** Whether the leaders of all groups have committed members without this node. */
-  async #isOut(id: NodeId, deadline: Deadline): Promise<boolean> {
-    const reports = [...(await this.reports(deadline.rest(1_000))).values()];
-    return [...this.#groups.keys()].every((name) =>
-      reports.some(({ groups }) => {
-        const { role, isChanging, voters = [], learners = [] } = groups[name] ?? {};
-        return role === "leader" && !isChanging && ![...voters, ...learners].includes(id);
-      }),
-    );
-  }
-
-  #onLeft(group: string): void {
-    this.#left.add(group);
-    if (this.#isRemoved || ![...this.#groups.keys()].every((name) => this.#left.has(name))) return;
-    this.#isRemoved = true;
-    this.#parts.log.write(
-      `${this.host.id} is no longer a member, and can be stopped. If it is started again, it joins again.`,
-    );
-    this.#events.emit("removed", undefined);
+    await this.#removal.remove(id, this.#begin(wait, leaveMs));
   }
 
   async transferLeadership({ group, to, ...wait }: TransferOptions = {}): Promise<void> {
@@ -492,7 +404,7 @@ export class ClusterNode implements ClusterHandle {
       ...this.host.metrics?.(),
       ...Object.fromEntries(ofGroups),
       ...this.#services.metrics(),
-      cluster_ready: Number(!this.#closed && !this.#isRemoved && this.#readiness.isWorking()),
+      cluster_ready: Number(!this.#closed && !this.#removal.isRemoved && this.#readiness.isWorking()),
       cluster_nodes_with_problems: up.filter(({ problems }) => problems !== undefined).length,
       cluster_voters: votersOf(members),
       cluster_voters_up: votersOf(up),
@@ -523,8 +435,8 @@ export class ClusterNode implements ClusterHandle {
 
   /** `signal` ends the time for running jobs. */
   async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
-    this.#gateway?.refuseRemote();
-    if (this.#sharers.length === 0) this.#stopServing();
+    this.gateway.refuseRemote();
+    if (!this.gateway.isShared) this.#stopServing();
     this.tokenKeeper[Symbol.dispose]();
     this.#keeper[Symbol.dispose]();
     this.#problems[Symbol.dispose]();
@@ -547,7 +459,6 @@ export class ClusterNode implements ClusterHandle {
 
   #stopServing(): void {
     this.#isStopping = true;
-    for (const onStopping of this.#sharers.splice(0)) onStopping();
-    this.#gateway?.[Symbol.dispose]();
+    this.gateway[Symbol.dispose]();
   }
 }

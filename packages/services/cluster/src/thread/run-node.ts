@@ -25,7 +25,7 @@ export async function runNode(parent: MessagePort, { nodeOptions, client }: Thre
   );
   parent.on("message", (message: ToThread) => {
     if (message.type === "connect")
-      return void opening.then((node) => node.acceptLocal(portCarrier(message.port)));
+      return void opening.then((node) => node.gateway.acceptLocal(portCarrier(message.port)));
     closing.resolve(message.timeoutMs);
     stop.abort();
   });
