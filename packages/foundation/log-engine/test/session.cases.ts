@@ -1,5 +1,11 @@
 import type { Clock } from "@coterie/host";
-import { encodeCommand, type LoggedCommand, type Outcome, Replica } from "@coterie/state-machine";
+import {
+  encodeCommand,
+  type LoggedCommand,
+  type Outcome,
+  Replica,
+  SessionExpiredError,
+} from "@coterie/state-machine";
 import test from "ava";
 import fc from "fast-check";
 import { type Command, Registers } from "../src/contract/registers.ts";
@@ -145,6 +151,7 @@ test("a command with an unknown outcome is repeated, and is given up only if no 
     [[unknown, { type: "result", result: true }], true, 1],
     [[busy], busy, 1],
     [[unknown, busy], unknown, 0],
+    [[unknown, new SessionExpiredError(1)], unknown, 0],
   ]) {
     const { session, proposed } = new SlowLog();
     const call = session.propose({ key: "x", value: 1 }).catch((error) => error);

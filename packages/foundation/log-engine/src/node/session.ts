@@ -1,4 +1,5 @@
 import { type Clock, Waiting } from "@coterie/host";
+import { SessionExpiredError } from "@coterie/state-machine";
 import { OutcomeUnknownError } from "../errors.ts";
 import type { Limits, ProposeOptions } from "../options.ts";
 
@@ -148,6 +149,8 @@ export class Session<Command, Result> {
           unknown = error;
           continue;
         }
+        // With the session, the log has forgotten whether the earlier attempt took effect.
+        if (unknown && error instanceof SessionExpiredError) throw unknown;
         if ((error as { mayCommit?: boolean }).mayCommit !== false) throw error;
         // This attempt had no effect, but an earlier one may have had.
         if (unknown) throw unknown;
