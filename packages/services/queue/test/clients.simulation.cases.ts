@@ -198,6 +198,12 @@ test("a client hears of changes while it listens, and of unserved queues for a w
   t.is(calls("a"), before);
 });
 
+test("a token that may only read cannot open a session of the log", async (t) => {
+  const { codeOf } = await open("reader", { scopes: [{ service: "queues", right: "read", prefix: "" }] });
+  const openSession = (_, { link }) => link.call("queues.session", null);
+  t.deepEqual([await codeOf("a", openSession), await codeOf("b", openSession)], ["none", denied]);
+});
+
 test("no call reaches a queue outside the token's scopes", async (t) => {
   const scopes = [
     { service: "queues", right: "write", prefix: "my." },

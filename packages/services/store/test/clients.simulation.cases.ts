@@ -124,12 +124,20 @@ test.serial(
   },
 );
 
-test("the limit on a transaction's results includes what the transaction puts itself", async (t) => {
+test("a transaction cannot multiply what it puts itself, or what is written just before it", async (t) => {
   const world = await clients(6);
-  const putAndGet = (put, get) => (store) =>
-    store.txn({ do: [{ put, value: "x".repeat(10_000) }, ...Array(2_000).fill({ get })] });
-  t.is(await codeOf(run(world, putAndGet("a", "a"))), "STORE_LIMIT");
-  t.is(await codeOf(run(world, putAndGet("a", "b"))), "allowed");
+  const codeFor = (transaction) => codeOf(run(world, (store) => store.txn(transaction)));
+  const put = { put: "a", value: "x" };
+  const gets = (count, get) => Array(count).fill({ get });
+  const ranges = (count, range) => Array(count).fill({ range });
+  t.is(await codeFor({ do: [put, ...gets(7, "a")], else: gets(8, "a") }), "allowed");
+  t.is(await codeFor({ do: [put, ...gets(8, "a")] }), "STORE_LIMIT");
+  t.is(
+    await codeFor({ do: [put], else: [...gets(5, "b/c"), ...ranges(4, { prefix: "b/" })] }),
+    "STORE_LIMIT",
+  );
+  t.is(await codeFor({ do: [put, ...ranges(8, { from: "b", to: "c" }), ...gets(8, "c")] }), "allowed");
+  t.is(await codeFor({ do: gets(100, "a") }), "allowed");
 });
 
 test("a lease survives the loss of its gateway, and no other client can renew or revoke it", async (t) => {

@@ -10,6 +10,8 @@ export interface LogRules<Command, Query> {
   /** Rebuilds a command from valid fields, and checks the client's access. A command that throws in a state machine stops every node. */
   command(sent: unknown, call: Call): Command | Promise<Command>;
   query(sent: unknown, call: Call): Query | Promise<Query>;
+  /** Runs before a session is opened. A new session may displace another client's. */
+  demandWriter?(caller: Caller): void;
   /** Whether the command only extends a lease. */
   isRenewal?(command: Command): boolean;
   /** Changes the result of a command for this client. */
@@ -87,6 +89,7 @@ export function logMethods<Command, Result, Query, Answer>(
   return {
     session: {
       async run(_, { caller, timeoutMs }): Promise<LogReply<OpenedSession>> {
+        rules.demandWriter?.(caller);
         caller.charge(sessionCost);
         const { id } = await log.openSession({ timeoutMs });
         return reply({ id, signatures: encodePooled(signaturesOf(id, caller)) });

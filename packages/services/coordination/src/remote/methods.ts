@@ -19,7 +19,7 @@ import { validCommand, validQuestion } from "../validate-requests.ts";
 import type { Poll } from "./client-log.ts";
 import { Polls } from "./polls.ts";
 import { Room } from "./room.ts";
-import { allowsAll, demandForCommand, withinScopes } from "./scopes.ts";
+import { allowsAll, demandAny, demandForCommand, withinScopes } from "./scopes.ts";
 
 /** What a request counts against the client's rate, in calls. A listing searches all locks or sessions. */
 const costs: Readonly<Record<string, number>> = { open: 2_500, locks: 250, sessions: 250 };
@@ -71,6 +71,7 @@ export function coordinationMethods(gateway: Gateway, coordination: Coordination
 
   return {
     ...logMethods(gateway, log, {
+      demandWriter: ({ access }) => demandAny(access, "write"),
       command,
       query,
       // A writer may wait for the renewal that confirms a cache.

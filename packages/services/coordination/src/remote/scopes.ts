@@ -10,7 +10,7 @@ export function allowsAll(access: Access, right: Right): boolean {
   return access.allows(service, right, "");
 }
 
-function demandAny(access: Access, right: Right = "read"): void {
+export function demandAny(access: Access, right: Right = "read"): void {
   if (access.prefixes(service, right).length === 0) throw denied(service, right, "");
 }
 

@@ -76,6 +76,7 @@ export function queuesMethods(
   };
   return {
     ...logMethods(gateway, served, {
+      demandWriter: (caller) => permissions.demandAny(caller, "write"),
       command: (sent, call) => commands.commandOf(sent, call),
       query: (sent, { caller }) => queries.queryOf(sent, caller),
       isRenewal: ({ type }) => type === "renew",

@@ -1,6 +1,6 @@
 // Bounds the work and the size of the results that a client's request causes.
 import type { Operation, Transaction } from "../core/commands.ts";
-import { contains, type KeyRange, oneKey } from "../core/key-range.ts";
+import { isOneKey, type KeyRange, oneKey } from "../core/key-range.ts";
 import { type Keyspace, sizeOf } from "../core/keyspace.ts";
 import { StoreLimitError } from "../errors.ts";
 
@@ -9,6 +9,7 @@ export const batchBytes = 1_048_576;
 
 const keysMax = 250_000;
 const resultBytesMax = 16 * 1_048_576;
+const overlapsMax = 8;
 
 export interface Cost {
   /** The keys that are looked at. */
@@ -22,32 +23,50 @@ export interface Cost {
  */
 export function costOf(keyspace: Keyspace, transaction: Transaction, revision?: number): Cost {
   let [count, bytes] = [0, 0];
-  const add = (size: number): void => {
-    bytes += size;
-    if (++count > keysMax || bytes > resultBytesMax)
-      throw new StoreLimitError(
-        `A client's transaction may look at ${keysMax} keys, and return ${resultBytesMax} bytes. Use smaller ranges, or read with range().`,
-      );
-  };
   const look = (keys: KeyRange, limit: number, isReturned: boolean): void => {
     let left = limit;
     for (const found of keyspace.in(keys, revision)) {
-      add(isReturned ? sizeOf(found) : 0);
+      if (isReturned) bytes += sizeOf(found);
+      if (++count > keysMax || bytes > resultBytesMax)
+        throw new StoreLimitError(
+          `A client's transaction may look at ${keysMax} keys, and return ${resultBytesMax} bytes. Use smaller ranges, or read with range().`,
+        );
       if (--left === 0) return;
     }
   };
   for (const { keys } of transaction.if) look(keys, Number.POSITIVE_INFINITY, false);
-  for (const steps of [transaction.do, transaction.else] as (readonly Operation[])[]) {
-    const puts: Extract<Operation, { readonly type: "put" }>[] = [];
-    for (const step of steps)
-      if (step.type === "put") {
-        look(oneKey(step.key), 1, true);
-        puts.push(step);
-      } else if (step.type === "get") {
-        look(step.keys, step.limit, true);
-        // A step also returns what the earlier steps have put.
-        for (const put of puts) if (contains(step.keys, put.key)) add(sizeOf(put));
-      } else look(step.keys, Number.POSITIVE_INFINITY, false);
-  }
+  for (const step of [...transaction.do, ...transaction.else] as Operation[])
+    if (step.type === "put") look(oneKey(step.key), 1, true);
+    else if (step.type === "get") look(step.keys, step.limit, true);
+    else look(step.keys, Number.POSITIVE_INFINITY, false);
   return { count, bytes };
+}
+
+/**
+ * `costOf` cannot see the transaction's own puts, or the writes that enter the log before it. This limit keeps the transaction
+ * from multiplying their size. Throws `StoreLimitError`.
+ */
+export function demandFewOverlaps(transaction: Transaction): void {
+  const compared = transaction.if.map(({ keys }) => keys).filter((keys) => !isOneKey(keys));
+  for (const steps of [transaction.do, transaction.else] as (readonly Operation[])[]) {
+    if (compared.length + steps.length <= overlapsMax) continue;
+    const ranges = steps.map((step) => (step.type === "put" ? oneKey(step.key) : step.keys));
+    if (deepestOverlap([...compared, ...ranges]) > overlapsMax)
+      throw new StoreLimitError(
+        `In a client's transaction that writes, at most ${overlapsMax} steps and ranges may include the same key. Read each key once.`,
+      );
+  }
+}
+
+/** The largest number of these ranges that have a key in common. */
+function deepestOverlap(ranges: readonly KeyRange[]): number {
+  const filled = ranges.filter(({ from, to }) => to === null || from < to);
+  const ends = filled.flatMap(({ to }) => to ?? []).sort();
+  const starts = filled.map(({ from }) => from).sort();
+  let [deepest, ended] = [0, 0];
+  for (const [i, from] of starts.entries()) {
+    while (ended < ends.length && ends[ended]! <= from) ended++;
+    deepest = Math.max(deepest, i + 1 - ended);
+  }
+  return deepest;
 }

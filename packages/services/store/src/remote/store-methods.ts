@@ -25,7 +25,7 @@ import type { Group } from "../node/group.ts";
 import { onlyGroupOf } from "../node/only-group.ts";
 import type { Store } from "../store.ts";
 import { pollChanges } from "./change-polls.ts";
-import { batchBytes, costOf } from "./costs.ts";
+import { batchBytes, costOf, demandFewOverlaps } from "./costs.ts";
 import { KeyRights, type PrefixRule } from "./key-rights.ts";
 import { type ClientCommand, commandOf, cursorOf, queryOf } from "./requests.ts";
 
@@ -73,6 +73,7 @@ export function storeMethods(
       const transaction =
         valid.type === "put" ? ({ type: "transaction", if: [], do: [valid], else: [] } as const) : valid;
       rights.demandFor(transaction);
+      if (valid.type === "transaction") demandFewOverlaps(valid);
       return afford(transaction, call);
     }
     if (valid.type === "compact") {
@@ -85,6 +86,7 @@ export function storeMethods(
   }
 
   const methods = logMethods(gateway, servedLogOf(group), {
+    demandWriter: (caller) => rightsOf(caller).demandAny("write"),
     command,
     query(sent, { caller }) {
       const valid = queryOf(sent);
@@ -100,12 +102,6 @@ export function storeMethods(
   });
   return {
     ...methods,
-    session: {
-      run(argument, call) {
-        rightsOf(call.caller).demandAny("write");
-        return methods.session!.run(argument, call);
-      },
-    },
     recent: {
       run(after, { caller }) {
         rightsOf(caller).demandAny("read");
