@@ -166,6 +166,8 @@ export class SessionKeeper<Command, Result, Renewal> {
         this.#session = opened;
         this.#lease.extend(askedAt);
         events.extended();
+        // The lease counts from the request. After a slow opening, it could end before the next regular renewal.
+        if (clock.now() - askedAt > leaseMs / renewals) this.renewNow();
         this.#waiting.answerUpTo(this.#waits, opened);
       } else {
         this.#waiting.refuseAll(() => opened);

@@ -57,11 +57,11 @@ test("no answer to a renewal of an earlier session changes the next session", as
     t.false(keeper.isAlive);
     await answer(0, result);
     t.deepEqual([keeper.isAlive, events, commands()], [false, ["lapsed", "ended"], ["open"]]);
-    // A slow group gets one request for a session.
+    // A slow group gets one request for a session, and then a renewal at once.
     await clock.pass(600);
     await answer(0, 2);
     keeper.end(1);
-    t.deepEqual([keeper.session, keeper.until, commands()], [2, 300 + 810, []]);
+    t.deepEqual([keeper.session, keeper.until, commands()], [2, 300 + 810, ["renew 2"]]);
   }
 });
 

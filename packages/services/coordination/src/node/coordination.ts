@@ -158,11 +158,8 @@ export class CoordinationNode implements Coordination {
         close: (session) => ({ type: "close", session }),
       },
       events: {
-        extended: (claims) => {
-          // A client opens its session for a lock. If that was slow, the lease could end before the next regular renewal.
-          if (client && claims === undefined && this.#sessions.until - clock.now() < leaseMs / 2)
-            this.#sessions.renewNow();
-          this.#locker.onRenewed(claims ?? []);
+        extended: (claims = []) => {
+          this.#locker.onRenewed(claims);
           this.#caches.onRenewed();
         },
         lapsed: () => this.#locker.onLapsed(),
