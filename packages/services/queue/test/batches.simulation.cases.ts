@@ -4,9 +4,14 @@ import test from "ava";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { Clusters } from "../src/node/clusters.ts";
 import { open } from "./outside.ts";
+import { nodeOf } from "./role-world.ts";
+import { testOnNodes } from "./roles.ts";
 
 const route = {
-  paris: { cluster: "paris", clusters: { berlin: { nodes: ["down", "berlin"] }, tokyo: "berlin" } },
+  paris: {
+    cluster: "paris",
+    clusters: { berlin: { nodes: ["down", "berlin"].map(nodeOf) }, tokyo: "berlin" },
+  },
   berlin: { cluster: "berlin" },
   down: { cluster: "berlin" },
 };
@@ -22,7 +27,7 @@ async function listAll(queue, options = {}) {
 }
 
 async function forwarded(world) {
-  equal(await world.until(() => world.node("paris").queues.metrics().messages === 0, 20_000), true);
+  equal(await world.until(() => world.node(nodeOf("paris")).queues.metrics().messages === 0, 20_000), true);
 }
 
 const byId = (messages) => messages.toSorted((a, b) => a.id - b.id);
@@ -34,7 +39,7 @@ for (const [title, lengths] of Object.entries({
 }))
   test.serial(`messages that are ${title} reach the next cluster through its running node`, async (t) => {
     const world = await open(route);
-    world.crash("down");
+    world.crash(nodeOf("down"));
     const bodies = lengths.map((length, i) => `${i}`.padEnd(length));
     await world.call("paris", async ({ queues }) => (await queues.open("mail@berlin")).putAll(bodies));
     await forwarded(world);
@@ -46,7 +51,7 @@ test.serial(
   "delays and expiries count while the next cluster is down, and subjects and deaths arrive",
   async (t) => {
     const world = await open(route);
-    for (const id of ["down", "berlin"]) world.crash(id);
+    for (const id of ["down", "berlin"]) world.crash(nodeOf(id));
     const since = world.now;
     await world.call("paris", async ({ queues }) => {
       const mail = await queues.open("mail@berlin", { subjects: ["news"] });
@@ -59,7 +64,7 @@ test.serial(
       await (await work.get()).reject({ reason: "bad" });
     });
     await world.runFor(10_000);
-    world.start("berlin");
+    world.start(nodeOf("berlin"));
     await forwarded(world);
     const listed = async () =>
       byId(await world.call("berlin", ({ queues }) => listAll(queues.existing("mail"))));
@@ -81,7 +86,7 @@ test.serial(
   },
 );
 
-test.serial(
+testOnNodes.serial(
   "a cluster warns once of each queue that the next one refuses, and keeps its messages",
   async (t) => {
     const warnings = [];
@@ -113,7 +118,7 @@ test.serial(
   },
 );
 
-test.serial(
+testOnNodes.serial(
   "a cluster takes no invalid messages, and none while their dead letters have no room",
   async (t) => {
     const world = await open({ paris: {}, berlin: { cluster: "berlin" } });

@@ -3,6 +3,7 @@ import { TimeoutError } from "@coterie/host";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { behind, endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";
+import { testOnNodes, throughClients } from "./roles.ts";
 
 const leaf = { queue: "q", body: 0 };
 const flowOf = (id, count) => ({ ...leaf, id, children: Array(count).fill(leaf) });
@@ -92,8 +93,10 @@ test("every way to read a message shows all that it was put with", async (t) => 
     { ...shown, parent: undefined },
     { id: child, parent },
   ]);
-  t.like(await a.inspect(child), { parent, state: "held", heldBy: "a" });
-  t.like(a.metrics(), { queues: 1, messages: 3, put: 3, held: 2, heldHere: 2, sessions: 1 });
+  t.like(await a.inspect(child), { parent, state: "held" });
+  t.regex((await a.inspect(child)).heldBy, throughClients.isOn ? /^a\./ : /^a$/);
+  const ofGroup = !throughClients.isOn && { queues: 1, messages: 3, put: 3, held: 2, sessions: 1 };
+  t.like(a.metrics(), { heldHere: 2, ...ofGroup });
   const none = a.existing("none");
   t.deepEqual(await Promise.all([none.peek(), none.options()].map(endOf)), ["NoQueueError", "NoQueueError"]);
 });
@@ -115,6 +118,7 @@ test("a flow that repeats an id with another shape fails, and says whether other
     );
     t.deepEqual([second.name, second.mayCommit], conflict(others.length > 0));
   }
+  if (throughClients.isOn) return;
   // A node without a vote may have the result before the command.
   log.before = (command, member) => member === b.log && a.log.propose(command);
   b.log.isHeld = true;
@@ -190,67 +194,76 @@ test("a put uses room that has come while its refusal was on the way", async (t)
   t.is(await until(queue.put("y")), 2);
 });
 
-test("puts keep their order while the group is asked for its version, and it is asked again only later", async (t) => {
-  const { queue, until, log, clock, sent, state } = await laggingNodes();
-  log.before = ({ type }) => type === "upgrade" && never();
-  const puts = [
-    queue.put("first", { id: "x" }),
-    queue.put("second"),
-    queue.put("hasty", { timeoutMs: 100 }).catch((error) => error),
-  ];
-  t.like(await until(Promise.all(puts)), [1, 2, { name: "TimeoutError", mayCommit: false }]);
-  const since = clock.now();
-  await until(Promise.all([queue.put(0, { id: "y" }), queue.reschedule(1, 5, { keyOrder: "due" })]));
-  t.deepEqual([sent("upgrade").length, log.proposed.filter(({ version }) => version === 3).length], [1, 1]);
-  await clock.pass(10_000);
-  await until(queue.put(0, { id: "z" }));
-  t.deepEqual([sent("upgrade").length, clock.now()], [2, since + 10_000]);
-  log.before = () => {};
-  await clock.pass(11_000);
-  await until(queue.put(0, { delayMs: 1 }));
-  t.true(state.isUpgraded);
-});
+testOnNodes(
+  "puts keep their order while the group is asked for its version, and it is asked again only later",
+  async (t) => {
+    const { queue, until, log, clock, sent, state } = await laggingNodes();
+    log.before = ({ type }) => type === "upgrade" && never();
+    const puts = [
+      queue.put("first", { id: "x" }),
+      queue.put("second"),
+      queue.put("hasty", { timeoutMs: 100 }).catch((error) => error),
+    ];
+    t.like(await until(Promise.all(puts)), [1, 2, { name: "TimeoutError", mayCommit: false }]);
+    const since = clock.now();
+    await until(Promise.all([queue.put(0, { id: "y" }), queue.reschedule(1, 5, { keyOrder: "due" })]));
+    t.deepEqual([sent("upgrade").length, log.proposed.filter(({ version }) => version === 3).length], [1, 1]);
+    await clock.pass(10_000);
+    await until(queue.put(0, { id: "z" }));
+    t.deepEqual([sent("upgrade").length, clock.now()], [2, since + 10_000]);
+    log.before = () => {};
+    await clock.pass(11_000);
+    await until(queue.put(0, { delayMs: 1 }));
+    t.true(state.isUpgraded);
+  },
+);
 
-test("the first call that sets a message aside upgrades the group, unless a consumer has an earlier release", async (t) => {
-  for (const [supports, type] of [
-    [3, "set-aside"],
-    [2, "reschedule"],
-    [undefined, "reschedule"],
-  ]) {
-    const { a, queue, until, log } = await laggingNodes();
-    await until(a.log.propose({ type: "open", client: "old", epoch: 1, leaseMs: 60_000, supports }));
-    t.true(await until(queue.reschedule(await until(queue.put(0)), 500, { keyOrder: "due" })));
-    t.is(log.proposed.at(-1).type, type);
-  }
-});
+testOnNodes(
+  "the first call that sets a message aside upgrades the group, unless a consumer has an earlier release",
+  async (t) => {
+    for (const [supports, type] of [
+      [3, "set-aside"],
+      [2, "reschedule"],
+      [undefined, "reschedule"],
+    ]) {
+      const { a, queue, until, log } = await laggingNodes();
+      await until(a.log.propose({ type: "open", client: "old", epoch: 1, leaseMs: 60_000, supports }));
+      t.true(await until(queue.reschedule(await until(queue.put(0)), 500, { keyOrder: "due" })));
+      t.is(log.proposed.at(-1).type, type);
+    }
+  },
+);
 
-test("opening a queue sends a command only for a change, and needs version 3 only for its settings", async (t) => {
-  const { a, until, log, queue, sent } = await laggingNodes({ attemptsMax: 7, subjects: ["a"] });
-  const commandsOf = async (options) => {
-    const { length } = sent("open-queue");
-    await until(a.open("q", options));
-    return sent("open-queue")
-      .slice(length)
-      .map(({ version = 0, settings }) => [version, ...Object.keys(settings)].join());
-  };
-  const unlimited = Number.POSITIVE_INFINITY;
-  t.deepEqual(await commandsOf({ attemptsMax: 7, subjects: ["a"], rateMax: unlimited }), []);
-  t.deepEqual(await commandsOf({ subjects: ["b"], rateMax: unlimited }), ["0,subjects"]);
-  t.deepEqual(await commandsOf({ holdMsMax: 5 }), ["0,holdMsMax"]);
-  t.deepEqual(await commandsOf({ holdMsMax: unlimited }), ["0,holdMsMax"]);
-  t.deepEqual(await commandsOf({ rateMax: 5 }), ["3,rateMax"]);
-  t.deepEqual(await commandsOf({ rateMax: unlimited }), ["3,rateMax"]);
-  t.deepEqual(await commandsOf({ deadLetters: null }), ["0,deadLetters"]);
-  t.like(await queue.options(), { attemptsMax: 7, rateMax: unlimited, deadLetters: null });
-  log.before = () => Promise.reject(behind());
-  t.is(await until(endOf(a.open("new"))), "MembersBehindError");
-  log.before = never;
-  const stop = new AbortController();
-  const calls = [{}, { timeoutMs: 100 }, { signal: stop.signal }].map((wait) => endOf(a.open("new", wait)));
-  stop.abort();
-  t.deepEqual(await until(Promise.all(calls.slice(1))), ["TimeoutError", "AbortError"]);
-  t.true(log.members.get("a").host.clock.now() < 200);
-});
+testOnNodes(
+  "opening a queue sends a command only for a change, and needs version 3 only for its settings",
+  async (t) => {
+    const { a, until, log, queue, sent } = await laggingNodes({ attemptsMax: 7, subjects: ["a"] });
+    const commandsOf = async (options) => {
+      const { length } = sent("open-queue");
+      await until(a.open("q", options));
+      return sent("open-queue")
+        .slice(length)
+        .map(({ version = 0, settings }) => [version, ...Object.keys(settings)].join());
+    };
+    const unlimited = Number.POSITIVE_INFINITY;
+    t.deepEqual(await commandsOf({ attemptsMax: 7, subjects: ["a"], rateMax: unlimited }), []);
+    t.deepEqual(await commandsOf({ subjects: ["b"], rateMax: unlimited }), ["0,subjects"]);
+    t.deepEqual(await commandsOf({ holdMsMax: 5 }), ["0,holdMsMax"]);
+    t.deepEqual(await commandsOf({ holdMsMax: unlimited }), ["0,holdMsMax"]);
+    t.deepEqual(await commandsOf({ rateMax: 5 }), ["3,rateMax"]);
+    t.deepEqual(await commandsOf({ rateMax: unlimited }), ["3,rateMax"]);
+    t.deepEqual(await commandsOf({ deadLetters: null }), ["0,deadLetters"]);
+    t.like(await queue.options(), { attemptsMax: 7, rateMax: unlimited, deadLetters: null });
+    log.before = () => Promise.reject(behind());
+    t.is(await until(endOf(a.open("new"))), "MembersBehindError");
+    log.before = never;
+    const stop = new AbortController();
+    const calls = [{}, { timeoutMs: 100 }, { signal: stop.signal }].map((wait) => endOf(a.open("new", wait)));
+    stop.abort();
+    t.deepEqual(await until(Promise.all(calls.slice(1))), ["TimeoutError", "AbortError"]);
+    t.true(log.members.get("a").host.clock.now() < 200);
+  },
+);
 
 test("a queue of another cluster refuses what works only here, and so does its dead-letter queue", async (t) => {
   const clusters = { berlin: { nodes: ["b1"] }, loop: "round", round: "loop" };
@@ -279,6 +292,6 @@ test("a queue of another cluster refuses what works only here, and so does its d
   t.like(await a.inspect(id), { key: "k", priority: 4, dueInMs: 500 });
   t.regex(
     warnings.join(),
-    /^a: Messages for far@loop cannot be forwarded: The route to loop is a loop: loop, round\.$/,
+    /^a(-node)?: Messages for far@loop cannot be forwarded: The route to loop is a loop: loop, round\.$/,
   );
 });

@@ -2,12 +2,14 @@
 import { StoppedError } from "@coterie/host";
 import test from "ava";
 import { endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";
+import { testOnNodes } from "./roles.ts";
 
 /** A process takes the next message of a queue, and dies. */
-async function crashWith({ a, until, clock }, queue) {
-  const [session] = (await until(a.log.propose({ type: "open", client: "x", epoch: 1, leaseMs: 10 }))).values;
+async function crashWith({ member, until, clock }, queue) {
+  const [session] = (await until(member.propose({ type: "open", client: "x", epoch: 1, leaseMs: 10 })))
+    .values;
   const wanted = { queue, prefetch: 1, wants: 1, mayWait: false };
-  await until(a.log.propose({ type: "consume", session, consumer: 1, ...wanted }));
+  await until(member.propose({ type: "consume", session, consumer: 1, ...wanted }));
   await clock.pass(20);
 }
 
@@ -43,7 +45,7 @@ test("a message is delivered until it reaches the limit of lost attempts, and is
   t.deepEqual([ending, await a.inspect(id)], [["TimeoutError", 500], null]);
 });
 
-test.serial(
+testOnNodes.serial(
   "a node that the group has no session for says so, and tries again at the next call",
   async (t) => {
     const { queue, b, until, clock, sent } = await laggingNodes();
@@ -67,24 +69,27 @@ test.serial("beyond the limit of consumers, a get waits for its turn, and a work
   t.like(await until(Promise.all(gets)), [{ body: 1 }, { body: 2 }]);
 });
 
-test("a node whose copy of the state lacks its session or its deliveries takes nothing, and lets its lease end", async (t) => {
-  const { queue, until, log, clock, sent, state } = await laggingNodes();
-  log.before = ({ type }) => type === "open" && { values: [77] };
-  const waiting = queue.get();
-  await clock.pass(500);
-  t.deepEqual(sent("consume"), []);
-  log.before = () => {};
-  await until(queue.put("x"));
-  const { signal } = await until(waiting);
-  log.before = ({ type }) => type === "renew" && { values: [state.turn + 1] };
-  const before = sent("renew").length;
-  await clock.pass(4_000);
-  t.deepEqual([sent("renew").length - before, signal.aborted], [1, true]);
-});
+testOnNodes(
+  "a node whose copy of the state lacks its session or its deliveries takes nothing, and lets its lease end",
+  async (t) => {
+    const { queue, until, log, clock, sent, state } = await laggingNodes();
+    log.before = ({ type }) => type === "open" && { values: [77] };
+    const waiting = queue.get();
+    await clock.pass(500);
+    t.deepEqual(sent("consume"), []);
+    log.before = () => {};
+    await until(queue.put("x"));
+    const { signal } = await until(waiting);
+    log.before = ({ type }) => type === "renew" && { values: [state.turn + 1] };
+    const before = sent("renew").length;
+    await clock.pass(4_000);
+    t.deepEqual([sent("renew").length - before, signal.aborted], [1, true]);
+  },
+);
 
 test("a call that finds its session ended continues in the next one at once", async (t) => {
-  const { a, queue, until, clock, state } = await laggingNodes();
-  const closeSession = () => until(a.log.propose({ type: "close", session: [...state.sessions.keys()][0] }));
+  const { a, member, queue, until, clock, state } = await laggingNodes();
+  const closeSession = () => until(member.propose({ type: "close", session: [...state.sessions.keys()][0] }));
   await until(queue.putAll(["x", "y"]));
   const first = await until(queue.get());
   const [, second] = await Promise.all([closeSession(), queue.get()]);
@@ -126,22 +131,25 @@ test("a delivery during a lapsed lease waits for the next renewal, and counts on
   }
 });
 
-test("a member that catches up by a snapshot learns which of its messages were taken back", async (t) => {
-  const { a, b, queue, until, clock } = await laggingNodes({ holdMsMax: 500, backoffMs: 60_000 });
-  await until(queue.putAll(["done", "early", "late"]));
-  const done = await until(b.existing("q").get());
-  await until(done.acknowledge());
-  const early = await until(b.existing("q").get());
-  await clock.pass(300);
-  const late = await until(b.existing("q").get());
-  b.log.isHeld = true;
-  await clock.pass(300);
-  await b.log.machine.restore(a.log.machine.snapshot());
-  t.deepEqual(
-    [...[done, early, late].map(({ signal }) => signal.aborted), b.metrics().heldHere],
-    [false, true, false, 1],
-  );
-});
+testOnNodes(
+  "a member that catches up by a snapshot learns which of its messages were taken back",
+  async (t) => {
+    const { a, b, queue, until, clock } = await laggingNodes({ holdMsMax: 500, backoffMs: 60_000 });
+    await until(queue.putAll(["done", "early", "late"]));
+    const done = await until(b.existing("q").get());
+    await until(done.acknowledge());
+    const early = await until(b.existing("q").get());
+    await clock.pass(300);
+    const late = await until(b.existing("q").get());
+    b.log.isHeld = true;
+    await clock.pass(300);
+    await b.log.machine.restore(a.log.machine.snapshot());
+    t.deepEqual(
+      [...[done, early, late].map(({ signal }) => signal.aborted), b.metrics().heldHere],
+      [false, true, false, 1],
+    );
+  },
+);
 
 test("the end of one attempt does not affect another attempt of the same message", async (t) => {
   const { b, queue, until, clock } = await laggingNodes({ holdMsMax: 500, backoffMs: 0 });
@@ -243,7 +251,7 @@ test("a closing node finishes its work first, unless its signal is aborted, and 
     await until(Promise.all([closed, consumer.closed]));
     t.true(clock.now() < 1_000);
     t.like(await b.existing("q").counts(), { acknowledged: isAborted ? 0 : 2, held: 0, refused: 0 });
-    t.is(b.metrics().sessions, 0);
+    t.is([...log.members.values()][1].machine.state.sessions.size, 0);
   }
 });
 
@@ -257,39 +265,45 @@ test("disposing interrupts the handlers that a closing consumer waits for", asyn
   t.is(signals[0].reason.name, "StoppedError");
 });
 
-test("when the log has stopped, waiting calls, later calls and a loop end with its error", async (t) => {
-  const { queue, until, log } = await laggingNodes();
-  await until(queue.put("x"));
-  const loop = queue[Symbol.asyncIterator]();
-  await until(loop.next());
-  const waiting = endOf(queue.get());
-  log.before = () => Promise.reject(new StoppedError());
-  const ends = [await until(endOf(loop.next())), await until(waiting), await until(endOf(queue.get()))];
-  t.deepEqual(ends, Array(3).fill("StoppedError"));
-});
+testOnNodes(
+  "when the log has stopped, waiting calls, later calls and a loop end with its error",
+  async (t) => {
+    const { queue, until, log } = await laggingNodes();
+    await until(queue.put("x"));
+    const loop = queue[Symbol.asyncIterator]();
+    await until(loop.next());
+    const waiting = endOf(queue.get());
+    log.before = () => Promise.reject(new StoppedError());
+    const ends = [await until(endOf(loop.next())), await until(waiting), await until(endOf(queue.get()))];
+    t.deepEqual(ends, Array(3).fill("StoppedError"));
+  },
+);
 
-test("a suspect that goes to a session which ends in the same command gets a failure, as in all releases, but starts no handler", async (t) => {
-  const { a, b, queue, until, clock, state } = await laggingNodes({ attemptsMax: 9 });
-  const propose = (command) => until(a.log.propose(command));
-  const id = await until(queue.put("x"));
-  await crashWith({ a, until, clock }, "q");
-  const [judge] = (await propose({ type: "open", client: "y", epoch: 1, leaseMs: 3_000 })).values;
-  await propose({
-    type: "consume",
-    session: judge,
-    consumer: 1,
-    queue: "q",
-    prefetch: 1,
-    wants: 1,
-    mayWait: true,
-  });
-  const attempts = [];
-  b.existing("q").notify(({ attempt }) => attempts.push(attempt));
-  await clock.pass(0);
-  // The clock of the node has stood still, so it believes in its lease.
-  for (const { machine } of [a.log, b.log]) machine.apply({ type: "tick" }, { index: 99, time: 9_000 });
-  await Promise.resolve();
-  await Promise.resolve();
-  t.deepEqual(attempts, []);
-  t.like(state.messages.get(id), { attempt: 3, failures: 3, session: 0 });
-});
+testOnNodes(
+  "a suspect that goes to a session which ends in the same command gets a failure, as in all releases, but starts no handler",
+  async (t) => {
+    const { a, b, queue, until, clock, state } = await laggingNodes({ attemptsMax: 9 });
+    const propose = (command) => until(a.log.propose(command));
+    const id = await until(queue.put("x"));
+    await crashWith({ a, until, clock }, "q");
+    const [judge] = (await propose({ type: "open", client: "y", epoch: 1, leaseMs: 3_000 })).values;
+    await propose({
+      type: "consume",
+      session: judge,
+      consumer: 1,
+      queue: "q",
+      prefetch: 1,
+      wants: 1,
+      mayWait: true,
+    });
+    const attempts = [];
+    b.existing("q").notify(({ attempt }) => attempts.push(attempt));
+    await clock.pass(0);
+    // The clock of the node has stood still, so it believes in its lease.
+    for (const { machine } of [a.log, b.log]) machine.apply({ type: "tick" }, { index: 99, time: 9_000 });
+    await Promise.resolve();
+    await Promise.resolve();
+    t.deepEqual(attempts, []);
+    t.like(state.messages.get(id), { attempt: 3, failures: 3, session: 0 });
+  },
+);

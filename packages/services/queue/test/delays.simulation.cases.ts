@@ -1,20 +1,23 @@
-import { World } from "@coterie/simulation";
 import test from "ava";
 import { Machine } from "../src/core/machine.ts";
 import { openQueues } from "../src/node/queues.ts";
 import { calmRaft } from "./calm-raft.ts";
+import { nodeOf, roleWorld } from "./role-world.ts";
 
-const voters = ["n1", "n2", "n3"];
+const ids = ["n1", "n2", "n3"];
+const voters = ids.map(nodeOf);
 
 /** Three members, which record when they get each message. `versions` makes members report an earlier version. */
 async function began(versions = {}) {
   const got = {};
-  const world = new World({
+  const world = roleWorld({
     seed: "delays",
-    nodes: 3,
-    async start(host) {
-      const machine = Object.assign(new Machine(), { version: versions[host.id] ?? 3 });
-      const queues = await openQueues(host, { log: calmRaft, voters }, machine);
+    ids,
+    open(host, _, id) {
+      const machine = Object.assign(new Machine(), { version: versions[id] ?? 3 });
+      return openQueues(host, { log: calmRaft, voters }, machine);
+    },
+    start(queues) {
       const receive = ({ body }) => {
         got[body] = Math.round(world.now / 1_000);
       };
@@ -37,7 +40,7 @@ test("delays count through a time in which all nodes were down, even if one stay
   await world.run(7_000);
   for (const id of voters) world.crash(id);
   await world.run(60_000);
-  for (const id of ["n1", "n2"]) world.start(id);
+  for (const id of ["n1", "n2"]) world.start(nodeOf(id));
   await world.run(110_000);
   t.true(got.overdue >= 60 && got.overdue <= 75, `${got.overdue}`);
   t.is(got.later, 100);

@@ -1,4 +1,3 @@
-import { World } from "@coterie/simulation";
 import { values } from "@coterie/state-machine";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
@@ -7,17 +6,18 @@ import { isSameFlow } from "../src/core/shapes.ts";
 import { openQueues } from "../src/node/queues.ts";
 import { encodeError } from "../src/node/stored-error.ts";
 import { calmRaft } from "./calm-raft.ts";
+import { roleWorld } from "./role-world.ts";
+import { testOnNodes } from "./roles.ts";
 
 /** Node `a` runs this release, and node `b` has the given version. */
 async function start(version = 5) {
   const machine = new Machine();
-  const nodes = ["a", "b"];
-  const world = new World({
+  const world = roleWorld({
     seed: 1,
-    nodes,
-    start: (host) => {
-      const own = host.id === "a" ? machine : Object.assign(new Machine(), { version });
-      return openQueues(host, { log: calmRaft, voters: nodes }, own);
+    ids: ["a", "b"],
+    open(host, voters, id) {
+      const own = id === "a" ? machine : Object.assign(new Machine(), { version });
+      return openQueues(host, { log: calmRaft, voters }, own);
     },
   });
   await world.runFor(3_000);
@@ -103,7 +103,7 @@ test("remove deletes no messages of a queue that is in use", async (t) => {
   );
 });
 
-test("the record of an error is bounded, and keeps the frames of its stack", (t) => {
+testOnNodes("the record of an error is bounded, and keeps the frames of its stack", (t) => {
   const cycle = new Error("\0".repeat(1_000_000));
   cycle.cause = new AggregateError(Array(1_000).fill(cycle));
   t.true(encodeError(cycle).length <= limits.errorLengthMax);

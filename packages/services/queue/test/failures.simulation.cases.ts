@@ -1,18 +1,17 @@
 import { createRaft } from "@coterie/raft";
-import { World } from "@coterie/simulation";
 import test from "ava";
 import { createQueues, type Queue, type Queues, reasonOf } from "../src/index.ts";
+import { roleWorld } from "./role-world.ts";
 
 /** One node, whose log takes commands of at most `commandBytesMax`. */
 async function start(commandBytesMax: number, warnings: string[] = []) {
-  const world = new World<Queues>({
+  const log: typeof createRaft = (on, options) => createRaft(on, { ...options, commandBytesMax });
+  const listen = (host) => Object.assign(host, { warn: (text: string) => warnings.push(text) });
+  const world = roleWorld({
     seed: "failures",
-    nodes: 1,
-    start: (host) => {
-      Object.assign(host, { warn: (text: string) => warnings.push(text) });
-      const log: typeof createRaft = (on, options) => createRaft(on, { ...options, commandBytesMax });
-      return createQueues(host, { log, voters: [host.id], leaseMs: 3_000 });
-    },
+    ids: ["n1"],
+    open: (host, voters) => createQueues(listen(host), { log, voters, leaseMs: 3_000 }),
+    start: (queues, host) => listen(host) && queues,
   });
   await world.until(() => world.node("n1") !== undefined, 10_000);
   const ask = async <Value>(act: (node: Queues) => Promise<Value>): Promise<Value> => {

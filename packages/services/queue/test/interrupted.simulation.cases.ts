@@ -1,15 +1,17 @@
-import { interruptCall, World } from "@coterie/simulation";
+import { interruptCall } from "@coterie/simulation";
 import test from "ava";
 import { createQueues } from "../src/index.ts";
 import { calmRaft } from "./calm-raft.ts";
+import { roleWorld } from "./role-world.ts";
 
 /** Three nodes with a queue. */
 async function open(seed) {
-  const world = new World({
+  const world = roleWorld({
     seed,
-    nodes: 3,
-    start: async (host, voters) => {
-      const queues = await createQueues(host, { log: calmRaft, voters, leaseMs: 3_000 });
+    ids: ["n1", "n2", "n3"],
+    options: { leaseMs: 3_000 },
+    open: (host, voters) => createQueues(host, { log: calmRaft, voters, leaseMs: 3_000 }),
+    async start(queues) {
       const full = await queues.open("full", { bytesMax: 400 });
       await queues.open("other", { subjects: ["s"] });
       return { queues, queue: await queues.open("q"), full };

@@ -1,25 +1,52 @@
 import { chooseOptions, seededRandom } from "@coterie/host";
 import { LaggingLog } from "../../../foundation/service-kit/test/lagging-log.ts";
+import { connect, serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
 import { QueuesNode } from "../src/node/queues.ts";
 import { queuesTable } from "../src/options.ts";
+import { addSessions } from "./log-sessions.ts";
 import { ManualClock } from "./manual-clock.ts";
+import { throughClients } from "./roles.ts";
 
-/** Two nodes without a network, on a log that the test controls. Node `a` leads, and `queue` is its queue `q`. */
+/** Returns a function that makes the transport of a host. Its messages take no time. */
+function network() {
+  const receivers = new Map();
+  return (id) => ({
+    open: () => ({
+      receive: (listener) => receivers.set(id, listener),
+      send: (to, bytes) => queueMicrotask(() => receivers.get(to)?.(id, bytes)),
+      [Symbol.dispose]: () => receivers.delete(id),
+    }),
+  });
+}
+
+/**
+ * Two nodes without a network, on a log that the test controls. Node `a` leads, and `queue` is its queue `q`. Through
+ * clients, `a` and `b` are clients of these nodes. `member` is the log of the leader.
+ */
 export async function laggingNodes(queueOptions = {}, options = {}) {
   const [clock, log, warnings] = [new ManualClock(), new LaggingLog(), []];
   clock.wall = () => clock.time + 1e9;
   const chosen = chooseOptions("test", { log() {}, voters: [], leaseMs: 3_000, ...options }, queuesTable);
-  const [a, b] = ["a", "b"].map((id) => {
+  const transportOf = network();
+  const hostOf = (id) => {
     const warn = (text) => warnings.push(`${id}: ${text}`);
-    const [host, machine] = [{ id, epoch: 1, clock, random: seededRandom(id), warn }, new Machine()];
-    return new QueuesNode(host, machine, log.open(host, machine), chosen);
+    return { id, epoch: 1, clock, random: seededRandom(id), warn, transport: transportOf(id) };
+  };
+  const [a, b] = ["a", "b"].map((id) => {
+    const [host, machine] = [hostOf(throughClients.isOn ? `${id}-node` : id), new Machine()];
+    const node = new QueuesNode(host, machine, log.open(host, machine), chosen);
+    if (!throughClients.isOn) return node;
+    addSessions(node.log, machine);
+    serve(host, node);
+    return connect(hostOf(id), [host.id], { leaseMs: 3_000, ...options }, 3_600_000);
   });
+  const [member] = log.members.values();
   const until = (call) => clock.until(call);
   const queue = await until(a.open("q", queueOptions));
   const sent = (type) => log.proposed.filter((command) => command.type === type);
-  return { clock, log, warnings, a, b, queue, until, sent, state: a.log.machine.state };
+  return { clock, log, warnings, a, b, queue, until, sent, member, state: member.machine.state };
 }
 
 /** Resolves with "done", or with the name of the call's error. */

@@ -4,12 +4,13 @@ import { faultAtEveryStep } from "@coterie/simulation";
 import test from "ava";
 import { settles, sleep } from "../../../testing/simulation/test/services.ts";
 import { open } from "./outside.ts";
+import { testOnNodes } from "./roles.ts";
 
 const isStep = ({ text }) => !/ (tick|renew|barrier|upgrade)$/.test(text);
 const usual = { faults: ["kill", "error", "slow", "twice"], only: isStep, slowMs: 2_500 };
 const listed = async (queue) => (await queue.list()).messages.toSorted((a, b) => a.id - b.id);
 
-test.serial(
+testOnNodes.serial(
   "messages pass two clusters and a full queue, and arrive once, in order and complete",
   async (t) => {
     const clusters = {

@@ -9,4 +9,9 @@ export function test(title, body) {
   });
 }
 
-export const testOnNodes = ava;
+/** With `isOn`, the fixtures of the tests in `through-clients.trial.ts` return clients in place of nodes. */
+export const throughClients = { isOn: false };
+
+/** For a test that looks at parts which only a node has. */
+export const testOnNodes = (title, body) => throughClients.isOn || ava(title, body);
+testOnNodes.serial = (title, body) => throughClients.isOn || ava.serial(title, body);

@@ -2,47 +2,46 @@ import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";
 import { start } from "./small-world.ts";
-import { testOnNodes } from "./through-clients.ts";
+import { testOnNodes, throughClients } from "./through-clients.ts";
 
-testOnNodes(
-  "a task gets its input and attempt, and its caller the latest progress and the output",
-  async (t) => {
-    const { world, ask, sleep } = await start();
-    const seen = [];
-    const heard = [];
-    await ask(async ({ host, tasks }) => {
-      const handler = async ({ input, id, attempt, signal, progress }) => {
-        seen.push([input, typeof id, attempt, signal.aborted]);
-        for (let i = 1; i <= 50; i++) progress(i);
-        await sleep(host, 500);
-        progress("later");
-        await sleep(host, 500);
-        if (attempt === 1) throw new Error("once");
-        return { input };
-      };
-      await tasks.work("job", handler, { concurrency: 2, onError: () => {} });
-    });
-    const output = ask(({ tasks }) => tasks.run("job", 5, { onProgress: (share) => heard.push(share) }));
-    t.deepEqual(await output, { input: 5 });
-    t.deepEqual(seen, [
-      [5, "number", 1, false],
-      [5, "number", 2, false],
-    ]);
-    // Reports that are made while another one is under way are combined.
-    t.deepEqual(heard, [50, "later", 50, "later"]);
-    await ask(async ({ host, queues }) => {
-      const replies = await queues.open("replies.n1");
-      await replies.put({ epoch: host.epoch, call: 1, progress: "too late" });
-      await sleep(host, 100);
-      t.is((await replies.counts()).ready, 0);
-      const { settings } = await queues.log.read({ type: "queue", queue: "replies.n1" });
-      // A process that has ended never consumes its replies.
-      t.like(settings, { ttlMs: 3_600_000, deadLetters: null });
-    });
-    t.is(heard.length, 4);
-    t.deepEqual(world.failures, []);
-  },
-);
+test("a task gets its input and attempt, and its caller the latest progress and the output", async (t) => {
+  const { world, ask, sleep } = await start();
+  const seen = [];
+  const heard = [];
+  await ask(async ({ host, tasks }) => {
+    const handler = async ({ input, id, attempt, signal, progress }) => {
+      seen.push([input, typeof id, attempt, signal.aborted]);
+      for (let i = 1; i <= 50; i++) progress(i);
+      await sleep(host, 500);
+      progress("later");
+      await sleep(host, 500);
+      if (attempt === 1) throw new Error("once");
+      return { input };
+    };
+    await tasks.work("job", handler, { concurrency: 2, onError: () => {} });
+  });
+  const output = ask(({ tasks }) => tasks.run("job", 5, { onProgress: (share) => heard.push(share) }));
+  t.deepEqual(await output, { input: 5 });
+  t.deepEqual(seen, [
+    [5, "number", 1, false],
+    [5, "number", 2, false],
+  ]);
+  // Reports that are made while another one is under way are combined.
+  t.deepEqual(heard, [50, "later", 50, "later"]);
+  // A client has no queue of its own for replies.
+  if (throughClients.isOn) return;
+  await ask(async ({ host, queues }) => {
+    const replies = await queues.open("replies.n1");
+    await replies.put({ epoch: host.epoch, call: 1, progress: "too late" });
+    await sleep(host, 100);
+    t.is((await replies.counts()).ready, 0);
+    const { settings } = await queues.log.read({ type: "queue", queue: "replies.n1" });
+    // A process that has ended never consumes its replies.
+    t.like(settings, { ttlMs: 3_600_000, deadLetters: null });
+  });
+  t.is(heard.length, 4);
+  t.deepEqual(world.failures, []);
+});
 
 test("a caller learns that a task has failed for good, or was deleted", async (t) => {
   const { world, begin, ask } = await start();
@@ -129,64 +128,56 @@ test("a task whose output cannot be sent is done once, and its caller gets an er
   t.is(count, outputs.length);
 });
 
-testOnNodes(
-  "closing waits for running tasks, which may still add others, and leaves no schedule behind",
-  async (t) => {
-    const { world, begin, ask, sleep } = await start();
-    const order = [];
-    const unanswered = begin(({ tasks }) => tasks.run("idle", 1));
-    const closing = await ask(async ({ host, queues, tasks }) => {
-      const old = await tasks.work("job", () => order.push("by the old worker"));
-      await old[Symbol.asyncDispose]();
-      const worker = await tasks.work("job", async ({ input }) => {
-        await sleep(host, 1_000);
-        if (input === "first") await tasks.add("job", "next");
-        order.push(input);
-      });
-      tasks.every("tick", "* * * * * *", 1);
-      tasks.every("never", "* * * * * *", 1)[Symbol.dispose]();
-      await sleep(host, 1_100);
-      await tasks.add("job", "first", { id: "first" });
-      await tasks.add("job", "first", { id: "first" });
-      await sleep(host, 500);
-      t.is(worker.running, 1);
-      return begin(async () => {
-        await tasks[Symbol.asyncDispose]();
-        order.push("closed");
-        await t.throwsAsync(tasks.add("job", 1), { name: "StoppedError" });
-        t.deepEqual((await queues.names()).sort(), [
-          "coterie.schedules",
-          "idle",
-          "job",
-          "replies.n1",
-          "tick",
-        ]);
-      });
+test("closing waits for running tasks, which may still add others, and leaves no schedule behind", async (t) => {
+  const { world, begin, ask, sleep } = await start();
+  const order = [];
+  const unanswered = begin(({ tasks }) => tasks.run("idle", 1));
+  const closing = await ask(async ({ host, queues, tasks }) => {
+    const old = await tasks.work("job", () => order.push("by the old worker"));
+    await old[Symbol.asyncDispose]();
+    const worker = await tasks.work("job", async ({ input }) => {
+      await sleep(host, 1_000);
+      if (input === "first") await tasks.add("job", "next");
+      order.push(input);
     });
-    await world.runFor(300);
-    await t.throwsAsync(
-      ask(({ tasks }) => tasks.work("job", () => 1)),
-      { name: "StoppedError" },
-    );
-    await t.throwsAsync(
-      ask(({ tasks }) => tasks.every("tick", "* * * * * *", 1)),
-      { name: "StoppedError" },
-    );
-    await world.until(() => closing.isOver, 5_000);
-    t.falsy(closing.error);
-    t.like(unanswered.error, { name: "StoppedError", mayCommit: true });
-    t.deepEqual(order, ["first", "closed"]);
-    const counts = () => ask(async ({ queues }) => (await queues.open("tick")).counts());
-    const { put } = await counts();
-    await world.runFor(5_000);
-    t.is((await counts()).put, put);
-    t.like(await ask(async ({ queues }) => (await queues.open("job")).counts()), {
-      put: 2,
-      acknowledged: 1,
-      ready: 1,
+    tasks.every("tick", "* * * * * *", 1);
+    tasks.every("never", "* * * * * *", 1)[Symbol.dispose]();
+    await sleep(host, 1_100);
+    await tasks.add("job", "first", { id: "first" });
+    await tasks.add("job", "first", { id: "first" });
+    await sleep(host, 500);
+    t.is(worker.running, 1);
+    return begin(async () => {
+      await tasks[Symbol.asyncDispose]();
+      order.push("closed");
+      await t.throwsAsync(tasks.add("job", 1), { name: "StoppedError" });
+      const names = (await queues.names()).filter((name) => !name.includes("replies"));
+      t.deepEqual(names.sort(), ["coterie.schedules", "idle", "job", "tick"]);
     });
-  },
-);
+  });
+  await world.runFor(300);
+  await t.throwsAsync(
+    ask(({ tasks }) => tasks.work("job", () => 1)),
+    { name: "StoppedError" },
+  );
+  await t.throwsAsync(
+    ask(({ tasks }) => tasks.every("tick", "* * * * * *", 1)),
+    { name: "StoppedError" },
+  );
+  await world.until(() => closing.isOver, 5_000);
+  t.falsy(closing.error);
+  t.like(unanswered.error, { name: "StoppedError", mayCommit: true });
+  t.deepEqual(order, ["first", "closed"]);
+  const counts = () => ask(async ({ queues }) => (await queues.open("tick")).counts());
+  const { put } = await counts();
+  await world.runFor(5_000);
+  t.is((await counts()).put, put);
+  t.like(await ask(async ({ queues }) => (await queues.open("job")).counts()), {
+    put: 2,
+    acknowledged: 1,
+    ready: 1,
+  });
+});
 
 test("a schedule of several declarations adds each task once", async (t) => {
   const { world, ask } = await start();

@@ -1,18 +1,14 @@
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
-import { World } from "@coterie/simulation";
 import test from "ava";
-import { createTasks } from "../src/index.ts";
+import { nodeOf, roleWorld } from "./through-clients.ts";
 
 /** Three processes in virtual time. `n3` has three workers and holds a task of the name `slow`. */
 async function start() {
-  const world = new World({
+  const world = roleWorld({
     seed: "closing",
-    nodes: 3,
-    start: async (host, voters) => {
-      const queues = await createQueues(host, { log: createRaft, voters, leaseMs: 60_000 });
-      return { queues, tasks: createTasks(host, queues) };
-    },
+    count: 3,
+    open: (host, voters) => createQueues(host, { log: createRaft, voters, leaseMs: 60_000 }),
   });
   await world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);
   /** Resolves with the result, or with undefined if there is none within the time. */
@@ -40,17 +36,17 @@ async function start() {
 
 test("without a majority, the workers and queues of a process share one wait when they close", async (t) => {
   const { world, ask, close } = await start();
-  for (const id of ["n1", "n2"]) world.crash(id);
+  for (const id of ["n1", "n2"]) world.crash(nodeOf(id));
   t.is(await ask("n3", close, 3_500), "closed");
 });
 
 test("with a majority, a process that closes gives back its tasks at once, even if another process has just failed", async (t) => {
   const { world, ask, close } = await start();
-  const { leader } = world.node("n3").queues.log.status();
-  const [failed, other] = leader === "n2" ? ["n2", "n1"] : ["n1", "n2"];
-  world.crash(failed);
+  const { leader } = world.node(nodeOf("n3")).queues.log.status();
+  const [failed, other] = leader === nodeOf("n2") ? ["n2", "n1"] : ["n1", "n2"];
+  world.crash(nodeOf(failed));
   t.is(await ask("n3", close), "closed");
   await world.runFor(100);
-  world.start(failed);
+  world.start(nodeOf(failed));
   t.like(await ask(other, ({ tasks }) => tasks.counts("slow")), { waiting: 1, running: 0 });
 });

@@ -1,17 +1,17 @@
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
-import { interruptCall, World } from "@coterie/simulation";
+import { interruptCall } from "@coterie/simulation";
 import test from "ava";
 import { createTasks } from "../src/index.ts";
+import { roleWorld } from "./through-clients.ts";
 
 /** Three nodes, of which the second one works. */
 async function open(seed) {
-  const world = new World({
+  const world = roleWorld({
     seed,
-    nodes: 3,
-    start: async (host, voters) => {
-      const queues = await createQueues(host, { log: createRaft, voters, leaseMs: 3_000 });
-      const tasks = createTasks(host, queues);
+    count: 3,
+    open: (host, voters) => createQueues(host, { log: createRaft, voters, leaseMs: 3_000 }),
+    async start({ host, queues, tasks }) {
       const echo = ({ input, progress }) => {
         progress("begun");
         return input;
@@ -29,6 +29,8 @@ const left = async ({ queues }) => {
   const { pending_proposals, pending_reads, pending_bytes, sessions } = queues.log.metrics();
   const counts = {};
   for (const name of await queues.names()) {
+    // A client fetches replies only while a call waits. Later replies stay until its next call, or expire.
+    if (name === "coterie.replies") continue;
     const { ready, waiting, held, consumers } = await (await queues.open(name)).counts();
     counts[name] = { ready, waiting, held, consumers };
   }

@@ -1,10 +1,10 @@
 // Whole operations, repeated with a fault at each of their steps.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createQueues } from "@coterie/queue";
-import { faultAtEveryStep, World } from "@coterie/simulation";
+import { faultAtEveryStep } from "@coterie/simulation";
 import test from "ava";
 import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
-import { createTasks } from "../src/index.ts";
+import { outsideOn, roleWorld, throughClients } from "./through-clients.ts";
 
 // The simulator reads a stack trace each time that croner creates a date.
 Error.stackTraceLimit = 4;
@@ -12,21 +12,22 @@ Error.stackTraceLimit = 4;
 const isStep = ({ text }) => !/ (tick|renew|barrier|upgrade|open-queue report)$/.test(text);
 const isPut = ({ text }) => text.includes(" put ");
 
+/** Whether the faults had an effect. Through clients they hit the gateways, and a caller may notice none of them. */
+const hasHit = ({ unknown, failed, faults }, mustFail = false) =>
+  throughClients.isOn ? faults.kill > 0 : unknown > 0 && (failed > 0 || !mustFail);
+
 /** `program` runs in each process. */
 async function open(nodes, program) {
   const log = new OutsideLog();
-  log.world = new World({
+  log.world = roleWorld({
     seed: "operations",
-    nodes,
-    async start(host, voters) {
+    count: nodes,
+    open(host, voters) {
       Object.assign(host, { warn() {} });
-      const queues = await createQueues(host, {
-        log: log.on(host),
-        voters,
-        leaseMs: 2_000,
-        timeoutMs: 1_500,
-      });
-      const node = { host, queues, tasks: createTasks(host, queues) };
+      return createQueues(host, { log: outsideOn(log, host), voters, leaseMs: 2_000, timeoutMs: 1_500 });
+    },
+    start(node) {
+      Object.assign(node.host, { warn() {} });
       void program(node);
       return node;
     },
@@ -39,6 +40,8 @@ async function open(nodes, program) {
 async function contents(queues) {
   const found = {};
   for (const name of await queues.names()) {
+    // A gateway that fails may leave a client's reply behind, until it expires.
+    if (name === "coterie.replies") continue;
     const { messages } = await queues.existing(name).list();
     if (messages.length > 0) found[name] = messages.toSorted((a, b) => a.id - b.id);
   }
@@ -133,7 +136,7 @@ for (const [title, { declarations, runs, only = isStep, trialsMax }] of Object.e
       trialsMax,
       slowMs,
     });
-    t.true(counts.unknown > 0);
+    t.true(hasHit(counts));
   });
 
 test.serial("without catchUp, each run is added once while one of its processes lives", async (t) => {
@@ -163,7 +166,7 @@ test.serial("without catchUp, each run is added once while one of its processes 
     trialsMax: 48,
     slowMs,
   });
-  t.true(counts.unknown > 0);
+  t.true(hasHit(counts));
 });
 
 // --- Jobs ------------------------------------------------------------------------------------------------------------------
@@ -227,7 +230,7 @@ test.serial("run returns the output of its task, which is repeated only if its w
     repeats: 1,
     slowMs,
   });
-  t.true(counts.failed > 0 && counts.unknown > 0);
+  t.true(hasHit(counts, true));
 });
 
 test.serial("a flow is added once, and its parents get the outcome of each child", async (t) => {
@@ -290,5 +293,5 @@ test.serial("a flow is added once, and its parents get the outcome of each child
     repeats: 2,
     slowMs,
   });
-  t.true(counts.failed > 0 && counts.unknown > 0);
+  t.true(hasHit(counts, true));
 });

@@ -1,8 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { createQueues } from "@coterie/queue";
-import { World } from "@coterie/simulation";
 import { OutsideLog, sleep } from "../../../testing/simulation/test/services.ts";
-import { createTasks } from "../src/index.ts";
+import { outsideOn, roleWorld } from "./through-clients.ts";
 
 /**
  * Runs `program` on one node, whose log is outside the world. `once` replaces the next command or read that matches a pattern, as
@@ -10,12 +9,12 @@ import { createTasks } from "../src/index.ts";
  */
 export async function run(program) {
   const [log, traps, warnings] = [new OutsideLog(), [], []];
-  log.world = new World({
+  log.world = roleWorld({
     seed: "batches",
-    nodes: 1,
-    async start(host, voters) {
+    count: 1,
+    open: (host, voters) => createQueues(host, { log: outsideOn(log, host), voters }),
+    start({ host, queues, tasks }) {
       Object.assign(host, { warn: (text) => warnings.push(text) });
-      const queues = await createQueues(host, { log: log.on(host), voters });
       for (const name of ["propose", "read"]) {
         const real = queues.log[name].bind(queues.log);
         queues.log[name] = (...args) => {
@@ -29,7 +28,7 @@ export async function run(program) {
         queues,
         warnings,
         once,
-        tasks: createTasks(host, queues),
+        tasks,
         pause: (ms) => sleep(host, ms),
       };
     },

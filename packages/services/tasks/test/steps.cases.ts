@@ -11,6 +11,7 @@ import { ReplyQueue } from "../src/reply-queues.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
 import { StoredTasks } from "../src/stored-tasks.ts";
 import { run } from "./outside-world.ts";
+import { testOnNodes, throughClients } from "./through-clients.ts";
 
 const busy = () => Promise.reject(new BusyError("busy"));
 const never = () => new Promise(() => {});
@@ -134,6 +135,8 @@ test("cancel and retry tell the truth if another call comes first, and leave oth
       [false, false, null],
     );
 
+    // A client does not send its replies through its log, so the test cannot make one fail.
+    if (throughClients.isOn) return;
     const calls = ["lost", "tried"].map((name) => nameOf(tasks.run(name, 1)));
     await pause(100);
     const [lost, tried] = [await queues.existing("lost").peek(), await queues.existing("tried").poll()];
@@ -393,7 +396,7 @@ for (const catchUp of ["none", "all"])
       });
   });
 
-test("closing gives up an output that cannot be sent after five seconds", (t) =>
+testOnNodes("closing gives up an output that cannot be sent after five seconds", (t) =>
   run(async ({ tasks, once, pause, host }) => {
     let isBusy = true;
     const refuse = () => once(/"put".*replies/, (real) => (isBusy ? refuse() && busy() : real()));
@@ -408,4 +411,5 @@ test("closing gives up an output that cannot be sent after five seconds", (t) =>
     await tasks.add("replies.other", 1);
     await tasks.close();
     t.is(await call, "StoppedError true");
-  }));
+  }),
+);

@@ -1,11 +1,10 @@
 import type { NodeId } from "@coterie/host";
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
-import { World } from "@coterie/simulation";
+import type { World } from "@coterie/simulation";
 import test from "ava";
 import { createTasks, type Tasks } from "../src/index.ts";
-
-const ids = ["n1", "n2", "n3"];
+import { nodeOf, roleWorld } from "./through-clients.ts";
 
 /** Three nodes in virtual time. */
 class Group {
@@ -14,11 +13,11 @@ class Group {
   /** `pendingMax`: commands that wait to be committed at a node; more are refused. */
   constructor(seed: string, pendingMax = 1_000) {
     const log: typeof createRaft = (host, options) => createRaft(host, { ...options, pendingMax });
-    this.world = new World({
+    this.world = roleWorld({
       seed,
-      nodes: 3,
-      start: async (host) =>
-        createTasks(host, await createQueues(host, { log, voters: ids, leaseMs: 3_000 })),
+      count: 3,
+      open: (host, voters) => createQueues(host, { log, voters, leaseMs: 3_000 }),
+      start: ({ tasks }) => tasks,
     });
   }
 
@@ -81,7 +80,8 @@ test("an output is retried until the log accepts it, and its task is not repeate
     await group.world.runFor(100);
   }
   await group.world.until(() => tries === count, 10_000);
-  const heal = [group.world.partition(["n1"], ["n2", "n3"]), group.world.partition(["n2"], ["n3"])];
+  const [n1, n2, n3] = ["n1", "n2", "n3"].map(nodeOf);
+  const heal = [group.world.partition([n1], [n2, n3]), group.world.partition([n2], [n3])];
   await group.world.runFor(1_000);
   // All at once, which is more than may wait, and without a majority.
   group.world.on("n2", () => end());

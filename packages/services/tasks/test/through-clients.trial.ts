@@ -2,5 +2,9 @@
 import { throughClients } from "./through-clients.ts";
 
 throughClients.isOn = true;
-const files = ["alone", "attempts", "every", "failures", "flows", "limits", "operations", "stored"];
+const files = [
+  ...["alone", "attempts", "batches", "every", "failures", "flows", "late-majority", "leftovers", "limits"],
+  ...["operations", "steps", "stored", "closing.simulation", "interrupted.simulation", "tasks.simulation"],
+];
 await Promise.all(files.map((name) => import(`./${name}.cases.ts`)));
+await import("./operations-faults.simulation.test.ts");
