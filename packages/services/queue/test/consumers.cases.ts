@@ -285,7 +285,7 @@ testOnNodes(
     const { a, b, queue, until, clock, state } = await laggingNodes({ attemptsMax: 9 });
     const propose = (command) => until(a.log.propose(command));
     const id = await until(queue.put("x"));
-    await crashWith({ a, until, clock }, "q");
+    await crashWith({ member: a.log, until, clock }, "q");
     const [judge] = (await propose({ type: "open", client: "y", epoch: 1, leaseMs: 3_000 })).values;
     await propose({
       type: "consume",

@@ -62,8 +62,9 @@ test("a session that becomes idle replaces a judge that waits for a long job of 
   scene.put("a");
   t.deepEqual(scene.taken(), [`short>${x}`, `long>${y}`, `a>${x}`]);
   for (const text of ["short", "a"]) scene.end(text);
+  t.deepEqual(scene.taken(), [`s>${x}`]);
   scene.put("b");
-  t.deepEqual(scene.taken(), [`s>${x}`, `b>${y}`]);
+  t.deepEqual(scene.taken(), [`b>${y}`]);
 });
 
 test("workers that die together do not get each other's suspects", (t) => {
