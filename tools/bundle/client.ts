@@ -22,7 +22,7 @@ const serverCode: readonly RegExp[] = [
   /^host\/(?!errors)/,
   /^log-engine\/(?!errors|consensus-errors|options|node\/session\.|groups\/failure-detector)/,
   /^state-machine\/(replica|sessions|simple|snapshot)/,
-  /^service-kit\/(node\/|members\/|open-group|remote\/(connection|gateway|served-log))/,
+  /^service-kit\/(disk|node\/|members\/|open-group|remote\/(connection|gateway|served-log))/,
   /^cluster\/(core|backup|gateway|settings|local|thread|node)/,
   /^(store|queue|coordination)\/(core\/(machine|state|snapshot|version-store)|node\/(open\.|disk\/))/,
 ];

@@ -13,7 +13,7 @@ test("the client's build refuses the code of a node", (t) => {
   t.deepEqual(problemsOf(fine), []);
   for (const file of [
     "queue/core/machine.ts",
-    "store/node/disk/sqlite-file.ts",
+    "service-kit/disk/sqlite-file.ts",
     "transport/zmtp/curve.ts",
     "storage/journal/committer.ts",
     "log-engine/node/log-node.ts",

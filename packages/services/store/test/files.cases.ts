@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
+import { KeyIndex, keyIndexSchema, Parts, SqliteFile } from "@coterie/service-kit/disk";
 import test from "ava";
 import { ManualClock, tick } from "../../queue/test/manual-clock.ts";
 import { compact } from "../src/core/codec.ts";
@@ -12,9 +13,7 @@ import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { Machine } from "../src/core/machine.ts";
 import { headOf } from "../src/core/snapshot.ts";
 import { stateLimits } from "../src/core/state.ts";
-import { KeyIndex, keyIndexSchema } from "../src/node/disk/key-index.ts";
-import { Parts } from "../src/node/disk/parts.ts";
-import { SqliteFile } from "../src/node/disk/sqlite-file.ts";
+import { fileErrors } from "../src/node/disk/state-file.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { Group } from "../src/node/group.ts";
 import { folderFor } from "./support/folder.ts";
@@ -206,7 +205,7 @@ test("a file of a later format is refused, and so is one of the first format tha
   const folder = await folderFor(t);
   const path = join(folder, "state");
   await (await opened(path)).close();
-  const file = await SqliteFile.open(path);
+  const file = await SqliteFile.open(path, fileErrors);
   const [parts, roots] = [new Parts(file), compact()];
   parts.seal(roots.encode({ ...roots.decode(parts.open()), format: 3 }));
   file.close();
@@ -238,7 +237,7 @@ test.skipIf(process.platform === "win32")(
 );
 
 test("a full disk is no damage", async (t) => {
-  const file = await SqliteFile.open(join(await folderFor(t), "state"));
+  const file = await SqliteFile.open(join(await folderFor(t), "state"), fileErrors);
   file.exec("CREATE TABLE rows (value BLOB); PRAGMA max_page_count = 3");
   t.throws(() => file.run("INSERT INTO rows VALUES (?)", new Uint8Array(99_000)), {
     message: /disk is full/,
@@ -289,7 +288,7 @@ test("while a damaged state is rebuilt, its revision does not go back, and its r
 });
 
 test("an index that is larger than its cache keeps all keys through one large transaction", async (t) => {
-  const file = await SqliteFile.open(join(await folderFor(t), "state"));
+  const file = await SqliteFile.open(join(await folderFor(t), "state"), fileErrors);
   file.exec(`PRAGMA synchronous = OFF; ${keyIndexSchema} BEGIN`);
   const [index, model] = [new KeyIndex(file, undefined), new Map()];
   const keyOf = (i) => `${(i * 7_919) % 3_000}`.padEnd(1_200);

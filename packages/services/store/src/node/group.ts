@@ -1,6 +1,7 @@
 import type { Cancel, Host, Wait } from "@coterie/host";
 import type { FollowedLog, LogStatus, ReadOptions } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-kit";
+import { ifAvailable, isUnavailable } from "@coterie/service-kit/disk";
 import type { LogPosition } from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
@@ -10,7 +11,6 @@ import { changesIn } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
 import { CompactedError } from "../errors.ts";
 import type { Base, Position, Step } from "./base.ts";
-import { ifAvailable, isUnavailable } from "./disk/sqlite-file.ts";
 import { RecentRevisions } from "./recent-revisions.ts";
 import { SleepingWatches } from "./sleeping-watches.ts";
 import { type Changeable, isChangeable } from "./voters.ts";

@@ -1,7 +1,7 @@
 import type { Cancel } from "@coterie/host";
+import { ifAvailable } from "@coterie/service-kit/disk";
 import { type Bytes, contains, isOneKey, type KeyRange, keysWithPrefix } from "../core/key-range.ts";
 import type { Keyspace, RevisionChanges } from "../core/keyspace.ts";
-import { ifAvailable } from "./disk/sqlite-file.ts";
 
 interface Sleeper {
   readonly keys: KeyRange;

@@ -1,10 +1,10 @@
 import { errorText, StoppedError } from "@coterie/host";
+import { ifAvailable } from "@coterie/service-kit/disk";
 import { type Call, logReply } from "@coterie/service-kit/gateway";
 import { plain, sizeOf, type Version } from "../core/keyspace.ts";
 import { CompactedError } from "../errors.ts";
 import type { Position } from "../node/base.ts";
 import type { ChangeFeed } from "../node/change-feed.ts";
-import { ifAvailable } from "../node/disk/sqlite-file.ts";
 import type { Group } from "../node/group.ts";
 import { batchBytes } from "./costs.ts";
 import type { ChangeBatch, Cursor } from "./messages.ts";

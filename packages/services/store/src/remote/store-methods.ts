@@ -1,3 +1,4 @@
+import { ifAvailable } from "@coterie/service-kit/disk";
 import {
   type Call,
   type Caller,
@@ -20,7 +21,6 @@ import {
 import { allKeys } from "../core/key-range.ts";
 import type { State } from "../core/state.ts";
 import { StoreOptionError } from "../errors.ts";
-import { ifAvailable } from "../node/disk/sqlite-file.ts";
 import type { Group } from "../node/group.ts";
 import { onlyGroupOf } from "../node/only-group.ts";
 import type { Store } from "../store.ts";

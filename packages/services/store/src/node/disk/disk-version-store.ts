@@ -1,3 +1,5 @@
+import type { SqliteFile } from "@coterie/service-kit/disk";
+import { KeyIndex, type KeyIndexRoot } from "@coterie/service-kit/disk";
 import type { Bytes, KeyRange } from "../../core/key-range.ts";
 import {
   type KeyspaceSnapshot,
@@ -7,8 +9,6 @@ import {
   type Version,
   type VersionStore,
 } from "../../core/keyspace.ts";
-import { KeyIndex, type KeyIndexRoot } from "./key-index.ts";
-import type { SqliteFile } from "./sqlite-file.ts";
 import { hashOf, type RevisionRow, type VersionRow, VersionRows } from "./version-rows.ts";
 
 /** What the versions need to continue after a restart. The field names are part of the file format. */

@@ -1,4 +1,6 @@
 import { NewerDataError } from "@coterie/host";
+import type { FileErrors, OpenState, SqliteFile } from "@coterie/service-kit/disk";
+import { keyIndexSchema, Parts, partsSchema } from "@coterie/service-kit/disk";
 import type { ByteCodec, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/codec.ts";
 import type { Bytes } from "../../core/key-range.ts";
@@ -8,10 +10,8 @@ import { type Lease, Leases } from "../../core/leases.ts";
 import { begin, type Head, headOf, keyValue, storedKey } from "../../core/snapshot.ts";
 import { State, type StateLimits } from "../../core/state.ts";
 import type { StoredKey } from "../../core/stored-keys.ts";
+import { StoreCorruptError, StoreOptionError } from "../../errors.ts";
 import { DiskVersionStore, type VersionsRoot } from "./disk-version-store.ts";
-import { keyIndexSchema } from "./key-index.ts";
-import { Parts, partsSchema } from "./parts.ts";
-import type { SqliteFile } from "./sqlite-file.ts";
 import { versionRowsSchema } from "./version-rows.ts";
 
 /** The version of the file's format. The first format, without checksums, has no number. */
@@ -24,6 +24,8 @@ interface Root {
   readonly time: number;
   readonly versions: VersionsRoot;
 }
+
+export const fileErrors: FileErrors = { Corrupt: StoreCorruptError, Option: StoreOptionError };
 
 const roots = compact<Root>();
 export const heads: ByteCodec<Head> = compact();
@@ -75,7 +77,7 @@ class DiskLeases extends Leases {
 }
 
 /** The state of a store in an open file. A transaction is always open, and `store` commits it. */
-export class StateFile {
+export class StateFile implements OpenState {
   readonly file: SqliteFile;
   readonly state: State;
   readonly versions: DiskVersionStore;
@@ -88,10 +90,6 @@ export class StateFile {
   /** Creates the tables if `isNew` is set. Throws `StoreCorruptError`, and `NewerDataError` for a later format. */
   constructor(file: SqliteFile, isNew: boolean, limits: StateLimits, group: number) {
     this.file = file;
-    // On macOS, only a full sync empties the drive's cache before SQLite reuses its write-ahead log.
-    file.exec(
-      "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON; BEGIN",
-    );
     if (isNew) createTables(file);
     this.#parts = new Parts(file);
     const root = isNew ? undefined : roots.decode(this.#parts.open());
@@ -154,6 +152,10 @@ export class StateFile {
     this.#atCompacted = atCompacted;
     parts.seal(roots.encode({ format, counts, time: state.time, versions: this.versions.flush() }));
     this.file.exec("COMMIT; BEGIN");
+  }
+
+  closeReaders(): void {
+    this.versions.closeReaders();
   }
 
   /** Reads the whole state from the disk, in steps. Yields the number of bytes of each step. */

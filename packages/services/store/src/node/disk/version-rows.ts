@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
+import { bufferOf, type Row, type SqliteFile } from "@coterie/service-kit/disk";
 import type { KeyValue } from "../../core/keyspace.ts";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
-import { bufferOf, type Row, type SqliteFile } from "./sqlite-file.ts";
 
 export const versionRowsSchema: string = `
   CREATE TABLE changes (number INTEGER PRIMARY KEY, record BLOB);

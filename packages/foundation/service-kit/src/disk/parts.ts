@@ -1,6 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { Bytes } from "../../core/key-range.ts";
-import { bufferOf, type Row, type SqliteFile } from "./sqlite-file.ts";
+import { type Bytes, bufferOf, type Row, type SqliteFile } from "./sqlite-file.ts";
 
 export const partsSchema: string =
   "CREATE TABLE parts (name BLOB PRIMARY KEY, checksum INTEGER, value BLOB) WITHOUT ROWID;";

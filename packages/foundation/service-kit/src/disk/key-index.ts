@@ -1,6 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { Bytes } from "../../core/key-range.ts";
-import { bufferOf, type SqliteFile } from "./sqlite-file.ts";
+import { type Bytes, bufferOf, type SqliteFile } from "./sqlite-file.ts";
 
 export const keyIndexSchema: string = "CREATE TABLE nodes (id INTEGER PRIMARY KEY, record BLOB);";
 
@@ -11,7 +10,7 @@ export interface KeyIndexRoot {
   readonly nextId: number;
 }
 
-/** A leaf has a version number and a tag for each key. A branch has a child's id and checksum for each lower bound. */
+/** A leaf has a number and a tag for each key. A branch has a child's id and checksum for each lower bound. */
 interface Node {
   readonly id: number;
   readonly isLeaf: boolean;
@@ -41,7 +40,7 @@ const cachedBytesMax = 4 * 2 ** 20;
 const dirtyMax = 512;
 
 /**
- * The ordered keys of a store, as a B+ tree whose nodes are rows in SQLite. Each branch contains the checksums of its children,
+ * An ordered map from keys to a number and a tag (both f64), as a B+ tree whose nodes are rows in SQLite. Each branch contains the checksums of its children,
  * and the root's checksum is in memory. So a lookup notices any node that is changed, lost or outdated, and a key cannot go missing
  * unnoticed. SQLite's own indexes cannot offer this. Empty nodes are removed, but small nodes are not merged.
  */
@@ -106,7 +105,7 @@ export class KeyIndex {
     }
   }
 
-  /** The version number of a key. */
+  /** The number of a key. */
   get(key: Bytes): number | undefined {
     const { node, at } = this.#pathTo(key).at(-1)!;
     return node.keys[at] === key ? node.numbers[at] : undefined;

@@ -4,7 +4,23 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { StoppedError } from "@coterie/host";
-import { StoreCorruptError, StoreOptionError } from "../../errors.ts";
+
+/** A string in which each character stands for one byte. */
+export type Bytes = string;
+
+/** The errors of the service that owns a file. */
+export interface FileErrors {
+  /** The error's `code` must end with `_CORRUPT`. */
+  readonly Corrupt: new (
+    path: string,
+    what: string,
+    options?: ErrorOptions,
+  ) => Error;
+  /** Thrown if the runtime has no `node:sqlite`. */
+  readonly Option: new (
+    message: string,
+  ) => Error;
+}
 
 type Value = number | Uint8Array | string;
 export type Row = Readonly<Record<string, unknown>>;
@@ -14,12 +30,15 @@ const environmentCodes = [3, 5, 6, 7, 10, 13, 14, 18];
 /** The extended codes of IOERR for a part of a file that cannot be read: READ, SHORT_READ, DATA, CORRUPTFS. */
 const unreadableCodes = [266, 522, 8_202, 8_458];
 
-/** A caller has read a state that is being replaced, or whose store has been closed. */
+/** A caller has read a state that is being replaced, or whose service has been closed. */
 class FileClosedError extends StoppedError {}
+
+/** The errors with which files have reported damage. Each service has its own class. */
+const damages = new WeakSet<object>();
 
 /** Whether a read has failed because the state on disk is damaged or is being replaced. The read can be repeated after that. */
 export function isUnavailable(error: unknown): boolean {
-  return error instanceof StoreCorruptError || error instanceof FileClosedError;
+  return damages.has(error as object) || error instanceof FileClosedError;
 }
 
 /** Returns undefined instead of such an error. A watch then waits for the next change, and a new state counts as a change. */
@@ -32,24 +51,26 @@ export function ifAvailable<Answer>(read: () => Answer): Answer | undefined {
   }
 }
 
-/** A connection to one of the store's files. Once it has found damage, it refuses all further statements. */
+/** A connection to one of a service's files. Once it has found damage, it refuses all further statements. */
 export class SqliteFile {
   readonly path: string;
   readonly #Database: typeof DatabaseSync;
+  readonly #errors: FileErrors;
   readonly #database: DatabaseSync;
   readonly #statements: Map<string, StatementSync> = new Map();
   readonly #inode: bigint;
-  #failure: StoreCorruptError | undefined;
+  #failure: Error | undefined;
   #isClosed = false;
   /** Called once, at the first damage. */
-  onDamage: (error: StoreCorruptError) => void = () => {};
+  onDamage: (error: Error) => void = () => {};
 
-  static async open(path: string): Promise<SqliteFile> {
-    return new SqliteFile(await databaseClass(), path);
+  static async open(path: string, errors: FileErrors): Promise<SqliteFile> {
+    return new SqliteFile(await databaseClass(errors), path, errors);
   }
 
-  private constructor(Database: typeof DatabaseSync, path: string) {
+  private constructor(Database: typeof DatabaseSync, path: string, errors: FileErrors) {
     this.path = path;
+    this.#errors = errors;
     this.#Database = Database;
     this.#database = connect(Database, path);
     this.#inode = statSync(path, { bigint: true }).ino;
@@ -58,7 +79,7 @@ export class SqliteFile {
   /** Opens a second connection, which sees the committed data without later changes. */
   reader(): SqliteFile {
     this.demandInPlace();
-    const reader = new SqliteFile(this.#Database, this.path);
+    const reader = new SqliteFile(this.#Database, this.path, this.#errors);
     reader.onDamage = (error) => this.#report(error);
     try {
       // The query starts the read transaction.
@@ -79,11 +100,17 @@ export class SqliteFile {
   }
 
   /** Reports damage, and returns the error to throw. */
-  damaged(what: string, cause?: unknown): StoreCorruptError {
-    return this.#report(new StoreCorruptError(this.path, what, cause === undefined ? {} : { cause }));
+  damaged(what: string, cause?: unknown): Error {
+    return this.#report(this.#damage(what, cause));
   }
 
-  #report(error: StoreCorruptError): StoreCorruptError {
+  #damage(what: string, cause?: unknown): Error {
+    const error = new this.#errors.Corrupt(this.path, what, cause === undefined ? {} : { cause });
+    damages.add(error);
+    return error;
+  }
+
+  #report(error: Error): Error {
     if (this.#failure) return this.#failure;
     this.#failure = error;
     if (!this.#isClosed) this.onDamage(error);
@@ -92,10 +119,7 @@ export class SqliteFile {
 
   /** Refuses all further statements, without a report. */
   refuse(): void {
-    this.#failure ??= new StoreCorruptError(
-      this.path,
-      "its state does not match the log or the other members",
-    );
+    this.#failure ??= this.#damage("its state does not match the log or the other members");
   }
 
   /** Throws if the file was deleted or replaced. Writes would still succeed, but the next process would not find them. */
@@ -115,7 +139,7 @@ export class SqliteFile {
     return statement;
   }
 
-  /** The store's statements do not fail on an intact file, unless the machine is the cause. */
+  /** A service's statements do not fail on an intact file, unless the machine is the cause. */
   #explain(error: unknown): unknown {
     const { errcode = 0, message } = error as { readonly errcode?: number; readonly message: string };
     const isOfMachine = environmentCodes.includes(errcode & 0xff) && !unreadableCodes.includes(errcode);
@@ -181,11 +205,11 @@ function connect(Database: typeof DatabaseSync, path: string): DatabaseSync {
   }
 }
 
-async function databaseClass(): Promise<typeof DatabaseSync> {
+async function databaseClass(errors: FileErrors): Promise<typeof DatabaseSync> {
   try {
     return (await import("node:sqlite")).DatabaseSync;
   } catch (cause) {
-    const error = new StoreOptionError("folder needs node:sqlite, which Node.js has from 22.13 on.");
+    const error = new errors.Option("folder needs node:sqlite, which Node.js has from 22.13 on.");
     error.cause = cause;
     throw error;
   }

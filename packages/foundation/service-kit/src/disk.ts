@@ -1,0 +1,12 @@
+export { type IndexPage, KeyIndex, type KeyIndexRoot, keyIndexSchema } from "./disk/key-index.ts";
+export { type Part, Parts, partsSchema } from "./disk/parts.ts";
+export {
+  type Bytes,
+  bufferOf,
+  type FileErrors,
+  ifAvailable,
+  isUnavailable,
+  type Row,
+  SqliteFile,
+} from "./disk/sqlite-file.ts";
+export { type OpenState, StateFiles, type StateFormat } from "./disk/state-files.ts";

@@ -1,0 +1,209 @@
+import { existsSync } from "node:fs";
+import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import type { LogStatus } from "@coterie/log-engine";
+import type { ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import {
+  type FileErrors,
+  fileEndings,
+  removeFiles,
+  SqliteFile,
+  syncFile,
+  syncFolder,
+} from "./sqlite-file.ts";
+
+/** A service's state in an open file. */
+export interface OpenState {
+  readonly file: SqliteFile;
+  /** Writes the changes, and commits the open transaction with `COMMIT; BEGIN`. */
+  store(changes: ReplicaChanges): void;
+  /** Closes the connections from `file.reader()` that are still open. */
+  closeReaders(): void;
+}
+
+/** How a service lays out its state in an SQLite file. */
+export interface StateFormat<Opened extends OpenState> {
+  readonly errors: FileErrors;
+  /** Reads the root of a file, or creates and stores the tables if `isNew` is set. A transaction is open. */
+  open(file: SqliteFile, isNew: boolean): Opened;
+  /** Copies a file of an earlier format, which has no table `parts`, into a new state. Yields between short steps. */
+  migrate?(file: SqliteFile, into: Opened): Generator<void, ReplicaRecords>;
+}
+
+/**
+ * The files of a state machine on disk, through all steps that must survive a crash. Each `store` commits a transaction with all
+ * commands since the previous `store`. Only `sync` makes SQLite's write-ahead log durable; commands can be applied in the meantime.
+ */
+export class StateFiles<Opened extends OpenState> {
+  readonly path: string;
+  readonly #format: StateFormat<Opened>;
+  readonly #newPath: string;
+  /** The state that `clear` has replaced last. It is kept for the operator, and never read. */
+  readonly #oldPath: string;
+  /** A marker file that exists while the state is being deleted. */
+  readonly #leavingPath: string;
+  #opened: Opened | undefined;
+  #damaged: (error: Error) => void = () => {};
+
+  constructor(path: string, format: StateFormat<Opened>) {
+    this.path = path;
+    this.#format = format;
+    this.#newPath = `${path}.new`;
+    this.#oldPath = `${path}.old`;
+    this.#leavingPath = `${path}.leaving`;
+  }
+
+  /** The state that was opened last. `restore` and `clear` replace it. */
+  get opened(): Opened | undefined {
+    return this.#opened;
+  }
+
+  async open(damaged: (error: Error) => void = () => {}): Promise<Opened> {
+    this.#damaged = damaged;
+    await mkdir(dirname(this.path), { recursive: true });
+    // An interrupted restore or migration may have left this file behind. It had no effect.
+    await removeFiles(this.#newPath);
+    const opened = await this.#openFile();
+    await syncFolder(dirname(this.path));
+    return opened;
+  }
+
+  async #openFile(): Promise<Opened> {
+    const { errors, migrate } = this.#format;
+    const file = await SqliteFile.open(this.path, errors);
+    try {
+      const tables = file.all("SELECT name FROM sqlite_schema WHERE type = 'table'").map(({ name }) => name);
+      if (migrate && tables.length > 0 && !tables.includes("parts"))
+        return await this.#migrate(file, (into) => migrate(file, into));
+      this.#opened = this.#begin(file, tables.length === 0);
+    } catch (error) {
+      file.close();
+      throw error;
+    }
+    file.onDamage = (error) => this.#damaged(error);
+    return this.#opened;
+  }
+
+  #begin(file: SqliteFile, isNew: boolean): Opened {
+    // On macOS, only a full sync empties the drive's cache before SQLite reuses its write-ahead log.
+    file.exec(
+      "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON; BEGIN",
+    );
+    return this.#format.open(file, isNew);
+  }
+
+  async #migrate(file: SqliteFile, copy: (into: Opened) => Generator<void, ReplicaRecords>): Promise<Opened> {
+    await this.#writeNew(async (into) => {
+      const steps = copy(into);
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done) return step.value;
+        // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
+        await setImmediate();
+      }
+    });
+    // Closing moves the write-ahead log into the file, so a crash before the rename leaves the complete old state.
+    file.close();
+    return this.#useNew();
+  }
+
+  /** Writes a new file next to the current file. `fill` returns the records. */
+  async #writeNew(fill: (into: Opened) => Promise<ReplicaRecords>): Promise<void> {
+    await removeFiles(this.#newPath);
+    const file = await SqliteFile.open(this.#newPath, this.#format.errors);
+    try {
+      const made = this.#begin(file, true);
+      made.store(await fill(made));
+      // `close` would not report a full disk.
+      file.exec("COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
+    } catch (error) {
+      file.close();
+      await removeFiles(this.#newPath);
+      throw error;
+    }
+    file.close();
+    await syncFile(this.#newPath);
+  }
+
+  async #useNew(): Promise<Opened> {
+    this.#opened?.file.close();
+    // The write-ahead log remains if the file is damaged or a snapshot is being read. SQLite would apply it to the new file.
+    await removeFiles(this.path, fileEndings.slice(1));
+    await syncFolder(dirname(this.path));
+    await rename(this.#newPath, this.path);
+    await syncFolder(dirname(this.path));
+    return this.#openFile();
+  }
+
+  async sync(): Promise<void> {
+    const { file } = this.#opened!;
+    if (file.isOpen) file.demandInPlace();
+    try {
+      await syncFile(`${this.path}-wal`);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      // A restore may have replaced the file in the meantime. The new file is already durable.
+      if (file.isOpen)
+        throw file.damaged("its write-ahead log was deleted while the node was running", error);
+    }
+  }
+
+  /** Lets `fill` write a new file, which then replaces the state durably. `fill` may call `store` to commit its work in parts. */
+  async restore(fill: (into: Opened) => Promise<unknown>, records: ReplicaRecords): Promise<Opened> {
+    await this.#writeNew((into) => fill(into).then(() => records));
+    return this.#useNew();
+  }
+
+  /** Replaces the state with an empty one. */
+  async clear(): Promise<Opened> {
+    this.close();
+    await removeFiles(this.#oldPath);
+    for (const ending of fileEndings)
+      if (existsSync(this.path + ending)) await rename(this.path + ending, this.#oldPath + ending);
+    await syncFolder(dirname(this.path));
+    const opened = await this.#openFile();
+    await syncFolder(dirname(this.path));
+    return opened;
+  }
+
+  /** Discards commands that were applied after the last `store`. */
+  close(): void {
+    this.#opened?.closeReaders();
+    this.#opened?.file.close();
+  }
+
+  /** Deletes the log, then the state. The marker file tells `openWith` that a crash may have left the state without its log. */
+  async destroy(destroyLog: () => Promise<void>): Promise<void> {
+    await writeFile(this.#leavingPath, "");
+    await syncFolder(dirname(this.path));
+    await destroyLog();
+    await this.#remove();
+    await this.#removeMarker();
+  }
+
+  async #remove(): Promise<void> {
+    await removeFiles(this.path);
+    await removeFiles(this.#oldPath);
+    await syncFolder(dirname(this.path));
+  }
+
+  #removeMarker(): Promise<void> {
+    return rm(this.#leavingPath, { force: true });
+  }
+
+  /** Opens the log with this state. If an interrupted `destroy` deleted only the log, deletes the state and opens a new log. */
+  async openWith<Log extends AsyncDisposable & { status(): LogStatus }>(
+    openLog: () => Promise<Log>,
+  ): Promise<Log> {
+    if (!existsSync(this.#leavingPath)) return openLog();
+    let log: Log | undefined = await openLog().catch(() => undefined);
+    if (log === undefined || log.status().isRepairing) {
+      await log?.[Symbol.asyncDispose]();
+      await this.#remove();
+      log = await openLog();
+    }
+    await removeFiles(this.#oldPath);
+    await this.#removeMarker();
+    return log;
+  }
+}
