@@ -24,7 +24,12 @@ test("the Kubernetes manifests have the variables of the Compose file, and names
       template.spec.containers[0].env.map(({ name, value, valueFrom }) => [name, value ?? valueFrom]),
     );
   const set = specOf("StatefulSet", "coterie");
-  const node = variablesOf(set);
+  // The nodes of the Compose file share one machine, so they have no zones.
+  const { COTERIE_ZONE: zone, ...node } = variablesOf(set);
+  t.is(
+    zone.fieldRef.fieldPath,
+    `metadata.labels['${set.template.spec.topologySpreadConstraints[0].topologyKey}']`,
+  );
   t.deepEqual(Object.keys(node), Object.keys(services.node1.environment));
   t.is(node.COTERIE_SEEDS, `dns://${set.serviceName}:${specOf("Service", set.serviceName).ports[0].port}`);
   t.is(node.COTERIE_FOUNDERS, Array.from({ length: set.replicas }, (_, i) => `coterie-${i}`).join());

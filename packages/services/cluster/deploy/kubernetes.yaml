@@ -83,6 +83,13 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: { app: coterie }
+      # If all machines have this label, use DoNotSchedule, because a volume ties its pod to a zone.
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: coterie }
       containers:
         - name: node
           # Replace this with the image of apps/cluster/deploy/Dockerfile in your registry.
@@ -94,6 +101,9 @@ spec:
             - { name: COTERIE_SEEDS, value: "dns://coterie-nodes:7201" }
             # Remove this once the cluster is running.
             - { name: COTERIE_FOUNDERS, value: "coterie-0,coterie-1,coterie-2" }
+            # Kubernetes 1.35 copies this label from the machine. Without the label, the node has no zone.
+            - name: COTERIE_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             - name: COTERIE_SECRET
               valueFrom: { secretKeyRef: { name: coterie, key: secret } }
             - name: COTERIE_TOKENS

@@ -33,6 +33,7 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   advertise: true,
   seeds: true,
   founders: true,
+  zone: true,
   secret: true,
   restore: true,
   gateway: true,

@@ -35,6 +35,8 @@ export interface ClusterMember {
   readonly votes: boolean;
   /** The node's option `version`. */
   readonly version: string;
+  /** The node's option `zone`. Missing if the node names none, or if this node has not heard of the member. */
+  readonly zone?: string;
   /** Whether `leave` or `remove` was called for the node. */
   readonly isLeaving: boolean;
   /**
@@ -42,6 +44,14 @@ export interface ClusterMember {
    * only the beginning of the first problem is known; `decisions` has the whole text.
    */
   readonly problems?: readonly string[];
+}
+
+/** The nodes that name the same zone. */
+export interface ZoneStatus {
+  readonly name: string;
+  readonly nodes: readonly NodeId[];
+  /** Whether the loss of this zone would stop the cluster, because too few voters are up in the other zones. */
+  readonly isCritical: boolean;
 }
 
 /** A line of the log that a node has written about the cluster's members. */
@@ -58,6 +68,8 @@ export interface DecisionLine {
 export interface ClusterStatus {
   readonly id: NodeId;
   readonly members: readonly ClusterMember[];
+  /** Missing if no node names a zone. */
+  readonly zones?: readonly ZoneStatus[];
   /** The replicated groups on this node, by name. */
   readonly groups: Readonly<Record<string, GroupStatus>>;
   /** The services that are open on this node. */

@@ -27,6 +27,7 @@ const nodeVariables = [
   "ADVERTISE",
   "SEEDS",
   "FOUNDERS",
+  "ZONE",
   "SECRET",
   "RESTORE",
 ];

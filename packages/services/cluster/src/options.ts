@@ -46,3 +46,12 @@ export function checkIds(what: string, ids: unknown): readonly NodeId[] {
     `${what} must be a list of different node ids, each of 1 to 64 letters, digits, dots, hyphens or underscores, not ${JSON.stringify(ids)}.`,
   );
 }
+
+/** Checks the name of a zone. An empty name means no zone. Throws `ClusterOptionError`. */
+export function checkZone(zone: unknown): string | undefined {
+  if (zone === undefined || zone === "") return undefined;
+  if (typeof zone === "string" && /^[A-Za-z0-9._:/-]{1,64}$/.test(zone)) return zone;
+  throw new ClusterOptionError(
+    `zone (COTERIE_ZONE) must be a name such as "eu-west-1a", of at most 64 letters, digits and the characters . _ : / -, not ${JSON.stringify(zone)}.`,
+  );
+}

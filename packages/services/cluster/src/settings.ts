@@ -12,7 +12,7 @@ import {
 } from "@coterie/host";
 import { ClusterOptionError } from "./errors.ts";
 import type { GatewayOptions } from "./gateway/token-options.ts";
-import { checkIds } from "./options.ts";
+import { checkIds, checkZone } from "./options.ts";
 import { addressesOf } from "./settings/addresses.ts";
 import { backupPathOf, checkDataFolder, dataFolderOf } from "./settings/paths.ts";
 import { chooseSecret, refuseGuessableSecret } from "./settings/secret.ts";
@@ -42,6 +42,8 @@ export interface NodeOptions {
    * Only used at a node's first start. `COTERIE_FOUNDERS`. Default: none with seeds, otherwise this node.
    */
   readonly founders?: readonly NodeId[];
+  /** The availability zone or rack of this node. The cluster spreads its voters over the zones. `COTERIE_ZONE`. Default: none. */
+  readonly zone?: string;
   /** Encrypts the connections, and admits only nodes with the same secret, of at least 16 characters. `COTERIE_SECRET`. */
   readonly secret?: string;
   /** The path of a backup from which to bootstrap a new cluster. Only used at a node's first start. `COTERIE_RESTORE`. */
@@ -58,6 +60,7 @@ export interface NodeSettings {
   readonly advertise: string | undefined;
   readonly seeds: readonly string[];
   readonly founders: readonly NodeId[] | undefined;
+  readonly zone: string | undefined;
   readonly secret: string | undefined;
   readonly restore: string | undefined;
 }
@@ -72,6 +75,7 @@ const variables = [
   "ADVERTISE",
   "SEEDS",
   "FOUNDERS",
+  "ZONE",
   "SECRET",
   "RESTORE",
   "URL",
@@ -84,7 +88,14 @@ const literalIn = (env: Environment, name: Variable): string | undefined =>
   env[`COTERIE_${name}`]?.trim() || undefined;
 
 type GivenSettings = {
-  readonly [Name in "id" | "cluster" | "listen" | "advertise" | "seeds" | "secret"]: NodeOptions[Name];
+  readonly [Name in
+    | "id"
+    | "cluster"
+    | "listen"
+    | "advertise"
+    | "seeds"
+    | "zone"
+    | "secret"]: NodeOptions[Name];
 };
 
 /** What the options and the variables say about the node, without defaults. */
@@ -98,6 +109,7 @@ export function givenSettings(options: NodeOptions, env: Environment = process.e
     listen: options.listen ?? plain("LISTEN"),
     advertise: options.advertise ?? plain("ADVERTISE"),
     seeds: options.seeds ?? (seeds === undefined ? undefined : seedsIn(seeds)),
+    zone: options.zone ?? plain("ZONE"),
     secret: options.secret ?? literalIn(env, "SECRET"),
   };
 }
@@ -106,7 +118,15 @@ export function givenSettings(options: NodeOptions, env: Environment = process.e
 export function settingsOf(options: NodeOptions, env: Environment = process.env): NodeSettings {
   const literal = (name: Variable): string | undefined => literalIn(env, name);
   warnOfIgnored(options, env);
-  const { id, cluster = "coterie", listen, advertise, seeds = [], secret } = givenSettings(options, env);
+  const {
+    id,
+    cluster = "coterie",
+    listen,
+    advertise,
+    seeds = [],
+    zone,
+    secret,
+  } = givenSettings(options, env);
   const founderIds = splitList(literal("FOUNDERS") ?? "");
   const founders = options.founders ?? (literal("FOUNDERS") === undefined ? undefined : founderIds);
   return {
@@ -116,6 +136,7 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     ...addressesOf({ listen, advertise, hasSecret: Boolean(secret) }),
     seeds: checkSeeds(seeds),
     founders: founders && checkIds("founders", founders),
+    zone: checkZone(zone),
     secret,
     restore: options.restore ?? backupPathOf(literal("RESTORE")),
   };

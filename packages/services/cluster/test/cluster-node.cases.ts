@@ -210,6 +210,8 @@ test("node: the status and the metrics count each node by its state", async (t) 
     cluster_voters: 5,
     cluster_voters_up: 2,
     cluster_spares_up: 2,
+    cluster_zones: 0,
+    cluster_zones_critical: 0,
   });
 });
 

@@ -57,6 +57,23 @@ test("the overview lists each node's problems with advice, and then the repair",
   t.notRegex(text, /All is well|c is stuck|Long ago/);
 });
 
+test("the overview says when the loss of a zone would stop the cluster, and the members show their zones", async (t) => {
+  await using cluster = await openCluster({ id: "a", zone: "north", inMemory: true });
+  const visitor = (subject) => new Visitor(createConsole(subject, { authorize: () => "read" }));
+  t.regex((await visitor(cluster).open("Members")).rows[0]!, /north/);
+  t.regex((await visitor(cluster).open()).text, /loss of zone north would stop the cluster\. Run nodes in/);
+
+  const status = cluster.status();
+  const overview = async (last) => {
+    const others = [{ id: "b", zone: "south" }, last].map((more) => ({ ...status.members[0], ...more }));
+    const zones = [{ name: "north", nodes: ["a"], isCritical: false }];
+    const reported = { ...status, members: [...status.members, ...others], zones };
+    return (await visitor({ host: cluster.host, status: () => reported, metrics: () => ({}) }).open()).text;
+  };
+  t.notRegex(await overview({ id: "c", zone: "west" }), /zone/);
+  t.regex(await overview({ id: "c", zone: undefined }), /The zone of c is unknown/);
+});
+
 test("keys are listed in pages, also if they are not text", async (t) => {
   const { cluster, user } = await visited(t);
   const store = await cluster.store();

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { chooseVoters, moveBetweenZones } from "./zones.ts";
 
 /** A node as gossip and the cluster's record describe it. */
 export interface KnownNode {
@@ -14,6 +15,11 @@ export interface KnownNode {
   readonly hasCaughtUp: boolean;
   /** Whether the node keeps its data when it stops. Undefined if gossip does not know the node. */
   readonly hasDisk?: boolean | undefined;
+  /** Nodes of one zone may fail together. */
+  readonly zone?: string | undefined;
+  /** Whether the node is back from a failure that was long enough to cost a voter its vote. */
+  readonly wasAway?: boolean | undefined;
+  readonly isLeader?: boolean | undefined;
 }
 
 /** The members of a group. Learners have all data and no vote. */
@@ -45,8 +51,9 @@ export type Change = { readonly reason: string } & (
  * one as long as there are fewer than three nodes, because a group of two stops when either of them fails. A failed voter is
  * replaced, never only removed, so that the number of failures which the group survives does not decrease.
  *
- * If several nodes could get a vote, `preferred` nodes are first, and then nodes by their names. If nothing else is to be done,
- * the votes move to the `preferred` nodes, so that all groups need the same nodes.
+ * If several nodes could get a vote, those in the zone with the fewest voters are first, then `preferred` nodes, and then nodes by
+ * their names. If nothing else is to be done, the votes move to the `preferred` nodes, so that all groups need the same nodes. Only
+ * the group without `preferred` moves votes between zones, so that two leaders never undo each other's changes.
  *
  * Nodes without a disk vote only in a group that has no node with a disk, because their votes are lost when they stop.
  */
@@ -54,7 +61,7 @@ export function nextChange(
   { voters, learners }: GroupMembers,
   nodes: readonly KnownNode[],
   settings: VoterSettings,
-  preferred: readonly NodeId[] = [],
+  preferred?: readonly NodeId[],
 ): Change | undefined {
   const known = new Map(nodes.map((node) => [node.id, node]));
   const hasDisks = nodes.some(
@@ -63,8 +70,14 @@ export function nextChange(
   const lacksDisk = (id: NodeId): boolean => hasDisks && known.get(id)?.hasDisk === false;
   const mayVote = ({ id, isAlive, isLeaving, hasLostVote }: KnownNode): boolean =>
     isAlive && !isLeaving && !hasLostVote && !lacksDisk(id);
+  const isPreferred = (id: NodeId): boolean => preferred?.includes(id) === true;
   const byPreference = (a: NodeId, b: NodeId): number =>
-    Number(preferred.includes(b)) - Number(preferred.includes(a)) || (a < b ? -1 : 1);
+    Number(isPreferred(b)) - Number(isPreferred(a)) || (a < b ? -1 : 1);
+  const zoneOf = (id: NodeId): string | undefined => known.get(id)?.zone;
+  const successorOf = (voter: NodeId, among: readonly NodeId[]): NodeId | undefined => {
+    const others = voters.filter((id) => id !== voter);
+    return chooseVoters(1, among, others, zoneOf)[0];
+  };
   const candidates = nodes.filter((node) => learners.includes(node.id) && mayVote(node));
   const idsOf = (some: readonly KnownNode[]): NodeId[] => some.map(({ id }) => id).sort(byPreference);
   const spares = idsOf(
@@ -84,7 +97,7 @@ export function nextChange(
   if (leaving !== undefined) {
     const reason = `${leaving} leaves the cluster`;
     // The leaving node waits, so its vote may go to a node that has just started.
-    const [joining] = [...spares, ...idsOf(candidates)];
+    const joining = successorOf(leaving, spares) ?? successorOf(leaving, idsOf(candidates));
     if (joining !== undefined) return { type: "replace", leaving, joining, reason };
     // A node that is up will soon be able to take the vote.
     if (
@@ -115,17 +128,17 @@ export function nextChange(
     const node = known.get(id);
     return node !== undefined && !node.isAlive && node.forMs >= settings.replaceAfterMs;
   });
-  if (silent !== undefined && spares[0] !== undefined) {
+  if (silent !== undefined && spares.length > 0) {
     const seconds = Math.floor(known.get(silent)!.forMs / 1_000);
     const reason = `${silent} has not answered for ${seconds} s`;
-    return { type: "replace", leaving: silent, joining: spares[0], reason };
+    return { type: "replace", leaving: silent, joining: successorOf(silent, spares)!, reason };
   }
 
   const wanted = Math.min(settings.votersMax, oddUpTo(voters.length + spares.length));
   if (wanted > voters.length)
     return {
       type: "voters",
-      voters: [...voters, ...spares.slice(0, wanted - voters.length)],
+      voters: [...voters, ...chooseVoters(wanted - voters.length, spares, voters, zoneOf)],
       reason: `there are ${voters.length + spares.length} nodes`,
     };
 
@@ -141,11 +154,33 @@ export function nextChange(
     return { type: "remove", node: gone, reason };
   }
 
-  const other = voters.find((id) => !preferred.includes(id));
-  const joining = spares.find((id) => preferred.includes(id));
+  if (preferred === undefined) return spreadOverZones(voters, spares, known, settings);
+  const other = voters.find((id) => !isPreferred(id));
+  const joining = other && successorOf(other, spares.filter(isPreferred));
   if (other === undefined || joining === undefined) return undefined;
   const next = voters.map((id) => (id === other ? joining : id));
   return { type: "voters", voters: next, reason: `${joining} votes in the other groups` };
+}
+
+/** Moves a vote to a zone with fewer voters. This is never urgent, so it waits until no voter is down or has just started. */
+function spreadOverZones(
+  voters: readonly NodeId[],
+  spares: readonly NodeId[],
+  known: ReadonlyMap<NodeId, KnownNode>,
+  { steadyMs, replaceAfterMs }: VoterSettings,
+): Change | undefined {
+  const isUpFor = (id: NodeId, ms: number): boolean =>
+    known.get(id)?.isAlive === true && known.get(id)!.forMs >= ms;
+  if (!voters.every((id) => isUpFor(id, steadyMs))) return undefined;
+  // A node that fails again and again must not take a vote each time that it starts.
+  const reliable = spares.filter((id) => !known.get(id)!.wasAway || isUpFor(id, replaceAfterMs));
+  const leads = (id: NodeId): number => Number(known.get(id)!.isLeader ?? false);
+  const leaderLast = voters.toSorted((a, b) => leads(a) - leads(b) || (a < b ? 1 : -1));
+  const zoneOf = (id: NodeId): string | undefined => known.get(id)!.zone;
+  const move = moveBetweenZones(leaderLast, reliable, zoneOf);
+  if (move === undefined) return undefined;
+  const reason = `zone ${zoneOf(move.to)} had fewer voters than zone ${zoneOf(move.from)}`;
+  return { type: "voters", voters: voters.map((id) => (id === move.from ? move.to : id)), reason };
 }
 
 /** The largest odd number up to `count`. */

@@ -13,7 +13,7 @@ export interface SharedSettings {
   readonly hasSecret: boolean;
   readonly hasTokens: boolean;
   /** A process that takes over uses these where it has none of its own. */
-  readonly options: Pick<ClusterOptions, (typeof compared)[number] | (typeof inherited)[number]>;
+  readonly options: Pick<ClusterOptions, (typeof compared)[number] | (typeof inherited)[number] | "zone">;
 }
 
 export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
@@ -21,12 +21,12 @@ export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
 
 /** The settings of a node that has started with these options, id and cluster name. */
 export function sharedSettings(options: ClusterOptions, id: string, cluster: string): SharedSettings {
-  const { listen, advertise, seeds, secret } = givenSettings(options);
+  const { listen, advertise, seeds, zone, secret } = givenSettings(options);
   const others = Object.fromEntries(inherited.map((name) => [name, options[name]]));
   // Another process may have another working directory.
   if (typeof options.store?.folder === "string")
     others.store = { ...options.store, folder: resolve(options.store.folder) };
-  const all = { ...others, id, cluster, listen, advertise, seeds } as SharedSettings["options"];
+  const all = { ...others, id, cluster, listen, advertise, seeds, zone } as SharedSettings["options"];
   return { pid: process.pid, hasSecret: Boolean(secret), hasTokens: hasTokens(options), options: all };
 }
 

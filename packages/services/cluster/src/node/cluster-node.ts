@@ -56,6 +56,7 @@ import { prometheusText } from "./prometheus.ts";
 import { Readiness } from "./readiness.ts";
 import { Removal } from "./removal.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
+import { zonesOf } from "./zone-status.ts";
 
 const closedError = (): Error => new StoppedError("The cluster node was closed.");
 
@@ -330,12 +331,14 @@ export class ClusterNode implements ClusterHandle {
         state,
         votes,
         version: metadata.version ?? "",
+        ...(metadata.zone && { zone: metadata.zone }),
         isLeaving,
         ...(problems.length > 0 && { problems }),
       };
     });
     const [groups, services] = [statusOfAll(this.#groups), this.#services.names];
-    return { id: this.host.id, members, groups, services, decisions: this.#parts.log.lines };
+    const [zones, decisions] = [zonesOf(members, groups), this.#parts.log.lines];
+    return { id: this.host.id, members, ...(zones.length > 0 && { zones }), groups, services, decisions };
   }
 
   async reports(wait: Wait = {}): Promise<ReadonlyMap<NodeId, NodeReport>> {
@@ -394,7 +397,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    const { members } = this.status();
+    const { members, zones = [] } = this.status();
     const up = members.filter(({ state }) => state === "alive" || state === "suspect");
     const votersOf = (some: readonly ClusterMember[]): number => some.filter(({ votes }) => votes).length;
     const ofGroups = [...this.#groups].flatMap(([name, group]) =>
@@ -409,6 +412,8 @@ export class ClusterNode implements ClusterHandle {
       cluster_voters: votersOf(members),
       cluster_voters_up: votersOf(up),
       cluster_spares_up: up.filter(({ votes, isLeaving }) => !votes && !isLeaving).length,
+      cluster_zones: zones.length,
+      cluster_zones_critical: zones.filter(({ isCritical }) => isCritical).length,
     };
   }
 

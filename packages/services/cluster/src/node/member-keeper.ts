@@ -44,11 +44,21 @@ export function publishNoDisk(membership: Membership): void {
   membership.update({ ...membership.self.metadata, disk: "none" });
 }
 
+/** Tells the other nodes in which zone this node runs. */
+export function publishZone(membership: Membership, zone: string): void {
+  membership.update({ ...membership.self.metadata, zone });
+}
+
 export const reportsLoss = (member: Member | undefined, group: string): boolean =>
   (member?.metadata.lost ?? "").split(" ").includes(group);
 
 const isUp = (member: Member | undefined): boolean =>
   member?.state === "alive" || member?.state === "suspect";
+
+/** Since when a node has been up or down. */
+interface Period extends Pick<KnownNode, "isAlive" | "wasAway"> {
+  readonly at: number;
+}
 
 /** The policy for the members of all groups: tells `nextChange` what gossip knows, and reports the changes. */
 export class MemberKeeper implements Disposable {
@@ -57,8 +67,7 @@ export class MemberKeeper implements Disposable {
   /** Tells a leaving node which groups it is no longer a member of, as `GROUP PROCESS`. It does not get their logs any more. */
   readonly #left: Channel<string>;
   readonly #reconcilers: WeakMap<Group, Reconciler<Change>> = new WeakMap();
-  /** Since when each node has been up or down. */
-  readonly #since: Map<NodeId, { readonly isAlive: boolean; readonly at: number }> = new Map();
+  readonly #since: Map<NodeId, Period> = new Map();
   /** The commit index of each group at the previous check. A member that has this entry has caught up. */
   readonly #committed: Map<string, number> = new Map();
   /** The last vote that was restored in each group. */
@@ -114,7 +123,7 @@ export class MemberKeeper implements Disposable {
 
   /** A member that gossip does not know has failed before this node's start, or long ago. */
   #observe(): void {
-    const { host, membership, groups, leaving } = this.#parts;
+    const { host, membership, groups, leaving, settings } = this.#parts;
     const now = host.clock.now();
     const ids = new Set([...membership.members().map(({ id }) => id), ...Object.keys(leaving())]);
     for (const group of groups.values()) {
@@ -123,7 +132,10 @@ export class MemberKeeper implements Disposable {
     }
     for (const id of ids) {
       const isAlive = isUp(membership.member(id));
-      if (this.#since.get(id)?.isAlive !== isAlive) this.#since.set(id, { isAlive, at: now });
+      const before = this.#since.get(id);
+      if (before?.isAlive === isAlive) continue;
+      const wasLong = before !== undefined && now - before.at >= settings.replaceAfterMs;
+      this.#since.set(id, { isAlive, at: now, wasAway: wasLong ? isAlive : before?.wasAway });
     }
     for (const id of this.#since.keys()) if (!ids.has(id)) this.#since.delete(id);
   }
@@ -134,7 +146,7 @@ export class MemberKeeper implements Disposable {
     const inspection = group.inspect();
     const committed = this.#committed.get(name) ?? inspection.commitIndex;
     const restored = this.#restored.get(name);
-    return [...this.#since].flatMap(([id, { isAlive, at }]) => {
+    return [...this.#since].flatMap(([id, { isAlive, at, wasAway }]) => {
       const { metadata = {} } = membership.member(id) ?? {};
       const isRestored = restored?.node === id && now < restored.at + gossipMs;
       const isMember = inspection.members.isVoter(id) || inspection.members.learners.includes(id);
@@ -150,6 +162,9 @@ export class MemberKeeper implements Disposable {
           !isRestored && reportsLoss(membership.member(id), name) && inspection.isUncounted?.(id) === true,
         hasCaughtUp: inspection.matchIndex(id) >= committed,
         hasDisk: hasDisk(membership.member(id)),
+        zone: metadata.zone,
+        wasAway,
+        isLeader: id === host.id,
       };
     });
   }
@@ -180,7 +195,7 @@ export class MemberKeeper implements Disposable {
     const removed = nodes.filter(({ id }) => !voters.includes(id) && !learners.includes(id));
     for (const { id, isAlive, isLeaving } of removed)
       if (isAlive && isLeaving) this.#left.send(id, `${name} ${this.#parts.leaving()[id]}`);
-    const preferred = groups.get(recordGroup)!.status().voters;
+    const preferred = name === recordGroup ? undefined : groups.get(recordGroup)!.status().voters;
     const change = nextChange({ voters, learners }, nodes, settings, preferred);
     if (change === undefined && name === recordGroup) void this.#review(nodes, voters);
     return change;

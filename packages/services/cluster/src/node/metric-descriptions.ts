@@ -8,6 +8,9 @@ export const gauges: Readonly<Record<string, string>> = {
   cluster_voters: "Number of voters.",
   cluster_voters_up: "Number of voters that are up. Writes require a majority of the voters.",
   cluster_spares_up: "Number of non-voting nodes that are up and could replace a voter.",
+  cluster_zones: "Number of zones that the nodes name.",
+  cluster_zones_critical:
+    "Number of zones whose loss would stop the cluster, because too few voters are up elsewhere.",
   health_problems: "Number of problems that this node has at the moment, such as damaged data.",
   raft_is_leader: "1 if this node leads the group, otherwise 0.",
   raft_term: "Current term, which increases with each election.",

@@ -102,7 +102,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     const node = (await startCluster(
       host,
       membership,
-      { ...options, ...more, gateway },
+      { ...options, ...more, gateway, zone: settings.zone },
       close,
     )) as ClusterNode;
     locals.serve(node);

@@ -8,8 +8,9 @@ import { awaitsVote } from "./groups.ts";
 const checkEveryMs = 1_000;
 /** An election takes a few seconds. A node that hears no leader for this long is cut off, or the majority is lost. */
 const leaderlessMs = 10_000;
-/** All metadata of a member must fit into 512 bytes. */
 const publishedMax = 160;
+/** All metadata of a member must fit into 512 bytes. The rest is for the name of this field, and for other fields that grow. */
+const metadataBytesMax = 440;
 
 export interface ProblemWatchParts {
   readonly host: Host;
@@ -89,8 +90,10 @@ export class ProblemWatch implements Disposable {
     const text = (host.health?.problems[0] ?? "").replaceAll(/[^ !#-[\]-~]/g, (sign) =>
       sign === '"' ? "'" : "?",
     );
-    const problem = text.length > publishedMax ? `${text.slice(0, publishedMax - 3)}...` : text;
     const { problem: published = "", ...others } = membership.self.metadata;
+    const room = metadataBytesMax - Buffer.byteLength(JSON.stringify(others));
+    const length = Math.max(3, Math.min(publishedMax, room));
+    const problem = text.length > length ? `${text.slice(0, length - 3)}...` : text;
     if (problem !== published) membership.update(problem === "" ? others : { ...others, problem });
   }
 

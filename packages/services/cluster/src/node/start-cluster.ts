@@ -15,6 +15,7 @@ import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.ts";
 import {
   checkIds,
+  checkZone,
   type ReportingOptions,
   reportingTable,
   type VotingOptions,
@@ -25,7 +26,7 @@ import { DamagedLogs } from "./damaged-logs.ts";
 import { DecisionLog } from "./decision-log.ts";
 import { type FirstStartParts, type Intent, introduce, introduction, meetOthers } from "./first-start.ts";
 import { recordGroup } from "./groups.ts";
-import { publishNoDisk } from "./member-keeper.ts";
+import { publishNoDisk, publishZone } from "./member-keeper.ts";
 import { Origin } from "./origin.ts";
 import { demandCompleteRecovery } from "./recovery.ts";
 import { type SeedAddresses, SeedSearch } from "./seed-search.ts";
@@ -48,6 +49,8 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
    * the node's first start.
    */
   readonly founders: readonly NodeId[];
+  /** The zone of this node. The cluster spreads its voters over the zones. Default: none. */
+  readonly zone?: string | undefined;
   /** Tokens and limits for clients. */
   readonly gateway?: GatewayOptions | undefined;
   /** The name of the cluster in its backups. Default: `coterie`. */
@@ -92,9 +95,11 @@ export async function startCluster(
     ClusterOptionError,
   );
   const founders = checkIds("founders", options.founders);
+  const zone = checkZone(options.zone);
   const gateway = gatewaySettings(options.gateway);
   const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
   if (options.inMemory) publishNoDisk(membership);
+  if (zone !== undefined) publishZone(membership, zone);
   await demandCompleteRecovery(host.disk);
   const origin = await Origin.open(host);
   const rpc = openCalls(host);

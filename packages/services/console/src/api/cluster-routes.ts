@@ -35,9 +35,9 @@ async function members(
   const inGroups = new Set(Object.values(groups).flatMap(({ voters, learners }) => [...voters, ...learners]));
   return known
     .filter(({ id }) => inGroups.has(id) && id !== removed)
-    .map(({ id, address, state, votes, version, isLeaving }) => {
+    .map(({ id, address, state, votes, version, zone, isLeaving }) => {
       const role = id === groups[mainGroup]?.leader ? "leader" : votes ? "voter" : "learner";
-      return { id, role, address, state, behind: reports.get(id)?.behind, version, isLeaving };
+      return { id, role, address, state, behind: reports.get(id)?.behind, version, zone, isLeaving };
     })
     .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
 }

@@ -3,6 +3,7 @@ import type { ConsoleCluster } from "../console-cluster.ts";
 import { counted, shortened } from "../format.ts";
 import type { Cell, Panel, PictureNode, Problem, Row } from "../panel.ts";
 import { historyTitle } from "./history.ts";
+import { zoneProblems } from "./zones.ts";
 
 /** The group that holds the cluster's own record. Its leader is shown as the leader of the cluster. */
 const mainGroup = "cluster";
@@ -97,7 +98,7 @@ function healthProblems(cluster: ConsoleCluster, status: ClusterStatus): Problem
 export function membersPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Members",
-    columns: ["node", "role", "state", "leads", "version", "entries behind", "address"],
+    columns: ["node", "role", "state", "leads", "version", "entries behind", "address", "zone"],
     async rows({ signal, pageOf }) {
       const reports = await cluster.reports({ signal, timeoutMs: reportMs });
       const status = cluster.status();
@@ -124,6 +125,7 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
             version,
             behind === undefined ? null : { text: behind },
             { text: address, as: "code" },
+            member.zone ?? "",
           ],
           isProblem: isAway(member) || isImpaired,
           actions: [
@@ -166,6 +168,7 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
       return [
         ...ofHealth,
         ...memberProblems(status),
+        ...zoneProblems(status),
         ...(isStuck && !isListed ? [{ text: last.text, link: { panel: historyTitle }, isMinor: true }] : []),
       ];
     },
