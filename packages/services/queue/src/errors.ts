@@ -29,7 +29,7 @@ export class QueueFullError extends Error {
         ? "raise its bytesMax, or add consumers"
         : what === "dead-letters"
           ? "retry or purge them, or raise the bytesMax of their queue"
-          : "all its queues share this limit: add consumers, purge queues, or open another group";
+          : "the messages and remembered ids of all its queues share this limit: add consumers, purge queues, or raise the limit";
     const full = {
       queue: `The queue ${queue} is`,
       group: "The group is",

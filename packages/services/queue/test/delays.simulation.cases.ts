@@ -58,6 +58,29 @@ test("delays count through a time without a majority, and no step of a wall cloc
   t.true(got.x >= 100 && got.x <= 101, `${got.x}`);
 });
 
+test("one entry makes any number of delays count through downtime, and shortens no delay that begins after it", async (t) => {
+  const { world, got, put } = await began({ n1: 5, n2: 5, n3: 5 });
+  const week = { delayMs: 7 * 86_400_000 };
+  put("n2", "early", { delayMs: 105_000 });
+  for (let i = 0; i < 3; i++)
+    world.on("n1", (queues) => void queues.existing("q").putAll(Array(1_000).fill(0), week));
+  await world.run(10_000);
+  put("n2", "later", { delayMs: 90_000 });
+  await world.run(12_000);
+  for (const id of voters) world.crash(id);
+  await world.run(60_000);
+  for (const id of ["n1", "n2"]) world.start(nodeOf(id));
+  await world.run(60_100);
+  put("n1", "new", { delayMs: 20_000 });
+  await world.run(120_000);
+  world.on("n1", ({ machine: { state } }) => {
+    t.true(state.timers.shift.offsetMs >= 48_000);
+    const kept = [...state.messages.values()].filter((one) => one.shiftedAt === one.availableAt);
+    t.is(kept.length, 3_000, "no delay was rewritten after the downtime");
+  });
+  t.deepEqual(got, { new: 80, later: 100, early: 110 });
+});
+
 test("ids, delays and keyOrder work as before while a member has an earlier release", async (t) => {
   const { world, got } = await began({ n3: 2 });
   world.on("n1", (queues) => {

@@ -61,7 +61,7 @@ export function drawCommand(state, { index, time }, run) {
   const session = (isLikely(0.97) && pick([...state.sessions.keys()])) || 1;
   const consumers = [...(state.sessions.get(session)?.consumers.keys() ?? [])];
   const messages = [...state.messages.values()];
-  const at = isLikely(0.9) && { at: 1_700_000_000_000 + time };
+  const at = isLikely(0.9) && { at: 1_700_000_000_000 + time + index };
   const version = isNew && isLikely(0.8) && { version: 3 };
   const delayMs = () => pick([0, between(1, 6), between(1, 30)]);
   // A large body takes the room of several small ones, so limits fall in the middle of batches.
@@ -151,7 +151,7 @@ export function drawCommand(state, { index, time }, run) {
       ...(i > 0 ? { parent: between(0, i - 1) } : id && { id }),
     }));
   const some = () => pick(messages) ?? { id: 1, queue, availableAt: 1 };
-  const shortened = ({ id, availableAt }) => [id, (isLikely(0.9) && availableAt) || 1, delayMs()];
+  const shortened = ({ id, availableAt, dueWall }) => [id, (isLikely(0.9) && availableAt) || 1, delayMs(), dueWall];
   const addition = (draw) => () => (isNew ? { version: 3, ...draw() } : undefined);
   const operation = (type, more) => () => {
     const ids = several(
@@ -176,6 +176,8 @@ export function drawCommand(state, { index, time }, run) {
 
   if (isNew && run.settings.hasManyJudges && !state.hasManyJudges && isLikely(0.08))
     return { type: "upgrade", version: 5 };
+  if (state.hasManyJudges && state.timers.fixed.size > 0 && isLikely(0.5))
+    return { type: "shorten-delays", version: 3, delays: [...state.timers.fixed.keys()].map(shortened) };
   if (!state.queues.has(queue) && isLikely(0.7)) return openQueue();
   if (state.sessions.size < 2 && isLikely(0.5)) return open();
   if (isCrashing && isLikely(0.2)) return { ...open(), client: pick([..."vwxyz"]), epoch: index };
@@ -213,6 +215,8 @@ export function drawCommand(state, { index, time }, run) {
     }),
     "shorten-delays": addition(() => ({ type: "shorten-delays", delays: several(some, 4).map(shortened) })),
     "forget-ids": addition(() => ({ type: "forget-ids", version: 4 })),
+    "skip-downtime": [2, () => (state.hasManyJudges && at ? { type: "skip-downtime", version: 5, lostMs: pick([3, never]), ...at } : undefined)],
+    limit: [0.5, addition(() => ({ type: "limit", version: 5, bytesMax: between(3, 20) * run.settings.limits.messageBytes + between(0, 100) }))],
     upgrade: [0.2, addition(() => ({ type: "upgrade" }))],
   });
 }

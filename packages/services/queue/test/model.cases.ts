@@ -49,7 +49,8 @@ test.serial(
           machine.model.follow(machine, command, result, step),
         observe: (machine) => [
           machine.state.nextDue,
-          [...machine.state.timed()],
+          machine.state.timers.shift,
+          machine.state.usedBytes,
           machine.query({ type: "list-queues", after: "", search: "", limit: 9 }),
           machine
             .query({ type: "queues" })

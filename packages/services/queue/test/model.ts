@@ -70,6 +70,10 @@ export const situations = [
   "a second page of messages",
   "a page is full of bytes",
   "a second page of queues",
+  "downtime is skipped",
+  "a delay was brought forward by too much",
+  "a delay changes to shifted time",
+  "remembered ids fill the group",
 ];
 
 /**
@@ -93,6 +97,10 @@ export class QueuesModel {
   lost = 0;
   isUpgraded = false;
   hasManyJudges = false;
+  quota = undefined;
+  offsetMs = 0;
+  /** The wall-clock time minus the log time at the latest skip. */
+  wallLead = 0;
 
   constructor(run) {
     this.run = run;
@@ -165,7 +173,42 @@ export class QueuesModel {
     return {
       availableAt: isDelayed ? this.time + delayMs : 0,
       dueWall: isDelayed && this.wall > 0 ? this.wall + delayMs : 0,
+      /** When the group looks at the delay again; undefined if skipped downtime does not affect the delay. */
+      looksAt: isDelayed && this.hasManyJudges ? this.time + delayMs : undefined,
     };
+  }
+
+  /** Skipped downtime brings a delay forward, but not to before its wall-clock time. */
+  endOf({ availableAt, looksAt = availableAt, dueWall }) {
+    return dueWall === 0 ? availableAt : Math.min(availableAt, Math.max(looksAt, dueWall - this.wallLead));
+  }
+
+  /** The model does not predict how much is skipped, but checks that it is enough for every delay. */
+  "skip-downtime"({ lostMs, at }, machine) {
+    const ms = machine.state.timers.shift.offsetMs - this.offsetMs;
+    ok(ms >= 0 && ms <= lostMs, "more than the downtime was skipped");
+    this.offsetMs += ms;
+    this.reach("downtime is skipped", ms > 0);
+    if (ms > 0) this.wallLead = at - this.time;
+    for (const message of this.messages.values()) {
+      if (message.holder || !this.isDelayed(message) || message.looksAt === undefined) continue;
+      message.looksAt -= ms;
+      const isInTime = message.dueWall === 0 || message.looksAt - this.time <= message.dueWall - at;
+      ok(ms === lostMs || isInTime, `message ${message.id} is still late`);
+    }
+    return { values: [] };
+  }
+
+  limit({ bytesMax }) {
+    this.quota = bytesMax;
+    return { values: [] };
+  }
+
+  get idBytes() {
+    const all = [...this.queues.values()].flatMap(({ ids, generation }) =>
+      [...ids].filter(([, one]) => one.generation >= generation.number - 1),
+    );
+    return this.quota === undefined ? 0 : all.reduce((sum, [id]) => sum + id.length + 64, 0);
   }
 
   // Ids of puts
@@ -381,6 +424,7 @@ export class QueuesModel {
       lost: 0,
       putId: "",
       dueWall: 0,
+      looksAt: undefined,
     });
     message.availableAt = wasOutgoing ? availableAt : 0;
     this.nextTurn(from, message.key);
@@ -431,7 +475,7 @@ export class QueuesModel {
   /** When a message changes by itself. It does not expire while a consumer holds it. */
   dueAt(message) {
     if (message.holder) return message.holder.until;
-    return Math.min(this.isDelayed(message) ? message.availableAt : never, message.expiresAt);
+    return Math.min(this.isDelayed(message) ? (message.looksAt ?? message.availableAt) : never, message.expiresAt);
   }
 
   endTimers() {
@@ -453,7 +497,11 @@ export class QueuesModel {
         this.letGo(first);
         this.fail(first, "held for too long");
       } else if (first.expiresAt <= this.time) this.expire(first);
-      else this.change(first, this.after(0));
+      else if (this.endOf(first) > this.time) {
+        this.reach("a delay was brought forward by too much");
+        first.availableAt = this.endOf(first);
+        first.looksAt = first.availableAt;
+      } else this.change(first, this.after(0));
     }
     this.reach("more timers end than one command handles", this.nextDue() <= this.time);
   }
@@ -617,6 +665,7 @@ export class QueuesModel {
   fullness(queues, messages) {
     let sum = [...this.queues.keys()].reduce((bytes, queue) => bytes + this.bytes(queue), 0);
     let isAnyNew = false;
+    let { idBytes } = this;
     for (const queue of queues) {
       const { settings } = this.queues.get(queue);
       const added = messages.filter((put) => (put.queue ?? queue) === queue && !this.numberOf(queue, put.id));
@@ -625,10 +674,12 @@ export class QueuesModel {
         return { refused: "full", what: "queue", limit: settings.bytesMax, queue };
       sum += bytes;
       isAnyNew ||= bytes > 0;
+      for (const { id } of added) if (id !== undefined && this.quota !== undefined) idBytes += id.length + 64;
     }
-    return isAnyNew && sum > limits.bytesMax
-      ? { refused: "full", what: "group", limit: limits.bytesMax }
-      : undefined;
+    const limit = this.quota ?? limits.bytesMax;
+    if (!isAnyNew || sum + idBytes <= limit) return undefined;
+    this.reach("remembered ids fill the group", sum <= limit);
+    return { refused: "full", what: "group", limit };
   }
 
   /** Like `fullness`, and notes a batch in which a message does not fit, although the last one does. */
@@ -703,7 +754,7 @@ export class QueuesModel {
   }
 
   "shorten-delays"({ delays }) {
-    for (const [id, availableAt, leftMs] of delays) {
+    for (const [id, availableAt, leftMs, dueWall = 0] of delays) {
       const message = this.messages.get(id);
       if (
         message === undefined ||
@@ -712,7 +763,9 @@ export class QueuesModel {
         message.availableAt !== availableAt
       )
         continue;
-      this.change(message, { availableAt: leftMs > 0 ? Math.min(availableAt, this.time + leftMs) : 0 });
+      const end = leftMs > 0 ? Math.min(availableAt, this.time + leftMs) : 0;
+      this.reach("a delay changes to shifted time", this.hasManyJudges && message.looksAt === undefined);
+      this.change(message, { availableAt: end, ...(this.hasManyJudges && { looksAt: end, dueWall }) });
     }
     return { values: [] };
   }
@@ -1014,7 +1067,7 @@ export class QueuesModel {
       ...{ failures, putAt, reason, error, lost },
       expiresAt: own.expiresAt < never ? own.expiresAt : 0,
       onward: this.isOutgoing(queue) ? { priority, key, availableAt, hops } : null,
-      ...(this.isDelayed(own) && { availableAt, dueWall: own.dueWall }),
+      ...(this.isDelayed(own) && { availableAt: own.holder ? availableAt : this.endOf(own), dueWall: own.dueWall }),
     };
     deepStrictEqual(
       [
@@ -1155,6 +1208,8 @@ export class QueuesModel {
         if (ready.some(({ isSuspect }) => !isSuspect) || !isTried) wakes.push(this.opensAt(name));
         continue;
       }
+      // Since version 5, a command deletes only a limited number of expired messages.
+      if (this.hasManyJudges && this.next(name)?.expiresAt <= this.time) continue;
       ok(!ready.some(({ isSuspect }) => !isSuspect), `a consumer waits, and so does a message in ${name}`);
       ok(isTried || ready.length === 0, `too few sessions try the suspects in ${name}`);
     }
@@ -1170,6 +1225,7 @@ export class QueuesModel {
     deepStrictEqual(nextDue, Math.min(...wakes), "when the group wakes up");
     deepStrictEqual([lost, isUpgraded], [this.lost, this.isUpgraded], "the lost deliveries, and the version");
     const bytes = names.reduce((sum, name) => sum + this.bytes(name), 0);
+    deepStrictEqual(machine.state.usedBytes, bytes + this.idBytes, "the used bytes");
     const sizes = [this.lastId, this.turn, bytes, this.messages.size, this.sessions.size];
     deepStrictEqual(machine.digest(), sizes.join(), "the digest");
   }

@@ -60,8 +60,8 @@ export const planted = [
     name: "expired-handed-out",
     what: "delivers an expired message while others are being deleted",
     file: "src/core/dispatch.ts",
-    find: "if (isExpired(message, state.time)) state.expire(message);\n    else deliver(state, message, consumer);",
-    replace: "deliver(state, message, consumer);",
+    find: "if (!isExpired(message, state.time)) deliver(",
+    replace: "if (!isExpired(message, 0)) deliver(",
     test: "test/quick.test.ts",
   },
   {

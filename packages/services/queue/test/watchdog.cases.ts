@@ -115,7 +115,7 @@ function member({ leader = "n1", isDone = true, wallMs = 0 } = {}) {
   const log = {
     status: () => ({ leader }),
     barrier: async () => {},
-    propose: async (command) => delays.push(...command.delays),
+    propose: async (command) => delays.push(...command.delays.map((delay) => delay.slice(0, 3))),
   };
   const downtime = new Downtime({ id: "n1", clock }, scene.machine, log, upgrade);
   downtime.onChange();

@@ -77,6 +77,13 @@ export function endTimers(state: State): void {
       refuse(state, message, "held for too long", null);
       settled(state, state.sessions.get(message.session)!, message);
     } else if (isExpired(message, state.time)) state.expire(message);
-    else state.update(message, state.after(0));
+    else endDelay(state, message);
   }
+}
+
+/** Skipped downtime may have brought a delay forward by too much. */
+function endDelay(state: State, message: Message): void {
+  const end = state.timers.endOf(message);
+  if (end > state.time) state.change(message, { ...message, ...state.until(end) });
+  else state.update(message, state.after(0));
 }

@@ -1,5 +1,6 @@
 import { tellParents } from "./flows.ts";
 import { chooseJudges } from "./judges.ts";
+import { limits } from "./limits.ts";
 import { isExpired, type Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
 import type { Consumer, Session } from "./sessions.ts";
@@ -9,6 +10,7 @@ import type { State } from "./state.ts";
 function updateTaker(state: State, consumer: Consumer, session: Session): void {
   const queue = state.queues.get(consumer.queue)!;
   const canTake = consumer.wants > 0 && consumer.holds < consumer.prefetch && session.judges === null;
+  state.limited.onChange(queue);
   if (!canTake) queue.takers.delete(consumer);
   else if (queue.takers.set(consumer, undefined)) state.touched.add(queue);
 }
@@ -45,7 +47,7 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
 /** Delivers messages as long as consumers are available. This is the last step of every command. */
 export function dispatch(state: State): void {
   tellParents(state);
-  if (state.limited.size > 0) touchOpened(state);
+  for (const queue of state.limited.openAt(state.time)) state.touched.add(queue);
   for (const queue of state.touched) {
     state.touched.delete(queue);
     if (queue.isPaused) continue;
@@ -56,19 +58,15 @@ export function dispatch(state: State): void {
   }
 }
 
-/** Finds queues whose limits allow deliveries again. Sorts them, because their order may differ after restoring a snapshot. */
-function touchOpened(state: State): void {
-  const opened = [...state.limited].filter((queue) => state.hasDemand(queue) && queue.opensAt <= state.time);
-  for (const queue of opened.sort((a, b) => (a.name < b.name ? -1 : 1))) state.touched.add(queue);
-}
-
 function deliverReady(state: State, queue: Queue): void {
   for (;;) {
     const message = queue.next;
     const consumer = queue.takers.minKey();
     if (message === undefined || consumer === undefined || queue.opensAt > state.time) return;
-    if (isExpired(message, state.time)) state.expire(message);
-    else deliver(state, message, consumer);
+    if (!isExpired(message, state.time)) deliver(state, message, consumer);
+    // If very many messages have expired, later commands delete the rest.
+    else if (state.hasManyJudges && state.passedOver++ >= limits.stepMax) return;
+    else state.expire(message);
   }
 }
 
@@ -108,7 +106,7 @@ function release(state: State, judge: Session): void {
 
 /** Must be called when a session was renewed or has become idle. It may now become a judge, or replace a busy one. */
 export function offerAsJudge(state: State, session: Session): void {
-  if (!state.hasManyJudges) return;
+  if (!state.hasManyJudges || state.suspects === 0) return;
   for (const consumer of session.consumers.values()) {
     const queue = state.queues.get(consumer.queue)!;
     if (queue.places.suspect.size > 0) state.touched.add(queue);
@@ -147,6 +145,7 @@ export function addConsumer(state: State, session: Session, consumer: Consumer):
 export function removeConsumer(state: State, session: Session, consumer: Consumer): void {
   const queue = state.queues.get(consumer.queue)!;
   queue.takers.delete(consumer);
+  state.limited.onChange(queue);
   queue.countConsumer(session, -1);
   // A judge that no longer consumes this queue will not take its suspect.
   if (state.hasManyJudges && session.judges === queue.name) state.touched.add(queue);

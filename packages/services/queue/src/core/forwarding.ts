@@ -25,7 +25,7 @@ export function receive(
   for (const { number, put, hops, death } of messages) {
     if (number <= upTo) continue;
     const bytes = put.body.length + limits.messageBytes;
-    if (queue.bytes + bytes > queue.settings.bytesMax || state.bytes + bytes > limits.bytesMax) break;
+    if (queue.bytes + bytes > queue.settings.bytesMax || state.usedBytes + bytes > state.bytesMax) break;
     const message = state.messages.get(add(state, queue, put, at))!;
     if (message.onward !== null || death !== undefined) complete(state, message, { hops: hops + 1, death });
     upTo = number;

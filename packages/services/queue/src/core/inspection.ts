@@ -2,7 +2,7 @@ import { sortedPage } from "@coterie/state-machine";
 import type { BasicCounts } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, type Place, placeOf } from "./message.ts";
-import type { Queue } from "./queue.ts";
+import { newPlaces, type Queue } from "./queue.ts";
 import type { QueueSettings } from "./settings.ts";
 import type { State } from "./state.ts";
 
@@ -77,8 +77,9 @@ export function inspect(state: State, query: Inspection): Findings[keyof Finding
   if (queue === undefined) return null;
   if (query.type === "describe") return describe(state, queue);
   const { wanted, key, after, limit } = query;
-  const all = wanted ? inStates(queue, wanted, after) : byId(state, queue, after, key);
-  return pageOf(state, key === undefined ? all : withKey(all, key), limit);
+  const hasKey = (message: Message): boolean => key === undefined || (message.onward ?? message).key === key;
+  if (wanted === undefined) return pageOf(state, byId(state, queue, after, key), limit, hasKey);
+  return pageOf(state, inStates(placesFor(state, queue, key), wanted, after), limit, hasKey);
 }
 
 export function listQueues(
@@ -89,10 +90,6 @@ export function listQueues(
   const isListed = (name: string): boolean => name > after && name.includes(search) && isShown(name);
   const { keys, next } = sortedPage(state.queues.keys(), limit, isListed);
   return { queues: keys.map((name) => describe(state, state.queues.get(name)!)), next };
-}
-
-function* withKey(all: Iterable<Message>, key: string): Iterable<Message> {
-  for (const message of all) if ((message.onward ?? message).key === key) yield message;
 }
 
 export function countsOf({ places, consumers, bytes, totals }: Queue): BasicCounts {
@@ -114,7 +111,8 @@ function describe(state: State, queue: Queue): Description {
 }
 
 function inspected(state: State, message: Message): Inspected {
-  return { message, heldBy: state.sessions.get(message.session)?.client };
+  const availableAt = message.session === 0 ? state.timers.endOf(message) : message.availableAt;
+  return { message: { ...message, availableAt }, heldBy: state.sessions.get(message.session)?.client };
 }
 
 function* byId(state: State, queue: Queue, after: Cursor | undefined, key = ""): Iterable<Message> {
@@ -133,8 +131,20 @@ function* idsWithKey(queue: Queue, key: string, from = 0): Iterable<number> {
   }
 }
 
+/** If few messages have the key, sorts them into places of their own. */
+function placesFor(state: State, queue: Queue, key = ""): Queue["places"] {
+  if (key === "") return queue.places;
+  const own = newPlaces();
+  let count = 0;
+  for (const message of byId(state, queue, undefined, key)) {
+    if (++count > limits.stepMax) return queue.places;
+    own[placeOf(message)].set(message, undefined);
+  }
+  return own;
+}
+
 function* inStates(
-  queue: Queue,
+  trees: Queue["places"],
   wanted: readonly MessageState[],
   after: Cursor | undefined,
 ): Iterable<Message> {
@@ -142,21 +152,29 @@ function* inStates(
     if (!wanted.includes(states[place])) continue;
     // Each tree is sorted by fields of the cursor, and last by id.
     const from = place === after?.place ? ({ ...after, id: after.id + 1 } as Partial<Message>) : undefined;
-    yield* queue.places[place].keys(from as Message | undefined);
+    yield* trees[place].keys(from as Message | undefined);
   }
 }
 
-function pageOf(state: State, all: Iterable<Message>, limit: number): Findings["list-messages"] {
+/** A page also ends after a limited number of messages that do not match. It may then be empty. */
+function pageOf(
+  state: State,
+  all: Iterable<Message>,
+  limit: number,
+  matches: (message: Message) => boolean,
+): Findings["list-messages"] {
   const messages: Inspected[] = [];
-  let bytes = 0;
+  let [bytes, skipped] = [0, 0];
+  let last: Message | undefined;
   for (const message of all) {
-    if (messages.length === limit || bytes >= limits.pageBytes) {
-      const last = messages.at(-1)!.message;
-      return {
-        messages,
-        next: { place: placeOf(last), id: last.id, priority: last.priority, key: last.key },
-      };
+    const isMatch = matches(message);
+    const isFull = isMatch ? messages.length === limit || bytes >= limits.pageBytes : ++skipped > limits.skippedMax;
+    if (isFull) {
+      const { id, priority, key } = last!;
+      return { messages, next: { place: placeOf(last!), id, priority, key } };
     }
+    last = message;
+    if (!isMatch) continue;
     messages.push(inspected(state, message));
     bytes += message.body.length;
   }

@@ -18,12 +18,11 @@ export function openSession(
   id: number,
   { client, epoch, leaseMs }: CommandOf<"open">,
 ): Session | undefined {
-  for (const session of [...state.sessions.values()])
-    if (session.client === client && session.epoch < epoch) closeSession(state, session, true);
+  for (const session of state.sessionsOf(client)) if (session.epoch < epoch) closeSession(state, session, true);
   if (state.sessions.size >= limits.sessionsMax) return undefined;
   const held = new Set<number>();
   const session = { id, client, epoch, leaseMs, expiresAt: 0, consumers: new Map(), held, judges: null };
-  state.sessions.set(id, session);
+  state.addSession(session);
   renew(state, session);
   return session;
 }
@@ -40,7 +39,7 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
   }
   session.held.clear();
   if (session.judges !== null) endJudging(state, session);
-  state.sessions.delete(session.id);
+  state.deleteSession(session);
 }
 
 /** Requeues a message whose session was lost. The message is to blame if the session held no other message. */

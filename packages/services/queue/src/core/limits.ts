@@ -1,6 +1,6 @@
 /** Limits of a group. They are not options, because all members must have the same limits. */
 export const limits = {
-  /** The size of all messages in all queues, including `messageBytes` per message. */
+  /** The size of all messages in all queues, including `messageBytes` per message, until a `limit` command sets another. */
   bytesMax: 1_073_741_824,
   /** The overhead of a message in addition to its body. */
   messageBytes: 300,
@@ -29,6 +29,8 @@ export const limits = {
   peekMax: 1_000,
   /** A page ends early once its bodies have this size. */
   pageBytes: 4_194_304,
+  /** How many messages with other keys one query may pass over. */
+  skippedMax: 1_000,
   /** Characters of the reason for a rejection. */
   reasonLengthMax: 1_000,
   /** Characters of the record of an error, with its stack and causes. */

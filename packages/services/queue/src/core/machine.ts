@@ -55,6 +55,8 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
     state.delivered = [];
     state.overdue = [];
     state.died = [];
+    state.passedOver = 0;
+    if (state.changedOutgoing.size > 0) state.changedOutgoing.clear();
     endSessions(state);
     endTimers(state);
     const result = performAny(state, command, index);

@@ -79,8 +79,10 @@ export interface Message {
   /** The message that waits for this message; 0: none. */
   readonly parent: number;
   readonly children: Children | null;
+  /** For a delay that began since version 5: its end in shifted time, as `Timers` defines it; otherwise 0. */
+  readonly shiftedAt: number;
   // Earlier releases do not record the following fields, so no command may depend on them.
-  /** The wall-clock time at which the delay ends; 0: unknown. */
+  /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
   /** The wall-clock time of the put; 0: unknown. */
   readonly putAt: number;
@@ -110,12 +112,6 @@ export function placeOf({ session, isBehind, availableAt, isSuspect, children }:
   return isSuspect ? "suspect" : "ready";
 }
 
-/** The log time at which the message's delay or delivery ends, or the message expires. Held messages do not expire. */
-export function dueAt({ session, availableAt, expiresAt }: Message): number {
-  const never = Number.POSITIVE_INFINITY;
-  return Math.min(availableAt || never, (session === 0 && expiresAt) || never);
-}
-
 export function isExpired({ expiresAt }: Message, time: number): boolean {
   return expiresAt !== 0 && expiresAt <= time;
 }
@@ -139,10 +135,6 @@ export type Keyed = Pick<Message, "key" | "id">;
 export function byKey(a: Keyed, b: Keyed): number {
   if (a.key !== b.key) return a.key < b.key ? -1 : 1;
   return a.id - b.id;
-}
-
-export function byTime(a: Message, b: Message): number {
-  return dueAt(a) - dueAt(b) || a.id - b.id;
 }
 
 type Placed = Omit<Message, "isBehind">;

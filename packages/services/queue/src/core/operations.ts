@@ -20,8 +20,11 @@ export type Operation = { readonly queue: string; readonly version: 2 } & (
     }
 );
 
-/** A delay that ends earlier than the log time says, unless the message has another `availableAt` by now. */
-export type Shortened = readonly [id: number, availableAt: number, leftMs: number];
+/**
+ * A delay that ends earlier than the log time says, unless the message has another `availableAt` by now. Since version 5, the delay
+ * also changes to shifted time. It then needs a `dueWall` on which all members agree.
+ */
+export type Shortened = readonly [id: number, availableAt: number, leftMs: number, dueWall?: number];
 
 /**
  * The other commands of version 3. In addition, `put`, `publish` and `open-queue` may have `version: 3`. `upgrade` only records
@@ -45,11 +48,25 @@ export type Addition =
   | Version3
   /** Discards the outdated ids of queues that get no more puts. */
   | { readonly type: "forget-ids"; readonly version: 4 }
-  /** Changes how all later commands treat the messages of lost sessions. */
-  | { readonly type: "upgrade"; readonly version: 5 };
+  /** Changes how all later commands treat delays, expired messages and the messages of lost sessions. */
+  | { readonly type: "upgrade"; readonly version: 5 }
+  /** Brings all delays in shifted time forward, by up to `lostMs`. */
+  | { readonly type: "skip-downtime"; readonly version: 5; readonly lostMs: number; readonly at: number }
+  /** Sets the group's limit for messages and remembered ids together. */
+  | { readonly type: "limit"; readonly version: 5; readonly bytesMax: number };
+
+const additions = new Set<string>([
+  "upgrade",
+  "put-flows",
+  "shorten-delays",
+  "set-aside",
+  "forget-ids",
+  "skip-downtime",
+  "limit",
+] satisfies Addition["type"][]);
 
 export function isAddition(command: { readonly type: string }): command is Addition {
-  return ["upgrade", "put-flows", "shorten-delays", "set-aside", "forget-ids"].includes(command.type);
+  return additions.has(command.type);
 }
 
 export function performAddition(state: State, command: Addition): Result {
@@ -61,13 +78,20 @@ export function performAddition(state: State, command: Addition): Result {
       for (const { ids, settings } of state.queues.values())
         if (ids.areOutdated(state.time, settings.rememberMs)) ids.rotate(state.time, settings.rememberMs);
       return { values: [] };
+    case "skip-downtime":
+      state.timers.skip(state.time, command.at, command.lostMs);
+      return { values: [] };
+    case "limit":
+      state.quota = command.bytesMax;
+      return { values: [] };
     case "put-flows":
       return putFlows(state, command.flows, command.at);
     case "shorten-delays":
-      for (const [id, availableAt, leftMs] of command.delays) {
+      for (const [id, availableAt, leftMs, dueWall = 0] of command.delays) {
         const message = state.messages.get(id);
         if (message?.session !== 0 || message.availableAt !== availableAt) continue;
-        state.update(message, { availableAt: leftMs > 0 ? Math.min(availableAt, state.time + leftMs) : 0 });
+        const delay = state.until(leftMs > 0 ? Math.min(availableAt, state.time + leftMs) : 0);
+        state.update(message, state.hasManyJudges ? { ...delay, dueWall } : delay);
       }
       return { values: [] };
     case "set-aside": {
@@ -106,6 +130,7 @@ export function operate(state: State, operation: Operation): Result {
   switch (operation.type) {
     case "pause":
       queue.isPaused = operation.isPaused;
+      state.limited.onChange(queue);
       state.touched.add(queue);
       return { values: [] };
     case "delete-messages":

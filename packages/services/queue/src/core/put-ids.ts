@@ -3,8 +3,8 @@ import { type Tree, tree } from "./tree.ts";
 
 type Ids = Tree<string, number>;
 
-/** About the memory that a remembered id takes. */
-const idBytes = (id: string): number => id.length + 64;
+/** The size with which a remembered id counts. */
+export const idBytes = (id: string): number => id.length + 64;
 
 function ids(): Ids {
   return tree<string, number>((a, b) => (a < b ? -1 : a > b ? 1 : 0));
@@ -21,8 +21,14 @@ export class PutIds {
   since = 0;
   /** The shapes of each generation's flows, by the numbers of their roots. Entries never change, so snapshots need no copy. */
   shapes: Readonly<Record<"recent" | "older", Map<number, string>>> = { recent: new Map(), older: new Map() };
-  /** The size of each generation. No command may depend on it. */
+  /** The size of each generation. */
   #bytes = { recent: 0, older: 0 };
+  /** Has the sum over all queues. */
+  readonly #group: { idBytes: number };
+
+  constructor(group: { idBytes: number }) {
+    this.#group = group;
+  }
 
   get bytes(): number {
     return this.#bytes.recent + this.#bytes.older;
@@ -43,7 +49,9 @@ export class PutIds {
   }
 
   set(generation: "recent" | "older", id: string, message: number, shape = ""): void {
-    if (this[generation].set(id, message)) this.#bytes[generation] += idBytes(id);
+    const bytes = this[generation].set(id, message) ? idBytes(id) : 0;
+    this.#bytes[generation] += bytes;
+    this.#group.idBytes += bytes;
     if (shape !== "") this.shapes[generation].set(message, shape);
   }
 
@@ -59,6 +67,7 @@ export class PutIds {
     this.older = isKept ? this.recent : ids();
     this.recent = ids();
     this.shapes = { recent: new Map(), older: isKept ? this.shapes.recent : new Map() };
+    this.#group.idBytes -= isKept ? this.#bytes.older : this.bytes;
     this.#bytes = { recent: 0, older: isKept ? this.#bytes.recent : 0 };
     this.since = time;
   }

@@ -2,6 +2,7 @@ import { bodyOf } from "./body.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, unrelated } from "./message.ts";
+import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
 import { fresh, type State } from "./state.ts";
 
@@ -40,14 +41,17 @@ export function refusalOf(
   let sum = 0;
   for (const [queue, messages] of puts) {
     let bytes = 0;
-    for (const { id, body } of messages)
-      if (queue.numberOf(id) === undefined) bytes += body.length + limits.messageBytes;
+    for (const { id, body } of messages) {
+      if (queue.numberOf(id) !== undefined) continue;
+      bytes += body.length + limits.messageBytes;
+      if (id !== undefined && state.quota !== undefined) sum += idBytes(id);
+    }
     if (bytes > 0 && queue.bytes + bytes > queue.settings.bytesMax)
       return { refused: "full", what: "queue", limit: queue.settings.bytesMax, queue: queue.name };
     sum += bytes;
   }
-  const isFull = sum > 0 && state.bytes + sum > limits.bytesMax;
-  return isFull ? { refused: "full", what: "group", limit: limits.bytesMax } : undefined;
+  const isFull = sum > 0 && state.usedBytes + sum > state.bytesMax;
+  return isFull ? { refused: "full", what: "group", limit: state.bytesMax } : undefined;
 }
 
 /** Adds a message to a queue. Returns its number. */
@@ -69,7 +73,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     priority: priority ?? 0,
     key: key ?? "",
     expiresAt: lifeMs === Number.POSITIVE_INFINITY ? 0 : state.time + lifeMs,
-    availableAt: delayMs ? state.time + delayMs : 0,
+    ...state.until(delayMs ? state.time + delayMs : 0),
     dueWall: state.after(delayMs ?? 0).dueWall,
     attempt: 0,
     death: null,

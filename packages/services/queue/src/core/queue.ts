@@ -14,11 +14,8 @@ export interface Totals {
   died: number;
 }
 
-/** A queue. There is one sorted tree of messages for each `Place`, and one of consumers. So a delivery takes O(log n). */
-export class Queue {
-  readonly name: string;
-  #settings!: QueueSettings;
-  readonly places: Readonly<Record<Place, Tree<Message>>> = {
+export function newPlaces(): Record<Place, Tree<Message>> {
+  return {
     ready: tree(byTurn),
     suspect: tree(byTurn),
     delayed: tree(byTurn),
@@ -26,6 +23,13 @@ export class Queue {
     parent: tree(byTurn),
     held: tree(byTurn),
   };
+}
+
+/** A queue. There is one sorted tree of messages for each `Place`, and one of consumers. So a delivery takes O(log n). */
+export class Queue {
+  readonly name: string;
+  #settings!: QueueSettings;
+  readonly places: Readonly<Record<Place, Tree<Message>>> = newPlaces();
   /** In a queue with ageing, the ready messages in the order of delivery. */
   #aged: Tree<Message> | undefined;
   readonly rate: Rate = new Rate();
@@ -39,7 +43,7 @@ export class Queue {
   readonly takers: Tree<Consumer> = tree((a, b) => a.turn - b.turn);
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
   readonly keys: Set<string> = new Set();
-  readonly ids: PutIds = new PutIds();
+  readonly ids: PutIds;
   /** Before version 5: the only session that tries the suspects; 0: none. */
   judge = 0;
   /** Whether deliveries are suspended. */
@@ -50,8 +54,9 @@ export class Queue {
   bytes = 0;
   totals: Totals = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0 };
 
-  constructor(name: string, settings: QueueSettings) {
+  constructor(name: string, settings: QueueSettings, group: { idBytes: number }) {
     this.name = name;
+    this.ids = new PutIds(group);
     this.settings = settings;
   }
 

@@ -7,6 +7,7 @@ import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import type { QueueSettings } from "./settings.ts";
 import { State } from "./state.ts";
+import { noShift, type Shift } from "./timers.ts";
 import type { Tree } from "./tree.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a head, the queues, the sessions with their
@@ -22,6 +23,8 @@ interface Head {
   readonly hasManyJudges?: true;
   readonly lost?: number;
   readonly shapesAfter?: number;
+  readonly quota?: number;
+  readonly shift?: Shift;
 }
 
 interface StoredQueue {
@@ -89,6 +92,7 @@ const usual: Omit<Message, "id" | "queue" | "body"> = {
   error: "",
   lost: 0,
   dueWall: 0,
+  shiftedAt: 0,
   ...unrelated,
 };
 
@@ -96,8 +100,8 @@ const fields = Object.keys(usual) as (keyof typeof usual)[];
 
 /** Writes the state at the time of the call, even if the state changes while the snapshot is being written. */
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
-  const { time, lastId, turn, nextExpiry, isUpgraded, hasManyJudges, lost, shapesAfter } = state;
-  const upgrades = { ...(isUpgraded && { isUpgraded }), ...(hasManyJudges && { hasManyJudges }) };
+  const { time, lastId, turn, nextExpiry, isUpgraded, hasManyJudges, lost, shapesAfter, quota } = state;
+  const upgrades = { ...(isUpgraded && { isUpgraded }), ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }), ...(quota !== undefined && { quota }) };
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];
@@ -152,6 +156,8 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<S
       const { time, lastId, turn, nextExpiry, isUpgraded = false, lost = 0, shapesAfter = lastId } = record;
       Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter });
       state.hasManyJudges = record.hasManyJudges ?? false;
+      state.quota = record.quota;
+      state.timers.shift = record.shift ?? noShift;
       isBegun = true;
     } else take(state, record);
   }
@@ -191,6 +197,6 @@ function take(state: State, record: Exclude<StoredRecord, Head>): void {
 
 function takeSession(state: State, stored: StoredSession): void {
   const session: Session = { ...stored, consumers: new Map(), held: new Set() };
-  state.sessions.set(session.id, session);
+  state.addSession(session);
   for (const consumer of stored.consumers) addConsumer(state, session, { ...consumer });
 }

@@ -1,13 +1,13 @@
 import { Topics } from "@coterie/state-machine";
 import type { Body } from "./body.ts";
 import { chooseJudges } from "./judges.ts";
+import { LimitedQueues } from "./limited-queues.ts";
 import { limits } from "./limits.ts";
 import {
   asIncoming,
   asOutgoing,
-  byTime,
   type Death,
-  dueAt,
+  isExpired,
   type Message,
   type Outcome,
   placeOf,
@@ -17,22 +17,32 @@ import {
 import { Queue } from "./queue.ts";
 import type { Session } from "./sessions.ts";
 import { hasLimits, type QueueSettings, unlimited } from "./settings.ts";
+import { Timers } from "./timers.ts";
 import { type Tree, tree } from "./tree.ts";
 
 /** The replicated state. Queues, sessions, consumers and messages are records. Everything else is an index of these records. */
 export class State {
   /** Log time of the latest command. */
   time = 0;
-  /** The wall-clock time that the current command carries; 0: none. No command may depend on it. */
+  /** The wall-clock time that the current command carries; 0: none. Before version 5, no command may depend on it. */
   wall = 0;
   /** Whether a command of version 3 was applied, which shows that all members support such commands. */
   isUpgraded = false;
-  /** Whether the `upgrade` to version 5 was applied. From then on, several sessions try the suspects of a queue. */
+  /** Whether the `upgrade` to version 5 was applied. It changes the rules for suspects, delays and expired messages. */
   hasManyJudges = false;
   lastId = 0;
   /** Counts all deliveries. */
   turn = 0;
+  /** The size of all messages. */
   bytes = 0;
+  /** The size of all remembered ids. */
+  idBytes = 0;
+  /** The value of the latest `limit` command; undefined before the first. */
+  quota: number | undefined;
+  /** The number of suspects in all queues. */
+  suspects = 0;
+  /** How many expired messages the current command has met while delivering. */
+  passedOver = 0;
   /** Counts the deliveries that were lost with their session. No command may depend on it. */
   lost = 0;
   /** The shapes of flows are known for the messages after this number. No command may depend on it. */
@@ -41,14 +51,16 @@ export class State {
   readonly #subjects: Topics<Queue> = new Topics();
   /** Queues of other clusters. */
   readonly outgoing: Set<Queue> = new Set();
-  /** Queues that limit their deliveries. */
-  readonly limited: Set<Queue> = new Set();
+  /** The queues of other clusters that the current command has changed. */
+  readonly changedOutgoing: Set<Queue> = new Set();
+  readonly limited: LimitedQueues = new LimitedQueues((queue) => this.#hasDemand(queue));
   /** The highest number that was received from each queue of another cluster, by the queue's origin name. */
   readonly received: Map<string, number> = new Map();
   readonly sessions: Map<number, Session> = new Map();
+  /** The same sessions for each client, oldest first. */
+  readonly #clients: Map<string, Set<Session>> = new Map();
   readonly messages: Tree<number, Message> = tree((a, b) => a - b);
-  /** Messages with a delay, expiry or time limit, sorted by time. */
-  readonly #timers: Tree<Message> = tree(byTime);
+  readonly timers: Timers = new Timers();
   /** No lease ends before this log time. */
   nextExpiry: number = Number.POSITIVE_INFINITY;
   /** Queues that may have messages to deliver. Empty between commands. */
@@ -64,33 +76,57 @@ export class State {
 
   /** The log time at which the next lease, delay, expiry or time limit ends, or a rate allows the next delivery. */
   get nextDue(): number {
-    const timer = this.#timers.minKey();
-    let next = Math.min(this.nextExpiry, timer ? dueAt(timer) : Number.POSITIVE_INFINITY);
-    for (const queue of this.limited) if (this.hasDemand(queue)) next = Math.min(next, queue.opensAt);
-    return next;
+    return Math.min(this.nextExpiry, this.timers.next?.at ?? this.nextExpiry, this.limited.nextOpening);
+  }
+
+  /** The group's limit for `usedBytes`. */
+  get bytesMax(): number {
+    return this.quota ?? limits.bytesMax;
+  }
+
+  /** Ids count only after the first `limit` command, because earlier releases do not count them. */
+  get usedBytes(): number {
+    return this.bytes + (this.quota === undefined ? 0 : this.idBytes);
+  }
+
+  addSession(session: Session): void {
+    this.sessions.set(session.id, session);
+    this.#clients.set(session.client, (this.#clients.get(session.client) ?? new Set<Session>()).add(session));
+  }
+
+  deleteSession(session: Session): void {
+    this.sessions.delete(session.id);
+    const own = this.#clients.get(session.client)!;
+    own.delete(session);
+    if (own.size === 0) this.#clients.delete(session.client);
+  }
+
+  sessionsOf(client: string): Session[] {
+    return [...(this.#clients.get(client) ?? [])];
   }
 
   /** Whether a consumer could get a message now, if the queue had no limits. */
-  hasDemand(queue: Queue): boolean {
+  #hasDemand(queue: Queue): boolean {
     if (queue.takers.size === 0 || queue.isPaused) return false;
     return queue.places.ready.size > 0 || chooseJudges(this, queue).length > 0;
   }
 
-  /** Messages with a delay, expiry or time limit, the earliest first. Later changes do not affect the result. */
-  timed(): Iterable<Message> {
-    return this.#timers.clone().keys();
+  /** The fields of a message that can be delivered after this delay. */
+  after(delayMs: number): Pick<Message, "availableAt" | "shiftedAt" | "dueWall"> {
+    if (!(delayMs > 0)) return { availableAt: 0, shiftedAt: 0, dueWall: 0 };
+    return { ...this.until(this.time + delayMs), dueWall: this.wall && this.wall + delayMs };
   }
 
-  /** The fields of a message that can be delivered after this delay. */
-  after(delayMs: number): Pick<Message, "availableAt" | "dueWall"> {
-    if (!(delayMs > 0)) return { availableAt: 0, dueWall: 0 };
-    return { availableAt: this.time + delayMs, dueWall: this.wall && this.wall + delayMs };
+  /** The fields of a delay that ends at this log time. */
+  until(availableAt: number): Pick<Message, "availableAt" | "shiftedAt"> {
+    const isShifted = this.hasManyJudges && availableAt !== 0;
+    return { availableAt, shiftedAt: isShifted ? availableAt + this.timers.shift.offsetMs : 0 };
   }
 
   /** The next message whose delay, expiry or time limit is over, if there is one. */
   get due(): Message | undefined {
-    const timer = this.#timers.minKey();
-    return timer && dueAt(timer) <= this.time ? timer : undefined;
+    const timer = this.timers.next;
+    return timer && timer.at <= this.time ? timer.message : undefined;
   }
 
   /** Replaces a message record, and updates all indexes. `before` is undefined for a new message, `after` for a deleted one. */
@@ -106,19 +142,31 @@ export class State {
   }
 
   #leave(message: Message): void {
-    this.queues.get(message.queue)!.leave(message);
+    const queue = this.queues.get(message.queue)!;
+    queue.leave(message);
+    this.#onChange(queue);
+    if (placeOf(message) === "suspect") this.suspects--;
+    // Deliveries may have stopped at this message.
+    if (this.hasManyJudges && message.session === 0 && isExpired(message, this.time)) this.touched.add(queue);
     this.bytes -= sizeOf(message);
-    if (dueAt(message) < Number.POSITIVE_INFINITY) this.#timers.delete(message);
+    this.timers.leave(message);
   }
 
   #enter(message: Message): void {
     const queue = this.queues.get(message.queue)!;
     this.messages.set(message.id, message);
     queue.enter(message);
+    this.#onChange(queue);
     const place = placeOf(message);
+    if (place === "suspect") this.suspects++;
     if (place === "ready" || place === "suspect") this.touched.add(queue);
     this.bytes += sizeOf(message);
-    if (dueAt(message) < Number.POSITIVE_INFINITY) this.#timers.set(message, undefined);
+    this.timers.enter(message);
+  }
+
+  #onChange(queue: Queue): void {
+    this.limited.onChange(queue);
+    if (queue.settings.forwards !== undefined) this.changedOutgoing.add(queue);
   }
 
   /** Makes the next message with this key available, unless an earlier message with the key is not settled yet. */
@@ -172,22 +220,23 @@ export class State {
 
   /** The queue with this name, which is created with these settings if it does not exist. */
   queue(name: string, settings: QueueSettings): Queue {
-    return this.queues.get(name) ?? this.#enterQueue(new Queue(name, settings));
+    return this.queues.get(name) ?? this.#enterQueue(new Queue(name, settings, this));
   }
 
   #enterQueue(queue: Queue): Queue {
     const { forwards, subjects = [] } = queue.settings;
     this.queues.set(queue.name, queue);
     if (forwards !== undefined) this.outgoing.add(queue);
-    if (hasLimits(queue.settings)) this.limited.add(queue);
-    // A limit may have ended.
-    else if (this.limited.delete(queue)) this.touched.add(queue);
+    this.#onChange(queue);
     for (const subject of subjects) this.#subjects.add(subject, queue);
     return queue;
   }
 
   changeQueue(queue: Queue, settings: QueueSettings): void {
     this.#forgetSubjects(queue);
+    this.limited.delete(queue);
+    // A limit may have ended.
+    if (hasLimits(queue.settings) && !hasLimits(settings)) this.touched.add(queue);
     queue.settings = settings;
     this.#enterQueue(queue);
   }
@@ -195,6 +244,7 @@ export class State {
   removeQueue(queue: Queue): void {
     this.#forgetSubjects(queue);
     this.queues.delete(queue.name);
+    this.idBytes -= queue.ids.bytes;
     this.outgoing.delete(queue);
     this.limited.delete(queue);
   }
@@ -249,6 +299,7 @@ export const fresh: Pick<
   | "lost"
   | "putId"
   | "dueWall"
+  | "shiftedAt"
 > = {
   ...unheld,
   failures: 0,
@@ -260,6 +311,7 @@ export const fresh: Pick<
   lost: 0,
   putId: "",
   dueWall: 0,
+  shiftedAt: 0,
 };
 
 /** The settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */

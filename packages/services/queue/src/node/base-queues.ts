@@ -55,6 +55,11 @@ export interface Queues extends AsyncDisposable {
    * number of ready messages. Returns a function that removes the listener. The result of `createQueues` always has this method.
    */
   onUnserved?(listener: (ready: ReadonlyMap<string, number>) => void): () => void;
+  /**
+   * Sets the group's limit for all messages and remembered ids together, in place of 1 GiB. A full group refuses only puts. Throws
+   * `OptionError`, and the log's errors. The result of `createQueues` always has this method.
+   */
+  setLimit?(bytesMax: number, wait?: Wait): Promise<void>;
   metrics(): Readonly<Record<string, number>>;
   /**
    * Takes no more messages, waits until this node has finished those that it holds, and disposes of the queues. After

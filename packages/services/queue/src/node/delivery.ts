@@ -80,6 +80,7 @@ export type Delivered = Omit<
   | "onward"
   | "putId"
   | "isAside"
+  | "shiftedAt"
   | "agesFrom"
   | "dueWall"
   | "putAt"

@@ -1,8 +1,10 @@
 import { type Host, StoppedError } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
+import { batches } from "@coterie/state-machine";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Machine } from "../core/machine.ts";
+import type { Message } from "../core/message.ts";
 import type { Addition, Shortened } from "../core/operations.ts";
 import type { QueuesLog } from "../options.ts";
 import type { Upgrade } from "./upgrade.ts";
@@ -14,7 +16,8 @@ const retryMs = 5_000;
 /**
  * Makes delays count through downtime. Log time stands still while the group has no leader, so the next leader shortens the
  * delays by the lost time. A leader that ran during the downtime has measured that time with its monotonic clock. Only a leader
- * that has just started must trust the wall clock. No delay ends before its wall-clock time.
+ * that has just started must trust the wall clock. No delay ends before its wall-clock time. One command covers all delays that
+ * began since version 5. Earlier delays are shortened one by one, and thereby change to shifted time.
  */
 export class Downtime {
   readonly #host: Host;
@@ -27,6 +30,7 @@ export class Downtime {
   /** The downtime that is not corrected yet. */
   #lostMs = 0;
   #isCorrecting = false;
+  #hasStarted = false;
 
   constructor(host: Host, machine: Machine, log: QueuesLog, upgrade: Upgrade) {
     this.#host = host;
@@ -40,6 +44,7 @@ export class Downtime {
     const { signal } = this.#closed;
     try {
       await this.#log.barrier({ signal, timeoutMs: Number.POSITIVE_INFINITY });
+      this.#hasStarted = true;
       if (this.#isLeader) this.#correct(Number.POSITIVE_INFINITY);
     } catch {
       // The node has stopped, or has no state.
@@ -56,9 +61,16 @@ export class Downtime {
     const lagMs = this.#host.clock.now() - this.#machine.state.time;
     const lostMs = lagMs - this.#lagMs;
     if (lostMs < 0) this.#lagMs = lagMs;
-    if (lostMs < toleranceMs || this.#log.status().leader !== this.#host.id) return;
-    this.#lagMs = lagMs;
-    this.#correct(lostMs);
+    const isLate = lostMs >= toleranceMs;
+    if (!(isLate || this.#hasFixedDelays) || this.#log.status().leader !== this.#host.id) return;
+    if (isLate) this.#lagMs = lagMs;
+    this.#correct(isLate ? lostMs : 0);
+  }
+
+  /** Whether there are delays that should change to shifted time. */
+  get #hasFixedDelays(): boolean {
+    const { hasManyJudges, timers } = this.#machine.state;
+    return this.#hasStarted && hasManyJudges && timers.fixed.size > 0;
   }
 
   #correct(lostMs: number): void {
@@ -72,7 +84,7 @@ export class Downtime {
     this.#isCorrecting = true;
     // A command may be being applied.
     await Promise.resolve();
-    while (this.#lostMs > 0 && !signal.aborted) {
+    while ((this.#lostMs > 0 || (this.#hasFixedDelays && this.#isLeader)) && !signal.aborted) {
       const lostMs = this.#lostMs;
       this.#lostMs = 0;
       try {
@@ -88,30 +100,34 @@ export class Downtime {
 
   /** Returns false if the group cannot apply the command yet. */
   async #shorten(lostMs: number): Promise<boolean> {
-    let delays: Shortened[] = [];
-    for (const delay of this.#late(lostMs)) {
-      if (!this.#upgrade.isDone) await this.#upgrade.request();
-      if (!this.#upgrade.isDone) return false;
-      if (delays.push(delay) < limits.stepMax) continue;
-      await this.#propose(delays);
-      delays = [];
+    const { clock } = this.#host;
+    const { time, timers } = this.#machine.state;
+    const at = Math.floor(clock.wall());
+    if (Math.min(lostMs, timers.lateMs(time, at)) >= toleranceMs)
+      await this.#propose({ type: "skip-downtime", version: 5, lostMs: Math.floor(lostMs), at });
+    for (const batch of batches(timers.fixed.clone().keys(), limits.stepMax, () => 1)) {
+      const delays = batch.flatMap((message) => this.#shortened(message, lostMs));
+      if (delays.length > 0) {
+        if (!this.#upgrade.isDone) await this.#upgrade.request();
+        if (!this.#upgrade.isDone) return false;
+        await this.#propose({ type: "shorten-delays", version: 3, delays });
+      } else if (batch.length === limits.stepMax)
+        await new ChangeWaiter(clock).next([this.#closed.signal], clock.now() + 1);
     }
-    if (delays.length > 0) await this.#propose(delays);
     return true;
   }
 
-  /** The delays that end later in log time than by the wall clock, the earliest first. */
-  *#late(lostMs: number): Iterable<Shortened> {
-    for (const { id, session, availableAt, dueWall } of this.#machine.state.timed()) {
-      if (session !== 0 || availableAt === 0 || dueWall === 0) continue;
-      const byLogMs = availableAt - this.#machine.state.time;
-      const leftMs = Math.ceil(Math.max(dueWall - this.#host.clock.wall(), byLogMs - lostMs));
-      if (byLogMs - leftMs >= toleranceMs) yield [id, availableAt, leftMs];
-    }
+  /** Empty if the delay need not change. */
+  #shortened({ id, availableAt, dueWall }: Message, lostMs: number): Shortened[] {
+    const { time, hasManyJudges } = this.#machine.state;
+    const byLogMs = availableAt - time;
+    const byWallMs = dueWall === 0 ? byLogMs : dueWall - this.#host.clock.wall();
+    const leftMs = Math.ceil(Math.max(byWallMs, byLogMs - lostMs));
+    if (hasManyJudges) return [[id, availableAt, leftMs, dueWall]];
+    return byLogMs - leftMs >= toleranceMs ? [[id, availableAt, leftMs, dueWall]] : [];
   }
 
-  async #propose(delays: readonly Shortened[]): Promise<void> {
-    const command: Addition = { type: "shorten-delays", version: 3, delays };
+  async #propose(command: Addition): Promise<void> {
     await this.#log.propose(command as unknown as Command, { signal: this.#closed.signal });
   }
 

@@ -13,9 +13,7 @@ export async function endFormerSessions(
 ): Promise<void> {
   const { log, machine } = queues as QueuesNode;
   for (const client of clients) {
-    const former = [...machine.state.sessions.values()].find(
-      (one) => one.client === client && one.epoch < epoch,
-    );
+    const former = machine.state.sessionsOf(client).find((one) => one.epoch < epoch);
     if (former === undefined) continue;
     // A session with a higher epoch ends the earlier ones as lost.
     const opened = await log.propose({

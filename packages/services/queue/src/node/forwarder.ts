@@ -37,13 +37,13 @@ export class Forwarder {
     this.#machine = machine;
     this.#log = log;
     this.#clusters = clusters;
-    this.onChange();
+    this.onChange(machine.state.outgoing);
   }
 
-  /** Must be called whenever the state has changed. */
-  onChange(): void {
+  /** Must be called whenever the state has changed. A restored state counts all its queues as changed. */
+  onChange(changed: Iterable<Queue> = this.#machine.state.changedOutgoing): void {
     this.#applied = { time: this.#machine.state.time, at: this.#host.clock.now() };
-    for (const { name } of this.#machine.state.outgoing) {
+    for (const { name } of changed) {
       if (!this.#clusters.isKnown(clusterOf(name)!)) continue;
       const duty = this.#duties.get(name) ?? this.#dutyFor(name);
       this.#duties.set(name, duty);

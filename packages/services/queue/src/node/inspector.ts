@@ -13,6 +13,7 @@ import {
   places,
   states,
 } from "../core/inspection.ts";
+import { limits } from "../core/limits.ts";
 import { type Death, placeOf } from "../core/message.ts";
 import { unlimited } from "../core/settings.ts";
 import { NoQueueError } from "../errors.ts";
@@ -162,13 +163,31 @@ export class Inspector {
     if (key !== undefined && typeof key !== "string")
       throw new OptionError(`key must be a string, not ${String(key)}.`);
     const query = { queue, key, wanted: statesOf(state), after: cursorOf(page.after), limit: page.limit };
-    const found = await this.#read({ type: "list-messages", ...query }, read);
-    if (found === null) throw new NoQueueError(queue);
-    const { messages, next } = found;
+    const { messages, next } = await this.#page({ type: "list-messages", ...query }, read);
     return {
       messages: messages.map((message) => this.#infoOf(message)),
       next: next && [next.place, next.id, next.priority, next.key].join(":"),
     };
+  }
+
+  /** A query with a key may end before its page is full. The search then continues after a turn of the event loop. */
+  async #page(
+    query: Extract<Inspection, { readonly type: "list-messages" }>,
+    read: ReadOptions,
+  ): Promise<NonNullable<Findings["list-messages"]>> {
+    const clock = this.#clock;
+    const deadline = clock.now() + (read.timeoutMs ?? Number.POSITIVE_INFINITY);
+    const messages: Inspected[] = [];
+    for (let { after } = query; ; ) {
+      const found = await this.#read({ ...query, after, limit: query.limit - messages.length }, read);
+      if (found === null) throw new NoQueueError(query.queue);
+      messages.push(...found.messages);
+      after = found.next;
+      const bytes = messages.reduce((sum, { message }) => sum + message.body.length, 0);
+      const isFull = messages.length === query.limit || bytes >= limits.pageBytes;
+      if (after === undefined || isFull || clock.now() >= deadline) return { messages, next: after };
+      await new Promise<void>((resolve) => clock.wake(clock.now() + 1, resolve));
+    }
   }
 
   async #describe(queue: string, read: ReadOptions): Promise<Description> {

@@ -4,6 +4,7 @@ import { Admission, ChangeWaiter } from "@coterie/service-kit";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Result } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
+import { idBytes } from "../core/put-ids.ts";
 import { QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
 import { afterWait, flowPutsOf, type PutCommand, putsOf, versioned, wantsUpgrade } from "./put-commands.ts";
@@ -200,7 +201,8 @@ function bytesOf(messages: readonly Put[]): number {
 function lackOf(result: Result, { name, messages }: Call): Lack | undefined {
   if (result.refused !== "full" || (result.what !== "queue" && result.what !== "group")) return undefined;
   const { what, limit, queue = name } = result;
-  const bytes = bytesOf(messages.filter((put) => what === "group" || (put.queue ?? queue) === queue));
+  let bytes = bytesOf(messages.filter((put) => what === "group" || (put.queue ?? queue) === queue));
+  if (what === "group") for (const { id } of messages) bytes += id === undefined ? 0 : idBytes(id);
   return bytes <= limit ? { lacks: what, queue, limit, bytes } : undefined;
 }
 

@@ -4,13 +4,17 @@ import {
   chooseOptions,
   Events,
   type Host,
+  OptionError,
   StoppedError,
+  type Wait,
   Waiting,
 } from "@coterie/host";
+import { MembersBehindError } from "@coterie/log-engine";
 import { LogClock, openGroup } from "@coterie/service-kit";
-import { limits } from "../core/limits.ts";
+import type { Command } from "../core/commands.ts";
 import { Machine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
+import type { Addition } from "../core/operations.ts";
 import { type QueuesLog, type QueuesOptions, queuesTable } from "../options.ts";
 import { BaseQueues, type Queues } from "./base-queues.ts";
 import { Clusters } from "./clusters.ts";
@@ -112,6 +116,7 @@ export class QueuesNode extends BaseQueues {
     if (options.votes) void this.#downtime.start();
     machine.onChange = () => {
       this.#downtime.onChange();
+      this.#watchdog.onChange();
       room.onChange();
       inspector.onChange(machine.state.time);
       this.#logClock.onChange();
@@ -134,8 +139,21 @@ export class QueuesNode extends BaseQueues {
     return this.#watchdog.events.on("unserved", listener);
   }
 
+  async setLimit(bytesMax: number, wait: Wait = {}): Promise<void> {
+    if (!(Number.isSafeInteger(bytesMax) && bytesMax >= 1))
+      throw new OptionError(`bytesMax must be a whole number of at least 1, not ${String(bytesMax)}.`);
+    const command: Addition = { type: "limit", version: 5, bytesMax };
+    await this.log.barrier(wait);
+    const { quota, sessions } = this.machine.state;
+    if (quota === bytesMax) return;
+    // The log asks only members. Consumers without a vote apply the commands too.
+    const behind = [...sessions.values()].filter(({ supports = 0 }) => supports < command.version);
+    if (behind.length > 0) throw new MembersBehindError(command.version, behind.map(({ client }) => client));
+    await this.log.propose(command as unknown as Command, wait);
+  }
+
   #numbers(): Record<string, number> {
-    const { queues, messages, bytes, sessions, lost } = this.machine.state;
+    const { queues, messages, bytes, idBytes, usedBytes, bytesMax, sessions, lost } = this.machine.state;
     const sums = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0, held: 0 };
     for (const { totals, places } of queues.values()) {
       for (const name of Object.keys(totals) as (keyof typeof totals)[]) sums[name] += totals[name];
@@ -146,8 +164,10 @@ export class QueuesNode extends BaseQueues {
       queues: queues.size,
       messages: messages.size,
       bytes,
-      bytesMax: limits.bytesMax,
-      fullestRatio: fullestRatio(queues),
+      idBytes,
+      usedBytes,
+      bytesMax,
+      fullestRatio: fullestRatio(this.machine.state),
       sessions: sessions.size,
       heldHere: here,
       lost,

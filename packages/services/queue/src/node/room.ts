@@ -1,6 +1,6 @@
 import { type Clock, type Wait, Waiting } from "@coterie/host";
-import { limits } from "../core/limits.ts";
 import type { Machine } from "../core/machine.ts";
+import type { State } from "../core/state.ts";
 import { QueueFullError } from "../errors.ts";
 
 /** The room that a put needs. */
@@ -13,14 +13,14 @@ export interface Lack {
 }
 
 /** A dead-letter queue inherits `bytesMax`. A small queue must not stop because of a few dead letters. */
-const deadLettersBytesMin = limits.bytesMax / 4;
+const deadLettersShare = 1 / 4;
 
 /** The size of the fullest queue, as a fraction of the size at which puts begin to wait. */
-export function fullestRatio(queues: Machine["state"]["queues"]): number {
+export function fullestRatio({ queues, bytesMax }: State): number {
   const deadLetters = new Set(Array.from(queues.values(), ({ settings }) => settings.deadLetters));
   let ratio = 0;
   for (const { name, bytes, settings } of queues.values()) {
-    const limit = Math.max(settings.bytesMax, deadLetters.has(name) ? deadLettersBytesMin : 1);
+    const limit = Math.max(settings.bytesMax, deadLetters.has(name) ? bytesMax * deadLettersShare : 1);
     ratio = Math.max(ratio, bytes / limit);
   }
   return ratio;
@@ -59,14 +59,14 @@ export class Room {
   }
 
   #deadLettersOf(queue: string): { readonly bytes: number; readonly limit: number } {
-    const { queues } = this.#machine.state;
+    const { queues, bytesMax } = this.#machine.state;
     const dead = queues.get(queues.get(queue)?.settings.deadLetters ?? "");
-    return { bytes: dead?.bytes ?? 0, limit: Math.max(deadLettersBytesMin, dead?.settings.bytesMax ?? 0) };
+    return { bytes: dead?.bytes ?? 0, limit: Math.max(Math.ceil(bytesMax * deadLettersShare), dead?.settings.bytesMax ?? 0) };
   }
 
   #freeBytes({ lacks, queue: name }: Lack): number {
     const { state } = this.#machine;
-    if (lacks === "group") return limits.bytesMax - state.bytes;
+    if (lacks === "group") return state.bytesMax - state.usedBytes;
     if (lacks === "dead-letters") {
       const { bytes, limit } = this.#deadLettersOf(name);
       return limit - bytes;

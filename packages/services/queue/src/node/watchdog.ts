@@ -1,5 +1,6 @@
 import { type Cancel, Events, type Host } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
+import { limits } from "../core/limits.ts";
 import type { Machine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition } from "../core/operations.ts";
@@ -40,6 +41,8 @@ export class Watchdog {
   readonly #retriesAt: Map<string, number> = new Map();
   #cancel: Cancel;
   #isClosed = false;
+  /** When `onChange` may look for a reason to upgrade again. */
+  #looksAt = 0;
 
   constructor(host: Host, machine: Machine, log: QueuesLog, inbox: Inbox, inspector: Inspector) {
     this.#host = host;
@@ -91,9 +94,24 @@ export class Watchdog {
     this.#findUnserved(queues.filter((queue) => isIdle(queue, time)));
     if (queues.some(({ ids, settings }) => ids.areOutdated(time, settings.rememberMs)))
       void this.#propose({ type: "forget-ids", version: 4 });
-    // The upgrade rules out a rollback, so it waits until the group has a use for it.
-    const { lost, hasManyJudges } = this.#machine.state;
-    if (lost > 0 && !hasManyJudges) void this.#propose({ type: "upgrade", version: 5 });
+    this.#upgrade();
+  }
+
+  /** Must be called whenever the state has changed. Delays that begin before the upgrade must be rewritten, so it should come early. */
+  onChange(): void {
+    const { hasManyJudges, timers } = this.#machine.state;
+    const { id, clock } = this.#host;
+    if (hasManyJudges || timers.size < limits.stepMax || clock.now() < this.#looksAt) return;
+    this.#looksAt = clock.now() + checkMs;
+    // A command is being applied.
+    if (this.#log.status().leader === id) queueMicrotask(() => this.#upgrade());
+  }
+
+  /** The upgrade rules out a rollback, so it waits until the group has a use for it. */
+  #upgrade(): void {
+    const { lost, hasManyJudges, timers } = this.#machine.state;
+    if (!hasManyJudges && (lost > 0 || timers.size >= limits.stepMax))
+      void this.#propose({ type: "upgrade", version: 5 });
   }
 
   /** Consumers that poll are not always registered, so a queue counts only if no delivery has ended between two checks. */

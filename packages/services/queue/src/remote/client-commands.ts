@@ -19,7 +19,7 @@ type SetAside = Extract<Addition, { readonly type: "set-aside" }>;
 const clientEpoch = 0;
 /** No session has this number. */
 const noSession = 0;
-/** Opening a session searches all sessions, so it counts as this many calls. */
+/** A group has room for few sessions, so opening one counts as this many calls. */
 const sessionCost = 500;
 /** This many messages in a command cost as much as a call. */
 const messagesPerCall = 4;

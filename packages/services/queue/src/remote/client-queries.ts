@@ -3,6 +3,7 @@ import type { ReadOptions } from "@coterie/log-engine";
 import { type Caller, denied, fieldsByType } from "@coterie/service-kit/gateway";
 import type { Answer, Found, Query } from "../core/commands.ts";
 import { type Inspected, type Inspection, listQueues } from "../core/inspection.ts";
+import { limits } from "../core/limits.ts";
 import type { Message } from "../core/message.ts";
 import type { QueuesNode } from "../node/queues.ts";
 import type { Permissions } from "./permissions.ts";
@@ -42,7 +43,7 @@ export class ClientQueries {
     const queue = this.#node.catalog.nameHere(query.queue);
     this.#permissions.demand(caller, queue, "read");
     if (query.type === "list-messages" && (query.wanted ? query.key !== undefined : query.key === ""))
-      caller.charge((queues.get(queue)?.numbers.size ?? 0) / scansPerCall);
+      caller.charge(Math.min(queues.get(queue)?.numbers.size ?? 0, limits.skippedMax) / scansPerCall);
     return { query: { ...query, queue }, caller };
   }
 

@@ -12,8 +12,6 @@ export const clientQuotas: { idBytesMax: number; subjectWordsMax: number } = {
   subjectWordsMax: 250_000,
 };
 
-/** Adding up the ids visits all queues, so the sum is used for this long. */
-const recountMs = 100;
 /** Subjects count from the moment when a gateway accepts them, and for this long even if they are not in the state. */
 const reservedMs = 10_000;
 
@@ -21,8 +19,6 @@ const reservedMs = 10_000;
 export class ClientQuotas {
   readonly #machine: Machine;
   readonly #clock: Clock;
-  #idBytes = 0;
-  #countedAt: number = Number.NEGATIVE_INFINITY;
   readonly #words: WeakMap<readonly string[], number> = new WeakMap();
   /** By the names of the queues. */
   readonly #reserved: Map<string, { readonly words: number; readonly until: number }> = new Map();
@@ -35,18 +31,11 @@ export class ClientQuotas {
   /** A put without an id, or with a known one, is always allowed. */
   demandIds(command: PutCommand): void {
     const { idBytesMax } = clientQuotas;
-    if (this.#countIds() < idBytesMax || !this.#hasNewId(command)) return;
+    const { quota, idBytes } = this.#machine.state;
+    // The group's own limit covers the ids, once it is set.
+    if (quota !== undefined || idBytes < idBytesMax || !this.#hasNewId(command)) return;
     const message = `The queues remember ${idBytesMax} bytes of ids, which is the limit. Retry later, put messages without an id, or lower rememberMs.`;
     throw Object.assign(new GroupLimitError("bytes of ids", idBytesMax), { message });
-  }
-
-  #countIds(): number {
-    const now = this.#clock.now();
-    if (now - this.#countedAt < recountMs) return this.#idBytes;
-    this.#countedAt = now;
-    this.#idBytes = 0;
-    for (const { ids } of this.#machine.state.queues.values()) this.#idBytes += ids.bytes;
-    return this.#idBytes;
   }
 
   #hasNewId(command: PutCommand): boolean {

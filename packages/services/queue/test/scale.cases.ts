@@ -1,0 +1,57 @@
+// The group's limit, and work that must not grow with the backlog.
+import test from "ava";
+import { limits } from "../src/core/limits.ts";
+import { laggingNodes } from "./lagging-nodes.ts";
+import { Scene } from "./scene.ts";
+
+test("a full group refuses puts, still delivers and deletes, and counts remembered ids", async (t) => {
+  const { a, queue, until } = await laggingNodes();
+  await t.throwsAsync(a.setLimit(0.5), { name: "OptionError" });
+  const ids = await until(queue.putAll(["x", "y", "z"]));
+  await until(a.setLimit(400));
+  const put = (id) => until(queue.put("new", { id, whenFull: "refuse" }));
+  await t.throwsAsync(put(), { code: "QUEUE_FULL", message: /group is full: its limit is 400 bytes/ });
+  await until((await until(queue.get())).acknowledge());
+  await until(queue.delete(ids));
+  await until(queue.delete([await put("a")]));
+  t.like(a.metrics(), { bytes: 0, idBytes: 65, usedBytes: 65, bytesMax: 400 });
+  await t.throwsAsync(put("b"), { code: "QUEUE_FULL" });
+  const waiting = queue.put("new", { id: "b" });
+  await until(a.setLimit(500));
+  t.is(await until(waiting), 5);
+});
+
+test("a list with a key that few messages lack takes several short queries", async (t) => {
+  const { a, queue, until } = await laggingNodes();
+  await until(queue.putAll(Array(limits.skippedMax + 5).fill(0), { key: "k" }));
+  await until(queue.put("plain"));
+  const query = { type: "list-messages", queue: queue.name, key: "", limit: 1 };
+  t.like(a.machine.query(query), { messages: { length: 0 }, next: { id: limits.skippedMax } });
+  const bodies = async (options) => (await until(queue.list(options))).messages.map(({ body }) => body);
+  t.deepEqual(await bodies({ key: "" }), ["plain"]);
+  t.deepEqual(await bodies({ key: "k", state: "ready" }), [0]);
+});
+
+test("one command deletes a limited number of expired messages, and the next ones deliver what is behind them", (t) => {
+  const scene = new Scene({ bytesMax: 1e9 });
+  scene.do({ type: "upgrade", version: 5 });
+  const session = scene.session("x");
+  for (let i = 0; i < 2.5 * limits.stepMax; i++) scene.put("old", { ttlMs: 5 });
+  scene.put("live");
+  scene.time += 10;
+  scene.consume(session, 1);
+  t.deepEqual(scene.taken(), []);
+  scene.pass(1);
+  t.deepEqual(scene.taken(), [`live>${session}`]);
+});
+
+test("a command does not visit other limited queues", (t) => {
+  const scene = new Scene();
+  scene.open("slow", { rateMax: 1 });
+  scene.consume(scene.session("x"), 5, "slow");
+  for (const text of ["a", "b"]) scene.put(text, {}, "slow");
+  t.is(scene.machine.state.nextDue, 1_000);
+  Object.defineProperty(scene.machine.state.queues.get("slow"), "takers", { get: () => t.fail() });
+  scene.put("c");
+  t.is(scene.machine.state.nextDue, 1_000);
+});
