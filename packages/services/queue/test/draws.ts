@@ -151,7 +151,12 @@ export function drawCommand(state, { index, time }, run) {
       ...(i > 0 ? { parent: between(0, i - 1) } : id && { id }),
     }));
   const some = () => pick(messages) ?? { id: 1, queue, availableAt: 1 };
-  const shortened = ({ id, availableAt, dueWall }) => [id, (isLikely(0.9) && availableAt) || 1, delayMs(), dueWall];
+  const shortened = ({ id, availableAt, dueWall }) => [
+    id,
+    (isLikely(0.9) && availableAt) || 1,
+    delayMs(),
+    dueWall,
+  ];
   const addition = (draw) => () => (isNew ? { version: 3, ...draw() } : undefined);
   const operation = (type, more) => () => {
     const ids = several(
@@ -215,8 +220,21 @@ export function drawCommand(state, { index, time }, run) {
     }),
     "shorten-delays": addition(() => ({ type: "shorten-delays", delays: several(some, 4).map(shortened) })),
     "forget-ids": addition(() => ({ type: "forget-ids", version: 4 })),
-    "skip-downtime": [2, () => (state.hasManyJudges && at ? { type: "skip-downtime", version: 5, lostMs: pick([3, never]), ...at } : undefined)],
-    limit: [0.5, addition(() => ({ type: "limit", version: 5, bytesMax: between(3, 20) * run.settings.limits.messageBytes + between(0, 100) }))],
+    "skip-downtime": [
+      2,
+      () =>
+        state.hasManyJudges && at
+          ? { type: "skip-downtime", version: 5, lostMs: pick([3, never]), ...at }
+          : undefined,
+    ],
+    limit: [
+      0.5,
+      addition(() => ({
+        type: "limit",
+        version: 5,
+        bytesMax: between(3, 20) * run.settings.limits.messageBytes + between(0, 100),
+      })),
+    ],
     upgrade: [0.2, addition(() => ({ type: "upgrade" }))],
   });
 }

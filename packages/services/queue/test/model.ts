@@ -475,7 +475,10 @@ export class QueuesModel {
   /** When a message changes by itself. It does not expire while a consumer holds it. */
   dueAt(message) {
     if (message.holder) return message.holder.until;
-    return Math.min(this.isDelayed(message) ? (message.looksAt ?? message.availableAt) : never, message.expiresAt);
+    return Math.min(
+      this.isDelayed(message) ? (message.looksAt ?? message.availableAt) : never,
+      message.expiresAt,
+    );
   }
 
   endTimers() {
@@ -1067,7 +1070,10 @@ export class QueuesModel {
       ...{ failures, putAt, reason, error, lost },
       expiresAt: own.expiresAt < never ? own.expiresAt : 0,
       onward: this.isOutgoing(queue) ? { priority, key, availableAt, hops } : null,
-      ...(this.isDelayed(own) && { availableAt: own.holder ? availableAt : this.endOf(own), dueWall: own.dueWall }),
+      ...(this.isDelayed(own) && {
+        availableAt: own.holder ? availableAt : this.endOf(own),
+        dueWall: own.dueWall,
+      }),
     };
     deepStrictEqual(
       [

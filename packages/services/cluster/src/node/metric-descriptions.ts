@@ -41,7 +41,10 @@ export const gauges: Readonly<Record<string, string>> = {
   queue_queues: "Number of queues, including dead-letter queues.",
   queue_messages: "Number of stored messages in any state, including dead letters.",
   queue_bytes: "Total size of the stored messages, in bytes.",
-  queue_bytes_max: "The limit for queue_bytes.",
+  queue_id_bytes: "Total size of the remembered ids of puts, in bytes.",
+  queue_used_bytes:
+    "The size that counts towards queue_bytes_max: messages, and remembered ids once a limit is set.",
+  queue_bytes_max: "The limit for queue_used_bytes. Puts that would exceed it wait or fail.",
   queue_fullest_ratio:
     "Size of the fullest queue as a fraction of that queue's size limit. When the value reaches 1, put calls on that queue wait or fail.",
   tasks_unserved: "Tasks that are ready, but that no worker takes.",

@@ -168,7 +168,9 @@ function pageOf(
   let last: Message | undefined;
   for (const message of all) {
     const isMatch = matches(message);
-    const isFull = isMatch ? messages.length === limit || bytes >= limits.pageBytes : ++skipped > limits.skippedMax;
+    const isFull = isMatch
+      ? messages.length === limit || bytes >= limits.pageBytes
+      : ++skipped > limits.skippedMax;
     if (isFull) {
       const { id, priority, key } = last!;
       return { messages, next: { place: placeOf(last!), id, priority, key } };

@@ -18,7 +18,8 @@ export function openSession(
   id: number,
   { client, epoch, leaseMs }: CommandOf<"open">,
 ): Session | undefined {
-  for (const session of state.sessionsOf(client)) if (session.epoch < epoch) closeSession(state, session, true);
+  for (const session of state.sessionsOf(client))
+    if (session.epoch < epoch) closeSession(state, session, true);
   if (state.sessions.size >= limits.sessionsMax) return undefined;
   const held = new Set<number>();
   const session = { id, client, epoch, leaseMs, expiresAt: 0, consumers: new Map(), held, judges: null };

@@ -101,7 +101,11 @@ const fields = Object.keys(usual) as (keyof typeof usual)[];
 /** Writes the state at the time of the call, even if the state changes while the snapshot is being written. */
 export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const { time, lastId, turn, nextExpiry, isUpgraded, hasManyJudges, lost, shapesAfter, quota } = state;
-  const upgrades = { ...(isUpgraded && { isUpgraded }), ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }), ...(quota !== undefined && { quota }) };
+  const upgrades = {
+    ...(isUpgraded && { isUpgraded }),
+    ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
+    ...(quota !== undefined && { quota }),
+  };
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];

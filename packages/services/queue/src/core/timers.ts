@@ -63,7 +63,11 @@ export class Timers {
     const offer = (at: number, message: Message): void => {
       if (!next || at < next.at || (at === next.at && message.id < next.message.id)) next = { at, message };
     };
-    const [deadline, fixed, shifted] = [this.#deadlines.minKey(), this.fixed.minKey(), this.#shifted.minKey()];
+    const [deadline, fixed, shifted] = [
+      this.#deadlines.minKey(),
+      this.fixed.minKey(),
+      this.#shifted.minKey(),
+    ];
     if (deadline) offer(deadlineOf(deadline), deadline);
     if (fixed) offer(fixed.availableAt, fixed);
     if (shifted) offer(shifted.shiftedAt - this.shift.offsetMs, shifted);

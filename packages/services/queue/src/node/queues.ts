@@ -148,7 +148,11 @@ export class QueuesNode extends BaseQueues {
     if (quota === bytesMax) return;
     // The log asks only members. Consumers without a vote apply the commands too.
     const behind = [...sessions.values()].filter(({ supports = 0 }) => supports < command.version);
-    if (behind.length > 0) throw new MembersBehindError(command.version, behind.map(({ client }) => client));
+    if (behind.length > 0)
+      throw new MembersBehindError(
+        command.version,
+        behind.map(({ client }) => client),
+      );
     await this.log.propose(command as unknown as Command, wait);
   }
 

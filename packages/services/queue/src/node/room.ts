@@ -61,7 +61,10 @@ export class Room {
   #deadLettersOf(queue: string): { readonly bytes: number; readonly limit: number } {
     const { queues, bytesMax } = this.#machine.state;
     const dead = queues.get(queues.get(queue)?.settings.deadLetters ?? "");
-    return { bytes: dead?.bytes ?? 0, limit: Math.max(Math.ceil(bytesMax * deadLettersShare), dead?.settings.bytesMax ?? 0) };
+    return {
+      bytes: dead?.bytes ?? 0,
+      limit: Math.max(Math.ceil(bytesMax * deadLettersShare), dead?.settings.bytesMax ?? 0),
+    };
   }
 
   #freeBytes({ lacks, queue: name }: Lack): number {
