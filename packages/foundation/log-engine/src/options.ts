@@ -15,7 +15,10 @@ export interface LogOptions<Command, Result, Query, Answer> {
   readonly pendingMax?: number;
   /** Maximum total size of the uncommitted commands on this node. Default: 64 MiB. */
   readonly pendingBytesMax?: number;
-  /** A snapshot is taken after this many entries. Default: 100,000. */
+  /**
+   * A snapshot is taken after this many entries. Default: 100,000, or one entry for each 256 bytes of the last snapshot of a
+   * state in memory, if that is more.
+   */
   readonly snapshotEntries?: number;
   /**
    * A snapshot is also taken after this many bytes of entries, but not until the log has grown by the size of the last

@@ -109,3 +109,24 @@ test("a feed that exceeds its commands or bytes drops the older half, and knows 
     }
   }
 });
+
+test("a state on disk is copied only while all its commands are stored, and not once it is given up", async (t) => {
+  for (const [end, expected] of [
+    [(machine) => machine.store(new Map()), { index: 1, chunks: ["stored"] }],
+    [(machine) => machine.suspend(), undefined],
+    [(machine) => machine.restore([], new Map()), undefined],
+    [(machine) => machine.close(), undefined],
+  ]) {
+    let state = "empty";
+    const feed = new Feed({
+      ...{ isOnDisk: true, snapshot: () => [state], restore() {}, close() {} },
+      apply: () => (state = "applied"),
+      store: async () => (state = await "stored"),
+    });
+    feed.open({ status: () => ({ appliedIndex: 1 }) });
+    feed.machine.apply(null, { index: 1, time: 0 });
+    const copy = feed.storedCopy();
+    await end(feed.machine);
+    t.deepEqual(await copy, expected);
+  }
+});

@@ -31,7 +31,11 @@ async function opening({ at, term = 1, base = 0, marked, snapshot, voters = "ab"
     clear: async () => done.push("cleared"),
     restore: async () => (restoring ? Promise.reject(restoring) : done.push("restored")),
   };
-  const host = { id: "a", health: { damaged() {}, repaired: () => done.push("reported") } };
+  const host = {
+    id: "a",
+    clock: new HandClock(),
+    health: { damaged() {}, repaired: () => done.push("reported") },
+  };
   const configurations = later ? [entryOf(1, membersOf("a")), entryOf(2, later)] : [];
   try {
     const { applied, unusable } = await openOnDisk(host, { errors, trustsMembers }, "g", replica, {
@@ -217,4 +221,15 @@ test("only the lowest voter of a new group campaigns early, until there is a ter
     await clock.pass(4_000);
     t.deepEqual([campaigns, clock.wakes.size], [expected, 0]);
   }
+});
+
+test("a member that restarts knows the size of its snapshot, and writes the next one in proportion", async (t) => {
+  const group = await Group.of("a", { snapshotBytes: 1_000 });
+  const indexAfter = async (bytes) => {
+    await group.write(["x".repeat(bytes)]);
+    return group.a.node.status().snapshotIndex;
+  };
+  t.is(await indexAfter(10_000), 1);
+  await group.restart(group.a);
+  t.deepEqual([await indexAfter(9_000), await indexAfter(1_000)], [1, 3]);
 });

@@ -1,6 +1,6 @@
 import type { Clock } from "@coterie/host";
 import test from "ava";
-import { withPauses } from "../src/node/pauses.ts";
+import { inPieces, inTurns, withPauses } from "../src/node/pauses.ts";
 
 test("long tasks leave a third of the time to others, however many there are", async (t) => {
   let now = 0;
@@ -38,4 +38,17 @@ test("long tasks leave a third of the time to others, however many there are", a
   t.is(worked, 120);
   // Tasks may begin at once, and none has to wait at the end.
   t.true(now >= 1.5 * (worked - 12));
+});
+
+test("a large chunk is used in pieces, and the event loop runs after each few milliseconds of work", async (t) => {
+  let [now, turns] = [0, [0]];
+  const clock = { now: () => now, wake: (_, fn) => setImmediate(() => turns.push(0) && fn()) };
+  const [chunk, pieces] = [Uint8Array.from({ length: 200_000 }, (_, i) => i % 251), []];
+  for await (const piece of inTurns(clock, inPieces([chunk]))) {
+    pieces.push(piece);
+    now += 2;
+    turns[turns.length - 1] += 2;
+  }
+  t.deepEqual(turns, [4, 4, 4, 2]);
+  t.true(Buffer.concat(pieces).equals(chunk));
 });

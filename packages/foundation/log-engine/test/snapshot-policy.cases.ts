@@ -4,7 +4,7 @@ import * as errors from "../src/errors.ts";
 import { SnapshotPolicy } from "../src/snapshots/policy.ts";
 
 /** A member whose entries have 10 bytes, and whose disk takes 10 ms for each operation. */
-function member({ isOnDisk = false, takenBytes = 0, ...limits }) {
+function member({ isOnDisk = false, bytes = 0, options = { snapshotEntries: 100 }, ...limits }) {
   const [clock, did] = [new HandClock(), []];
   const slowly = async (what) => {
     await clock.sleep(10);
@@ -16,7 +16,7 @@ function member({ isOnDisk = false, takenBytes = 0, ...limits }) {
     reachBack: (index, bytes) => index - bytes / 10,
   };
   const applier = { position: { index: 0 }, whenStored: (take) => take() };
-  const store = { latest: null };
+  const store = { latest: null, bytes };
   const journal = { marked: null };
   journal.mark = (meta) => slowly(`mark ${meta.index}`).then(() => Object.assign(journal, { marked: meta }));
   const replica = { isOnDisk, level: 3, snapshot: () => [], trySync: () => slowly("sync").then(() => true) };
@@ -27,7 +27,13 @@ function member({ isOnDisk = false, takenBytes = 0, ...limits }) {
   };
   const policy = new SnapshotPolicy(
     {
-      ...{ host: { reach() {} }, protocol: { errors }, replica, durable: { snapshots: store, journal } },
+      ...{
+        host: { reach() {} },
+        protocol: { errors },
+        replica,
+        options,
+        durable: { snapshots: store, journal },
+      },
       limits: { snapshotEntries: 100, snapshotBytes: 1e6, trailingEntries: 2, trailingBytes: 1e6, ...limits },
     },
     {
@@ -36,7 +42,7 @@ function member({ isOnDisk = false, takenBytes = 0, ...limits }) {
         membersAt: (index) => ({ configuration: `members at ${index}`, index: 1 }),
         compact: (index) => did.push(`compact ${index}`),
       },
-      snapshots: { take, takenBytes, abandonStale() {}, dropCopies: (index) => did.push(`drop ${index}`) },
+      snapshots: { take, abandonStale() {}, dropCopies: (index) => did.push(`drop ${index}`) },
       ...{ applier, taken() {}, failed: (error) => did.push(error.message) },
     },
   );
@@ -54,8 +60,12 @@ test("a snapshot or sync is due at exactly its limits, counted from the last one
   for (const [settings, every, trail] of [
     [{}, 100, 2],
     [{ snapshotBytes: 200, trailingBytes: 10 }, 20, 1],
-    [{ snapshotBytes: 200, takenBytes: 300 }, 30, 2],
-    [{ snapshotBytes: 200, takenBytes: 300, isOnDisk: true }, 20, 2],
+    [{ options: {}, bytes: 256 * 99 }, 100, 2],
+    [{ options: {}, bytes: 256 * 150 }, 150, 2],
+    [{ options: {}, bytes: 256 * 150, isOnDisk: true }, 100, 2],
+    [{ bytes: 256 * 150 }, 100, 2],
+    [{ snapshotBytes: 200, bytes: 300 }, 30, 2],
+    [{ snapshotBytes: 200, bytes: 300, isOnDisk: true }, 20, 2],
   ]) {
     const { policy, apply } = member(settings);
     for (const index of [every, 2 * every]) {

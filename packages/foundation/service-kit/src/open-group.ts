@@ -1,4 +1,4 @@
-import type { Host, NodeId } from "@coterie/host";
+import { type Host, type NodeId, OptionError } from "@coterie/host";
 import {
   type ClientHandler,
   type FollowedLog,
@@ -21,7 +21,7 @@ export type OpenLog<Command, Result, Query, Answer> = (
   options: GroupOptions<Command, Result, Query, Answer>,
 ) => Promise<ReplicatedLog<Command, Result, Query, Answer>>;
 
-/** Options of `openGroup`. The state must be in memory, because followers copy it. */
+/** Options of `openGroup` with a state machine in memory, which suits members and nodes without a vote. */
 export interface OpenGroupOptions<Command, Result, Query, Answer>
   extends GroupOptions<Command, Result, Query, Answer> {
   readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
@@ -38,15 +38,19 @@ export interface OpenedGroup<Command, Result, Query, Answer> {
 /**
  * Opens this node's part of a group: a member if it votes, otherwise a follower without a vote. Such followers copy the state,
  * and send their commands to members, which add them to the log. With `clientRequests`, a member also serves clients that must
- * not have all of the state (`LogClient`).
+ * not have all of the state (`LogClient`). Only a member can keep its state on disk; otherwise this function throws `OptionError`.
  */
 export async function openGroup<Command, Result, Query, Answer>(
   host: Host,
   openLog: OpenLog<Command, Result, Query, Answer>,
-  { votes, ...options }: OpenGroupOptions<Command, Result, Query, Answer>,
+  { votes, ...options }: GroupOptions<Command, Result, Query, Answer> & { readonly votes: boolean },
   clientRequests?: (log: ReplicatedLog<Command, Result, Query, Answer>) => ClientHandler,
 ): Promise<OpenedGroup<Command, Result, Query, Answer>> {
   if (votes) return openFollowed(host, openLog, options, clientRequests);
   const { group, voters: members, stateMachine, timeoutMs = 10_000 } = options;
+  if (stateMachine.isOnDisk)
+    throw new OptionError(
+      `This node has no vote in group ${group}, so it cannot keep the state on disk. Pass a state machine in memory.`,
+    );
   return { log: followLog(host, { group, members, stateMachine, timeoutMs }) };
 }

@@ -63,6 +63,8 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   /** As in a `StateMachine`. */
   readonly version?: number;
   /** As for a state machine in memory. */
+  readonly unreportedVersion?: number;
+  /** As for a state machine in memory. */
   readonly readsVersion?: number;
   versionOf?(command: Command): number;
   digest?(): string | number;

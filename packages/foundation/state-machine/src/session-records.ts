@@ -52,7 +52,7 @@ export class SessionChanges {
   }
 
   /** Returns the changes and clears them. */
-  take(sessions: ReadonlyMap<number, Session>): Map<string, Uint8Array | null> {
+  take(sessions: Pick<ReadonlyMap<number, Session>, "get">): Map<string, Uint8Array | null> {
     const changes = new Map(this.#records);
     for (const [id, index] of this.#touched)
       changes.set(sessionKey(id), encodeSession(index, sessions.get(id)!));
@@ -70,7 +70,7 @@ export class SessionChanges {
  * The whole table as records. Here `order` is the position in the table, not the index of an entry. Each session and each
  * result comes from a separate log entry, so these numbers are lower than the index of any later entry.
  */
-export function recordsOf(sessions: ReadonlyMap<number, Session>): Map<string, Uint8Array> {
+export function recordsOf(sessions: Iterable<readonly [number, Session]>): Map<string, Uint8Array> {
   const records = new Map<string, Uint8Array>();
   let order = 0;
   for (const [id, session] of sessions) {

@@ -3,6 +3,7 @@ import type { ReplicaRecords } from "./on-disk.ts";
 import { recordsOf, SessionChanges, sessionsFrom } from "./session-records.ts";
 import { type Session, table } from "./session-table.ts";
 import type { LogPosition } from "./state-machine.ts";
+import { UseOrder } from "./use-order.ts";
 
 export interface SessionOptions {
   /** A session that is idle for this much log time ends. Default: one hour. */
@@ -31,8 +32,7 @@ export class Sessions {
   readonly #timeoutMs: number;
   readonly #sessionsMax: number;
   readonly answersMax: number;
-  /** In the order of their last use: the first session was idle longest. */
-  #sessions: Map<number, Session> = new Map();
+  #sessions: UseOrder<Session> = new UseOrder();
   #bytes = 0;
 
   /** The changes since the last call to `takeChanges`; null if changes are not collected. */
@@ -70,9 +70,9 @@ export class Sessions {
 
   open({ index, time }: LogPosition): void {
     this.expire(time);
-    this.#sessions.set(index, { lastActive: time, forgotten: 0, answers: new Map() });
+    this.#sessions.add(index, { lastActive: time, forgotten: 0, answers: new Map() });
     this.#changes?.touched(index, index);
-    if (this.#sessions.size > this.#sessionsMax) this.close(this.#sessions.keys().next().value!);
+    if (this.#sessions.size > this.#sessionsMax) this.close(this.#sessions.oldest!.id);
   }
 
   close(id: number): void {
@@ -85,9 +85,10 @@ export class Sessions {
 
   /** Ends the sessions that were idle for too long. O(ended sessions). */
   expire(time: number): void {
-    for (const [id, { lastActive }] of this.#sessions) {
+    for (let oldest = this.#sessions.oldest; oldest; oldest = this.#sessions.oldest) {
+      const { lastActive } = oldest.value;
       if (time - lastActive <= this.#timeoutMs) return;
-      this.close(id);
+      this.close(oldest.id);
     }
   }
 
@@ -113,8 +114,7 @@ export class Sessions {
 
   #touch(id: number, session: Session, { index, time }: LogPosition): void {
     session.lastActive = time;
-    this.#sessions.delete(id);
-    this.#sessions.set(id, session);
+    this.#sessions.use(id);
     this.#changes?.touched(id, index);
   }
 
@@ -137,13 +137,13 @@ export class Sessions {
 
   /** Replaces the table with an encoded table. Throws if the bytes are invalid. */
   load(bytes: Uint8Array): void {
-    this.#replace(new Map(table.decode(bytes)));
+    this.#replace(table.decode(bytes));
   }
 
-  #replace(sessions: Map<number, Session>): void {
-    this.#sessions = sessions;
+  #replace(sessions: Iterable<readonly [number, Session]>): void {
+    this.#sessions = new UseOrder(sessions);
     this.#bytes = 0;
-    for (const session of sessions.values()) this.#bytes += bytesOf(session);
+    for (const [, session] of this.#sessions) this.#bytes += bytesOf(session);
     this.#changes?.clear();
   }
 

@@ -36,7 +36,7 @@ export const planted = [
     name: "activity-keeps-no-turn",
     what: "ends the session that was opened first, not the one idle longest",
     file: "src/sessions.ts",
-    find: "    this.#sessions.delete(id);\n    this.#sessions.set(id, session);\n",
+    find: "    this.#sessions.use(id);\n",
     replace: "",
     test: "test/quick.test.ts",
   },

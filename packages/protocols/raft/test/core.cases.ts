@@ -470,15 +470,16 @@ test("proposals whose callers gave up while there was no leader are dropped, and
 });
 
 test("entries that a responsive follower lacks are not compacted, up to a limit", (t) => {
-  for (const { catchUpBytesMax, base } of [
+  for (const { catchUpBytesMax, scalesCatchUp = false, base } of [
     { catchUpBytesMax: 1_000_000, base: 1 },
     { catchUpBytesMax: 500, base: 31 },
+    { catchUpBytesMax: 500, scalesCatchUp: true, base: 21 },
   ]) {
-    const cores = new Cores(["a", "b", "c"], { catchUpBytesMax });
+    const cores = new Cores(["a", "b", "c"], { catchUpBytesMax, scalesCatchUp });
     const leader = cores.elect("a");
     for (let i = 0; i < 40; i++) cores.propose("a", "xx");
     cores.settle((e) => e.from !== "c" && e.to !== "c");
-    leader.core.compact(41);
+    leader.core.compact(41, 1_000);
     t.is(leader.is.log.base.index, base);
     cores.now += 10_000;
     leader.core.advance(cores.now);

@@ -27,8 +27,11 @@ export interface OrderingCore<Message, Own extends { readonly type: string } = n
   applied(index: number): void;
   /** Called with the entries that `fetch` requested. */
   fetched(effect: FetchEffect, entries: Entry[], now: number): void;
-  /** Called when a durable snapshot covers the log up to `index`. The core drops those entries that no member needs. */
-  compact(index: number): void;
+  /**
+   * Called when a durable snapshot covers the log up to `index`. The core drops those entries that no member needs. `stateBytes`
+   * is the size of the snapshot that a member would need instead, if it is known.
+   */
+  compact(index: number, stateBytes?: number): void;
   /** Like `compact`, but also drops entries that slow members need. Without this method, a damaged journal stops the host. */
   compactFully?(index: number): void;
   /** Called when a snapshot from `from` is durable here. Its content is committed, even if the sender is no longer a member. */

@@ -1,4 +1,10 @@
-import { firstWhere, type LogPosition, type StateMachine } from "@coterie/state-machine";
+import {
+  type AnyStateMachine,
+  firstWhere,
+  type LogPosition,
+  type OnDiskStateMachine,
+  type StateMachine,
+} from "@coterie/state-machine";
 import type { FollowedCommand } from "../gen/follow.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 
@@ -18,14 +24,26 @@ export interface News {
   readonly forgotten: boolean;
 }
 
+/** The state at an index. */
+export interface Copy {
+  readonly index: number;
+  readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+}
+
+/** What state machines in memory and on disk have in common. */
+type Common<Command, Result, Query, Answer> = Omit<
+  StateMachine<Command, Result, Query, Answer>,
+  "isOnDisk" | "fresh" | "restore" | "restoresInPieces"
+>;
+
 /**
  * Forwards a member's applied commands to the member's followers. The feed wraps the member's state machine, and keeps the
  * latest commands once the first follower has sent a request.
  */
 export class Feed<Command, Result, Query, Answer> {
   /** The wrapped state machine, to which the log applies its commands. */
-  readonly machine: StateMachine<Command, Result, Query, Answer>;
-  readonly #inner: StateMachine<Command, Result, Query, Answer>;
+  readonly machine: AnyStateMachine<Command, Result, Query, Answer>;
+  readonly #inner: AnyStateMachine<Command, Result, Query, Answer>;
   #log: ReplicatedLog<Command, Result, Query, Answer> | undefined;
   #commands: FollowedCommand[] = [];
   #bytes = 0;
@@ -34,40 +52,90 @@ export class Feed<Command, Result, Query, Answer> {
   /** The log's position when a snapshot began to replace the state. Once this position changes, the new state is complete. */
   #replacedAt: number | undefined;
   readonly #waiting: Set<() => void> = new Set();
+  /** Whether a state machine on disk has stored all applied commands. Only then can its state be copied. */
+  #isStored = true;
+  #whenStored: (() => void)[] = [];
 
   /** `followersVersion` returns the lowest version of the connected followers. The member reports no higher version. */
   constructor(
-    inner: StateMachine<Command, Result, Query, Answer>,
+    inner: AnyStateMachine<Command, Result, Query, Answer>,
     followersVersion: () => number = () => Number.POSITIVE_INFINITY,
   ) {
     this.#inner = inner;
-    this.machine = {
+    const common: Common<Command, Result, Query, Answer> = {
       commands: inner.commands,
       results: inner.results,
       apply: (command, at) => {
         this.#keep(command, at);
+        this.#isStored = false;
         return inner.apply(command, at);
       },
-      ...(inner.restoresInPieces && { restoresInPieces: true }),
       readsVersion: inner.readsVersion ?? inner.version ?? 0,
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
       ...(inner.digest && { digest: () => inner.digest!() }),
       query: (query) => inner.query(query),
       snapshot: () => inner.snapshot(),
-      restore: (chunks) => {
-        this.#forget();
-        const status = this.#log?.status();
-        // A repair may end at the position at which it began.
-        this.#replacedAt = status?.isRepairing ? undefined : status?.appliedIndex;
-        return inner.restore(chunks);
-      },
     };
+    this.machine = inner.isOnDisk
+      ? { ...common, ...this.#diskMethods(inner) }
+      : {
+          ...common,
+          ...(inner.restoresInPieces && { restoresInPieces: true }),
+          restore: (chunks: AsyncIterable<Uint8Array>) => this.#replace(() => inner.restore(chunks)),
+        };
     const { version } = inner;
     if (version !== undefined)
       Object.defineProperty(this.machine, "version", {
         enumerable: true,
         get: () => Math.min(version, followersVersion()),
       });
+  }
+
+  #diskMethods(
+    inner: OnDiskStateMachine<Command, Result, Query, Answer>,
+  ): Omit<typeof inner, keyof Common<Command, Result, Query, Answer>> {
+    const stored = (): void => {
+      this.#isStored = true;
+      this.#answerCopies();
+    };
+    return {
+      isOnDisk: true,
+      ...(inner.path !== undefined && { path: inner.path }),
+      open: (damaged) => inner.open(damaged),
+      ...(inner.verify && { verify: () => inner.verify!() }),
+      suspend: () => {
+        this.#answerCopies();
+        inner.suspend?.();
+      },
+      ...(inner.clear && { clear: () => this.#replace(() => inner.clear!()) }),
+      store: (changes) => {
+        const storing = inner.store(changes);
+        if (!storing) return stored();
+        this.#isStored = false;
+        return storing.then(stored);
+      },
+      sync: () => inner.sync(),
+      restore: (chunks, records) => this.#replace(() => inner.restore(chunks, records)),
+      close: () => {
+        this.#log = undefined;
+        this.#answerCopies();
+        return inner.close();
+      },
+    };
+  }
+
+  #answerCopies(): void {
+    if (this.#whenStored.length > 0) for (const answer of this.#whenStored.splice(0)) answer();
+  }
+
+  #replace(replace: () => Promise<void>): Promise<void> {
+    this.#forget();
+    const status = this.#log?.status();
+    // A repair may end at the position at which it began.
+    this.#replacedAt = status?.isRepairing ? undefined : status?.appliedIndex;
+    this.#answerCopies();
+    this.#isStored = true;
+    return replace();
   }
 
   /** Called when the log that drives the state machine is open. */
@@ -107,13 +175,25 @@ export class Feed<Command, Result, Query, Answer> {
   }
 
   /** The current state and its position; undefined while the state is being replaced. */
-  copy():
-    | { readonly index: number; readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array> }
-    | undefined {
+  copy(): Copy | undefined {
     const index = this.#position;
     if (index === undefined) return undefined;
     if (this.#keptFrom > index) this.#keptFrom = index;
     return { index, chunks: this.#inner.snapshot() };
+  }
+
+  /** Like `copy`, but waits until a state machine on disk has stored the commands that it is applying. */
+  async storedCopy(): Promise<Copy | undefined> {
+    if (this.#isStored || this.#position === undefined) return this.copy();
+    return new Promise((resolve, reject) =>
+      this.#whenStored.push(() => {
+        try {
+          resolve(this.#isStored ? this.copy() : undefined);
+        } catch (error) {
+          reject(error);
+        }
+      }),
+    );
   }
 
   /** The commands that were applied after an index; undefined if the log has not advanced. */

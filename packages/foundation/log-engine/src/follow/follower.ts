@@ -11,6 +11,7 @@ import type { StateMachine } from "@coterie/state-machine";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import type { FollowedCommand, FollowResponse, ForwardResponse } from "../gen/follow.ts";
+import { inTurns } from "../node/pauses.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
@@ -157,12 +158,11 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const index = Number(new DataView(head.buffer, head.byteOffset).getBigUint64(0, true));
     // This member may lag behind the previous one. Its snapshot must not undo changes that callers have already read here.
     if (index < this.#reached) throw new Error(`${member} is behind`);
-    await this.#machine.restore(
-      (async function* () {
-        yield head.subarray(indexBytes);
-        yield* pieces;
-      })(),
-    );
+    const chunks = async function* (): AsyncIterable<Uint8Array> {
+      yield head.subarray(indexBytes);
+      yield* pieces;
+    };
+    await this.#machine.restore(inTurns(this.#host.clock, chunks()));
     this.#counts.copies++;
     this.#reach(index);
   }

@@ -1,5 +1,4 @@
 import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
-import type { StateMachine } from "@coterie/state-machine";
 import type { IncomingCall } from "@coterie/transport";
 import type { Members } from "../core/members.ts";
 import { WitnessError } from "../errors.ts";
@@ -22,7 +21,7 @@ import {
   methods,
   openFollowChannels,
 } from "./channels.ts";
-import { Feed } from "./feed.ts";
+import { type Copy, Feed } from "./feed.ts";
 import { FollowerVersions } from "./follower-versions.ts";
 
 /** Handles requests from nodes without a copy of the service's state. `from` is the sender, as verified by the transport. */
@@ -54,9 +53,7 @@ export async function openFollowed<
   Result,
   Query,
   Answer,
-  Options extends LogOptions<Command, Result, Query, Answer> & {
-    readonly stateMachine: StateMachine<Command, Result, Query, Answer>;
-  },
+  Options extends LogOptions<Command, Result, Query, Answer>,
   Log extends ReplicatedLog<Command, Result, Query, Answer>,
 >(
   host: Host,
@@ -67,7 +64,8 @@ export async function openFollowed<
 ): Promise<FollowedMember<Log>> {
   const { stateMachine, group, isMember } = options;
   const versions = new FollowerVersions(host, group);
-  const feed = new Feed(stateMachine.fresh?.() ?? stateMachine, () => versions.lowest());
+  const machine = stateMachine.isOnDisk ? stateMachine : (stateMachine.fresh?.() ?? stateMachine);
+  const feed = new Feed(machine, () => versions.lowest());
   const log = await openLog(host, { ...options, stateMachine: feed.machine });
   const settings = {
     group,
@@ -191,11 +189,12 @@ function serveFollowers<Command, Result, Query, Answer>(
     calls.serve(methods.forward, forward, { once: true }),
     copies.offer(copyStream, (offset, { from }) => {
       demandMember(from);
-      const copy = feed.copy();
       // The state has changed since, so a new copy cannot continue an interrupted transfer.
-      if (copy === undefined || offset > 0)
-        throw new BusyError("The state has changed. Start the copy again.");
-      return withIndex(copy.index, copy.chunks);
+      if (offset > 0) throw changed();
+      if (feed.machine.isOnDisk) return withIndex(() => feed.storedCopy());
+      const copy = feed.copy();
+      if (copy === undefined) throw changed();
+      return withIndex(async () => copy);
     }),
   ];
   if (clientHandler !== undefined) {
@@ -251,12 +250,18 @@ function refusalOf(error: Error & { readonly code?: unknown; readonly mayCommit?
   };
 }
 
-async function* withIndex(
-  index: number,
-  chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-): AsyncIterable<Uint8Array> {
-  const first = new Uint8Array(indexBytes);
-  new DataView(first.buffer).setBigUint64(0, BigInt(index), true);
-  yield first;
-  yield* chunks;
+const changed = (): Error => new BusyError("The state has changed. Start the copy again.");
+
+/** Begins to read the chunks before it yields, because a state machine on disk holds a copy until the loop over it has ended. */
+async function* withIndex(take: () => Promise<Copy | undefined>): AsyncIterable<Uint8Array> {
+  const copy = await take();
+  if (copy === undefined) throw changed();
+  let first: Uint8Array | undefined = new Uint8Array(indexBytes);
+  new DataView(first.buffer).setBigUint64(0, BigInt(copy.index), true);
+  for await (const chunk of copy.chunks) {
+    if (first) yield first;
+    first = undefined;
+    yield chunk;
+  }
+  if (first) yield first;
 }

@@ -4,6 +4,7 @@ import type { openJournal } from "@coterie/storage";
 import { logStart, type Position } from "../core/log.ts";
 import type { RecoveredLog } from "../core/recovery.ts";
 import { type Bootstrap, Configuration } from "../gen/log.ts";
+import { inPieces, inTurns } from "../node/pauses.ts";
 import type { Limits } from "../options.ts";
 import type { LogErrors, Protocol } from "../protocol.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
@@ -62,7 +63,7 @@ export async function openDurable<Command, Result, Query, Answer>(
     if (warning !== undefined) host.warn?.(warning);
     const { applied, unusable } = replica.isOnDisk
       ? await openOnDisk(host, protocol, bootstrap.group, replica, { journal, snapshots, recovered })
-      : { applied: await restoreInMemory(replica, recovered, snapshots, protocol.errors) };
+      : { applied: await restoreInMemory(host, replica, recovered, snapshots, protocol.errors) };
     return { journal, snapshots, required, recovered: { ...recovered, applied }, unusable };
   } catch (error) {
     await replica.close();
@@ -89,6 +90,7 @@ function otherVoters(
 type AnyReplica = Pick<Replica<never, unknown, never, unknown>, "open" | "restore">;
 
 async function restoreInMemory(
+  { clock }: Host,
   replica: AnyReplica,
   { snapshot }: RecoveredLog,
   { latest }: GroupSnapshots,
@@ -96,8 +98,8 @@ async function restoreInMemory(
 ): Promise<Position> {
   if (snapshot.index !== (latest?.meta.index ?? 0))
     throw new GroupStateError(
-      `The state up to entry ${snapshot.index} is in a state machine on disk, but this one keeps its state in memory. Pass the one on disk, or wipe this node's folder and let the node catch up.`,
+      `The state up to entry ${snapshot.index} is in a state machine on disk, but this one keeps its state in memory. Nothing was changed. Open the node with its state on disk. To return to memory, restore a backup, or, if other members have the data, wipe this node's folder and let the node catch up.`,
     );
-  if (latest) await replica.restore(latest.read(0), latest.meta);
+  if (latest) await replica.restore(inTurns(clock, inPieces(latest.read(0))), latest.meta);
   return snapshot;
 }

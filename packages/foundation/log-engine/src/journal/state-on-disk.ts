@@ -5,6 +5,7 @@ import { logStart, type Position, positionOf } from "../core/log.ts";
 import type { RecoveredLog } from "../core/recovery.ts";
 import { StateCorruptError } from "../errors.ts";
 import { Configuration } from "../gen/log.ts";
+import { inPieces, inTurns } from "../node/pauses.ts";
 import type { Protocol } from "../protocol.ts";
 import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import type { GroupJournal } from "./group-journal.ts";
@@ -71,9 +72,9 @@ export async function openOnDisk(
   const { latest } = snapshots;
   if (!isForeign && latest !== null && latest.meta.index >= log.base.index)
     try {
-      await replica.restore(latest.read(0), latest.meta);
+      await replica.restore(inTurns(host.clock, inPieces(latest.read(0))), latest.meta);
       const applied = positionOf(latest.meta);
-      // Without damage, a crash has interrupted a restore.
+      // Without damage, the state was in memory until now, or a crash has interrupted a restore.
       return damage ? rebuilt(applied, reason, "snapshot") : { applied };
     } catch (error) {
       if (!isDamage(error)) throw error;

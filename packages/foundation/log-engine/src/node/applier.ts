@@ -4,7 +4,7 @@ import { logStart, type Position, positionOf } from "../core/log.ts";
 import { StoppedError } from "../errors.ts";
 import { type Entry, EntryKind } from "../gen/log.ts";
 import type { LogErrors } from "../protocol.ts";
-import { withPauses } from "./pauses.ts";
+import { inPieces, withPauses } from "./pauses.ts";
 
 type AnyReplica = Replica<never, unknown, never, unknown>;
 
@@ -81,7 +81,7 @@ export class Applier {
     this.#applying = undefined;
     try {
       while (this.#count < this.#slice.length) {
-        if (this.#count % 16 === 0 && this.#spentMs + clock.now() - began >= turnMs) return this.#yield();
+        if (this.#spentMs + clock.now() - began >= turnMs) return this.#yield();
         this.#one(this.#slice[this.#count++]!);
       }
       // The state machine has reported damage.
@@ -198,7 +198,7 @@ export class Applier {
   }
 
   async *#whileOpen(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-    for await (const chunk of withPauses(this.#parts.clock, chunks)) {
+    for await (const chunk of withPauses(this.#parts.clock, inPieces(chunks))) {
       if (this.#closed) throw new StoppedError(false);
       yield chunk;
     }

@@ -16,7 +16,10 @@ export interface OpenedLog {
   /** Counts how often this node has opened the log. Ids that must not be reused include this number. */
   readonly epoch: number;
   readonly protocol: Protocol;
-  readonly options: Pick<LogOptions<never, unknown, never, unknown>, "group" | "isMember">;
+  readonly options: Pick<
+    LogOptions<never, unknown, never, unknown>,
+    "group" | "isMember" | "snapshotEntries"
+  >;
   readonly limits: Limits;
   readonly replica: Pick<
     Replica<never, unknown, never, unknown>,

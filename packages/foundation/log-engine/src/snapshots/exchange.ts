@@ -4,6 +4,7 @@ import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StoppedError } from "../errors.ts";
 import { type MachineWord, SnapshotMessage, type SnapshotMeta } from "../gen/log.ts";
 import type { OpenedLog } from "../node/open.ts";
+import { inTurns } from "../node/pauses.ts";
 import type { Repair } from "../node/repair.ts";
 import { ofMembers } from "../outsiders.ts";
 import type { GroupSnapshots } from "./group-snapshots.ts";
@@ -71,7 +72,6 @@ export class Snapshots {
   /** Set while a copy of a state machine on disk is made for the followers in the queue. */
   #copying: Promise<void> | null = null;
   #closed = false;
-  #takenBytes = 0;
   readonly #sending: Set<Promise<void>> = new Set();
 
   readonly #term = (): number => this.#parts.core.inspection.term;
@@ -172,24 +172,16 @@ export class Snapshots {
 
   async #write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const writer = await this.#store.begin(meta);
-    let bytes = 0;
     try {
-      for await (const chunk of chunks) {
+      for await (const chunk of inTurns(this.#host.clock, chunks)) {
         if (this.#closed) throw new StoppedError(false);
         await writer.write(chunk);
-        bytes += chunk.length;
       }
     } catch (error) {
       await writer.abort();
       throw error;
     }
     await writer.commit();
-    this.#takenBytes = bytes;
-  }
-
-  /** The size of the last snapshot that this process has taken of its own state; 0 if there is none. */
-  get takenBytes(): number {
-    return this.#takenBytes;
   }
 
   /** Sends a follower the latest snapshot, unless a transfer is already in progress. `hasState` is false for a witness. */

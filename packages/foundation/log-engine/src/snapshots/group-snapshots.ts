@@ -16,12 +16,13 @@ export class GroupSnapshots {
   readonly #store: SnapshotStore;
   #latest: ReadableSnapshot | null;
   #writing = false;
+  #bytes = 0;
 
-  private constructor(host: Host, name: string, store: SnapshotStore, latest: ReadableSnapshot | null) {
+  private constructor(host: Host, name: string, store: SnapshotStore, latest: Snapshot | undefined) {
     this.#host = host;
     this.#name = name;
     this.#store = store;
-    this.#latest = latest;
+    this.#latest = latest ? this.#readable(latest) : null;
   }
 
   /** Throws the disk's errors, such as `SnapshotCorruptError`: a node must not start without its state. */
@@ -33,12 +34,16 @@ export class GroupSnapshots {
   ): Promise<GroupSnapshots> {
     const folder = `${name}/${group}/snapshots`;
     const store = await openSnapshots(host.disk, { folder, keep: isOnDisk ? 1 : 2 });
-    const snapshot = await store.latest();
-    return new GroupSnapshots(host, name, store, snapshot ? readable(store, snapshot) : null);
+    return new GroupSnapshots(host, name, store, await store.latest());
   }
 
   get latest(): ReadableSnapshot | null {
     return this.#latest;
+  }
+
+  /** The size of the state, as the last snapshot that this process has written or read shows it; 0 if there was none. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Whether a snapshot is being written, of this member's state or from a leader. Only one can be written at a time. */
@@ -70,6 +75,7 @@ export class GroupSnapshots {
         write: (chunk) => {
           this.#host.reach(`${this.#name}:before-snapshot-write`);
           sum.add(chunk);
+          this.#bytes = Math.max(this.#bytes, sum.bytes);
           return writer.write(chunk);
         },
         commit: async () => {
@@ -77,7 +83,8 @@ export class GroupSnapshots {
           await writer.commit();
           this.#host.reach(`${this.#name}:after-snapshot-commit`);
           const snapshot = await this.#store.latest();
-          this.#latest = snapshot ? readable(this.#store, snapshot, sum) : null;
+          this.#latest = snapshot ? this.#readable(snapshot, sum) : null;
+          this.#bytes = sum.bytes;
           done();
         },
         abort: () => writer.abort().finally(done),
@@ -87,27 +94,28 @@ export class GroupSnapshots {
       throw error;
     }
   }
-}
 
-/** The checksum of a snapshot from an earlier process is computed when the snapshot is first sent. */
-function readable(store: SnapshotStore, snapshot: Snapshot, written?: SnapshotSum): ReadableSnapshot {
-  const meta = SnapshotMeta.decode(snapshot.metadata);
-  let sum = written && Promise.resolve(written);
-  return {
-    meta,
-    sum: () => {
-      sum ??= sumOf(store.read(snapshot));
-      return sum;
-    },
-    read: (offset) => from(store.read(snapshot), offset),
-  };
-}
+  /** The checksum of a snapshot from an earlier process is computed when the snapshot is first sent. */
+  #readable(snapshot: Snapshot, written?: SnapshotSum): ReadableSnapshot {
+    let sum = written && Promise.resolve(written);
+    return {
+      meta: SnapshotMeta.decode(snapshot.metadata),
+      sum: () => {
+        sum ??= sumOf(this.#store.read(snapshot));
+        return sum;
+      },
+      read: (offset) => this.#read(snapshot, offset),
+    };
+  }
 
-/** Skips the bytes before `offset`, but still reads and verifies them. */
-async function* from(chunks: AsyncIterable<Uint8Array>, offset: number): AsyncIterable<Uint8Array> {
-  let skip = offset;
-  for await (const chunk of chunks) {
-    if (skip < chunk.length) yield chunk.subarray(skip);
-    skip = Math.max(0, skip - chunk.length);
+  /** Skips the bytes before `offset`, but still reads and verifies them. */
+  async *#read(snapshot: Snapshot, offset: number): AsyncIterable<Uint8Array> {
+    let end = 0;
+    for await (const chunk of this.#store.read(snapshot)) {
+      const skip = Math.max(0, offset - end);
+      end += chunk.length;
+      if (snapshot.sequence === this.#store.sequences[0]) this.#bytes = Math.max(this.#bytes, end);
+      if (skip < chunk.length) yield chunk.subarray(skip);
+    }
   }
 }

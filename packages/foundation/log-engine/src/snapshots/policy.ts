@@ -14,6 +14,12 @@ export interface SnapshotPolicyParts {
 }
 
 /**
+ * By default, a snapshot writes at most this many bytes for each entry since the previous one. To apply an entry again takes
+ * about as long as to restore this many bytes, so the log at most doubles the duration of a restart.
+ */
+const bytesPerEntry = 256;
+
+/**
  * Decides when a member takes a snapshot of its own state, and compacts the log afterwards. A state machine on disk is synced
  * instead, and the position up to which it is durable is marked in the journal.
  */
@@ -154,28 +160,28 @@ export class SnapshotPolicy {
 
   #taken(index: number): void {
     if (this.#closed) return;
-    const { limits } = this.#opened;
+    const { limits, durable } = this.#opened;
     const { core, taken } = this.#parts;
     const { log } = core.inspection;
-    if (index > log.base.index)
-      core.compact(Math.max(index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes)));
+    if (index > log.base.index) {
+      const trail = Math.max(index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes));
+      core.compact(trail, durable.snapshots.bytes);
+    }
     taken(index);
   }
 
   /** Whether a snapshot is due. With a large state in memory, the log must grow more before the state is written again. */
   #logIsLong(index: number): boolean {
-    const { limits, replica } = this.#opened;
-    const { core, snapshots } = this.#parts;
+    const { limits, options, replica, durable } = this.#opened;
+    const { core } = this.#parts;
     const from = this.index;
-    if (index - from >= limits.snapshotEntries || (from < this.#hurried && index >= this.#hurried))
-      return true;
-    if (index >= from && this.#opened.durable.snapshots.latest === this.#damaged) return true;
+    const stateBytes = replica.isOnDisk ? 0 : durable.snapshots.bytes;
+    const entries = options.snapshotEntries ?? Math.max(limits.snapshotEntries, stateBytes / bytesPerEntry);
+    if (index - from >= entries || (from < this.#hurried && index >= this.#hurried)) return true;
+    if (index >= from && durable.snapshots.latest === this.#damaged) return true;
     const { log } = core.inspection;
     if (index <= from || from < log.base.index) return false;
-    return (
-      log.bytesBetween(from, index) >=
-      Math.max(limits.snapshotBytes, replica.isOnDisk ? 0 : snapshots.takenBytes)
-    );
+    return log.bytesBetween(from, index) >= Math.max(limits.snapshotBytes, stateBytes);
   }
 
   /** Resolves once the current sync has ended, if there is one. */

@@ -374,8 +374,8 @@ export abstract class LeaderCore<
     reader?.take(s, effect, entries);
   }
 
-  compact(index: number): void {
-    compactLog(this.s, index);
+  compact(index: number, stateBytes = 0): void {
+    compactLog(this.s, index, stateBytes);
   }
 
   compactFully(index: number): void {

@@ -28,7 +28,10 @@ export interface TuningOptions {
   readonly inFlightBytesMax?: number;
   /** Maximum total size of a leader's uncommitted entries. Further proposals wait. Default: 64 MiB. */
   readonly uncommittedBytesMax?: number;
-  /** The size of the additional entries that are kept on disk for a responsive follower that lags behind. Default: 256 MiB. */
+  /**
+   * The size of the additional entries that are kept on disk for a responsive follower that lags behind. Default: 256 MiB, or the
+   * size of the last snapshot if that is more.
+   */
   readonly catchUpBytesMax?: number;
   /** Roughly how many bytes of the latest entries are kept in memory. Older entries are read from disk. Default: 8 MiB. */
   readonly logCacheBytes?: number;
@@ -45,6 +48,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly restoredAt?: number | undefined;
   /** Whether a member with a new folder is confirmed only by all voters, unless it follows a leader. */
   readonly needsAllFounders?: boolean | undefined;
+  /** Whether the size of the state replaces a smaller `catchUpBytesMax`. */
+  readonly scalesCatchUp?: boolean;
   /** This node votes and acknowledges, but holds no commands. */
   readonly isWitness: boolean;
   /**

@@ -57,8 +57,10 @@ export function installSnapshot(s: ReplicationState, from: NodeId, meta: Snapsho
  * `catchUpBytesMax`. Otherwise, if each transfer took longer than the time between two snapshots, the follower would never
  * catch up.
  */
-export function compactLog(s: ReplicationState, index: number): void {
-  const wanted = Math.max(neededAfter(s), s.log.reachBack(s.lastApplied.index, s.options.catchUpBytesMax));
+export function compactLog(s: ReplicationState, index: number, stateBytes = 0): void {
+  const { catchUpBytesMax, scalesCatchUp } = s.options;
+  const bytesMax = Math.max(catchUpBytesMax, scalesCatchUp ? stateBytes : 0);
+  const wanted = Math.max(neededAfter(s), s.log.reachBack(s.lastApplied.index, bytesMax));
   dropEntries(s, Math.min(index, wanted));
 }
 

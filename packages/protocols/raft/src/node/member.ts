@@ -99,7 +99,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     const { id, clock, restoredAt } = host;
     const { group, needsAllFounders } = options;
     const ownOptions = { id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders };
-    const coreOptions = { ...defaultLeaderOptions, ...given(options), ...ownOptions };
+    const coreOptions = {
+      ...defaultLeaderOptions,
+      ...given(options),
+      scalesCatchUp: options.catchUpBytesMax === undefined,
+      ...ownOptions,
+    };
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
     this.#host = host;
     this.#protocol = protocol;
