@@ -12,6 +12,7 @@ import "./history.cases.ts";
 import "./http.cases.ts";
 import "./metrics.cases.ts";
 import "./recovery.cases.ts";
+import "./starting-node.cases.ts";
 
 const counter = { initial: 0, methods: { add: (object) => ++object.state } };
 

@@ -24,6 +24,8 @@ export interface GatewayParts {
   readonly cluster: Cluster;
   /** Resolves if this node can reach a majority. */
   readonly barrier: (wait: Wait) => Promise<void>;
+  /** Resolves once this node has the current state of every service that the cluster uses. */
+  readonly catchUp: (wait: Wait) => Promise<unknown>;
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
   readonly ready: Cluster["ready"];
   readonly tokens: TokenKeeper;
@@ -36,6 +38,8 @@ const clientsMax = 50_000;
 /** A node that has not reached a majority for this long sends its clients to the other nodes. */
 const cutOffMs = 3_000;
 const checkEveryMs = 2_000;
+/** How long a new client waits for a node that has just started, before it tries another one. */
+const catchUpMs = 1_000;
 
 /** Serves this node's clients. */
 export class NodeGateway implements Disposable {
@@ -51,6 +55,7 @@ export class NodeGateway implements Disposable {
   #sockets: Promise<WebSocketServer> | undefined;
   #http: Promise<HttpApi> | undefined;
   #isCutOff = false;
+  #caughtUp: Promise<unknown> | undefined;
   /** Why the node takes no more clients from other machines. */
   #refusal: Error | undefined;
   #cancelCheck: Cancel | undefined;
@@ -126,6 +131,7 @@ export class NodeGateway implements Disposable {
     if (this.#isCutOff) throw this.#cutOff();
     if (gateway.size >= clientsMax) throw new Error(`Node ${gateway.host.id} has ${clientsMax} clients.`);
     const access = await this.#parts.tokens.accessOf(credentialOf(request));
+    await this.#demandCaughtUp();
     this.#sockets ??= import("ws").then(({ WebSocketServer }) => {
       const options = { noServer: true, clientTracking: false, perMessageDeflate: false };
       return new WebSocketServer({
@@ -142,6 +148,18 @@ export class NodeGateway implements Disposable {
       if (this.#refusal) this.refuseRemote();
       else this.#checkLater();
     });
+  }
+
+  /** After a start, reading the data may take minutes. A load balancer without probes sends clients here all the same. */
+  #demandCaughtUp(): Promise<unknown> {
+    const { closed, host } = this.gateway;
+    this.#caughtUp ??= this.#parts.catchUp({ signal: closed, timeoutMs: catchUpMs }).catch((error: Error) => {
+      // A service that cannot open must not keep the clients from the other services.
+      if (error.name !== "TimeoutError") return;
+      this.#caughtUp = undefined;
+      throw new Error(`Node ${host.id} is still catching up.`);
+    });
+    return this.#caughtUp;
   }
 
   /** Sends the clients that may find another node there, because this node closes. */

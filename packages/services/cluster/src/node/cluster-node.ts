@@ -116,6 +116,7 @@ export class ClusterNode implements ClusterHandle {
         this.#demandMember();
         await this.tokenKeeper.catchUp(wait);
       },
+      catchUp: async (wait) => this.#catchUpWithAll(this.#begin(wait)),
       ready: (given = {}) => this.#ready(given),
       tokens: this.tokenKeeper,
       scheduler: () => this.#services.scheduler!,
