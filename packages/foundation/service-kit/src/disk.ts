@@ -9,4 +9,4 @@ export {
   type Row,
   SqliteFile,
 } from "./disk/sqlite-file.ts";
-export { type OpenState, StateFiles, type StateFormat } from "./disk/state-files.ts";
+export { type OpenState, StateFiles, type StateFormat, type TransferSteps } from "./disk/state-files.ts";

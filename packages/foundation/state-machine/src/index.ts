@@ -6,7 +6,7 @@ export { type AnyStateMachine, type Outcome, Replica } from "./replica.ts";
 export type { SessionOptions } from "./sessions.ts";
 export { type SimpleStateMachine, stateMachine } from "./simple.ts";
 export { SnapshotReader } from "./snapshot-reader.ts";
-export { batches, type SnapshotRecords, snapshotRecords } from "./snapshot-records.ts";
+export { batches, type SnapshotRecords, snapshotRecords, withHead } from "./snapshot-records.ts";
 export { sortedPage } from "./sorted-page.ts";
 export { type ByteCodec, bytes, json, type LogPosition, type StateMachine } from "./state-machine.ts";
 export { Topics } from "./topics.ts";

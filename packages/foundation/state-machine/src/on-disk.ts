@@ -16,6 +16,25 @@ export type ReplicaRecords = ReadonlyMap<string, Uint8Array>;
 export type ReplicaChanges = ReadonlyMap<string, Uint8Array | null>;
 
 /**
+ * Lets a member receive a state as a copy of another member's files, which is faster than to rebuild the state from a snapshot.
+ * The log uses snapshots between members whose formats differ.
+ */
+export interface FileTransfer {
+  /** Names the layout of the files. Members with the same format must be able to open each other's files. */
+  readonly format: string;
+  /**
+   * Like `snapshot`, but returns the bytes of the files, including the records. Returns undefined if that is not possible now. The
+   * log then tries again a few times, before it calls `snapshot`.
+   */
+  copy(): AsyncIterable<Uint8Array> | undefined;
+  /**
+   * Like `restore`, but takes the bytes of `copy`, and resolves with the records that they contain. Must verify the files before
+   * they replace the state, because the sender's files may be damaged. The signal aborts when the member closes.
+   */
+  install(chunks: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<ReplicaRecords>;
+}
+
+/**
  * A state machine that stores its own state on disk, for example in a database. After a restart, it continues after the last
  * entry that it has durably applied. As in a `StateMachine`, `apply` must be synchronous and deterministic, and an error in
  * `apply` stops the node.
@@ -89,6 +108,8 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
    * resolves. After an interruption, `open` must find either state with its own records, or nothing.
    */
   restore(chunks: AsyncIterable<Uint8Array>, records: ReplicaRecords): Promise<void>;
+  /** Without this, members send each other snapshots. */
+  readonly fileTransfer?: FileTransfer;
   /** The last call. Discards changes that were applied but not stored. */
   close(): Promise<void>;
 }

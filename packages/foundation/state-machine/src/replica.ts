@@ -1,9 +1,10 @@
 import { decodeCommand } from "./command.ts";
 import { NoJsonError, RecordFormatError, SnapshotFormatError } from "./errors.ts";
-import type { AppliedPosition, OnDiskStateMachine } from "./on-disk.ts";
+import type { AppliedPosition, FileTransfer, OnDiskStateMachine } from "./on-disk.ts";
 import { encodeNumbers } from "./session-table.ts";
 import { type SessionOptions, Sessions } from "./sessions.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
+import { withHead } from "./snapshot-records.ts";
 import type { ByteCodec, LogPosition, StateMachine } from "./state-machine.ts";
 import { joined } from "./values.ts";
 
@@ -30,6 +31,7 @@ export class Replica<Command, Result, Query, Answer> {
   #sessions: Sessions;
   #isOpen = false;
   #level = 0;
+  #refusesFiles = false;
   /** Called when a state machine on disk has found damage by itself. */
   onDamage: (error: Error) => void = () => {};
 
@@ -225,27 +227,59 @@ export class Replica<Command, Result, Query, Answer> {
     const header = new Uint8Array(4 + sessions.length);
     new DataView(header.buffer).setUint32(0, sessions.length, true);
     header.set(sessions, 4);
-    const chunks = this.#machine.snapshot();
-    return (async function* () {
-      yield header;
-      yield* chunks;
-    })();
+    return withHead(header, this.#machine.snapshot());
   }
 
-  /** Replaces the state with a snapshot taken at `at`. Throws `SnapshotFormatError` and errors of the state machine. */
-  async restore(chunks: AsyncIterable<Uint8Array>, at: AppliedPosition): Promise<void> {
+  get #files(): FileTransfer | undefined {
+    return this.#machine.isOnDisk ? this.#machine.fileTransfer : undefined;
+  }
+
+  /**
+   * The format of the files that this replica sends and installs; undefined if it uses only snapshots. That is also the case after
+   * it has received damaged files, because a sender notices its own damage only while it makes a snapshot.
+   */
+  get fileFormat(): string | undefined {
+    return this.#refusesFiles ? undefined : this.#files?.format;
+  }
+
+  /** Like `snapshot`, but returns a length of 0, which no session table has, and then the files. Undefined if that is not possible now. */
+  copyFiles(): AsyncIterable<Uint8Array> | undefined {
+    const chunks = this.#files?.copy();
+    return chunks && withHead(new Uint8Array(4), chunks);
+  }
+
+  /** Replaces the state with a snapshot or a copy of files taken at `at`. Throws `SnapshotFormatError` and errors of the state machine. */
+  async restore(chunks: AsyncIterable<Uint8Array>, at: AppliedPosition, signal?: AbortSignal): Promise<void> {
     const reader = new SnapshotReader(chunks);
     try {
-      await this.#restore(reader, at);
+      const head = await reader.take(4);
+      const length = new DataView(head.buffer, head.byteOffset, 4).getUint32(0, true);
+      const files = this.#files;
+      if (length === 0 && files) await this.#install(files, reader.rest(), at, signal);
+      else await this.#restore(await reader.take(length), reader, at);
     } finally {
       // Close the source of the chunks, because the state machine may not have read all of them.
       await reader.close();
     }
   }
 
-  async #restore(reader: SnapshotReader, at: AppliedPosition): Promise<void> {
-    const length = await reader.take(4);
-    const table = await reader.take(new DataView(length.buffer, length.byteOffset, 4).getUint32(0, true));
+  async #install(
+    files: FileTransfer,
+    chunks: AsyncIterable<Uint8Array>,
+    at: AppliedPosition,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const records = await files.install(chunks, signal).catch((error: unknown) => {
+      this.#refusesFiles = true;
+      throw error;
+    });
+    const { index, term } = decodePosition(records.get(positionKey) ?? new Uint8Array());
+    if (index !== at.index || term !== at.term)
+      throw new SnapshotFormatError(`The files in the snapshot of entry ${at.index} are at entry ${index}`);
+    this.#sessions.loadRecords(records);
+  }
+
+  async #restore(table: Uint8Array, reader: SnapshotReader, at: AppliedPosition): Promise<void> {
     try {
       this.#sessions.load(table);
     } catch {

@@ -48,6 +48,23 @@ export function snapshotRecords<Value>(
   };
 }
 
+/**
+ * Yields `head` and then the chunks. Begins to read the chunks before it yields, because a state machine on disk keeps its old
+ * state until a loop over them has ended.
+ */
+export async function* withHead(
+  head: Uint8Array,
+  chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+): AsyncIterable<Uint8Array> {
+  let isFirst = true;
+  for await (const chunk of chunks) {
+    if (isFirst) yield head;
+    isFirst = false;
+    yield chunk;
+  }
+  if (isFirst) yield head;
+}
+
 /** Groups items for records or chunks. A batch ends with the item with which it reaches `bytesMin`. */
 export function* batches<Item>(
   items: Iterable<Item>,

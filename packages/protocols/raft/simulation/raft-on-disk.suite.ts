@@ -38,6 +38,9 @@ export const suite: Suite<Member, Call> = {
   settings: { inMemory: ["none", "n1"] },
   async node(host, voters, { inMemory }) {
     const stateMachine = host.id === inMemory ? new Registers() : new RegistersOnDisk(host.disk, "registers");
+    // The first member sends and receives snapshots, and the others send each other files.
+    if (stateMachine instanceof RegistersOnDisk && host.id !== "n1")
+      stateMachine.fileTransfer = stateMachine.transfer("1");
     const group = "registers";
     const options = { group, voters, stateMachine, ...small };
     const member = await createRaft<Command, boolean, string, number | null>(host, options);

@@ -1,5 +1,11 @@
 import { type Command, type History, Registers } from "@coterie/log-engine/contract";
-import type { LogPosition, OnDiskStateMachine, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import type {
+  FileTransfer,
+  LogPosition,
+  OnDiskStateMachine,
+  ReplicaChanges,
+  ReplicaRecords,
+} from "@coterie/state-machine";
 import { type Disk, type Journal, openJournal } from "@coterie/storage";
 
 /** The changes of one `store`, or the whole state with `whole`. */
@@ -25,6 +31,7 @@ export class RegistersOnDisk
   implements OnDiskStateMachine<Command, boolean, string, number | null>
 {
   readonly isOnDisk = true;
+  fileTransfer?: FileTransfer;
   readonly #disk: Disk;
   readonly #folder: string;
   #journal: Journal | null = null;
@@ -146,9 +153,32 @@ export class RegistersOnDisk
     await this.sync();
   }
 
+  /** Makes a transfer whose "file" is one record with the whole state. */
+  transfer(format: string): FileTransfer {
+    return {
+      format,
+      copy: () => {
+        const state = Buffer.concat([...this.snapshot()]).toString();
+        return once(JSON.stringify([state, encoded(this.#records)]));
+      },
+      install: async (chunks) => {
+        const parts: Uint8Array[] = [];
+        for await (const chunk of chunks) parts.push(chunk);
+        const [state, stored] = JSON.parse(Buffer.concat(parts).toString()) as [string, Written["records"]];
+        const records = new Map(stored.map(([key, base64]) => [key, Buffer.from(base64!, "base64")]));
+        await this.restore(once(state), records);
+        return records;
+      },
+    };
+  }
+
   async close(): Promise<void> {
     await this.#journal?.[Symbol.asyncDispose]();
   }
+}
+
+async function* once(text: string): AsyncIterable<Uint8Array> {
+  yield Buffer.from(text);
 }
 
 function encoded(changes: ReplicaChanges): Written["records"] {

@@ -7,6 +7,7 @@ import "./damage.cases.ts";
 import "./disk.cases.ts";
 import "./duties.cases.ts";
 import "./etcd.cases.ts";
+import "./file-transfer.cases.ts";
 import "./files.cases.ts";
 import "./model.cases.ts";
 import "./owned-ranges.cases.ts";

@@ -94,6 +94,7 @@ export class Feed<Command, Result, Query, Answer> {
   #diskMethods(
     inner: OnDiskStateMachine<Command, Result, Query, Answer>,
   ): Omit<typeof inner, keyof Common<Command, Result, Query, Answer>> {
+    const files = inner.fileTransfer;
     const stored = (): void => {
       this.#isStored = true;
       this.#answerCopies();
@@ -116,6 +117,13 @@ export class Feed<Command, Result, Query, Answer> {
       },
       sync: () => inner.sync(),
       restore: (chunks, records) => this.#replace(() => inner.restore(chunks, records)),
+      ...(files && {
+        fileTransfer: {
+          format: files.format,
+          copy: () => files.copy(),
+          install: (chunks, signal) => this.#replace(() => files.install(chunks, signal)),
+        },
+      }),
       close: () => {
         this.#log = undefined;
         this.#answerCopies();
@@ -128,7 +136,7 @@ export class Feed<Command, Result, Query, Answer> {
     if (this.#whenStored.length > 0) for (const answer of this.#whenStored.splice(0)) answer();
   }
 
-  #replace(replace: () => Promise<void>): Promise<void> {
+  #replace<Value>(replace: () => Promise<Value>): Promise<Value> {
     this.#forget();
     const status = this.#log?.status();
     // A repair may end at the position at which it began.

@@ -1,4 +1,5 @@
 import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
+import { withHead } from "@coterie/state-machine";
 import type { IncomingCall } from "@coterie/transport";
 import type { Members } from "../core/members.ts";
 import { WitnessError } from "../errors.ts";
@@ -252,16 +253,10 @@ function refusalOf(error: Error & { readonly code?: unknown; readonly mayCommit?
 
 const changed = (): Error => new BusyError("The state has changed. Start the copy again.");
 
-/** Begins to read the chunks before it yields, because a state machine on disk holds a copy until the loop over it has ended. */
 async function* withIndex(take: () => Promise<Copy | undefined>): AsyncIterable<Uint8Array> {
   const copy = await take();
   if (copy === undefined) throw changed();
-  let first: Uint8Array | undefined = new Uint8Array(indexBytes);
-  new DataView(first.buffer).setBigUint64(0, BigInt(copy.index), true);
-  for await (const chunk of copy.chunks) {
-    if (first) yield first;
-    first = undefined;
-    yield chunk;
-  }
-  if (first) yield first;
+  const head = new Uint8Array(indexBytes);
+  new DataView(head.buffer).setBigUint64(0, BigInt(copy.index), true);
+  yield* withHead(head, copy.chunks);
 }

@@ -12,7 +12,7 @@ import type { GroupJournal } from "./group-journal.ts";
 
 type DiskReplica = Pick<
   Replica<never, unknown, never, unknown>,
-  "open" | "restore" | "clear" | "canClear" | "path"
+  "open" | "restore" | "clear" | "canClear" | "path" | "fileFormat"
 >;
 
 interface Stored {
@@ -70,7 +70,8 @@ export async function openOnDisk(
   // A state that the log does not lead to may be the only copy of lost entries. So only other members' data may replace it.
   const isForeign = !damage && found.index >= log.base.index;
   const { latest } = snapshots;
-  if (!isForeign && latest !== null && latest.meta.index >= log.base.index)
+  const isReadable = latest !== null && [undefined, replica.fileFormat].includes(latest.meta.fileFormat);
+  if (!isForeign && isReadable && latest.meta.index >= log.base.index)
     try {
       await replica.restore(inTurns(host.clock, inPieces(latest.read(0))), latest.meta);
       const applied = positionOf(latest.meta);

@@ -47,6 +47,7 @@ export class Applier {
   #restores = 0;
   #isSuspended = false;
   #closed = false;
+  readonly #closing: AbortController = new AbortController();
   /** Ordered by index. */
   readonly #reads: { readonly index: number; readonly answer: () => void }[] = [];
 
@@ -168,7 +169,10 @@ export class Applier {
    */
   restore(to: Position, read: () => AsyncIterable<Uint8Array>): Promise<boolean> {
     const position = positionOf(to);
-    return this.#replace(position, () => this.#parts.replica.restore(this.#whileOpen(read()), position));
+    const { signal } = this.#closing;
+    return this.#replace(position, () =>
+      this.#parts.replica.restore(this.#whileOpen(read()), position, signal),
+    );
   }
 
   /** Like `restore`, but returns to the state before the first entry. */
@@ -232,6 +236,7 @@ export class Applier {
   /** Stops applying. Resolves once the state machine is idle. */
   async close(): Promise<void> {
     this.#closed = true;
+    if (this.#restoring) this.#closing.abort(new StoppedError(false));
     this.#dropSlice();
     await this.#restoring?.catch(() => {});
     await this.#storing?.catch(() => {});

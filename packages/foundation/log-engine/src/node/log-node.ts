@@ -115,7 +115,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       reported: (from, report) => this.#agreement.reported(from, report),
       latest: () => this.#policy.latest,
       served: () => this.#policy.release(),
-      capture: () => this.#policy.capture(),
+      capture: (fileFormat) => this.#policy.capture(fileFormat),
       failed,
       requested: (from, index) => {
         const isMember = this.#others(core.inspection.log.lastIndex).includes(from);

@@ -23,7 +23,7 @@ export interface OpenedLog {
   readonly limits: Limits;
   readonly replica: Pick<
     Replica<never, unknown, never, unknown>,
-    "snapshot" | "isOnDisk" | "trySync" | "level"
+    "snapshot" | "isOnDisk" | "trySync" | "level" | "version" | "fileFormat" | "copyFiles"
   >;
   readonly durable: Durable;
 }

@@ -1,5 +1,5 @@
 import type { Cancel, Channel, NodeId } from "@coterie/host";
-import { FileNotFoundError, isDamage } from "@coterie/storage";
+import { DiskFullError, FileNotFoundError, isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { StoppedError } from "../errors.ts";
 import { type MachineWord, SnapshotMessage, type SnapshotMeta } from "../gen/log.ts";
@@ -7,6 +7,7 @@ import type { OpenedLog } from "../node/open.ts";
 import { inTurns } from "../node/pauses.ts";
 import type { Repair } from "../node/repair.ts";
 import { ofMembers } from "../outsiders.ts";
+import { FileFormats } from "./file-formats.ts";
 import type { GroupSnapshots } from "./group-snapshots.ts";
 import { SnapshotReceiver } from "./receiver.ts";
 import { RateLimit, type ReadableSnapshot, SnapshotSender } from "./sender.ts";
@@ -29,7 +30,7 @@ export interface SnapshotsParts {
   /** The position up to which this member's state is durable, in a snapshot or on disk, with the members at that position. */
   readonly latest: () => SnapshotMeta | null;
   /** Captures the state for a member that no stored snapshot can serve. Resolves with null if this is not possible now. */
-  readonly capture: () => Promise<CapturedState | null>;
+  readonly capture: (fileFormat: string | undefined) => Promise<CapturedState | null>;
   /** Called when the state could not be copied. */
   readonly failed: (error: Error) => void;
   /** Called when a member asks for a snapshot that includes `index`. */
@@ -42,6 +43,8 @@ const retryMs = 1_000;
 const retriesMax = 10;
 /** The pause before the next attempt if this member cannot copy its state at the moment. */
 const soonMs = 100;
+/** After this many attempts to copy the files of a state, a member makes an ordinary snapshot. */
+const fileAttemptsMax = 10;
 /** Each time a follower refuses a snapshot, the pause before the next attempt doubles, up to this value. */
 const pauseMsMax = 60_000;
 
@@ -67,6 +70,8 @@ export class Snapshots {
   /** The members that this member has asked for a snapshot. */
   readonly #asked: Set<NodeId> = new Set();
   readonly #rateLimit: RateLimit;
+  readonly #formats: FileFormats;
+  #fileAttempts = 0;
   #nextTransfer: number;
   #taking: Promise<void> = Promise.resolve();
   /** Set while a copy of a state machine on disk is made for the followers in the queue. */
@@ -96,6 +101,9 @@ export class Snapshots {
     this.#store = store;
     this.#parts = parts;
     this.#rateLimit = new RateLimit(limits.snapshotBytesPerSecond);
+    this.#formats = new FileFormats(host.clock, (to) =>
+      this.report(to, { version: opened.replica.version, asks: true, index: 0, digest: "" }),
+    );
     // Transfer numbers must differ from the numbers that earlier processes used.
     this.#nextTransfer = epoch * 2 ** 32 + 1;
     const name = `${protocol.name}/${options.group}/snapshots`;
@@ -124,24 +132,33 @@ export class Snapshots {
         if (store.latest) parts.repair.received(store.latest);
       },
     });
-    this.#channel.receive((from, { body, requested }) => {
+    this.#channel.receive((from, { body, requested, fileFormat }) => {
+      if (body?.$case === "machine" || requested !== undefined) this.#formats.reported(from, fileFormat);
       if (body?.$case === "ack") this.#senders.get(from)?.receive(body.value);
       else if (body?.$case === "machine") parts.reported(from, body.value);
       else if (requested !== undefined) parts.requested(from, requested);
-      else if (body?.$case === "chunk")
+      else if (body && [undefined, this.#fileFormat].includes(body.value.meta?.fileFormat))
         this.#receiver.receive(from, body.value).catch((error: Error) => host.fail(error));
     });
   }
 
+  /** A member that does not trust its peers needs snapshots, because only those are equal on all members. */
+  get #fileFormat(): string | undefined {
+    const { protocol, replica } = this.#opened;
+    return protocol.trustsMembers ? replica.fileFormat : undefined;
+  }
+
   /** Sends a report about this member's state machine. Like snapshots, the report is not urgent. */
   report(to: NodeId, value: MachineWord): void {
-    this.#channel.send(to, { term: this.#term(), body: { $case: "machine", value } });
+    const fileFormat = this.#fileFormat;
+    this.#channel.send(to, { term: this.#term(), body: { $case: "machine", value }, fileFormat });
   }
 
   /** Asks a member for a snapshot that includes `index`. */
   request(from: NodeId, index: number): void {
     this.#asked.add(from);
-    this.#channel.send(from, { term: this.#term(), body: undefined, requested: index });
+    const fileFormat = this.#fileFormat;
+    this.#channel.send(from, { term: this.#term(), body: undefined, requested: index, fileFormat });
   }
 
   /** Sends a snapshot that includes `index` to a member that has asked for it. */
@@ -178,7 +195,8 @@ export class Snapshots {
         await writer.write(chunk);
       }
     } catch (error) {
-      await writer.abort();
+      // After a failed write, the writer has already discarded the snapshot.
+      await writer.abort().catch(() => {});
       throw error;
     }
     await writer.commit();
@@ -193,12 +211,21 @@ export class Snapshots {
       return;
     }
     if (!hasState) return this.#sendWithoutState(to);
-    const { latest } = this.#store;
-    const floor = Math.max(this.#floors.get(to) ?? 0, this.#parts.core.inspection.log.base.index);
-    if (latest !== null && latest !== this.#unusable && latest.meta.index >= floor)
-      return this.#begin(to, latest);
+    if (this.#latestServes(to)) return this.#begin(to, this.#store.latest!);
     this.#queue.set(to, hasState);
     this.#copying ??= this.#copy();
+  }
+
+  #latestServes(to: NodeId): boolean {
+    const { latest } = this.#store;
+    const floor = Math.max(this.#floors.get(to) ?? 0, this.#parts.core.inspection.log.base.index);
+    if (latest === null || latest === this.#unusable) return false;
+    return latest.meta.index >= floor && this.#formats.accepts(to, latest.meta);
+  }
+
+  /** The members in the queue that need a new copy of the state. */
+  #unserved(): NodeId[] {
+    return [...this.#queue].filter(([to, hasState]) => hasState && !this.#latestServes(to)).map(([to]) => to);
   }
 
   #sendWithoutState(to: NodeId): void {
@@ -209,29 +236,52 @@ export class Snapshots {
 
   /** Makes one copy of the state for all members that need one. */
   async #copy(): Promise<void> {
-    let state: CapturedState | null = null;
+    let isServed = false;
+    let pauseMs = soonMs;
     try {
       // A leader does not wait for a snapshot from another leader.
       const leads = this.#parts.core.inspection.leader === this.#host.id;
       await this.#receiver.abandonStale(leads ? 0 : retryMs * retriesMax);
-      state = await this.#parts.capture();
-      if (state && !this.#store.isWriting && !this.#closed) await this.take(state.meta, state.chunks);
-      else state = null;
+      if (this.#fileFormat !== undefined) await this.#formats.learn(() => this.#unserved());
+      isServed = this.#unserved().length === 0 || (await this.#writeCopy());
     } catch (error) {
-      if (!this.#closed) this.#parts.failed(error as Error);
-      state = null;
+      if (error instanceof DiskFullError) {
+        // Otherwise one follower would stop each leader in turn.
+        pauseMs = pauseMsMax;
+        this.#host.warn?.(
+          `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again in a minute. ${error.message}`,
+        );
+      } else if (!this.#closed) this.#parts.failed(error as Error);
     }
     this.#copying = null;
-    if (state && this.#unusable) {
+    if (this.#unusable && this.#unusable !== this.#store.latest) {
       this.#unusable = null;
       this.#host.health?.repaired(
         `This node has written a new snapshot of group ${this.#opened.options.group}.`,
       );
     }
-    if (state) return this.#sendNext();
+    if (isServed) return this.#sendNext();
     const waiting = [...this.#queue.keys()];
     this.#queue.clear();
-    for (const to of waiting) this.#failIn(to, soonMs);
+    for (const to of waiting) this.#failIn(to, pauseMs);
+  }
+
+  /** Copies the files if all waiting members can install them. Resolves with false if no copy is possible now. */
+  async #writeCopy(): Promise<boolean> {
+    const fileFormat = this.#fileFormat;
+    const mayBeFiles =
+      this.#fileAttempts++ < fileAttemptsMax &&
+      this.#unserved().every((to) => this.#formats.accepts(to, { fileFormat }));
+    const state = await this.#parts.capture(mayBeFiles ? fileFormat : undefined);
+    if (state === null) return false;
+    this.#fileAttempts = 0;
+    if (this.#store.isWriting || this.#closed) {
+      // A state machine on disk keeps its old state until a loop over the chunks has ended.
+      for await (const _ of state.chunks) break;
+      return false;
+    }
+    await this.take(state.meta, state.chunks);
+    return true;
   }
 
   /** Deletes copies of a state machine on disk once it is durable up to `index` and no follower receives one. */
@@ -308,6 +358,7 @@ export class Snapshots {
 
   #transferred(to: NodeId, index: number | null): void {
     this.#floors.delete(to);
+    this.#formats.forget(to);
     this.#parts.core.transferred(to, index, this.#host.clock.now());
     this.#parts.touch();
   }

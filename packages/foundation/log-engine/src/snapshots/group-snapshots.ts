@@ -80,7 +80,10 @@ export class GroupSnapshots {
         },
         commit: async () => {
           this.#host.reach(`${this.#name}:before-snapshot-commit`);
-          await writer.commit();
+          await writer.commit().catch((error: unknown) => {
+            done();
+            throw error;
+          });
           this.#host.reach(`${this.#name}:after-snapshot-commit`);
           const snapshot = await this.#store.latest();
           this.#latest = snapshot ? this.#readable(snapshot, sum) : null;

@@ -143,14 +143,21 @@ export class SnapshotPolicy {
     this.#taken(meta.index);
   }
 
-  /** Captures the state; null during a repair, and while its position is before the known configurations. */
-  capture(): Promise<CapturedState | null> {
+  /**
+   * Captures the state, as files if their format is given. Resolves with null during a repair, while the state's position is before
+   * the known configurations, and if the files cannot be copied now.
+   */
+  capture(fileFormat?: string): Promise<CapturedState | null> {
+    const { replica } = this.#opened;
     const { applier } = this.#parts;
     return new Promise((resolve, reject) =>
       applier.whenStored(() => {
         try {
-          const isKnown = !applier.isSuspended && applier.position.index >= this.index;
-          resolve(isKnown ? { meta: this.#meta(), chunks: this.#opened.replica.snapshot() } : null);
+          if (applier.isSuspended || applier.position.index < this.index) return resolve(null);
+          const meta = this.#meta();
+          if (fileFormat === undefined) return resolve({ meta, chunks: replica.snapshot() });
+          const chunks = replica.copyFiles();
+          resolve(chunks ? { meta: { ...meta, fileFormat }, chunks } : null);
         } catch (error) {
           reject(error);
         }

@@ -93,7 +93,8 @@ export class SnapshotSender {
         sum,
         pass: this.#pass,
       };
-      this.#channel.send(this.#to, { term: term(), body: { $case: "chunk", value } });
+      const $case = snapshot.meta.fileFormat === undefined ? "chunk" : "fileChunk";
+      this.#channel.send(this.#to, { term: term(), body: { $case, value } });
     };
     while (this.#ended === null) {
       this.#restart = false;

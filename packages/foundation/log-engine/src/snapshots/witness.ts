@@ -19,8 +19,9 @@ export const nothing: StateMachine<never, never, never, never> = {
 
 /** The snapshot that a witness receives: only the position in the log and the members. */
 export function withoutState({ meta }: Pick<ReadableSnapshot, "meta">): ReadableSnapshot {
+  const { fileFormat: _, ...position } = meta;
   return {
-    meta,
+    meta: position,
     sum() {
       return sumOf(this.read(0));
     },

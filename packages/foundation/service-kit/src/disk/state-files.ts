@@ -3,7 +3,8 @@ import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { LogStatus } from "@coterie/log-engine";
-import type { ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import type { FileTransfer, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import { FileCopies, writeCopy } from "./file-copies.ts";
 import {
   type FileErrors,
   fileEndings,
@@ -31,6 +32,18 @@ export interface StateFormat<Opened extends OpenState> {
   migrate?(file: SqliteFile, into: Opened): Generator<void, ReplicaRecords>;
 }
 
+/** What a service does when members send each other the file. */
+export interface TransferSteps<Opened extends OpenState> {
+  /** Names the service and the version of its file format. */
+  readonly format: string;
+  /** Writes the changes that the last `store` has left in memory. */
+  flush?(opened: Opened): void;
+  /** Reads and checks the whole file in short steps. */
+  verify(opened: Opened): Iterable<unknown>;
+  /** Called when a received file has replaced the state. Returns the file's records. */
+  installed(opened: Opened): ReplicaRecords;
+}
+
 /**
  * The files of a state machine on disk, through all steps that must survive a crash. Each `store` commits a transaction with all
  * commands since the previous `store`. Only `sync` makes SQLite's write-ahead log durable; commands can be applied in the meantime.
@@ -44,6 +57,7 @@ export class StateFiles<Opened extends OpenState> {
   /** A marker file that exists while the state is being deleted. */
   readonly #leavingPath: string;
   #opened: Opened | undefined;
+  #copies: FileCopies | undefined;
   #damaged: (error: Error) => void = () => {};
 
   constructor(path: string, format: StateFormat<Opened>) {
@@ -82,6 +96,7 @@ export class StateFiles<Opened extends OpenState> {
       throw error;
     }
     file.onDamage = (error) => this.#damaged(error);
+    this.#copies = new FileCopies(file);
     return this.#opened;
   }
 
@@ -127,6 +142,7 @@ export class StateFiles<Opened extends OpenState> {
 
   async #useNew(): Promise<Opened> {
     this.#opened?.file.close();
+    this.#copies?.release();
     // The write-ahead log remains if the file is damaged or a snapshot is being read. SQLite would apply it to the new file.
     await removeFiles(this.path, fileEndings.slice(1));
     await syncFolder(dirname(this.path));
@@ -154,6 +170,42 @@ export class StateFiles<Opened extends OpenState> {
     return this.#useNew();
   }
 
+  /** The value for `OnDiskStateMachine.fileTransfer`. */
+  transfer(steps: TransferSteps<Opened>): FileTransfer {
+    return {
+      format: steps.format,
+      copy: () => {
+        steps.flush?.(this.#opened!);
+        return this.#copies!.begin();
+      },
+      install: async (chunks, signal) => {
+        await removeFiles(this.#newPath);
+        try {
+          await writeCopy(this.#newPath, chunks);
+          await this.#verifyNew(steps, signal);
+        } catch (error) {
+          await removeFiles(this.#newPath);
+          throw error;
+        }
+        await syncFile(this.#newPath);
+        return steps.installed(await this.#useNew());
+      },
+    };
+  }
+
+  async #verifyNew(steps: TransferSteps<Opened>, signal: AbortSignal | undefined): Promise<void> {
+    const file = await SqliteFile.open(this.#newPath, this.#format.errors);
+    try {
+      for (const _ of steps.verify(this.#begin(file, false))) {
+        // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
+        await setImmediate();
+        signal?.throwIfAborted();
+      }
+    } finally {
+      file.close();
+    }
+  }
+
   /** Replaces the state with an empty one. */
   async clear(): Promise<Opened> {
     this.close();
@@ -170,6 +222,7 @@ export class StateFiles<Opened extends OpenState> {
   close(): void {
     this.#opened?.closeReaders();
     this.#opened?.file.close();
+    this.#copies?.release();
   }
 
   /** Deletes the log, then the state. The marker file tells `openWith` that a crash may have left the state without its log. */

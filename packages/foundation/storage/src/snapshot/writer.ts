@@ -26,6 +26,9 @@ export interface Destination {
   release(): void;
 }
 
+/** A large snapshot is synced in parts, because one long sync also delays the syncs of journals on many file systems. */
+const unsyncedBytesMax = 16 * 2 ** 20;
+
 /** Divides the body into frames and writes each frame when it is full. */
 export class FrameWriter implements SnapshotWriter {
   readonly #disk: Disk;
@@ -36,6 +39,7 @@ export class FrameWriter implements SnapshotWriter {
   #used: number = frameHeaderBytes;
   #offset: number;
   #bodyBytes = 0;
+  #syncedBytes = 0;
   #sum: number;
   #state: "open" | "committed" | "aborted" | "failed" = "open";
 
@@ -69,6 +73,9 @@ export class FrameWriter implements SnapshotWriter {
       if (this.#used === this.#frame.length) written.push(this.#flush());
     }
     if (written.length > 0) await this.#orFail(() => Promise.all(written));
+    if (this.#bodyBytes - this.#syncedBytes < unsyncedBytesMax) return;
+    this.#syncedBytes = this.#bodyBytes;
+    await this.#orFail(() => this.#file.sync());
   }
 
   async commit(): Promise<number> {

@@ -1,17 +1,24 @@
 import type { LogStatus } from "@coterie/log-engine";
 import { StateFiles } from "@coterie/service-kit/disk";
-import type { LogPosition, OnDiskStateMachine, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import type {
+  FileTransfer,
+  LogPosition,
+  OnDiskStateMachine,
+  ReplicaChanges,
+  ReplicaRecords,
+} from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { StoreMachine } from "../core/machine.ts";
 import { readSnapshot } from "../core/snapshot.ts";
 import { State, type StateLimits } from "../core/state.ts";
 import { readFirstFormat } from "./disk/first-format.ts";
-import { fileErrors, StateFile } from "./disk/state-file.ts";
+import { fileErrors, format, StateFile } from "./disk/state-file.ts";
 
 /** The store's state machine with its state in an SQLite file. */
 export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Command, Result, Query, Result> {
   readonly isOnDisk = true as const;
   readonly path: string;
+  readonly fileTransfer: FileTransfer;
   readonly #files: StateFiles<StateFile>;
   readonly #limits: StateLimits;
   readonly #group: number;
@@ -29,6 +36,14 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
       errors: fileErrors,
       open: (file, isNew) => new StateFile(file, isNew, limits, group),
       migrate: (file, into) => readFirstFormat(file, into.state),
+    });
+    this.fileTransfer = this.#files.transfer({
+      format: `store ${format}`,
+      verify: (opened) => opened.verify(),
+      installed: (opened) => {
+        this.#show(opened.state);
+        return opened.takeRecords();
+      },
     });
     this.#limits = limits;
     this.#group = group;

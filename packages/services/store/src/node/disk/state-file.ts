@@ -15,7 +15,7 @@ import { DiskVersionStore, type VersionsRoot } from "./disk-version-store.ts";
 import { versionRowsSchema } from "./version-rows.ts";
 
 /** The version of the file's format. The first format, without checksums, has no number. */
-const format = 2;
+export const format = 2;
 
 /** Every other row can be verified from the root. The field names are part of the file format. */
 interface Root {

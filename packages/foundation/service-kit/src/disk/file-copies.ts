@@ -1,0 +1,96 @@
+import { closeSync, fsync, openSync, read } from "node:fs";
+import { open } from "node:fs/promises";
+import { promisify } from "node:util";
+import type { SqliteFile } from "./sqlite-file.ts";
+
+const chunkBytes = 262_144;
+/** A copy is synced in parts, because one long sync also delays the syncs of the journal on many file systems. */
+const unsyncedBytesMax = 16 * 2 ** 20;
+/** SQLite locks these bytes of a file and stores nothing there. Windows does not let others read them. */
+const locked = { at: 2 ** 30, bytes: 512 };
+
+/**
+ * Copies the bytes of an SQLite file while it is in use. Changes go to the write-ahead log, and only a checkpoint moves them into
+ * the file. A checkpoint never moves changes that an open reader does not see. So after a complete checkpoint, a new reader
+ * keeps the file unchanged.
+ */
+export class FileCopies {
+  readonly #file: SqliteFile;
+  /** Stays open as long as the connection, because closing any descriptor of a file releases the process's POSIX locks on it. */
+  #descriptor: number | undefined;
+  #running = 0;
+
+  constructor(file: SqliteFile) {
+    this.#file = file;
+  }
+
+  /**
+   * Commits the open transaction, and returns the bytes of the file as of now. Returns undefined if a reader holds back the
+   * checkpoint, or if most of the file is unused.
+   */
+  begin(): AsyncIterable<Uint8Array> | undefined {
+    const file = this.#file;
+    const pragma = (name: string): number => Number(file.get(`PRAGMA ${name}`)![name]);
+    const pages = pragma("page_count");
+    if (pragma("freelist_count") > pages / 2) return undefined;
+    file.exec("COMMIT");
+    const { busy, log, checkpointed } = file.get("PRAGMA wal_checkpoint(PASSIVE)")!;
+    file.exec("BEGIN");
+    if (busy !== 0 || log !== checkpointed) return undefined;
+    const bytes = pages * pragma("page_size");
+    file.demandInPlace();
+    this.#descriptor ??= openSync(file.path, "r");
+    const reader = file.reader();
+    this.#running++;
+    return this.#read(this.#descriptor, reader, bytes);
+  }
+
+  async *#read(descriptor: number, reader: SqliteFile, bytes: number): AsyncIterable<Uint8Array> {
+    try {
+      for (let at = 0; at < bytes; ) {
+        const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - at));
+        for (let filled = at === locked.at ? locked.bytes : 0; filled < chunk.length; ) {
+          const { bytesRead } = await promisify(read)(
+            descriptor,
+            chunk,
+            filled,
+            chunk.length - filled,
+            at + filled,
+          );
+          if (bytesRead === 0) throw reader.damaged("it is cut off");
+          filled += bytesRead;
+        }
+        at += chunk.length;
+        yield chunk;
+      }
+    } finally {
+      reader.close();
+      this.#running--;
+      this.release();
+    }
+  }
+
+  /** Called after the connection was closed. Copies that are being read continue. */
+  release(): void {
+    if (this.#descriptor === undefined || this.#running > 0 || this.#file.isOpen) return;
+    closeSync(this.#descriptor);
+    this.#descriptor = undefined;
+  }
+}
+
+/** Writes a copy to a new file. The caller syncs the file. */
+export async function writeCopy(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  const file = await open(path, "wx");
+  try {
+    let unsynced = 0;
+    for await (const chunk of chunks) {
+      for (let at = 0; at < chunk.length; ) at += (await file.write(chunk, at)).bytesWritten;
+      unsynced += chunk.length;
+      if (unsynced < unsyncedBytesMax) continue;
+      await promisify(fsync)(file.fd);
+      unsynced = 0;
+    }
+  } finally {
+    await file.close();
+  }
+}
