@@ -81,7 +81,8 @@ export class Part {
   settle(): void {
     const found = this.#found;
     if (found === null) return;
-    const last = Math.max(...found.keys());
+    let last = 0;
+    for (const sequence of found.keys()) last = Math.max(last, sequence);
     let first = last;
     while (found.has(first - 1) && first - 1 !== this.#destroyedAt) first--;
     const positions: number[] = [];

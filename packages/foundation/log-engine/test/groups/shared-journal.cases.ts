@@ -2,6 +2,7 @@ import type { Host } from "@coterie/host";
 import { type Journal, memoryDisk } from "@coterie/storage";
 import test from "ava";
 import * as errors from "../../src/errors.ts";
+import { Part } from "../../src/groups/part.ts";
 import { SharedJournal } from "../../src/groups/shared-journal.ts";
 
 const protocol = { name: "raft", errors };
@@ -220,4 +221,12 @@ test("a destroyed group stays deleted after a restart, and may be created again"
     (await room.openShare("a")).map(({ record }) => record),
     ["new"],
   );
+});
+
+test("a group opens with more records than a function can take as arguments", (t) => {
+  const part = new Part("g");
+  for (let sequence = 1; sequence <= 600_000; sequence++)
+    part.found({ sequence, reopened: 0 }, 8 * sequence, false);
+  part.settle();
+  t.deepEqual([part.first, part.next, part.position(600_000)], [1, 600_001, 4_800_000]);
 });
