@@ -44,7 +44,7 @@ class Member {
     const replica = {
       canClear,
       raise: (level) => Object.assign(this, { level }),
-      apply: (command) => this.state.push(command),
+      step: (command) => this.state.push(command),
       store: () => clock.sleep(10),
       clear: () => replace([]),
       restore: (_, { index }) => replace(commandsUpTo(index)),

@@ -79,6 +79,8 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   clear?(): Promise<void>;
   /** Changes the state, which `query` and the next `apply` see at once. Durable only after `store` and `sync`. */
   apply(command: Command, at: LogPosition): Result;
+  /** As for a state machine in memory. */
+  prepareApply?(command: Command, at: LogPosition): boolean;
   /** As in a `StateMachine`. */
   readonly version?: number;
   /** As for a state machine in memory. */

@@ -21,6 +21,9 @@ export type Outcome<Result> =
   /** The session has ended or the result is no longer stored. Every replica has the same outcome. */
   | { readonly type: "refused"; readonly error: Error };
 
+/** Leaves the sessions before they store a result. */
+const unfinished = new Error("The command needs another step.");
+
 /**
  * A state machine with its client sessions, as used by each member of a replicated log. All consensus protocols use this class
  * in the same way, so a service can switch protocols, and they can read each other's snapshots.
@@ -32,6 +35,10 @@ export class Replica<Command, Result, Query, Answer> {
   #isOpen = false;
   #level = 0;
   #refusesFiles = false;
+  /** Set during `step`. */
+  #mayPause = false;
+  /** The command that `step` has left unfinished. */
+  #begun: { readonly at: LogPosition; readonly command: Command } | undefined;
   /** Called when a state machine on disk has found damage by itself. */
   onDamage: (error: Error) => void = () => {};
 
@@ -151,8 +158,22 @@ export class Replica<Command, Result, Query, Answer> {
     }
   }
 
+  /** Like `apply`, but returns undefined after one step of a long command. Then call it again with the same arguments. */
+  step(entry: Uint8Array, at: LogPosition): Outcome<Result> | undefined {
+    this.#mayPause = true;
+    try {
+      return this.apply(entry, at);
+    } catch (error) {
+      if (error === unfinished) return undefined;
+      throw error;
+    } finally {
+      this.#mayPause = false;
+    }
+  }
+
   #run(command: Uint8Array, at: LogPosition): Result {
-    const decoded = this.#machine.commands.decode(command);
+    const decoded = this.#begun?.at === at ? this.#begun.command : this.#machine.commands.decode(command);
+    this.#begun = undefined;
     const required = this.#machine.versionOf?.(decoded) ?? 0;
     // The member was rolled back after it had reported a later version.
     if (required > this.level && required > this.readsVersion)
@@ -160,6 +181,10 @@ export class Replica<Command, Result, Query, Answer> {
         `The command needs version ${required} of the state machine, and this node has version ${this.readsVersion}. Upgrade this node.`,
       );
     this.raise(required);
+    if (this.#mayPause && this.#machine.prepareApply?.(decoded, at) === false) {
+      this.#begun = { at, command: decoded };
+      throw unfinished;
+    }
     return this.#machine.apply(decoded, at);
   }
 

@@ -35,6 +35,12 @@ export interface StateMachine<Command, Result, Query = never, Answer = never> {
   /** Changes the state. Synchronous and deterministic. */
   apply(command: Command, at: LogPosition): Result;
   /**
+   * Does the next short step of a long command, and returns whether only `apply` is left. A member calls this before `apply`,
+   * once in each turn of the event loop. Between the calls, `query` must not see half of the command. `restore` may interrupt
+   * the command, but `snapshot` and `digest` are not called. `apply` must also work without this call.
+   */
+  prepareApply?(command: Command, at: LogPosition): boolean;
+  /**
    * The version of the commands that this state machine can apply. Increase the version in each release that adds a kind of
    * command. A command with a higher `versionOf` is proposed only once every member supports it. Default: 0.
    */

@@ -30,6 +30,7 @@ const limits: StateLimits = {
   givenBytesMax: 3_000,
   rangesMax: 300,
   hotWrites: 3,
+  stepKeys: 2,
   history: { revisionsMax: 60, bytesMax: 2 ** 20 },
 };
 

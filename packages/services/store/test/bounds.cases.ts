@@ -186,7 +186,7 @@ test("compaction discards deleted keys, and may end at a revision that another s
     run(machine, command);
   run(machine, { type: "compact", revision: 40 });
   t.deepEqual(
-    [...versions.from("")].map(({ key }) => key),
+    [...versions.in(allKeys, 0)].map(({ key }) => key),
     ["b", "c"],
   );
   t.is(versions.get("a"), undefined);

@@ -169,7 +169,7 @@ test("a row that is missing, outdated, misplaced or from another file is found b
     verify: (machine) => [...machine.verify()],
     snapshot: (machine) => [...machine.snapshot()],
     watch: ({ state }) => [3, 4, 5].map((revision) => state.keyspace.changesAfter(revision)),
-    compact: (machine) => machine.apply({ type: "compact", revision: 6 }, at),
+    compact: (machine) => [machine.apply({ type: "compact", revision: 6 }, at), machine.store(new Map())],
   };
   for (const [sql, finders] of [
     ["DELETE FROM parts WHERE name = CAST('l7' AS BLOB)", "open"],

@@ -20,8 +20,8 @@ export const planted = [
     name: "versions-restart",
     what: "changes the revisions of a restored history",
     file: "src/core/keyspace.ts",
-    find: "for (const change of changes) this.#change(change);",
-    replace: "for (const change of changes) this.#change({ ...change, revision: this.revision });",
+    find: "      this.#change(change);",
+    replace: "      this.#change({ ...change, revision: this.revision });",
     test: "test/quick.test.ts",
   },
   {
@@ -35,9 +35,9 @@ export const planted = [
   {
     name: "watch-skips-what-is-forgotten",
     what: "skips compacted changes without an error",
-    file: "src/node/group.ts",
-    find: "if (revision < keyspace.compacted) throw new CompactedError(revision + 1, keyspace.compacted);",
-    replace: "revision = Math.max(revision, keyspace.compacted);",
+    file: "src/node/group-position.ts",
+    find: "if (this.#revision < keyspace.compacted) throw new CompactedError(this.#revision + 1, keyspace.compacted);",
+    replace: "this.#revision = Math.max(this.#revision, keyspace.compacted);",
     test: "test/nodes.simulation.test.ts",
   },
   {

@@ -17,6 +17,7 @@ import "./rebalancing.cases.ts";
 import "./sharding.cases.ts";
 import "./sleeping.cases.ts";
 import "./state.cases.ts";
+import "./steps.cases.ts";
 import "./stored.cases.ts";
 import "./templates.cases.ts";
 import "./version-2.cases.ts";

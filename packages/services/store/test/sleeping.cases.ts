@@ -15,6 +15,7 @@ test("a change wakes exactly the watches of its key", async (t) => {
   const property = fc.asyncProperty(fc.array(range), fc.array(text), async (ranges, keys) => {
     const state = new State(stateLimits);
     const sleeping = new SleepingWatches(() => state.keyspace);
+    sleeping.onChange();
     const wokenAt = ranges.map(() => []);
     for (const [i, one] of ranges.entries()) sleeping.add(one, () => wokenAt[i].push(sleeping.checked));
     for (const key of keys) {
@@ -38,11 +39,11 @@ test("a waiting watch of other keys does no work, but its revision moves on", as
   const watches = Array.from({ length: 100 }, (_, i) => store.watch({ prefix: `quiet/${i}/` }));
   const next = watches.map((watch) => watch.next());
   let reads = 0;
-  const changesAfter = keyspace.changesAfter.bind(keyspace);
+  const pieceAfter = keyspace.pieceAfter.bind(keyspace);
   await until(store.get("any"));
-  keyspace.changesAfter = (revision) => ++reads && changesAfter(revision);
+  keyspace.pieceAfter = (...place) => ++reads && pieceAfter(...place);
   for (let i = 0; i < 5; i++) await until(store.put("busy", ""));
-  t.deepEqual([reads, watches[7].revision, store.metrics().store_watches_waiting], [5, 6, 100]);
+  t.deepEqual([reads, watches[7].revision, store.metrics().store_watches_waiting], [0, 6, 100]);
   await until(store.compact(6));
   await until(store.put("quiet/7/a", ""));
   t.like(await next[7], { value: { key: "quiet/7/a", revision: 7 } });

@@ -51,6 +51,8 @@ export class Feed<Command, Result, Query, Answer> {
   #keptFrom = Number.POSITIVE_INFINITY;
   /** The log's position when a snapshot began to replace the state. Once this position changes, the new state is complete. */
   #replacedAt: number | undefined;
+  /** Whether a command is being applied in steps. */
+  #isWithin = false;
   readonly #waiting: Set<() => void> = new Set();
   /** Whether a state machine on disk has stored all applied commands. Only then can its state be copied. */
   #isStored = true;
@@ -70,6 +72,13 @@ export class Feed<Command, Result, Query, Answer> {
         this.#isStored = false;
         return inner.apply(command, at);
       },
+      ...(inner.prepareApply && {
+        prepareApply: (command, at) => {
+          this.#isStored = false;
+          this.#isWithin = !inner.prepareApply!(command, at);
+          return !this.#isWithin;
+        },
+      }),
       readsVersion: inner.readsVersion ?? inner.version ?? 0,
       ...(inner.versionOf && { versionOf: (command) => inner.versionOf!(command) }),
       ...(inner.digest && { digest: () => inner.digest!() }),
@@ -177,6 +186,7 @@ export class Feed<Command, Result, Query, Answer> {
   }
 
   #forget(): void {
+    this.#isWithin = false;
     this.#commands = [];
     this.#bytes = 0;
     this.#keptFrom = Number.POSITIVE_INFINITY;
@@ -185,7 +195,7 @@ export class Feed<Command, Result, Query, Answer> {
   /** The current state and its position; undefined while the state is being replaced. */
   copy(): Copy | undefined {
     const index = this.#position;
-    if (index === undefined) return undefined;
+    if (index === undefined || this.#isWithin) return undefined;
     if (this.#keptFrom > index) this.#keptFrom = index;
     return { index, chunks: this.#inner.snapshot() };
   }

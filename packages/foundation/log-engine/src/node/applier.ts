@@ -83,7 +83,7 @@ export class Applier {
     try {
       while (this.#count < this.#slice.length) {
         if (this.#spentMs + clock.now() - began >= turnMs) return this.#yield();
-        this.#one(this.#slice[this.#count++]!);
+        if (!this.#one(this.#slice[this.#count++]!)) return this.#yieldWithin();
       }
       // The state machine has reported damage.
       if (this.#restoring) return;
@@ -149,18 +149,28 @@ export class Applier {
     this.#cancel = clock.wake(clock.now(), () => this.#goOn());
   }
 
-  #one(entry: Entry): void {
+  /** Lets the event loop turn within a long command, unless the command has found damage. */
+  #yieldWithin(): void {
+    if (this.#restoring) return;
+    this.#count--;
+    this.#yield();
+  }
+
+  /** Returns false if the entry needs another step. */
+  #one(entry: Entry): boolean {
     const { replica, applied } = this.#parts;
     if (entry.index !== this.#position.index + 1)
       throw new this.#parts.errors.InvariantError(
         `entry ${entry.index} is applied after ${this.#position.index}`,
       );
+    const [before, isCommand] = [this.#position, entry.kind === EntryKind.COMMAND];
     this.#position = entry;
-    if (entry.kind !== EntryKind.COMMAND) return applied(entry);
-    this.#applying = entry;
-    const outcome = replica.apply(entry.data, entry);
+    this.#applying = isCommand ? entry : undefined;
+    const outcome = isCommand ? replica.step(entry.data, entry) : undefined;
     this.#applying = undefined;
-    applied(entry, outcome);
+    if (isCommand && !outcome) this.#position = before;
+    else applied(entry, outcome);
+    return !isCommand || outcome !== undefined;
   }
 
   /**

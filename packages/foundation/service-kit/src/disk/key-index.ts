@@ -54,6 +54,8 @@ export class KeyIndex {
   /** Verified nodes, in two generations. When the first is full, it replaces the second. */
   #cached: [Map<number, Node>, Map<number, Node>] = [new Map(), new Map()];
   #cachedBytes = 0;
+  /** The highest `-tag` below each node that has only negative tags, as far as known. Undefined until `pageIn` is used. */
+  #ceilings: Map<number, number> | undefined;
 
   constructor(file: SqliteFile, root: KeyIndexRoot | undefined) {
     this.#file = file;
@@ -96,9 +98,7 @@ export class KeyIndex {
   #pathTo(key: Bytes, fromDisk: boolean = false): Path {
     const path: Path = [];
     for (let node = this.#node(this.#rootId, this.#rootChecksum, fromDisk); ; ) {
-      const found = lowerBound(node.keys, key);
-      // The first child of a branch has no lower bound.
-      const at = node.isLeaf || node.keys[found] === key ? found : Math.max(0, found - 1);
+      const at = positionIn(node, key);
       path.push({ node, at });
       if (node.isLeaf) return path;
       node = this.#node(node.numbers[at]!, node.tags[at]!, fromDisk);
@@ -120,6 +120,45 @@ export class KeyIndex {
     return { keys: node.keys.slice(at), numbers: node.numbers.slice(at), tags: node.tags.slice(at), next };
   }
 
+  /**
+   * Like `page`, but begins after the entries with a tag from `-floor` to 0, which stand for deleted keys. Nodes with only such
+   * entries are read at most once. The page may go beyond `to`.
+   */
+  pageIn(from: Bytes, to: Bytes | null, floor: number): IndexPage {
+    this.#ceilings ??= new Map();
+    const first = this.#seek(this.#node(this.#rootId, this.#rootChecksum, false), from, to, floor);
+    return first === undefined ? { keys: [], numbers: [], tags: [], next: null } : this.page(first);
+  }
+
+  #seek(node: Node, from: Bytes, to: Bytes | null, floor: number): Bytes | undefined {
+    const { isLeaf, keys, numbers, tags } = node;
+    for (let at = positionIn(node, from); at < keys.length && (to === null || keys[at]! < to); at++) {
+      const ceiling = this.#ceilingAt(node, at);
+      if (ceiling !== undefined && ceiling <= floor) continue;
+      const found = isLeaf
+        ? keys[at]
+        : this.#seek(this.#node(numbers[at]!, tags[at]!, false), from, to, floor);
+      if (found !== undefined) return found;
+    }
+    this.#noteCeiling(node);
+    return undefined;
+  }
+
+  #ceilingAt({ isLeaf, numbers, tags }: Node, at: number): number | undefined {
+    if (!isLeaf) return this.#ceilings!.get(numbers[at]!);
+    return tags[at]! > 0 ? undefined : -tags[at]!;
+  }
+
+  #noteCeiling(node: Node): void {
+    let highest = 0;
+    for (let at = 0; at < node.keys.length; at++) {
+      const ceiling = this.#ceilingAt(node, at);
+      if (ceiling === undefined) return;
+      highest = Math.max(highest, ceiling);
+    }
+    this.#ceilings!.set(node.id, highest);
+  }
+
   set(key: Bytes, number: number, tag: number): void {
     const path = this.#changePathTo(key);
     const { node, at } = path.at(-1)!;
@@ -135,7 +174,10 @@ export class KeyIndex {
   #changePathTo(key: Bytes): Path {
     if (this.#dirty.size > dirtyMax) this.flush();
     const path = this.#pathTo(key);
-    for (const { node } of path) this.#dirty.set(node.id, node);
+    for (const { node } of path) {
+      this.#dirty.set(node.id, node);
+      this.#ceilings?.delete(node.id);
+    }
     return path;
   }
 
@@ -182,6 +224,7 @@ export class KeyIndex {
       const child = this.#dirty.get(node.numbers[i]!);
       if (child) node.tags[i] = this.#write(child);
     }
+    if (this.#ceilings) this.#noteCeiling(node);
     const record = encode(this.#cache(node));
     this.#file.run(
       "INSERT INTO nodes VALUES (?1, ?2) ON CONFLICT DO UPDATE SET record = ?2",
@@ -196,6 +239,12 @@ function insert({ keys, numbers, tags }: Node, at: number, key: Bytes, number: n
   keys.splice(at, 0, key);
   numbers.splice(at, 0, number);
   tags.splice(at, 0, tag);
+}
+
+/** The position of a key in a leaf, or of the child that may contain it. The first child of a branch has no lower bound. */
+function positionIn({ isLeaf, keys }: Node, key: Bytes): number {
+  const found = lowerBound(keys, key);
+  return isLeaf || keys[found] === key ? found : Math.max(0, found - 1);
 }
 
 /** The position of the first key that is not less than `key`. */

@@ -122,6 +122,12 @@ export class SqliteFile {
     this.#failure ??= this.#damage("its state does not match the log or the other members");
   }
 
+  /** Throws what a statement would throw if the file is damaged or closed. Call it before you answer from a cache. */
+  demandUsable(): void {
+    if (this.#failure) throw this.#failure;
+    if (this.#isClosed) throw new FileClosedError(`${this.path} has been closed.`);
+  }
+
   /** Throws if the file was deleted or replaced. Writes would still succeed, but the next process would not find them. */
   demandInPlace(): void {
     if (this.#failure) throw this.#failure;

@@ -1,6 +1,7 @@
-import { type Bytes, contains, isOneKey, type KeyRange } from "./key-range.ts";
+import { type Bytes, isOneKey, type KeyRange } from "./key-range.ts";
 import { withExactLease } from "./lease-id.ts";
 import { RangeCounts } from "./range-counts.ts";
+import { finish, StepCounter, type Steps, workOf } from "./steps.ts";
 
 /** A key and its value at some revision. These field names are part of the formats of snapshots, the log and messages. */
 export interface KeyValue {
@@ -29,6 +30,19 @@ export interface RevisionChanges {
   readonly isQuiet: boolean;
 }
 
+/** A version in a `VersionStore`. */
+export interface PlacedVersion extends Version {
+  /** Orders the changes of one revision. */
+  readonly place: number;
+  previous: PlacedVersion | null;
+}
+
+/** Consecutive changes of a revision. A store on disk reads a large revision in several pieces. */
+export interface Piece extends RevisionChanges {
+  /** The offset of the revision's next change; undefined in the last piece. */
+  readonly rest?: number;
+}
+
 /** How much history is kept. All members must have the same limits. */
 export interface HistoryLimits {
   readonly revisionsMax: number;
@@ -52,6 +66,11 @@ export interface KeyspaceSnapshot {
   readonly history: Iterable<RevisionChanges>;
 }
 
+/** A snapshot whose large revisions come in pieces. */
+export interface PiecewiseSnapshot extends Omit<KeyspaceSnapshot, "history"> {
+  readonly pieces: Iterable<Piece>;
+}
+
 export interface Counts {
   revision: number;
   /** The oldest revision that can be read. */
@@ -68,30 +87,34 @@ export interface Counts {
 /** Stores the versions of keys, and the changes of each revision, in memory or on disk. */
 export interface VersionStore {
   /** The latest version of a key. */
-  get(key: Bytes): Version | undefined;
-  /** The latest versions of a key and all keys after it, in order. */
-  from(key: Bytes): Iterable<Version>;
+  get(key: Bytes): PlacedVersion | undefined;
+  /** The latest versions of the keys in a range, in order. May omit keys that were deleted up to `revision`. */
+  in(range: KeyRange, revision: number): Iterable<PlacedVersion>;
+  /** The keys in a range whose latest version is not a deletion, without reading their values. */
+  keysIn(range: KeyRange): Iterable<Bytes>;
   /** The number of keys in a range at a revision, without reading each key. */
   count(range: KeyRange, revision: number): number;
   /** Adds a new version. `previous` is the key's latest version so far. */
-  push(change: KeyValue, previous: Version | null): Version;
+  push(change: KeyValue, previous: PlacedVersion | null): void;
   /** Discards all versions of the key, and adds this version. */
   replace(version: KeyValue): void;
   /** Records a revision, which consists of the versions added since the last call. */
-  record(done: RevisionChanges): void;
+  record(revision: number, isQuiet: boolean): void;
   /** The number of stored revisions. */
   readonly length: number;
   readonly oldest: number | undefined;
-  /** Discards the changes of the oldest revision, and the versions that this revision replaced. */
-  forget(): RevisionChanges;
-  /** The first stored revision after the given one. */
-  after(revision: number): RevisionChanges | undefined;
+  /** Discards the oldest revision. While the caller reads its changes, discards the versions that they have replaced. */
+  forget(): Iterable<KeyValue>;
+  /** The changes of the first stored revision after the given one, from an offset on. */
+  after(revision: number, offset: number): Piece | undefined;
+  /** The first stored revision after the given one, and the number of its changes. */
+  sizeAfter(revision: number): { readonly revision: number; readonly size: number } | undefined;
   /** Whether a stored revision only migrated keys. */
   isQuiet(revision: number): boolean;
   /** All stored revisions, the latest first. */
-  latest(): Iterable<RevisionChanges>;
+  latest(): Iterable<{ readonly changes: Iterable<KeyValue>; readonly isQuiet: boolean }>;
   /** Returns the keys at revision `compacted`, and all later changes. */
-  snapshot(compacted: number): Omit<KeyspaceSnapshot, "compacted">;
+  snapshot(compacted: number): PiecewiseSnapshot;
 }
 
 /** For how long the shard kept a key that it owned at a revision: the last revision, or Infinity. 0 if it did not own the key. */
@@ -100,7 +123,7 @@ type OwnedUntil = (key: Bytes, revision: number) => number;
 /** A revision from a snapshot. */
 interface Redone {
   readonly revision: number;
-  readonly changes: readonly KeyValue[];
+  readonly changes: Iterable<KeyValue>;
   readonly isQuiet: boolean;
 }
 
@@ -109,6 +132,9 @@ const firstRevision = 1;
 
 /** The approximate number of changes that one command may discard. A longer command would delay the commands after it. */
 const forgottenAtOnce = 10_000;
+
+/** `fewChanges` gives up after this much work. */
+const fewWorkMax = 256;
 
 /** The maximum number of shards. Each shard uses every 64th revision, so no two shards use the same revision. */
 export const groupsMax = 64;
@@ -131,8 +157,12 @@ export class Keyspace {
   };
   /** With sharding, the shard uses only the revisions with this remainder modulo `groupsMax`. Undefined without sharding. */
   #turn: number | undefined;
-  /** The changes of the current command. `commit` turns them into the next revision. */
-  #changes: Version[] = [];
+  /** The number of changes that `commit` will turn into the next revision. */
+  #uncommitted = 0;
+  /** Tells long commands when to yield. */
+  readonly step: StepCounter;
+  /** Called with each key that a command changes, before the change is committed. */
+  onWrite: ((key: Bytes) => void) | undefined;
   /** The number of keys put or deleted since this node created or restored the state. */
   written = 0;
   /**
@@ -151,7 +181,13 @@ export class Keyspace {
   /** @deprecated Use `firstStepTo`. */
   readonly restOnTheWayTo: Keyspace["firstStepTo"] = this.firstStepTo;
 
-  constructor(limits: HistoryLimits, versions: VersionStore, ownedUntil: OwnedUntil = () => 0) {
+  constructor(
+    limits: HistoryLimits,
+    versions: VersionStore,
+    ownedUntil: OwnedUntil = () => 0,
+    step: StepCounter = new StepCounter(),
+  ) {
+    this.step = step;
     this.#limits = limits;
     this.#ownedUntil = ownedUntil;
     this.#versions = versions;
@@ -168,6 +204,11 @@ export class Keyspace {
 
   get revision(): number {
     return this.#counts.revision;
+  }
+
+  /** Whether a command that is applied in steps has made changes that readers do not see yet. */
+  get hasUncommitted(): boolean {
+    return this.#uncommitted > 0;
   }
 
   /** The revision of the next change. */
@@ -241,11 +282,16 @@ export class Keyspace {
       if (only) yield only;
       return;
     }
-    for (const version of this.#versions.from(range.from)) {
-      if (!contains(range, version.key)) return;
+    for (const version of this.#versions.in(range, revision)) {
       const found = this.#at(version, revision);
       if (found) yield found;
     }
+  }
+
+  /** The keys in a range, including the changes of the current command. Faster than `in`. */
+  keysIn(range: KeyRange): Iterable<Bytes> {
+    if (isOneKey(range)) return this.get(range.from) ? [range.from] : [];
+    return this.#versions.keysIn(range);
   }
 
   page(range: KeyRange, limit: number, revision?: number, bytesMax: number = Number.POSITIVE_INFINITY): Page {
@@ -282,9 +328,9 @@ export class Keyspace {
 
   /** Returns the deleted entry; undefined if the key did not exist. */
   delete(key: Bytes): KeyValue | undefined {
-    const before = this.get(key);
-    if (before)
-      this.#change({ key, value: "", created: 0, revision: this.#nextRevision, version: 0, lease: 0 });
+    const before = this.#versions.get(key);
+    if (!before || before.version === 0) return undefined;
+    this.#change({ key, value: "", created: 0, revision: this.#nextRevision, version: 0, lease: 0 }, before);
     return before;
   }
 
@@ -293,9 +339,11 @@ export class Keyspace {
     this.#change(key);
   }
 
-  #change(change: KeyValue, previous: Version | null = this.#versions.get(change.key) ?? null): void {
+  #change(change: KeyValue, previous: PlacedVersion | null = this.#versions.get(change.key) ?? null): void {
     const { key, value, revision, version } = change;
-    this.#changes.push(this.#versions.push(change, previous));
+    this.#versions.push(change, previous);
+    this.#uncommitted++;
+    this.onWrite?.(key);
     this.#counts.historyBytes += sizeOf(change);
     const isGone = !previous || previous.version === 0;
     this.#counts.size += (version > 0 ? 1 : 0) - (isGone ? 0 : 1);
@@ -305,48 +353,94 @@ export class Keyspace {
 
   /** Combines all changes since the last call into one revision, if there are any. */
   commit(isQuiet: boolean = false): void {
-    if (this.#changes.length === 0) return;
-    if (!isQuiet) this.written += this.#changes.length;
+    finish(this.commitInSteps(isQuiet));
+  }
+
+  /** Readers see the new revision before the first yield. The steps discard old history. */
+  *commitInSteps(isQuiet: boolean = false): Steps {
+    if (this.#uncommitted === 0) return;
+    if (!isQuiet) this.written += this.#uncommitted;
     this.#record(this.#nextRevision, isQuiet);
     const { revisionsMax, bytesMax } = this.#limits;
-    while (this.#versions.length > revisionsMax || this.#counts.historyBytes > bytesMax) this.#forgetOne();
+    while (this.#versions.length > revisionsMax || this.#counts.historyBytes > bytesMax)
+      yield* this.#forgetOne();
   }
 
   #record(revision: number, isQuiet: boolean): void {
-    this.#versions.record({ revision, changes: this.#changes, isQuiet });
-    this.#changes = [];
+    this.#versions.record(revision, isQuiet);
+    this.#uncommitted = 0;
     this.#counts.revision = revision;
   }
 
   /** The changes of the next revision after `revision`, if any. The caller must check that they have not been compacted. */
   changesAfter(revision: number): RevisionChanges | undefined {
-    return this.#versions.after(revision);
+    const first = this.pieceAfter(revision, 0);
+    if (first?.rest === undefined) return first;
+    const pieces = [first];
+    for (let last = first; last.rest !== undefined; pieces.push(last))
+      last = this.pieceAfter(revision, last.rest)!;
+    return joinPieces(pieces);
+  }
+
+  /** Like `changesAfter`, but returns only as many changes from `offset` on as can be read quickly. */
+  pieceAfter(revision: number, offset: number): Piece | undefined {
+    return this.#versions.after(revision, offset);
+  }
+
+  /** The next revision after `revision`, and the number of its changes. */
+  sizeAfter(revision: number): ReturnType<VersionStore["sizeAfter"]> {
+    return this.#versions.sizeAfter(revision);
+  }
+
+  /**
+   * All changes of a range after a revision, found through the range's keys and not through the history of all keys. Undefined
+   * if the range has too many keys or changes, and in a shard, whose keys may have older revisions than their previous versions.
+   */
+  fewChanges(range: KeyRange, after: number): RevisionChanges[] | undefined {
+    if (this.#turn !== undefined) return undefined;
+    const found: PlacedVersion[] = [];
+    let work = 0;
+    for (const newest of this.#versions.in(range, after))
+      for (let version: PlacedVersion | null = newest; version; version = version.previous) {
+        work += workOf(version);
+        if (work > fewWorkMax) return undefined;
+        if (version.revision <= after) break;
+        if (version.revision <= this.revision) found.push(version);
+      }
+    found.sort((a, b) => a.revision - b.revision || a.place - b.place);
+    const groups = Map.groupBy(found.map(detached), ({ revision }) => revision);
+    return Array.from(groups, ([revision, changes]) => ({ revision, changes, isQuiet: false }));
   }
 
   /** The keys of the latest changes, the newest first. A key may occur several times. */
   lastChanged(count: number): Bytes[] {
     const keys: Bytes[] = [];
-    for (const { isQuiet, changes } of this.#versions.latest()) {
-      if (!isQuiet) for (const { key } of changes) keys.push(key);
-      if (keys.length >= count) break;
-    }
-    return keys.slice(0, count);
+    for (const { isQuiet, changes } of this.#versions.latest())
+      for (const { key } of isQuiet ? [] : changes) {
+        if (keys.length >= count) return keys;
+        keys.push(key);
+      }
+    return keys;
   }
 
   /** The revision for a first, smaller step if compacting up to `revision` would take too long in one command. */
   firstStepTo(revision: number): number | undefined {
     let count = 0;
-    for (let done = this.changesAfter(this.#counts.compacted); done && done.revision < revision; ) {
-      count += done.changes.length;
+    for (let done = this.sizeAfter(this.#counts.compacted); done && done.revision < revision; ) {
+      count += done.size;
       if (count >= forgottenAtOnce) return done.revision;
-      done = this.changesAfter(done.revision);
+      done = this.sizeAfter(done.revision);
     }
     return undefined;
   }
 
   /** Discards versions that are only needed for reads at earlier revisions. */
   compact(revision: number): void {
-    while ((this.#versions.oldest ?? Number.POSITIVE_INFINITY) <= revision) this.#forgetOne();
+    finish(this.compactInSteps(revision));
+  }
+
+  *compactInSteps(revision: number): Steps {
+    while ((this.#versions.oldest ?? Number.POSITIVE_INFINITY) <= revision) yield* this.#forgetOne();
     if (revision <= this.#counts.compacted) return;
     this.#counts.compacted = revision;
     this.atCompacted = [];
@@ -356,22 +450,39 @@ export class Keyspace {
   load(entry: KeyValue): void {
     const isNew = this.get(entry.key)?.revision !== entry.revision;
     this.add(entry);
+    this.onWrite?.(entry.key);
     this.#rangeCounts.clear();
     this.#counts.digest = mix(mix(mix(this.#counts.digest, entry.revision), entry.key), entry.value);
     if (isNew && entry.revision === this.#counts.compacted)
       this.atCompacted = this.atCompacted?.concat(entry);
   }
 
-  #forgetOne(): void {
-    const { revision, changes } = this.#versions.forget();
-    for (const version of changes) this.#counts.historyBytes -= sizeOf(version);
-    this.#counts.compacted = revision;
+  *#forgetOne(): Steps {
+    this.#counts.compacted = this.#versions.oldest!;
+    this.atCompacted = undefined;
+    const changes: KeyValue[] = [];
+    for (const version of this.#versions.forget()) {
+      this.#counts.historyBytes -= sizeOf(version);
+      changes.push(version);
+      if (this.step.ends(workOf(version))) yield;
+    }
     this.atCompacted = changes;
   }
 
   snapshot(): KeyspaceSnapshot {
-    const { compacted } = this.#counts;
-    return { compacted, ...this.#versions.snapshot(compacted) };
+    const { compacted, base, pieces } = this.piecewiseSnapshot();
+    const history = function* (): Iterable<RevisionChanges> {
+      const begun: Piece[] = [];
+      for (const piece of pieces) {
+        begun.push(piece);
+        if (piece.rest === undefined) yield joinPieces(begun.splice(0));
+      }
+    };
+    return { compacted, base, history: history() };
+  }
+
+  piecewiseSnapshot(): PiecewiseSnapshot {
+    return this.#versions.snapshot(this.#counts.compacted);
   }
 
   /** Starts restoring an empty keyspace. Then `add` restores the keys at revision `compacted`, and `redo` later revisions. */
@@ -382,18 +493,51 @@ export class Keyspace {
 
   add(base: KeyValue): void {
     // A key that has left the shard and returned occurs twice in the snapshot.
-    const before = this.#versions.get(base.key);
+    const before = this.get(base.key);
     this.#versions.replace(base);
     this.#counts.size += before ? 0 : 1;
     this.#counts.bytes += sizeOf(base) - (before ? sizeOf(before) : 0);
   }
 
-  redo({ revision, changes, isQuiet }: Redone): void {
+  redo(done: Redone): void {
+    finish(this.redoInSteps(done));
+  }
+
+  *redoInSteps({ revision, changes, isQuiet }: Redone): Steps {
     const { digest } = this.#counts;
-    for (const change of changes) this.#change(change);
+    for (const change of changes) {
+      this.#change(change);
+      if (this.step.ends(workOf(change))) yield;
+    }
     this.#counts.digest = digest;
     this.#record(revision, isQuiet);
   }
+}
+
+function joinPieces(pieces: readonly Piece[]): RevisionChanges {
+  const { revision, isQuiet } = pieces[0]!;
+  return pieces.length === 1
+    ? pieces[0]!
+    : { revision, changes: pieces.flatMap(({ changes }) => changes), isQuiet };
+}
+
+/** Whether a key with this latest version existed at a revision. */
+export function existedAt(newest: Version, revision: number): boolean {
+  let version: Version | null = newest;
+  while (version && version.revision > revision) version = version.previous;
+  return version !== null && version.version > 0;
+}
+
+/** Copies a version with only the version directly before it. Compaction does not affect the copy. */
+export function detached(version: Version): Version {
+  const { previous } = version;
+  return linked(version, previous && linked(previous, null));
+}
+
+/** Copies an entry, with this previous version. */
+export function linked(entry: KeyValue, previous: Version | null): Version {
+  const { key, value, created, revision, version, lease, exactLease } = entry;
+  return withExactLease({ key, value, created, revision, version, lease, previous }, exactLease);
 }
 
 /** Copies an entry without its previous versions, which must not be referenced outside the keyspace. */

@@ -4,6 +4,7 @@ import type { KeyValue } from "./keyspace.ts";
 import { commands, results } from "./put-codec.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 import { State, type StateLimits, stateLimits } from "./state.ts";
+import { finish, type Pause, type Steps } from "./steps.ts";
 
 /**
  * The versions of members. An odd version means that the member was opened with shards, and an even version that it was not.
@@ -22,6 +23,10 @@ export abstract class StoreMachine {
   readonly versionOf?: (command: Command) => number;
   /** Called with the position of each applied command, and without a position after a snapshot was restored. */
   onChange: (at?: LogPosition) => void = () => {};
+  /** Called between the steps of a snapshot that is being read or written. */
+  pause: Pause = async () => {};
+  /** The command that `prepareApply` has begun. */
+  #begun: { readonly state: State; readonly steps: Steps<Result>; result: Result | undefined } | undefined;
 
   /** `group` is the index of the shard; undefined without sharding. */
   constructor(group?: number) {
@@ -33,10 +38,31 @@ export abstract class StoreMachine {
 
   abstract readonly state: State;
 
+  /** The state that commands change. */
+  protected get changed(): State {
+    return this.state;
+  }
+
+  prepareApply(command: Command, at: LogPosition): boolean {
+    const state = this.changed;
+    // A snapshot may have replaced the state in the middle of a command.
+    if (this.#begun?.state !== state)
+      this.#begun = { state, steps: state.applyInSteps(command, at), result: undefined };
+    const step = this.#begun.steps.next();
+    if (step.done) this.#begun.result = step.value;
+    return step.done === true;
+  }
+
   apply(command: Command, at: LogPosition): Result {
-    const result = this.state.apply(command, at);
-    this.onChange(at);
+    const [state, begun] = [this.changed, this.#begun];
+    this.#begun = undefined;
+    const result = begun?.state === state ? (begun.result ?? finish(begun.steps)) : state.apply(command, at);
+    this.applied(at);
     return result;
+  }
+
+  protected applied(at: LogPosition): void {
+    this.onChange(at);
   }
 
   query(query: Query): Result {
@@ -48,8 +74,11 @@ export abstract class StoreMachine {
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return writeSnapshot(this.state);
+    return writeSnapshot(this.state, this.pause);
   }
+
+  /** Resolves once a snapshot of the keyspace would contain all applied commands. */
+  async flush(): Promise<void> {}
 
   /** Deletes the stored state, and calls `destroyLog` to delete the log. */
   destroy(destroyLog: () => Promise<void>): Promise<void> {
@@ -77,7 +106,7 @@ export class Machine extends StoreMachine implements StateMachine<Command, Resul
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const state = new State(this.#limits, this.#group);
-    await readSnapshot(chunks, state);
+    await readSnapshot(chunks, state, this.pause);
     this.#replace(state);
   }
 

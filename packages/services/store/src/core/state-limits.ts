@@ -14,6 +14,8 @@ export interface StateLimits {
   readonly rangesMax: number;
   /** A shard with fewer changes per second is never considered hot. */
   readonly hotWrites: number;
+  /** How many small keys a long command handles before the event loop turns. Members may differ in this. Default: 128. */
+  readonly stepKeys?: number;
 }
 
 export const stateLimits: StateLimits = {

@@ -12,12 +12,14 @@ import {
 } from "./commands.ts";
 import { allKeys, type Bytes, type KeyRange, oneKey, overlaps } from "./key-range.ts";
 import { Keyspace, type KeyValue, sizeOf, type VersionStore } from "./keyspace.ts";
-import { type Leased, type LeaseId, leaseOf } from "./lease-id.ts";
+import { type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Lease, Leases } from "./leases.ts";
 import { OwnedRanges } from "./owned-ranges.ts";
 import type { ShardSummary } from "./shard-summary.ts";
 import type { StateLimits } from "./state-limits.ts";
-import { countChanges, execute, operationsOf, perform, planOf } from "./transaction.ts";
+import { finish, StepCounter, type Steps, workOf } from "./steps.ts";
+import { changesMoreThan, deleteRange, execute, type OnChange, operationsOf, planOf } from "./transaction.ts";
+import { Tree } from "./tree.ts";
 import { MemoryVersionStore } from "./version-store.ts";
 
 export { type StateLimits, stateLimits } from "./state-limits.ts";
@@ -80,10 +82,11 @@ export class State implements ShardSummary {
   ) {
     this.limits = limits;
     this.leases = leases;
-    this.keyspace = new Keyspace(limits.history, versions, (key, revision) => {
+    const ownedUntil = (key: Bytes, revision: number): number => {
       const held = this.owned.find(key, revision);
       return held ? (held.until ?? Number.POSITIVE_INFINITY) : 0;
-    });
+    };
+    this.keyspace = new Keyspace(limits.history, versions, ownedUntil, new StepCounter(limits.stepKeys));
     this.shard = shard;
     this.owned = new OwnedRanges(shard === 0 ? [{ ...allKeys, since: 0, until: null }] : []);
     if (shard > 0) this.enableSharding();
@@ -140,15 +143,25 @@ export class State implements ShardSummary {
     this.keyspace.interleaveRevisions(this.shard);
   }
 
-  apply(command: Command | ServerCommand, { index, time }: LogPosition): Result {
+  apply(command: Command | ServerCommand, at: LogPosition): Result {
+    return finish(this.applyInSteps(command, at));
+  }
+
+  /** Between two steps, `read` sees each revision completely or not at all. No other command may begin. */
+  *applyInSteps(command: Command | ServerCommand, { index, time }: LogPosition): Steps<Result> {
     this.time = time;
-    this.#endLeases();
+    this.keyspace.step.reset();
+    for (let ended = 0; ended < endedMax; ended++) {
+      const { first } = this.leases;
+      if (!first || first.deadline > time) break;
+      yield* this.#end(first);
+    }
     if ((command.guard ?? this.kept.changes) !== this.kept.changes) return { refused: "guard" };
     const isVersion2 = isOfVersion2(command);
     this.needsVersion2 ||= isVersion2;
     switch (command.type) {
       case "transaction":
-        return this.#transact(command, isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax);
+        return yield* this.#transact(command, isVersion2 ? Number.POSITIVE_INFINITY : this.limits.changesMax);
       case "grant":
         return this.#grant(
           command.exactLease ?? command.lease ?? this.#freeLease(index),
@@ -156,11 +169,15 @@ export class State implements ShardSummary {
           isVersion2,
         );
       case "renew":
-        return this.#withLease(command, (lease) => this.leases.renew(lease, time));
-      case "revoke":
-        return this.#withLease(command, (lease) => this.#end(lease));
+      case "revoke": {
+        const lease = this.#lease(leaseOf(command));
+        if (!lease) return { refused: "lost", lease: command.lease };
+        if (command.type === "renew") this.leases.renew(lease, time);
+        else yield* this.#end(lease);
+        return this.#done();
+      }
       case "compact":
-        return this.#compact(command.revision);
+        return yield* this.#compact(command.revision);
       case "keep":
         this.kept = { changes: this.kept.changes + 1, text: command.kept };
         return this.#done();
@@ -168,18 +185,18 @@ export class State implements ShardSummary {
         this.quota = command.bytesMax;
         return this.#done();
       case "load":
-        return this.#load(command);
+        return yield* this.#load(command);
       case "tick":
         return this.#done();
       case "advance":
         this.#advance(command.revision);
         return this.#done();
       case "give":
-        return this.#give(command);
+        return yield* this.#give(command);
       case "take":
-        return this.#take(command);
+        return yield* this.#take(command);
       case "forget":
-        return this.#forget(command.until);
+        return yield* this.#forget(command.until);
     }
   }
 
@@ -187,20 +204,23 @@ export class State implements ShardSummary {
     return { revision: this.keyspace.revision, succeeded, answers, lease };
   }
 
-  #transact(transaction: Transaction & { readonly after?: number }, changesMax: number): Result {
+  readonly #moveLease: OnChange = (key, before, lease) =>
+    this.leases.move(key, before ? leaseOf(before) : 0, lease);
+
+  *#transact(transaction: Transaction & { readonly after?: number }, changesMax: number): Steps<Result> {
     const { after = 0 } = transaction;
     if (!this.#has(transaction)) return { refused: "elsewhere" };
     if (after > 0) this.#advance(after);
-    const plan = planOf(this.keyspace, transaction);
+    const { keyspace } = this;
+    const plan = yield* planOf(keyspace, transaction);
+    const operations = operationsOf(plan);
     // All checks run before the first change, so a refused transaction changes nothing.
-    const refusal = this.#refusal(operationsOf(plan), changesMax);
+    if (yield* changesMoreThan(keyspace, operations, changesMax))
+      return { refused: "changes", limit: changesMax };
+    const refusal = this.#refusal(operations, changesMax) ?? (yield* this.#lacksRoom(operations));
     if (refusal) return refusal;
-    const answers = execute(plan, (operation) =>
-      perform(this.keyspace, operation, (key, before, lease) =>
-        this.leases.move(key, before ? leaseOf(before) : 0, lease),
-      ),
-    );
-    this.keyspace.commit();
+    const answers = yield* execute(keyspace, plan, this.#moveLease);
+    yield* keyspace.commitInSteps();
     return this.#done(answers);
   }
 
@@ -210,8 +230,6 @@ export class State implements ShardSummary {
   }
 
   #refusal(operations: readonly Operation[], changesMax: number): Refusal | undefined {
-    if (countChanges(this.keyspace, operations, changesMax) > changesMax)
-      return { refused: "changes", limit: changesMax };
     let keys: Map<LeaseId, number> | undefined;
     for (const operation of operations) {
       if (operation.type !== "put") continue;
@@ -225,7 +243,7 @@ export class State implements ShardSummary {
         return { refused: "changes", limit: changesMax };
       keys.set(lease, count);
     }
-    return this.#unreadableIn(operations) ?? this.#lacksRoom(operations);
+    return this.#unreadableIn(operations);
   }
 
   /** Returns a refusal if an operation has its own revision, which cannot be read. */
@@ -237,7 +255,7 @@ export class State implements ShardSummary {
     return undefined;
   }
 
-  #lacksRoom(operations: readonly Operation[]): Refusal | undefined {
+  *#lacksRoom(operations: readonly Operation[]): Steps<Refusal | undefined> {
     const { bytesMax } = this;
     let bytes = 0;
     for (const operation of operations) if (operation.type === "put") bytes += sizeOf(operation);
@@ -245,6 +263,7 @@ export class State implements ShardSummary {
     for (const operation of operations) {
       const before = operation.type === "put" ? this.keyspace.get(operation.key) : undefined;
       if (before) bytes -= sizeOf(before);
+      if (this.keyspace.step.ends(before ? workOf(before) : 1)) yield;
     }
     // Transactions that do not make the store larger are allowed even if the store is full.
     return bytes > 0 && this.keyspace.bytes + bytes > bytesMax
@@ -273,42 +292,43 @@ export class State implements ShardSummary {
     return lease && lease.deadline > this.time ? lease : undefined;
   }
 
-  #withLease(named: Leased, act: (lease: Lease) => void): Result {
-    const lease = this.#lease(leaseOf(named));
-    if (!lease) return { refused: "lost", lease: named.lease };
-    act(lease);
-    return this.#done();
-  }
-
-  #endLeases(): void {
-    for (let ended = 0; ended < endedMax; ended++) {
-      const { first } = this.leases;
-      if (!first || first.deadline > this.time) return;
-      this.#end(first);
-    }
-  }
-
   /** Ends a lease, and deletes its keys in order, as one revision. */
-  #end(lease: Lease): void {
-    this.leases.remove(lease);
-    for (const key of [...lease.keys].sort()) if (this.owned.find(key)) this.keyspace.delete(key);
-    this.keyspace.commit();
+  *#end(lease: Lease): Steps {
+    const { keyspace, leases } = this;
+    // Sorting an array of 100,000 keys would be one long step.
+    const sorted = new Tree<Bytes, undefined>();
+    for (const key of lease.keys) {
+      sorted.set(key, undefined);
+      if (keyspace.step.ends(1)) yield;
+    }
+    for (const key of sorted.keys()) {
+      leases.move(key, lease.exactId, 0);
+      const before = this.owned.find(key) && keyspace.delete(key);
+      if (keyspace.step.ends(before ? workOf(before) : 1)) yield;
+    }
+    leases.remove(lease);
+    yield* keyspace.commitInSteps();
+    if (keyspace.step.ends(1)) yield;
   }
 
-  #compact(revision: number): Result {
+  *#compact(revision: number): Steps<Result> {
     const refusal = this.#unreadable(revision);
     if (refusal) return refusal;
-    this.keyspace.compact(revision);
+    yield* this.keyspace.compactInSteps(revision);
     return this.#done();
   }
 
-  #load({ revision, entries }: Extract<ServerCommand, { readonly type: "load" }>): Result {
+  *#load({ revision, entries }: Extract<ServerCommand, { readonly type: "load" }>): Steps<Result> {
     const { keyspace, leases } = this;
     if (this.#isSharded) return { refused: "elsewhere" };
     // The lease of an entry may have ended during a long import. Its keys would have been deleted with it.
     const alive = entries.filter((entry) => entry.lease === 0 || leases.get(leaseOf(entry)));
-    const refusal = this.#lacksRoom(alive.map((entry) => ({ ...entry, type: "put" })));
+    const refusal = yield* this.#lacksRoom(alive.map((entry) => ({ ...entry, type: "put" })));
     if (refusal) return refusal;
+    // Readers must see the new revision and its entries at the same moment, so the long part comes first.
+    yield* keyspace.compactInSteps(
+      alive.length > 0 ? keyspace.revision : Math.min(keyspace.revision, revision),
+    );
     keyspace.advance(alive.reduce((latest, entry) => Math.max(latest, entry.revision), revision));
     keyspace.compact(alive.length > 0 ? keyspace.revision : revision);
     for (const entry of alive) {
@@ -332,10 +352,9 @@ export class State implements ShardSummary {
     const refusal = this.#unreadable(as);
     if (refusal) return refusal;
     if (!this.#has(transaction, revision === 0 ? undefined : revision)) return { refused: "elsewhere" };
-    const plan = planOf(this.keyspace, transaction, as);
+    const plan = finish(planOf(this.keyspace, transaction, as));
     return (
-      this.#unreadableIn(operationsOf(plan)) ??
-      this.#done(execute(plan, (operation) => perform(this.keyspace, operation, () => {}, as)))
+      this.#unreadableIn(operationsOf(plan)) ?? this.#done(finish(execute(this.keyspace, plan, () => {}, as)))
     );
   }
 
@@ -346,7 +365,7 @@ export class State implements ShardSummary {
     this.keyspace.advance(revision);
   }
 
-  #give({ keys, to, pieceBytes }: Extract<Command, { readonly type: "give" }>): Result {
+  *#give({ keys, to, pieceBytes }: Extract<Command, { readonly type: "give" }>): Steps<Result> {
     const { givenKeysMax, givenBytesMax, rangesMax } = this.limits;
     if (this.migration) return { refused: "giving" };
     if (to === this.shard) return this.#done();
@@ -357,6 +376,7 @@ export class State implements ShardSummary {
       bytes += sizeOf(found);
       if (++count > givenKeysMax || bytes > givenBytesMax || !mayLeave(found, pieceBytes))
         return { refused: "size", limit: givenKeysMax };
+      if (this.keyspace.step.ends(workOf(found))) yield;
     }
     if (!this.#isSharded) this.enableSharding();
     const until = this.keyspace.addEmptyRevision();
@@ -366,7 +386,7 @@ export class State implements ShardSummary {
     return this.#done();
   }
 
-  #take({ keys, from, until, entries }: Extract<Command, { readonly type: "take" }>): Result {
+  *#take({ keys, from, until, entries }: Extract<Command, { readonly type: "take" }>): Steps<Result> {
     const [, lastUntil = 0, lastKey = ""] = this.received.get(from) ?? [];
     if (until < lastUntil || (until === lastUntil && keys.from <= lastKey)) return this.#done();
     // The keys return before their migration away from this shard has ended. Its `forget` would delete them, so they must wait.
@@ -374,8 +394,11 @@ export class State implements ShardSummary {
     this.received.set(from, [from, until, keys.from]);
     this.reach = Math.max(this.reach, from, this.shard);
     this.keyspace.advance(until);
-    for (const entry of entries) this.keyspace.adopt(entry);
-    this.keyspace.commit(true);
+    for (const entry of entries) {
+      this.keyspace.adopt(entry);
+      if (this.keyspace.step.ends(workOf(entry))) yield;
+    }
+    yield* this.keyspace.commitInSteps(true);
     this.owned = this.owned.compact(this.keyspace.compacted).add(keys, until);
     // Each lease exists in all shards. If a key's lease has ended during the migration, the key is deleted.
     for (const entry of entries) {
@@ -384,18 +407,17 @@ export class State implements ShardSummary {
       if (this.leases.get(lease)) this.leases.move(key, 0, lease);
       else this.keyspace.delete(key);
     }
-    this.keyspace.commit();
+    yield* this.keyspace.commitInSteps();
     return this.#done();
   }
 
-  #forget(until: number): Result {
+  *#forget(until: number): Steps<Result> {
     if (this.migration?.until !== until) return this.#done();
-    for (const entry of [...this.keyspace.in(this.migration.keys)]) {
-      this.leases.move(entry.key, leaseOf(entry), 0);
-      this.keyspace.delete(entry.key);
-    }
-    this.keyspace.commit(true);
+    const { keys } = this.migration;
+    // From now on, no node may read the keys to send them again.
     this.migration = undefined;
+    yield* deleteRange(this.keyspace, keys, this.#moveLease);
+    yield* this.keyspace.commitInSteps(true);
     return this.#done();
   }
 }

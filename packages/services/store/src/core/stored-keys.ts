@@ -1,6 +1,7 @@
 import { isAscii } from "./codec.ts";
 import type { Bytes } from "./key-range.ts";
 import type { LeaseId } from "./lease-id.ts";
+import { finish, type Steps } from "./steps.ts";
 import { numberBytesMax, putNumber } from "./template.ts";
 
 // Snapshots consist mostly of keys. This encoder for lists of keys produces the same bytes as `compact`, ten times faster.
@@ -11,6 +12,7 @@ export type StoredKey = readonly [Bytes, Bytes, number, number, number, LeaseId]
 /** The type bytes of `ValueWriter` in `@coterie/state-machine`. */
 const kinds = { integer: 0x04, text: 0x07, bytes: 0x0e, array: 0x10 } as const;
 const fields = 6;
+const keysInStep = 2_000;
 /** The maximum size of an encoded key record without its texts. */
 const keyBytes = 2 + fields * (1 + numberBytesMax);
 
@@ -38,6 +40,13 @@ export function writeKeys(head: Uint8Array, keys: readonly StoredKey[]): Buffer 
   return bytes.subarray(0, at);
 }
 
+/** The bytes with which a list of this many keys begins. */
+export function listHead(head: Uint8Array, count: number): Buffer {
+  const bytes = Buffer.alloc(head.length + 1 + numberBytesMax, head);
+  bytes[head.length] = kinds.array;
+  return bytes.subarray(0, putNumber(bytes, count, head.length + 1));
+}
+
 function text(bytes: Buffer, given: Bytes, from: number): number {
   bytes[from] = isAscii(given) ? kinds.text : kinds.bytes;
   const at = putNumber(bytes, given.length, from + 1);
@@ -46,9 +55,13 @@ function text(bytes: Buffer, given: Bytes, from: number): number {
 
 /** Decodes a list that `writeKeys` has encoded with the same head; undefined for other bytes. */
 export function readKeys(head: Buffer, bytes: Buffer): StoredKey[] | undefined {
+  return finish(readKeysInSteps(head, bytes));
+}
+
+export function* readKeysInSteps(head: Buffer, bytes: Buffer): Steps<StoredKey[] | undefined> {
   if (bytes.length <= head.length || head.compare(bytes, 0, head.length) !== 0) return undefined;
   const reader = new KeyReader(bytes, head.length);
-  const keys = reader.keys();
+  const keys = yield* reader.keys();
   return reader.isWhole ? keys : undefined;
 }
 
@@ -67,13 +80,14 @@ class KeyReader {
     return !this.#isOther && this.#at === this.#bytes.length;
   }
 
-  keys(): StoredKey[] {
+  *keys(): Steps<StoredKey[]> {
     const keys: StoredKey[] = [];
     this.#expect(kinds.array);
     for (let left = this.#varint(); left > 0 && !this.#isOther; left--) {
       this.#expect(kinds.array);
       this.#expect(fields);
       keys.push([this.#text(), this.#text(), this.#number(), this.#number(), this.#number(), this.#number()]);
+      if (keys.length % keysInStep === 0) yield;
     }
     return keys;
   }

@@ -47,4 +47,8 @@ export interface Position {
 export interface Step {
   readonly revision: number;
   readonly changes: readonly Version[];
+  /** Whether the next step continues this revision. */
+  readonly isPartial?: boolean;
+  /** About how many keys the position has read for this step, if they were more than its changes. */
+  readonly work?: number;
 }

@@ -1,3 +1,4 @@
+import type { Clock } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { textOf } from "../bytes.ts";
 import { fromLatin1 } from "../core/codec.ts";
@@ -7,6 +8,8 @@ import type { Change } from "../store.ts";
 import type { Position } from "./base.ts";
 
 const cachedMax = 1_000;
+/** All watches together handle about this many changes in one turn of the event loop. */
+const turnWork = 1_000;
 
 /** Wakes waiting watches when something has changed, and creates each change object once for all watches. */
 export class ChangeFeed extends ChangeWaiter {
@@ -14,20 +17,50 @@ export class ChangeFeed extends ChangeWaiter {
   readonly #last: Map<Version, Change> = new Map();
   readonly #others: Map<Version, Change> = new Map();
   readonly #sleeping: Set<() => void> = new Set();
+  readonly #clock: Clock;
+  #work = 0;
+  /** The watches that wait for a later turn of the event loop, in order, with their work. */
+  readonly #queued: Map<() => void, number> = new Map();
+
+  constructor(clock: Clock) {
+    super(clock);
+    this.#clock = clock;
+  }
+
+  /** Counts the work of a watch. Returns a promise if the watch must let the event loop turn before it goes on. */
+  turn(work: number): Promise<void> | undefined {
+    this.#work += work;
+    if (this.#work <= turnWork) return undefined;
+    if (this.#queued.size === 0) this.#planTurn();
+    return new Promise((resolve) => this.#queued.set(resolve, work));
+  }
+
+  #planTurn(): void {
+    this.#clock.wake(this.#clock.now(), () => {
+      this.#work = 0;
+      let released = 0;
+      for (const [resolve, work] of this.#queued) {
+        if (released >= turnWork) return this.#planTurn();
+        released += work;
+        this.#queued.delete(resolve);
+        resolve();
+      }
+    });
+  }
 
   override get size(): number {
     return super.size + this.#sleeping.size;
   }
 
   /** Resolves when a position may have a next step, when a signal is aborted, or when the feed stops. */
-  nextFor(position: Position, signals: readonly AbortSignal[]): Promise<void> {
+  nextFor(position: Position, signals: readonly AbortSignal[], work: number = 1): Promise<void> {
     if (!position.sleep || signals.some(({ aborted }) => aborted)) return this.next(signals);
     return new Promise((resolve) => {
       const wake = (): void => {
         if (!this.#sleeping.delete(wake)) return;
         cancel();
         for (const signal of signals) signal.removeEventListener("abort", wake);
-        resolve();
+        resolve(this.turn(work));
       };
       const cancel = position.sleep!(wake);
       this.#sleeping.add(wake);
@@ -40,13 +73,13 @@ export class ChangeFeed extends ChangeWaiter {
     for (const wake of this.#sleeping) wake();
   }
 
-  /** The changes of one revision. All are created at once, because previous versions may be compacted later. */
-  changesOf(versions: readonly Version[]): readonly Change[] {
+  /** Changes of one revision, created at once because previous versions may be compacted later. `more`: others follow. */
+  changesOf(versions: readonly Version[], more: boolean = false): readonly Change[] {
     const cached = this.#revisions.get(versions);
     if (cached) return cached;
     if (this.#revisions.size >= cachedMax) this.#revisions.clear();
-    const changes = versions.map((version, i) => this.changeOf(version, i + 1 < versions.length));
-    this.#revisions.set(versions, changes);
+    const changes = versions.map((version, i) => this.changeOf(version, more || i + 1 < versions.length));
+    if (!more) this.#revisions.set(versions, changes);
     return changes;
   }
 

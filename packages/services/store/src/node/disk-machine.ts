@@ -60,13 +60,15 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
     return opened.takeRecords();
   }
 
-  override apply(command: Command, at: LogPosition): Result {
-    const { state } = this.#files.opened!;
+  protected override get changed(): State {
     this.#hasApplied = true;
-    if (state === this.#shown) return super.apply(command, at);
-    const result = state.apply(command, at);
-    if (state.revision >= this.#shown.revision) this.#show(state);
-    return result;
+    return this.#files.opened!.state;
+  }
+
+  protected override applied(at: LogPosition): void {
+    const { state } = this.#files.opened!;
+    if (state === this.#shown) this.onChange(at);
+    else if (state.revision >= this.#shown.revision) this.#show(state);
   }
 
   #show(state: State): void {
@@ -87,7 +89,9 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, records: ReplicaRecords): Promise<void> {
-    this.#show((await this.#files.restore((into) => readSnapshot(chunks, into.state), records)).state);
+    this.#show(
+      (await this.#files.restore((into) => readSnapshot(chunks, into.state, this.pause), records)).state,
+    );
   }
 
   suspend(): void {

@@ -1,16 +1,15 @@
-import type { Cancel, Host, Wait } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
 import type { FollowedLog, LogStatus, ReadOptions } from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-kit";
-import { ifAvailable, isUnavailable } from "@coterie/service-kit/disk";
+import { isUnavailable } from "@coterie/service-kit/disk";
 import type { LogPosition } from "@coterie/state-machine";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
 import { plain } from "../core/keyspace.ts";
 import type { StoreMachine } from "../core/machine.ts";
-import { changesIn } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
-import { CompactedError } from "../errors.ts";
-import type { Base, Position, Step } from "./base.ts";
+import type { Base, Position } from "./base.ts";
+import { type FollowOptions, GroupPosition } from "./group-position.ts";
 import { RecentRevisions } from "./recent-revisions.ts";
 import { SleepingWatches } from "./sleeping-watches.ts";
 import { type Changeable, isChangeable } from "./voters.ts";
@@ -46,7 +45,7 @@ export class Group implements Base {
     machine.onChange = (at) => {
       this.#logClock.onChange();
       this.recent.add(this.revision);
-      this.sleeping.onChange();
+      this.sleeping.onChange(at === undefined);
       onChange(at);
     };
   }
@@ -99,45 +98,13 @@ export class Group implements Base {
     return this.log.read(query, options);
   }
 
-  follow(keys: KeyRange, after: number = this.revision): Position {
-    const { sleeping } = this;
-    let revision = after;
-    let isAsleep = false;
-    const position = {
-      get revision(): number {
-        return isAsleep ? Math.max(revision, sleeping.checked) : revision;
-      },
-      next: (): Step | undefined => {
-        const { keyspace } = this.state;
-        if (revision < keyspace.compacted) throw new CompactedError(revision + 1, keyspace.compacted);
-        const done = ifAvailable(() => keyspace.changesAfter(revision));
-        if (!done) return undefined;
-        revision = done.revision;
-        return { revision, changes: changesIn(keys, done) };
-      },
-      sleep: (wake: () => void): Cancel => {
-        // While a file is being repaired, `next` returns nothing although there are changes.
-        isAsleep = revision >= this.revision;
-        const settle = (): void => {
-          revision = position.revision;
-          isAsleep = false;
-        };
-        const cancel = sleeping.add(isAsleep ? keys : undefined, () => {
-          settle();
-          wake();
-        });
-        return () => {
-          settle();
-          cancel();
-        };
-      },
-    };
-    return position;
+  follow(keys: KeyRange, after: number = this.revision, options: FollowOptions = {}): GroupPosition {
+    return new GroupPosition(this.sleeping, keys, after, options);
   }
 
   /** Like `follow`, but also returns the changes of the compacted revision, without their previous versions. */
   followFromCompacted(keys: KeyRange, after: number): Position {
-    let inner = this.follow(keys, after);
+    let inner = this.follow(keys, after, { isWhole: true });
     return {
       get revision() {
         return inner.revision;
@@ -145,7 +112,7 @@ export class Group implements Base {
       next: () => {
         const { compacted, atCompacted } = this.state.keyspace;
         if (inner.revision !== compacted - 1 || atCompacted === undefined) return inner.next();
-        inner = this.follow(keys, compacted);
+        inner = this.follow(keys, compacted, { isWhole: true });
         const changes = atCompacted.filter(({ key }) => contains(keys, key));
         return {
           revision: compacted,

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { Host, NodeId } from "@coterie/host";
+import { type Host, type NodeId, sleep } from "@coterie/host";
 import * as kit from "@coterie/service-kit";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace.ts";
@@ -176,6 +176,7 @@ async function openInMemory(
   options: GroupOptions & { readonly votes: boolean },
   machine: Machine,
 ): Promise<GroupParts> {
+  machine.pause = () => sleep(host.clock, 0);
   return { machine, ...(await kit.openGroup(host, openLog, { ...options, stateMachine: machine })) };
 }
 
@@ -186,6 +187,7 @@ async function openOnDisk(
   options: GroupOptions,
   machine: DiskMachine,
 ): Promise<GroupParts> {
+  machine.pause = () => sleep(host.clock, 0);
   const open = (): ReturnType<OpenLog> => openLog(host, { ...options, stateMachine: machine });
   return { machine, log: await machine.openWith(open) };
 }

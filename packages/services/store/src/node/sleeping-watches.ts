@@ -1,7 +1,6 @@
 import type { Cancel } from "@coterie/host";
-import { ifAvailable } from "@coterie/service-kit/disk";
 import { type Bytes, contains, isOneKey, type KeyRange, keysWithPrefix } from "../core/key-range.ts";
-import type { Keyspace, RevisionChanges } from "../core/keyspace.ts";
+import type { Keyspace } from "../core/keyspace.ts";
 
 interface Sleeper {
   readonly keys: KeyRange;
@@ -9,51 +8,61 @@ interface Sleeper {
   readonly wake: () => void;
 }
 
-/** Unless the history is compacted, all watches wake at most once in this many revisions. */
+/** Unless the history is compacted, the watches of clients wake at most once in this many revisions. */
 const roundMin = 1_000;
 
 /**
  * The watches that have read the whole history of a group. A change wakes only the watches of its key, which are found by
- * prefix. Now and then all watches wake, so that a client's position moves on before it is compacted.
+ * prefix. Now and then the watches of all clients wake, so that a client's position moves on before it is compacted.
  */
 export class SleepingWatches {
   readonly #keyspace: () => Keyspace;
   readonly #byPrefix: Map<Bytes, Set<Sleeper>> = new Map();
   /** The number of prefixes of each length. */
   readonly #lengths: Map<number, number> = new Map();
-  readonly #restless: Set<() => void> = new Set();
-  #isDue = false;
+  readonly #ofClients: Set<Sleeper> = new Set();
+  /** The watches that wake after the current command. */
+  readonly #due: Set<() => void> = new Set();
   /** No sleeping watch has a change up to this revision. */
   checked = 0;
-  /** The revision at which all watches last woke. */
+  /** The revision at which the watches of all clients last woke. */
   round = 0;
 
   constructor(keyspace: () => Keyspace) {
     this.#keyspace = keyspace;
   }
 
+  get keyspace(): Keyspace {
+    return this.#keyspace();
+  }
+
   /** Calls `wake` once, while `checked` is still before the next change of the keys. Without keys, any command wakes. */
-  add(keys: KeyRange | undefined, wake: () => void): Cancel {
-    if (keys === undefined) {
-      this.#restless.add(wake);
-      return () => void this.#restless.delete(wake);
+  add(keys: KeyRange | undefined, wake: () => void, isOfClient: boolean = false): Cancel {
+    const { keyspace } = this;
+    // A command that is applied in steps may already have written the keys.
+    if (keys === undefined || keyspace.hasUncommitted) {
+      this.#due.add(wake);
+      return () => void this.#due.delete(wake);
     }
-    // A repair may have replaced the state with an older one.
-    const { revision } = this.#keyspace();
-    this.checked = this.#byPrefix.size === 0 ? revision : Math.min(this.checked, revision);
+    keyspace.onWrite = this.#onWrite;
     const prefix = prefixOf(keys);
     const sleeper = { keys, prefix, wake };
+    if (isOfClient) this.#ofClients.add(sleeper);
     const same = this.#byPrefix.get(prefix);
     if (same) same.add(sleeper);
     else {
       this.#byPrefix.set(prefix, new Set([sleeper]));
       this.#lengths.set(prefix.length, (this.#lengths.get(prefix.length) ?? 0) + 1);
     }
-    return () => this.#remove(sleeper);
+    return () => {
+      this.#remove(sleeper);
+      this.#due.delete(wake);
+    };
   }
 
   #remove(sleeper: Sleeper): void {
     const { prefix } = sleeper;
+    this.#ofClients.delete(sleeper);
     const same = this.#byPrefix.get(prefix);
     if (!same?.delete(sleeper) || same.size > 0) return;
     this.#byPrefix.delete(prefix);
@@ -62,44 +71,31 @@ export class SleepingWatches {
     else this.#lengths.delete(prefix.length);
   }
 
-  /** Looks at the changes after the state machine has applied its current batch of commands. */
-  onChange(): void {
-    for (const wake of this.#restless) if (this.#restless.delete(wake)) wake();
-    if (this.#isDue || this.#byPrefix.size === 0) return;
-    this.#isDue = true;
-    queueMicrotask(() => {
-      this.#isDue = false;
-      const keyspace = this.#keyspace();
-      const { revision, compacted } = keyspace;
-      const isChecked = this.checked >= compacted && ifAvailable(() => this.#check(keyspace));
-      const isBehind = revision - this.round > Math.max(roundMin, (revision - compacted) / 2);
-      if (isChecked && !isBehind && compacted <= Math.max(1, this.round)) return;
-      this.round = revision;
-      for (const same of [...this.#byPrefix.values()]) for (const sleeper of [...same]) this.#wake(sleeper);
-    });
-  }
-
-  #check(keyspace: Keyspace): true {
-    while (this.#byPrefix.size > 0 && this.checked < keyspace.revision) {
-      const done = keyspace.changesAfter(this.checked);
-      if (!done) break;
-      this.#wakeFor(done);
-      this.checked = done.revision;
+  readonly #onWrite = (key: Bytes): void => {
+    for (const length of this.#lengths.keys()) {
+      const same = length <= key.length ? this.#byPrefix.get(key.slice(0, length)) : undefined;
+      if (same) for (const sleeper of same) if (contains(sleeper.keys, key)) this.#makeDue(sleeper);
     }
-    return true;
-  }
+  };
 
-  #wakeFor({ changes }: RevisionChanges): void {
-    for (const { key } of changes)
-      for (const length of this.#lengths.keys()) {
-        const same = length <= key.length ? this.#byPrefix.get(key.slice(0, length)) : undefined;
-        if (same) for (const sleeper of same) if (contains(sleeper.keys, key)) this.#wake(sleeper);
-      }
-  }
-
-  #wake(sleeper: Sleeper): void {
+  #makeDue(sleeper: Sleeper): void {
     this.#remove(sleeper);
-    sleeper.wake();
+    this.#due.add(sleeper.wake);
+  }
+
+  /** Call it after each command, and with `isReplaced` when there is a new state. */
+  onChange(isReplaced: boolean = false): void {
+    const { revision, compacted } = this.keyspace;
+    if (isReplaced) for (const same of this.#byPrefix.values()) for (const one of same) this.#makeDue(one);
+    if (
+      revision - this.round > Math.max(roundMin, (revision - compacted) / 2) ||
+      compacted > Math.max(1, this.round)
+    ) {
+      this.round = revision;
+      for (const sleeper of this.#ofClients) this.#makeDue(sleeper);
+    }
+    if (this.#due.size > 0) for (const wake of [...this.#due]) if (this.#due.delete(wake)) wake();
+    this.checked = revision;
   }
 }
 

@@ -35,6 +35,8 @@ import { LeaseKeeper } from "./lease.ts";
 import { Watcher } from "./watch.ts";
 
 const retryMs = 200;
+/** `entries` reads about this many bytes at a time, and then lets the event loop turn. */
+const pageBytes = 2 ** 20;
 
 export class StoreNode implements Store {
   readonly #host: Host;
@@ -56,10 +58,15 @@ export class StoreNode implements Store {
     return done(await this.base.propose(command, wait));
   }
 
-  async #page(keys: Keys, limit: number, options: GetOptions): Promise<StoredPage & { revision: number }> {
+  async #page(
+    keys: Keys,
+    limit: number,
+    options: GetOptions,
+    bytesMax?: number,
+  ): Promise<StoredPage & { revision: number }> {
     const { revision, ...read } = options;
     const at = revisionOf(revision, "revision") ?? 0;
-    const get = { type: "get", keys: rangeOf(keys), limit } as const;
+    const get = { type: "get", keys: rangeOf(keys), limit, ...(bytesMax && { bytesMax }) } as const;
     const result = done(await this.base.read({ revision: at, if: [], do: [get], else: [] }, read));
     return { ...(result.answers[0] as StoredPage), revision: revision ?? result.revision };
   }
@@ -82,9 +89,12 @@ export class StoreNode implements Store {
     return results[0]!;
   }
 
-  async range(keys: Keys, rangeOptions?: RangeOptions): Promise<Page> {
-    const { limit, ...options } = given("range", rangeOptions);
-    const page = await this.#page(keys, limitOf(limit), options);
+  async range(keys: Keys, options?: RangeOptions): Promise<Page> {
+    return this.#range(keys, given("range", options));
+  }
+
+  async #range(keys: Keys, { limit, ...options }: RangeOptions, bytesMax?: number): Promise<Page> {
+    const page = await this.#page(keys, limitOf(limit), options, bytesMax);
     const last = page.entries.at(-1);
     return {
       entries: entriesOf(page),
@@ -98,7 +108,12 @@ export class StoreNode implements Store {
     let rest: Keys | null = keys;
     let { revision } = options;
     while (rest !== null) {
-      const page: Page = await this.range(rest, { ...options, revision });
+      // A gateway bounds its pages itself.
+      const page: Page = await this.#range(
+        rest,
+        { ...options, revision },
+        this.base.isRemote ? undefined : pageBytes,
+      );
       yield* page.entries;
       ({ rest, revision } = page);
       // A node may answer from its own state, and the event loop would then not turn until the range ends.

@@ -1,9 +1,15 @@
+import { linked, sizeOf, type Version } from "../core/keyspace.ts";
 import type { Change, Watch } from "../store.ts";
 import type { Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 
 /** Checks the first revision of a watch. Resolves when the signal is aborted. */
 type CheckStart = (signal: AbortSignal) => Promise<void>;
+
+/** A watch creates the changes of a large revision in batches of this size. */
+const batchMax = 500;
+/** A watch reads this much of a revision before it returns a change. So compaction interrupts only larger revisions. */
+const heldBytesMax = 16 * 2 ** 20;
 
 /**
  * A watch is a position in the store's history, which advances as the caller reads. So a slow reader needs no buffer. All
@@ -46,6 +52,8 @@ export class Watcher implements Watch {
     checkStart: CheckStart | undefined,
   ): AsyncGenerator<readonly Change[], undefined, undefined> {
     if (checkStart) await checkStart(AbortSignal.any(signals));
+    const held: Version[] = [];
+    let heldBytes = 0;
     while (!this.#ended.signal.aborted) {
       this.#signal?.throwIfAborted();
       this.#feed.check();
@@ -54,10 +62,38 @@ export class Watcher implements Watch {
       if (step === undefined) {
         this.#revision = undefined;
         await this.#feed.nextFor(this.#position, signals);
-      } else if (step.changes.length === 0) this.#revision = step.revision;
-      else yield this.#feed.changesOf(step.changes);
+        continue;
+      }
+      const { revision, changes, isPartial, work = changes.length } = step;
+      if (isPartial || held.length > 0) {
+        for (const change of changes) {
+          held.push(change);
+          heldBytes += sizeOf(change) + (change.previous ? sizeOf(change.previous) : 0);
+        }
+        if (!isPartial || heldBytes > heldBytesMax) {
+          // Only the next piece shows whether the last change ends the revision.
+          const ready = held.splice(0, held.length - (isPartial ? 1 : 0));
+          heldBytes = 0;
+          yield* this.#batchesOf(ready, isPartial === true);
+        }
+      } else if (changes.length > batchMax) yield* this.#batchesOf(changes, false);
+      else if (changes.length > 0) yield this.#feed.changesOf(changes);
+      else this.#revision = revision;
+      const turn = this.#feed.turn(Math.max(1, work));
+      if (turn) await turn;
     }
     return undefined;
+  }
+
+  async *#batchesOf(versions: readonly Version[], more: boolean): AsyncIterable<readonly Change[]> {
+    // Compaction may remove the links to the previous versions in the meantime.
+    const previous = versions.map((version) => version.previous);
+    for (let at = 0; at < versions.length && !this.#ended.signal.aborted; at += batchMax) {
+      this.#signal?.throwIfAborted();
+      const batch = versions.slice(at, at + batchMax).map((version, i) => linked(version, previous[at + i]!));
+      yield this.#feed.changesOf(batch, more || at + batchMax < versions.length);
+      await this.#feed.turn(batch.length);
+    }
   }
 
   next(): Promise<IteratorResult<Change, undefined>> {

@@ -1,16 +1,17 @@
 import { errorText, StoppedError } from "@coterie/host";
-import { ifAvailable } from "@coterie/service-kit/disk";
 import { type Call, logReply } from "@coterie/service-kit/gateway";
-import { plain, sizeOf, type Version } from "../core/keyspace.ts";
+import { detached, sizeOf, type Version } from "../core/keyspace.ts";
 import { CompactedError } from "../errors.ts";
-import type { Position } from "../node/base.ts";
 import type { ChangeFeed } from "../node/change-feed.ts";
 import type { Group } from "../node/group.ts";
+import type { GroupPosition } from "../node/group-position.ts";
 import { batchBytes } from "./costs.ts";
 import type { ChangeBatch, Cursor } from "./messages.ts";
 
-/** A poll looks at this many revisions at a time. */
+/** A poll looks at about this many changes at a time. */
 const lookedMax = 2_000;
+/** An answer takes about as long as this many changes. */
+const answerWork = 10;
 
 /**
  * Returns the next changes after a cursor, or a promise of the next attempt. A batch has no changes if the client must only move
@@ -19,26 +20,25 @@ const lookedMax = 2_000;
 export function pollChanges(
   group: Group,
   feed: ChangeFeed,
-  { keys, after, skip }: Cursor,
+  { keys, after, skip, offset = 0 }: Cursor,
   call: Call,
 ): unknown {
-  const attempt = (from: number): unknown => {
+  const position = group.follow(keys, after, { offset, isOfClient: true });
+  const known = { count: offset > 0 ? 0 : skip };
+  const attempt = (): unknown => {
     demandRunning(feed);
-    let position = group.follow(keys, from);
     try {
-      const batch = ifAvailable(() => batchAt(position, skip));
-      if (!batch) position = group.follow(keys, from);
-      else if (batch.changes.length > 0 || (batch.upTo > after && isFarBehind(batch)))
-        return logReply(group, batch);
+      const { batch, isAtEnd } = batchAt(position, known);
+      const hasMoved = batch.upTo > after && (after < group.sleeping.round || !isAtEnd || skip > 0);
+      if (batch.changes.length > 0 || hasMoved) return logReply(group, batch);
+      if (!isAtEnd) return Promise.resolve(feed.turn(lookedMax)).then(() => attempt);
     } catch (error) {
       if (!(error instanceof CompactedError)) throw error;
       return logReply<ChangeBatch>(group, { changes: [], upTo: after, compacted: error.compacted });
     }
-    return feed.nextFor(position, [call.signal]).then(() => () => attempt(position.revision));
+    return feed.nextFor(position, [call.signal], answerWork).then(() => attempt);
   };
-  const isFarBehind = ({ upTo }: ChangeBatch): boolean =>
-    after < group.sleeping.round || upTo < group.revision;
-  return attempt(after);
+  return attempt();
 }
 
 /** Whatever has stopped this node, the client continues on another one. */
@@ -50,21 +50,29 @@ function demandRunning(feed: ChangeFeed): void {
   }
 }
 
-function batchAt(position: Position, skip: number): ChangeBatch {
+/** `known.count` is the number of next changes that the client already has. */
+function batchAt(
+  position: GroupPosition,
+  known: { count: number },
+): { readonly batch: ChangeBatch; readonly isAtEnd: boolean } {
   const changes: Version[] = [];
-  let upTo = position.revision;
-  let bytes = 0;
-  for (let looked = 0; looked < lookedMax && bytes < batchBytes; looked++) {
+  let isAtEnd = false;
+  for (let [looked, bytes] = [0, 0]; !isAtEnd && looked < lookedMax && bytes < batchBytes; ) {
+    const upTo = position.revision;
     const step = position.next();
+    isAtEnd = step === undefined;
     if (step === undefined) break;
-    for (let i = changes.length === 0 ? skip : 0; i < step.changes.length; i++) {
-      if (bytes >= batchBytes) return { changes, upTo };
-      const change = step.changes[i]!;
-      const { previous } = change;
-      changes.push({ ...plain(change), previous: previous && { ...plain(previous), previous: null } });
-      bytes += sizeOf(change) + (previous ? sizeOf(previous) : 0);
+    const skipped = Math.min(known.count, step.changes.length);
+    known.count -= skipped;
+    for (let i = skipped; i < step.changes.length; i++) {
+      // A piece from the disk is small, and the next poll can only begin at its end.
+      if (bytes >= batchBytes && !step.isPartial) return { batch: { changes, upTo }, isAtEnd };
+      const change = detached(step.changes[i]!);
+      changes.push(change);
+      bytes += sizeOf(change) + (change.previous ? sizeOf(change.previous) : 0);
     }
-    upTo = step.revision;
+    looked += Math.max(1, step.work ?? 0);
   }
-  return { changes, upTo };
+  const offset = known.count === 0 && position.offset > 0 ? { offset: position.offset } : {};
+  return { batch: { changes, upTo: position.revision, ...offset }, isAtEnd };
 }

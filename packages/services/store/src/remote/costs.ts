@@ -25,8 +25,11 @@ export function costOf(keyspace: Keyspace, transaction: Transaction, revision?: 
   let [count, bytes] = [0, 0];
   const look = (keys: KeyRange, limit: number, isReturned: boolean): void => {
     let left = limit;
-    for (const found of keyspace.in(keys, revision)) {
-      if (isReturned) bytes += sizeOf(found);
+    // A command's comparisons and deletes read the values later, in steps.
+    for (const found of isReturned || revision !== undefined
+      ? keyspace.in(keys, revision)
+      : keyspace.keysIn(keys)) {
+      if (isReturned && typeof found !== "string") bytes += sizeOf(found);
       if (++count > keysMax || bytes > resultBytesMax)
         throw new StoreLimitError(
           `A client's transaction may look at ${keysMax} keys, and return ${resultBytesMax} bytes. Use smaller ranges, or read with range().`,

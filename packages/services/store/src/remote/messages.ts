@@ -17,12 +17,16 @@ export interface Cursor {
   readonly after: number;
   /** The client also has this many changes of the next revision that changed these keys. */
   readonly skip: number;
+  /** The `offset` of the last batch. It replaces `skip`, and spares the gateway reading these changes again. */
+  readonly offset?: number | undefined;
 }
 
 export interface ChangeBatch {
   /** In order. Those with a revision after `upTo` are the beginning of a revision that is too large for one batch. */
   readonly changes: readonly Version[];
   readonly upTo: number;
+  /** Where the gateway has stopped in the revision after `upTo`, counting the changes of all keys. */
+  readonly offset?: number;
   /** The oldest revision that can be read, if the next changes have been compacted. */
   readonly compacted?: number;
 }

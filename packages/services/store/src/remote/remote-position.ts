@@ -27,6 +27,7 @@ export class RemotePosition implements Position {
   #steps: Step[] = [];
   /** The changes so far of a revision that takes several batches. */
   #begun: Version[] = [];
+  #offset: number | undefined;
   #failure: { readonly error: unknown } | undefined;
   /** The time at which the watch began, until the revision of that time is known. */
   #beganAt: number | undefined;
@@ -82,12 +83,18 @@ export class RemotePosition implements Position {
   async #poll(options: CallOptions): Promise<void> {
     if (this.#beganAt !== undefined) await this.#firstAttempt;
     if (this.#beganAt !== undefined) await this.#findStart(options);
-    const cursor: Cursor = { keys: this.#keys, after: this.revision, skip: this.#begun.length };
-    const { changes, upTo, compacted } = await this.#parts.call<ChangeBatch>("changes", cursor, {
+    const cursor: Cursor = {
+      keys: this.#keys,
+      after: this.revision,
+      skip: this.#begun.length,
+      offset: this.#offset,
+    };
+    const { changes, upTo, offset, compacted } = await this.#parts.call<ChangeBatch>("changes", cursor, {
       ...options,
       isPoll: true,
     });
     if (compacted !== undefined) throw new CompactedError(cursor.after + 1, compacted);
+    this.#offset = offset;
     const steps: Step[] = [];
     const complete = (): void => {
       steps.push({ revision: this.#begun[0]!.revision, changes: this.#begun });

@@ -1,5 +1,14 @@
 // Rebuilds what a client has sent from valid fields. All functions throw `OptionError`.
-import { type Check, fieldsByType, fieldsOf, listOf, oneOf, text, whole } from "@coterie/service-kit/gateway";
+import {
+  type Check,
+  fieldsByType,
+  fieldsOf,
+  listOf,
+  oneOf,
+  optional,
+  text,
+  whole,
+} from "@coterie/service-kit/gateway";
 import { keyBytesMax } from "../bytes.ts";
 import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
@@ -65,7 +74,7 @@ const commands = {
   compact: { revision: whole },
 };
 const queryFields = { revision: whole, ...transactionFields(reads) };
-const cursorFields = { keys, after: whole, skip: whole };
+const cursorFields = { keys, after: whole, skip: whole, offset: optional(whole) };
 
 export type ClientCommand =
   | Put

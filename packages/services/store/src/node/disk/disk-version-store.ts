@@ -1,32 +1,38 @@
 import type { SqliteFile } from "@coterie/service-kit/disk";
-import { KeyIndex, type KeyIndexRoot } from "@coterie/service-kit/disk";
-import type { Bytes, KeyRange } from "../../core/key-range.ts";
+import { type IndexPage, KeyIndex } from "@coterie/service-kit/disk";
+import { firstWhere } from "@coterie/state-machine";
+import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
 import {
-  type KeyspaceSnapshot,
+  detached,
+  existedAt,
   type KeyValue,
-  type RevisionChanges,
+  type Piece,
+  type PiecewiseSnapshot,
+  type PlacedVersion,
   sizeOf,
   type Version,
   type VersionStore,
 } from "../../core/keyspace.ts";
-import { hashOf, type RevisionRow, type VersionRow, VersionRows } from "./version-rows.ts";
+import { withExactLease } from "../../core/lease-id.ts";
+import { workOf } from "../../core/steps.ts";
+import { readVersions } from "./disk-snapshot.ts";
+import { VersionCache } from "./version-cache.ts";
+import { hashOf, type RevisionRow, type VersionRow, VersionRows, type VersionsRoot } from "./version-rows.ts";
 
-/** What the versions need to continue after a restart. The field names are part of the file format. */
-export interface VersionsRoot {
-  readonly salt: number;
-  readonly index?: KeyIndexRoot;
-  /** The number of the next version. */
-  readonly next: number;
-  /** The sum of `hashOf` over the numbers of all stored versions. */
-  readonly sum: number;
-  /** The number of stored revisions, and the oldest and the newest revision. */
-  readonly length: number;
-  readonly oldest: number;
-  readonly newest: number;
+/** A change that has left the history. `deletedKey` is set if the change is a deletion. */
+interface Unswept {
+  readonly number: number;
+  readonly previous: number;
+  readonly deletedKey: Bytes | undefined;
 }
 
-/** The number of latest revisions that are kept in memory, because every watch reads them. */
-const latestMax = 32;
+const cachedBytesMax = 16 * 2 ** 20;
+/** The rows of at least this many latest revisions are kept in memory, because every watch reads them. */
+const latestMin = 1_024;
+/** A piece of a revision ends after this much work. */
+const pieceWork = 256;
+/** The rows of discarded revisions are removed together, at least this often. */
+const discardedMax = 1_024;
 /** The approximate number of bytes that one step of `verify` reads. */
 const stepBytes = 65_536;
 
@@ -37,6 +43,9 @@ const stepBytes = 65_536;
 export class DiskVersionStore implements VersionStore {
   readonly #file: SqliteFile;
   readonly #rows: VersionRows;
+  /** Reads the oldest revisions. Watches use `#rows`, so that both can read ahead. */
+  readonly #oldestRows: VersionRows;
+  readonly #cache: VersionCache<StoredVersion> = new VersionCache(cachedBytesMax);
   readonly #index: KeyIndex;
   readonly #salt: number;
   readonly #readers: Set<SqliteFile> = new Set();
@@ -47,18 +56,29 @@ export class DiskVersionStore implements VersionStore {
   #sum: number;
   /** The number of the first version that belongs to no revision yet. */
   #begun: number;
-  #latest: RevisionChanges[] = [];
+  #latest: RevisionRow[] = [];
+  /** The piece that was read last. Many watches often need the same one. */
+  #shared: { readonly first: number; readonly piece: Piece } | undefined;
+  #unswept: Unswept[] = [];
+  #swept = 0;
+  /** The number of discarded revisions whose rows still exist. */
+  #discarded = 0;
   /** The result of the last `flush`, which describes the data that a second connection sees. */
   #flushed: VersionsRoot;
+  #flushedCompacted: number;
+  /** The work of the changes since the last `flush`. */
+  unflushed = 0;
 
   /** `root` is undefined for a new file. */
-  constructor(file: SqliteFile, root: VersionsRoot | undefined) {
+  constructor(file: SqliteFile, root: VersionsRoot | undefined, compacted: number) {
+    this.#flushedCompacted = compacted;
     const salt = root?.salt ?? Number(file.get("SELECT random() & 0xffffffff AS salt")!.salt);
     this.#flushed = root ?? { salt, next: 1, sum: 0, length: 0, oldest: 0, newest: 0 };
-    const { index, next, sum, length, oldest, newest } = this.#flushed;
+    const { index, next, sum, length, oldest, newest, unswept } = this.#flushed;
     this.#file = file;
     this.#salt = salt;
     this.#rows = new VersionRows(file, salt);
+    this.#oldestRows = new VersionRows(file, salt);
     this.#index = new KeyIndex(file, index);
     this.length = length;
     this.#oldest = length > 0 ? this.#rows.revision(oldest) : undefined;
@@ -66,21 +86,27 @@ export class DiskVersionStore implements VersionStore {
     this.#next = next;
     this.#begun = next;
     this.#sum = sum;
+    for (let number = unswept ?? next; number < this.#historyStart; number++)
+      this.#noteUnswept(this.#rows.versionInOrder(number));
   }
 
   /** Writes the changes that are only in memory. The caller stores the result in the same transaction. */
-  flush(): VersionsRoot {
+  flush(compacted: number): VersionsRoot {
     const { length, oldest = 0 } = this;
-    const index = this.#index.flush();
+    this.#removeDiscarded();
+    const unswept = this.#unswept[this.#swept]?.number;
     this.#flushed = {
       salt: this.#salt,
-      index,
+      index: this.#index.flush(),
       next: this.#next,
       sum: this.#sum,
       length,
       oldest,
       newest: this.#newest,
+      ...(unswept !== undefined && { unswept }),
     };
+    this.#flushedCompacted = compacted;
+    this.unflushed = 0;
     return this.#flushed;
   }
 
@@ -88,64 +114,83 @@ export class DiskVersionStore implements VersionStore {
     return this.#oldest?.revision;
   }
 
+  /** The number of the first version that belongs to the history or to the current command. */
+  get #historyStart(): number {
+    return this.#oldest?.first ?? this.#begun;
+  }
+
   /** The previous version of a version exists until the version's own revision is discarded. */
-  readonly #previousOf = (version: StoredVersion): StoredVersion | null => {
-    const { number, previousNumber } = version;
-    if (previousNumber === 0 || number < (this.#oldest?.first ?? this.#begun)) return null;
-    return version.loaded ?? this.#version(previousNumber);
-  };
+  readonly #previousOf = ({ number, previousNumber }: StoredVersion): StoredVersion | null =>
+    previousNumber === 0 || number < this.#historyStart ? null : this.#version(previousNumber);
 
   #version(number: number): StoredVersion {
-    return new StoredVersion(this.#rows.version(number), this.#previousOf);
+    return this.#cache.peek(number) ?? new StoredVersion(this.#rows.version(number), this.#previousOf);
+  }
+
+  #versionInOrder(number: number, rows: VersionRows): StoredVersion {
+    return this.#cache.peek(number) ?? new StoredVersion(rows.versionInOrder(number), this.#previousOf);
   }
 
   get(key: Bytes): StoredVersion | undefined {
+    this.#file.demandUsable();
     const number = this.#index.get(key);
-    return number === undefined ? undefined : this.#version(number);
+    if (number === undefined) return undefined;
+    const version = this.#version(number);
+    this.#cache.use(version);
+    return version;
   }
 
-  *from(key: Bytes): Iterable<Version> {
-    for (let from: Bytes | null = key; from !== null; ) {
-      const { numbers, next } = this.#index.page(from);
-      for (const number of numbers) yield this.#version(number);
-      from = next;
-    }
+  *in(range: KeyRange, revision: number): Iterable<PlacedVersion> {
+    if (isOneKey(range)) {
+      const only = this.get(range.from);
+      if (only) yield only;
+    } else for (const { numbers, at } of this.#entriesIn(range, revision)) yield this.#version(numbers[at]!);
+  }
+
+  *keysIn(range: KeyRange): Iterable<Bytes> {
+    for (const { keys, at } of this.#entriesIn(range, Number.POSITIVE_INFINITY)) yield keys[at]!;
   }
 
   count(range: KeyRange, revision: number): number {
     let count = 0;
-    for (let from: Bytes | null = range.from; from !== null; ) {
-      const { keys, numbers, tags, next } = this.#index.page(from);
-      for (let i = 0; i < keys.length; i++) {
-        if (range.to !== null && keys[i]! >= range.to) return count;
-        const tag = tags[i]!;
-        if (Math.abs(tag) <= revision ? tag > 0 : this.#existed(numbers[i]!, revision)) count++;
-      }
-      from = next;
-    }
+    for (const { numbers, tags, at } of this.#entriesIn(range, revision))
+      if (Math.abs(tags[at]!) <= revision || existedAt(this.#version(numbers[at]!), revision)) count++;
     return count;
   }
 
-  #existed(number: number, revision: number): boolean {
-    let version: Version | null = this.#version(number);
-    while (version && version.revision > revision) version = version.previous;
-    return version !== null && version.version > 0;
+  /** The index's entries in a range, without the keys that were deleted up to a revision. Yields one object for each page. */
+  *#entriesIn(
+    { from: start, to }: KeyRange,
+    revision: number,
+  ): Iterable<IndexPage & { readonly at: number }> {
+    for (let from: Bytes | null = start; from !== null; ) {
+      this.#file.demandUsable();
+      const page: IndexPage & { at: number } = { ...this.#index.pageIn(from, to, revision), at: 0 };
+      for (const { keys, tags } = page; page.at < keys.length; page.at++) {
+        if (to !== null && keys[page.at]! >= to) return;
+        if (tags[page.at]! > 0 || -tags[page.at]! > revision) yield page;
+      }
+      from = page.next;
+    }
   }
 
-  push(change: KeyValue, previous: Version | null): Version {
-    const before = (previous ?? undefined) as StoredVersion | undefined;
-    const version = this.#insert(change, before?.number ?? 0);
-    version.loaded = before;
-    return version;
+  push(change: KeyValue, previous: PlacedVersion | null): void {
+    this.#cache.use(new StoredVersion(this.#insert(change, previous?.place ?? 0), this.#previousOf));
   }
 
-  #insert(change: KeyValue, previous: number): StoredVersion {
-    const row = { ...change, number: this.#next++, previous };
+  #insert(change: KeyValue, previous: number): VersionRow {
+    const { key, value, created, revision, version, lease, exactLease } = change;
+    const number = this.#next++;
+    const row = withExactLease(
+      { number, previous, key, value, created, revision, version, lease },
+      exactLease,
+    );
     this.#rows.addVersion(row);
-    this.#sum = (this.#sum + hashOf(row.number)) >>> 0;
-    // With this tag, `count` rarely needs to read a version.
-    this.#index.set(row.key, row.number, row.version > 0 ? row.revision : -row.revision);
-    return new StoredVersion(row, this.#previousOf);
+    this.#sum = (this.#sum + hashOf(number)) >>> 0;
+    // With this tag, listings skip deleted keys, and `count` rarely needs to read a version.
+    this.#index.set(key, number, version > 0 ? revision : -revision);
+    this.unflushed += workOf(change);
+    return row;
   }
 
   #remove(number: number): void {
@@ -154,118 +199,122 @@ export class DiskVersionStore implements VersionStore {
   }
 
   replace(version: KeyValue): void {
+    while (this.sweep());
     const number = this.#index.get(version.key);
     if (number !== undefined) this.#remove(number);
     this.#insert(version, 0);
     this.#begun = this.#next;
   }
 
-  record(done: RevisionChanges): void {
-    const { revision, isQuiet } = done;
+  record(revision: number, isQuiet: boolean): void {
     const row = { revision, before: this.#newest, first: this.#begun, last: this.#next - 1, isQuiet };
     this.#rows.addRevision(row);
     this.#begun = this.#next;
     this.length++;
     this.#oldest ??= row;
     this.#newest = revision;
-    this.#latest.push(done);
-    if (this.#latest.length > latestMax) this.#latest.shift();
+    if (this.#latest.push(row) >= 2 * latestMin) this.#latest = this.#latest.slice(latestMin);
   }
 
-  forget(): RevisionChanges {
-    const { revision, isQuiet } = this.#oldest!;
-    const changes = this.#changesOf(this.#oldest!);
-    for (const { number, previousNumber, key, version } of changes) {
-      if (previousNumber !== 0) this.#remove(previousNumber);
-      if (version > 0 || this.#index.get(key) !== number) continue;
-      this.#index.delete(key);
+  /** Leaves the rows of the replaced versions to `sweep`, because removing many of them would make the transaction too large. */
+  *forget(): Iterable<KeyValue> {
+    const { revision, first, last } = this.#oldest!;
+    this.#oldest = this.length > 1 ? this.#oldestRows.revisionInOrderAfter(revision) : undefined;
+    this.length--;
+    if (++this.#discarded >= discardedMax) this.#removeDiscarded();
+    for (let number = first; number <= last; number++) {
+      const row = this.#oldestRows.versionInOrder(number);
+      this.#noteUnswept(row);
+      yield row;
+    }
+  }
+
+  #removeDiscarded(): void {
+    if (this.#discarded > 0) this.#rows.removeRevisionsUpTo(this.#oldest?.before ?? this.#newest);
+    this.#discarded = 0;
+  }
+
+  #noteUnswept({ number, previous, key, version }: VersionRow): void {
+    if (previous !== 0 || version === 0)
+      this.#unswept.push({ number, previous, deletedKey: version === 0 ? key : undefined });
+  }
+
+  /** The number of changes that `sweep` has yet to handle. */
+  get unswept(): number {
+    return this.#unswept.length - this.#swept;
+  }
+
+  /** Removes what one change has left behind when it left the history. Returns false if nothing was left. */
+  sweep(): boolean {
+    if (this.unswept === 0) return false;
+    const { number, previous, deletedKey } = this.#unswept[this.#swept++]!;
+    if (this.unswept === 0) [this.#unswept, this.#swept] = [[], 0];
+    if (previous !== 0) this.#remove(previous);
+    if (deletedKey !== undefined && this.#index.get(deletedKey) === number) {
+      this.#index.delete(deletedKey);
       this.#remove(number);
     }
-    this.#rows.removeRevision(revision);
-    this.#oldest = this.length > 1 ? this.#rows.revisionAfter(revision) : undefined;
-    this.length--;
-    if (this.#latest[0]?.revision === revision) this.#latest.shift();
-    return { revision, changes, isQuiet };
-  }
-
-  #changesOf({ first, last }: RevisionRow): StoredVersion[] {
-    return Array.from({ length: last - first + 1 }, (_, i) => this.#version(first + i));
+    return true;
   }
 
   #rowAfter(revision: number): RevisionRow | undefined {
-    const oldest = this.#oldest;
+    const [oldest, latest] = [this.#oldest, this.#latest];
+    this.#file.demandUsable();
     if (oldest === undefined || revision >= this.#newest) return undefined;
-    return revision < oldest.revision ? oldest : this.#rows.revisionAfter(revision);
+    if (revision < oldest.revision) return oldest;
+    if (revision < (latest[0]?.before ?? this.#newest)) return this.#rows.revisionInOrderAfter(revision);
+    return latest[firstWhere(0, latest.length, (at) => latest[at]!.revision > revision)];
   }
 
-  after(revision: number): RevisionChanges | undefined {
-    const [first] = this.#latest;
-    if (first && first.revision <= revision && !this.#file.isDamaged)
-      return this.#latest.find((done) => done.revision > revision);
-    const row = this.#rowAfter(revision);
+  after(after: number, offset: number): Piece | undefined {
+    const row = this.#rowAfter(after);
     if (row === undefined) return undefined;
-    const changes = this.#changesOf(row);
-    // A watch reads the previous versions after it has advanced, and then it could not repeat the step after a repair.
-    for (const change of changes) change.loaded = this.#previousOf(change) ?? undefined;
-    return { revision: row.revision, changes, isQuiet: row.isQuiet };
+    const { revision, isQuiet } = row;
+    const first = row.first + offset;
+    if (first > row.last) return { revision, changes: [], isQuiet };
+    if (this.#shared?.first === first) return this.#shared.piece;
+    const changes: Version[] = [];
+    for (let work = 0; work < pieceWork && first + changes.length <= row.last; ) {
+      // A watch reads the previous versions after it has advanced, and then it could not repeat the step after a repair.
+      const change = detached(this.#versionInOrder(first + changes.length, this.#rows));
+      changes.push(change);
+      work += Math.max(workOf(change), change.previous ? workOf(change.previous) : 0);
+    }
+    const rest = first + changes.length <= row.last ? { rest: offset + changes.length } : {};
+    this.#shared = { first, piece: { revision, changes, isQuiet, ...rest } };
+    return this.#shared.piece;
+  }
+
+  sizeAfter(revision: number): { readonly revision: number; readonly size: number } | undefined {
+    const row = this.#rowAfter(revision);
+    return row && { revision: row.revision, size: row.last - row.first + 1 };
   }
 
   isQuiet(revision: number): boolean {
     return this.#rows.revision(revision).isQuiet;
   }
 
-  *latest(): Iterable<RevisionChanges> {
+  *latest(): ReturnType<VersionStore["latest"]> {
     for (let revision = this.#newest; revision >= (this.oldest ?? Number.POSITIVE_INFINITY); ) {
       const row = this.#rows.revision(revision);
-      yield { revision, changes: this.#changesOf(row), isQuiet: row.isQuiet };
+      yield { changes: this.#changesOf(row), isQuiet: row.isQuiet };
       revision = row.before;
     }
   }
 
-  /** All changes must be committed. */
-  snapshot(): Omit<KeyspaceSnapshot, "compacted"> {
-    const root = this.#flushed;
-    const readers = this.#readers;
+  *#changesOf({ first, last }: RevisionRow): Iterable<KeyValue> {
+    for (let number = first; number <= last; number++) yield this.#version(number);
+  }
+
+  /** Returns the state of the last commit. */
+  snapshot(): PiecewiseSnapshot {
     const reader = this.#file.reader();
-    readers.add(reader);
+    this.#readers.add(reader);
     const close = (): void => {
-      readers.delete(reader);
+      this.#readers.delete(reader);
       reader.close();
     };
-    const rows = new VersionRows(reader, root.salt);
-    let sum = 0;
-    const base = function* (): Iterable<KeyValue> {
-      let isComplete = false;
-      try {
-        const end = root.length > 0 ? rows.revision(root.oldest).first : root.next;
-        for (const row of rows.versionsBefore(end)) {
-          sum = (sum + hashOf(row.number)) >>> 0;
-          if (row.version > 0) yield row;
-        }
-        isComplete = true;
-      } finally {
-        // If the receiver of the snapshot has stopped, the history is not read.
-        if (!isComplete) close();
-      }
-    };
-    const history = function* (): Iterable<RevisionChanges> {
-      try {
-        for (let revision = root.oldest - 1; root.length > 0 && revision < root.newest; ) {
-          const row = rows.revisionAfter(revision);
-          const changes: Version[] = [];
-          for (let number = row.first; number <= row.last; number++) {
-            changes.push({ ...rows.version(number), previous: null });
-            sum = (sum + hashOf(number)) >>> 0;
-          }
-          ({ revision } = row);
-          yield { revision, changes, isQuiet: row.isQuiet };
-        }
-        if (sum !== root.sum) throw reader.damaged("a version is missing");
-      } finally {
-        close();
-      }
-    };
-    return { base: base(), history: history() };
+    return { compacted: this.#flushedCompacted, ...readVersions(reader, this.#flushed, close) };
   }
 
   /** Ends the snapshots that are still being read. */
@@ -314,7 +363,7 @@ export class DiskVersionStore implements VersionStore {
 }
 
 /** A version in SQLite. Its previous version is read only on demand. */
-class StoredVersion implements Version {
+class StoredVersion implements PlacedVersion {
   readonly number: number;
   readonly previousNumber: number;
   readonly key: Bytes;
@@ -324,11 +373,9 @@ class StoredVersion implements Version {
   readonly version: number;
   readonly lease: number;
   declare readonly exactLease?: bigint;
-  /** The previous version, if it has already been read. */
-  loaded: StoredVersion | undefined;
-  readonly #previousOf: (version: StoredVersion) => Version | null;
+  readonly #previousOf: (version: StoredVersion) => PlacedVersion | null;
 
-  constructor(row: VersionRow, previousOf: (version: StoredVersion) => Version | null) {
+  constructor(row: VersionRow, previousOf: (version: StoredVersion) => PlacedVersion | null) {
     this.number = row.number;
     this.previousNumber = row.previous;
     this.key = row.key;
@@ -341,7 +388,11 @@ class StoredVersion implements Version {
     this.#previousOf = previousOf;
   }
 
-  get previous(): Version | null {
+  get place(): number {
+    return this.number;
+  }
+
+  get previous(): PlacedVersion | null {
     return this.#previousOf(this);
   }
 }

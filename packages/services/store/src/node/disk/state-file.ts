@@ -7,12 +7,12 @@ import type { Bytes } from "../../core/key-range.ts";
 import type { Counts, KeyValue } from "../../core/keyspace.ts";
 import type { LeaseId } from "../../core/lease-id.ts";
 import { type Lease, Leases } from "../../core/leases.ts";
-import { begin, type Head, headOf, keyValue, storedKey } from "../../core/snapshot.ts";
+import { begin, type Head, headOf, keyValue, storedAtCompacted } from "../../core/snapshot.ts";
 import { State, type StateLimits } from "../../core/state.ts";
 import type { StoredKey } from "../../core/stored-keys.ts";
 import { StoreCorruptError, StoreOptionError } from "../../errors.ts";
-import { DiskVersionStore, type VersionsRoot } from "./disk-version-store.ts";
-import { versionRowsSchema } from "./version-rows.ts";
+import { DiskVersionStore } from "./disk-version-store.ts";
+import { type VersionsRoot, versionRowsSchema } from "./version-rows.ts";
 
 /** The version of the file's format. The first format, without checksums, has no number. */
 export const format = 2;
@@ -97,7 +97,7 @@ export class StateFile implements OpenState {
       throw new NewerDataError(
         `${file.path} has format ${root.format}, and this release reads formats up to ${format}`,
       );
-    this.versions = new DiskVersionStore(file, root?.versions);
+    this.versions = new DiskVersionStore(file, root?.versions, root?.counts.compacted ?? 1);
     const leases = new DiskLeases();
     this.state = new State(limits, group, { versions: this.versions, leases });
     if (root) this.#load(root);
@@ -147,10 +147,13 @@ export class StateFile implements OpenState {
     if (head.some((part, i) => part !== this.#head[i])) parts.set(kinds.head, heads.encode(headOf(state)));
     this.#head = head;
     const { counts, atCompacted } = state.keyspace;
-    if (atCompacted && atCompacted !== this.#atCompacted)
-      parts.set(kinds.last, lastChanges.encode([counts.compacted, atCompacted.map(storedKey)]));
+    const changed = atCompacted !== this.#atCompacted && storedAtCompacted(state);
+    if (changed) parts.set(kinds.last, lastChanges.encode([counts.compacted, changed]));
     this.#atCompacted = atCompacted;
-    parts.seal(roots.encode({ format, counts, time: state.time, versions: this.versions.flush() }));
+    while (this.versions.sweep());
+    parts.seal(
+      roots.encode({ format, counts, time: state.time, versions: this.versions.flush(counts.compacted) }),
+    );
     this.file.exec("COMMIT; BEGIN");
   }
 

@@ -1,11 +1,27 @@
 import { crc32 } from "node:zlib";
-import { bufferOf, type Row, type SqliteFile } from "@coterie/service-kit/disk";
-import type { KeyValue } from "../../core/keyspace.ts";
+import { bufferOf, type KeyIndexRoot, type Row, type SqliteFile } from "@coterie/service-kit/disk";
+import { type KeyValue, sizeOf } from "../../core/keyspace.ts";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
 
 export const versionRowsSchema: string = `
   CREATE TABLE changes (number INTEGER PRIMARY KEY, record BLOB);
   CREATE TABLE revisions (number INTEGER PRIMARY KEY, record BLOB);`;
+
+/** What the versions need to continue after a restart. The field names are part of the file format. */
+export interface VersionsRoot {
+  readonly salt: number;
+  readonly index?: KeyIndexRoot;
+  /** The number of the next version. */
+  readonly next: number;
+  /** The sum of `hashOf` over the numbers of all stored versions. */
+  readonly sum: number;
+  /** The number of stored revisions, and the oldest and the newest revision. */
+  readonly length: number;
+  readonly oldest: number;
+  readonly newest: number;
+  /** The changes from this number on have left the history, but the versions that they have replaced still have their rows. */
+  readonly unswept?: number;
+}
 
 /** A version of a key. Versions are numbered from 1, in the order of the changes. */
 export interface VersionRow extends KeyValue {
@@ -29,7 +45,9 @@ export interface RevisionRow {
 // each), and whether the revision is quiet (u8).
 const versionHeadBytes = 41;
 const revisionBytes = 29;
-const rowsInPage = 32;
+/** Rows that are read in order are fetched in pages of at most this many rows, and about this many bytes. */
+const rowsInPageMax = 32;
+const pageBytes = 262_144;
 
 /** Maps a row's number to 32 bits, so that a sum over many numbers shows a missing row. */
 export function hashOf(number: number): number {
@@ -44,6 +62,10 @@ export function hashOf(number: number): number {
 export class VersionRows {
   readonly #file: SqliteFile;
   readonly #salt: number;
+  /** Consecutive rows that were fetched before they were needed. */
+  #versionsAhead: readonly VersionRow[] = [];
+  #revisionsAhead: readonly RevisionRow[] = [];
+  #revisionsRead = 0;
 
   constructor(file: SqliteFile, salt: number) {
     this.#file = file;
@@ -83,19 +105,38 @@ export class VersionRows {
     return { ...version, ...leaseFields(leaseIdOf(record.toString("latin1", versionHeadBytes, keyAt))) };
   }
 
-  /** The stored versions before a number. The caller must check that none is missing. */
-  *versionsBefore(end: number): Iterable<VersionRow> {
-    const sql = `SELECT * FROM changes WHERE number > ? AND number < ? ORDER BY number LIMIT ${rowsInPage}`;
-    for (let last = 0; ; ) {
-      const rows = this.#file.all(sql, last, end);
-      if (rows.length === 0) return;
-      for (const row of rows) {
-        const number = Number(row.number);
-        if (!(number > last && number < end)) throw this.#file.damaged(`version ${number} is out of order`);
-        last = number;
-        yield this.#versionOf(number, row);
-      }
-    }
+  /** Like `version`, but faster if the caller goes on with the next numbers. */
+  versionInOrder(number: number): VersionRow {
+    const ahead = this.#versionsAhead;
+    const at = number - (ahead[0]?.number ?? 0);
+    if (ahead[at]?.number === number) return ahead[at];
+    this.#versionsAhead = this.#page(number, Number.MAX_SAFE_INTEGER, at === ahead.length ? ahead : []);
+    const [first] = this.#versionsAhead;
+    return first?.number === number ? first : this.version(number);
+  }
+
+  /** The stored versions from one number up to another. The caller must check that none is missing. */
+  *versionsIn(from: number, end: number): Iterable<VersionRow> {
+    for (
+      let page = this.#page(from, end, []);
+      page.length > 0;
+      page = this.#page(page.at(-1)!.number + 1, end, page)
+    )
+      yield* page;
+  }
+
+  /** The size of the page before tells how many rows to fetch. */
+  #page(from: number, end: number, before: readonly VersionRow[]): VersionRow[] {
+    const bytes = before.reduce((sum, row) => sum + sizeOf(row), 0);
+    const count = Math.ceil(before.length * Math.min(4, pageBytes / (bytes + 1)));
+    const sql = "SELECT * FROM changes WHERE number >= ? AND number < ? ORDER BY number LIMIT ?";
+    let last = from - 1;
+    return this.#file.all(sql, from, end, Math.max(1, Math.min(count, rowsInPageMax))).map((row) => {
+      const number = Number(row.number);
+      if (!(number > last && number < end)) throw this.#file.damaged(`version ${number} is out of order`);
+      last = number;
+      return this.#versionOf(number, row);
+    });
   }
 
   addVersion({
@@ -142,6 +183,20 @@ export class VersionRows {
     throw this.#file.damaged(`the revision after ${after} is missing`);
   }
 
+  /** Like `revisionAfter`, but faster if the caller goes on with the next revisions. */
+  revisionInOrderAfter(after: number): RevisionRow {
+    const next = this.#revisionsAhead[this.#revisionsRead++];
+    if (next?.before === after) return next;
+    const isInOrder = this.#revisionsAhead[this.#revisionsRead - 2]?.revision === after;
+    const sql = `SELECT * FROM revisions WHERE number > ? ORDER BY number LIMIT ${rowsInPageMax}`;
+    const rows = isInOrder
+      ? this.#file.all(sql, after).map((row) => this.#revisionOf(Number(row.number), row))
+      : [];
+    this.#revisionsAhead = rows[0]?.before === after ? rows : [this.revisionAfter(after)];
+    this.#revisionsRead = 1;
+    return this.#revisionsAhead[0]!;
+  }
+
   #revisionOf(revision: number, row: Row | undefined): RevisionRow {
     const record = this.#verified("revision", revision, row);
     const [before, first, last] = [record.readDoubleLE(4), record.readDoubleLE(12), record.readDoubleLE(20)];
@@ -158,7 +213,7 @@ export class VersionRows {
     this.#file.run("INSERT INTO revisions VALUES (?, ?)", revision, record);
   }
 
-  removeRevision(revision: number): void {
-    this.#file.run("DELETE FROM revisions WHERE number = ?", revision);
+  removeRevisionsUpTo(revision: number): void {
+    this.#file.run("DELETE FROM revisions WHERE number <= ?", revision);
   }
 }
