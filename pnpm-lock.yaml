@@ -1999,6 +1999,9 @@ importers:
       croner:
         specifier: 'catalog:'
         version: 11.2.0
+      sorted-btree:
+        specifier: 'catalog:'
+        version: 2.1.0
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*

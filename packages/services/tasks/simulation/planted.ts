@@ -51,7 +51,7 @@ export const planted: readonly PlantedBug[] = [
     "new-leader-fires-nothing",
     "A node that becomes the leader does not start the stored schedules.",
     "schedules/scheduler.ts",
-    { find: "for (const identity of this.#stored.all.keys()) this.#onChange(identity);", replace: "" },
+    { find: "if (this.#followLeader())", replace: "if (this.#followLeader() && false)" },
     10,
     "tasks-clients",
   ),

@@ -1,52 +1,7 @@
-import { type Cancel, type Clock, OptionError } from "@coterie/host";
-import { ClockJumps } from "@coterie/service-kit";
+import { OptionError } from "@coterie/host";
 import { Cron } from "croner";
-
-/** The wall clock is checked at least this often, because it may be adjusted while a schedule waits. */
-const checkMs = 60_000;
-const doubtCheckMs = 250;
-
-/**
- * Calls `act` at the times of a cron pattern, with the scheduled time. If several times have passed, because the process was
- * suspended or its clock was set forward, `act` gets only the first of them.
- */
-export function schedule(
-  clock: Clock,
-  times: CronTimes,
-  act: (at: Date) => void,
-  jumps: ClockJumps = new ClockJumps(clock),
-): Cancel {
-  let cancel: Cancel = () => {};
-  let last: number | undefined;
-  const wake = (at: number, next: () => void): void => {
-    cancel = clock.wake(at, next);
-  };
-  const wait = (now: number): void => {
-    const at = times.after(now);
-    if (at === undefined) return;
-    const began = clock.now();
-    const check = (): void => {
-      if (jumps.isInDoubt()) return wake(clock.now() + doubtCheckMs, check);
-      const later = clock.wall();
-      // If the clock was set back, the corrected clock may have passed another time during the wait.
-      const due = later >= at ? at : times.after(Math.ceil(later - (clock.now() - began)));
-      wait(later);
-      // A clock that was set back reaches the same time again.
-      if (due === undefined || later < due || due === last) return;
-      last = due;
-      act(new Date(due));
-    };
-    const end = began + Math.min(at - now, checkMs);
-    if (end - began <= ClockJumps.doubtMs) return wake(end, check);
-    // With an earlier look, a jump that has already lasted long enough does not delay the run.
-    wake(end - ClockJumps.doubtMs, () => {
-      jumps.isInDoubt();
-      wake(end, check);
-    });
-  };
-  wait(clock.wall());
-  return () => cancel();
-}
+import { nextPlain, type PlainPattern, parsePlain } from "./schedules/plain-pattern.ts";
+import { steadyOffset } from "./schedules/zone-offsets.ts";
 
 function isKnownZone(timeZone: string): boolean {
   try {
@@ -60,7 +15,8 @@ function isKnownZone(timeZone: string): boolean {
 /** All times from `from` up to the time before `next` are followed by `next`. */
 interface Gap {
   readonly from: number;
-  readonly next: number | undefined;
+  /** Infinite if the pattern has no further time. */
+  readonly next: number;
 }
 
 interface Parsed {
@@ -87,16 +43,43 @@ function parse(pattern: string, timeZone: string | undefined): Parsed {
   return found;
 }
 
-function isIn(gap: Gap | undefined, time: number): gap is Gap {
-  return gap !== undefined && gap.from <= time && time < (gap.next ?? Number.POSITIVE_INFINITY);
+let latestPlain: { readonly pattern: string; readonly plain: PlainPattern | undefined } | undefined;
+
+function plainOf(pattern: string): PlainPattern | undefined {
+  if (latestPlain?.pattern !== pattern) latestPlain = { pattern, plain: parsePlain(pattern) };
+  return latestPlain.plain;
+}
+
+/** Croner has no times beyond the year 9999. */
+const plainTimeMax = Date.UTC(9_000, 0);
+
+/** Undefined if the pattern is not plain, or if the clocks change near either time. */
+function plainAfter(pattern: string, timeZone: string | undefined, time: number): number | undefined {
+  const plain = plainOf(pattern);
+  const offset = plain && time >= 0 && time < plainTimeMax ? steadyOffset(timeZone, time) : undefined;
+  if (offset === undefined) return undefined;
+  const local = nextPlain(plain!, time + offset);
+  const later = steadyOffset(timeZone, local - offset);
+  return later !== undefined && steadyOffset(timeZone, local - later) === later ? local - later : undefined;
+}
+
+function cronerAfter(pattern: string, timeZone: string | undefined, time: number): number {
+  const found = parse(pattern, timeZone);
+  if (!(found.gap && found.gap.from <= time && time < found.gap.next))
+    found.gap = {
+      from: time,
+      next: found.cron.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY,
+    };
+  return found.gap.next;
 }
 
 /** The times of a cron pattern, in milliseconds since 1970. */
 export class CronTimes {
   readonly #pattern: string;
   readonly #timeZone: string | undefined;
-  /** The latest result. A waiting schedule asks for it again every minute. */
-  #gap: Gap | undefined;
+  /** The latest result, as a `Gap`. */
+  #from: number = Number.POSITIVE_INFINITY;
+  #next: number = Number.POSITIVE_INFINITY;
 
   /** Throws `OptionError`. */
   constructor(pattern: string, timeZone: string | undefined) {
@@ -104,6 +87,11 @@ export class CronTimes {
     this.#timeZone = timeZone;
     try {
       if (typeof pattern !== "string") throw new Error("It is not a string.");
+      if (plainOf(pattern)) {
+        // Checks the time zone.
+        steadyOffset(timeZone, 0);
+        return;
+      }
       const found = parse(pattern, timeZone);
       if (found.cron.getOnce() !== null) throw new Error("For a single date, call add with the option at.");
       // Also checks the time zone.
@@ -124,12 +112,17 @@ export class CronTimes {
 
   /** The first time after `time`; undefined if the pattern's last year is over. */
   after(time: number): number | undefined {
-    if (isIn(this.#gap, time)) return this.#gap.next;
-    const found = parse(this.#pattern, this.#timeZone);
-    if (!isIn(found.gap, time))
-      found.gap = { from: time, next: found.cron.nextRun(new Date(time))?.getTime() };
-    this.#gap = found.gap;
-    return found.gap.next;
+    if (!this.knows(time)) {
+      const [pattern, timeZone] = [this.#pattern, this.#timeZone];
+      this.#next = plainAfter(pattern, timeZone, time) ?? cronerAfter(pattern, timeZone, time);
+      this.#from = time;
+    }
+    return this.#next < Number.POSITIVE_INFINITY ? this.#next : undefined;
+  }
+
+  /** Whether `after` has nothing to calculate for this time. */
+  knows(time: number): boolean {
+    return this.#from <= time && time < this.#next;
   }
 
   /** The times after `from`, up to and including `to`. If there are more than `countMax`, returns the latest. */

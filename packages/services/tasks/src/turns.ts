@@ -1,5 +1,8 @@
 import type { Clock } from "@coterie/host";
 
+/** A turn ends early if its steps have taken this long. */
+const turnMs = 10;
+
 /** Spreads a burst of work over several turns of the event loop. */
 export class Turns {
   readonly #clock: Clock;
@@ -7,6 +10,7 @@ export class Turns {
   readonly #waiting: (() => void)[] = [];
   #steps = 0;
   #isCounting = false;
+  #beganAt = 0;
 
   /** `stepsMax`: the steps of one turn. */
   constructor(clock: Clock, stepsMax: number) {
@@ -17,13 +21,15 @@ export class Turns {
   /** Returns a promise if the next step must wait. */
   take(): Promise<void> | undefined {
     if (!this.#isCounting) this.#endTurnLater();
+    else if (this.#clock.now() - this.#beganAt > turnMs) this.#steps = this.#stepsMax;
     if (this.#steps++ < this.#stepsMax) return undefined;
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   #endTurnLater(): void {
     this.#isCounting = true;
-    this.#clock.wake(this.#clock.now() + 1, () => {
+    this.#beganAt = this.#clock.now();
+    this.#clock.wake(this.#beganAt + 1, () => {
       const next = this.#waiting.splice(0, this.#stepsMax);
       this.#steps = next.length;
       this.#isCounting = false;

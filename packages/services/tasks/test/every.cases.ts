@@ -155,7 +155,10 @@ for (const [catchUp, minutes] of Object.entries({ none: [0], latest: [1, 21], al
     );
     if (catchUp !== "none")
       t.is((await messages("coterie.last-runs")).length, 1, "older records are deleted");
-    t.deepEqual(warnings, []);
+    t.deepEqual(
+      warnings.filter((text) => !text.includes("no worker takes them")),
+      [],
+    );
   });
 
 test("catchUp begins with the first declaration, tells the handler the time, and survives a clock that was years ahead", async (t) => {
@@ -359,7 +362,8 @@ for (const [wrongMs, options] of [[3 * minute], [8 * hour], [8 * hour, { id: "x"
     test(`a schedule goes on after a start with a clock that is off by ${wrongMs} ms (${JSON.stringify({ ...options, hasRunBefore })})`, async (t) => {
       const { world, declare, runsIn, restartAfter } = await everySecond("latest");
       if (hasRunBefore) await declare("n1", options);
-      await world.runFor(2_000);
+      // No run is due at the start or end of a wait.
+      await world.runFor(2_500);
       await restartAfter(wrongMs);
       await declare("n1", options);
       await world.runFor(3_000);
@@ -382,6 +386,18 @@ test("a process whose clock stays ahead neither stops the runs of others nor mak
   t.true(runs.some((at) => at > now + hour));
   t.true(runs.filter((at) => at <= now).length >= 19);
   t.is(new Set(runs).size, runs.length);
+});
+
+test("a run is not repeated when the clock is set back to just before it", async (t) => {
+  const { world, ask, inputs, every } = await startIdle();
+  await ask(({ queues }) => queues.open("job", { rememberMs: 1_000 }));
+  await every("n1", "10 * * * * *", 1);
+  await world.run(12_000);
+  world.jump("n1", -30_000);
+  await world.runFor(70_000);
+  t.is((await inputs()).length, 1);
+  await world.runFor(30_000);
+  t.is((await inputs()).length, 2);
 });
 
 test("if the clock is set back behind runs that were added on time, catchUp waits and warns", async (t) => {

@@ -60,7 +60,7 @@ export const planted = [
     name: "two-versions-for-ever",
     what: "a changed schedule without an id leaves the earlier version firing",
     file: "src/schedules/stored-schedules.ts",
-    find: "if (!isNeeded(other)) retired.add(this.all.get(other)!);",
+    find: "if (!isNeeded(other.body.identity)) retired.add(other);",
     replace: "void other;",
     test: "test/clients.simulation.test.ts",
   },

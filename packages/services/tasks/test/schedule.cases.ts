@@ -1,5 +1,9 @@
 import test from "ava";
-import { CronTimes, schedule } from "../src/schedule.ts";
+import { Cron } from "croner";
+import fc from "fast-check";
+import { CronTimes } from "../src/schedule.ts";
+import { parsePlain } from "../src/schedules/plain-pattern.ts";
+import { Timetable } from "../src/schedules/timetable.ts";
 
 const minute = 60_000;
 
@@ -33,12 +37,91 @@ class AdjustedClock {
 }
 
 /** The minutes at which a schedule has run, by the wall clock. */
-function start(pattern, timeZone = "UTC") {
-  const clock = new AdjustedClock();
+function start(pattern, timeZone = "UTC", clock = new AdjustedClock(), timetable = new Timetable(clock)) {
   const runs = [];
-  const cancel = schedule(clock, new CronTimes(pattern, timeZone), (at) => runs.push(at.getTime() / minute));
-  return { clock, runs, cancel };
+  const onDue = (at) => {
+    runs.push(at / minute);
+    timetable.add(timed, clock.wall());
+  };
+  const timed = { times: new CronTimes(pattern, timeZone), place: -1, number: 0, onDue };
+  timetable.add(timed, clock.wall());
+  return { clock, runs, cancel: () => timetable.delete(timed) };
 }
+
+test("many schedules share one timer, and each runs at its own times", (t) => {
+  const clock = new AdjustedClock();
+  const timetable = new Timetable(clock);
+  const secondOf = (i) => 1 + ((i * 37) % 59);
+  const all = Array.from({ length: 200 }, (_, i) =>
+    start(`${secondOf(i)} * * * * *`, "UTC", clock, timetable),
+  );
+  for (const [i, { cancel }] of all.entries()) if (i % 3 === 0) cancel();
+  for (let second = 1; second <= 60; second++) {
+    clock.pass(1_000);
+    t.is(clock.alarms.size, 1);
+    t.true(all.every(({ runs }, i) => runs.length === Number(i % 3 > 0 && secondOf(i) <= second)));
+  }
+  // Every schedule is planned again, in several turns.
+  clock.offset -= 5 * minute;
+  clock.pass(70_000);
+  t.true(all.every(({ runs }, i) => i % 3 === 0 || runs.at(-1) < 8));
+});
+
+test("plain patterns have the times that croner gives them", (t) => {
+  const field = (min, max, names = []) => {
+    const value = fc.oneof(fc.integer({ min, max }), fc.constantFrom(min, max, max + 1, ...names));
+    const range = fc.tuple(value, value).map((both) => both.sort((a, b) => a - b).join("-"));
+    const step = fc.tuple(fc.oneof(fc.constant("*"), range), fc.nat(max + 2)).map((both) => both.join("/"));
+    const list = fc.array(fc.oneof(value, value, range, step), { minLength: 1, maxLength: 2 }).map(String);
+    return fc.oneof(fc.constant("*"), fc.integer({ min, max }).map(String), list);
+  };
+  const fields = [
+    field(0, 59),
+    field(0, 23),
+    field(1, 31),
+    field(1, 12, ["feb", "DEC"]),
+    field(0, 6, ["sun", "Fri"]),
+  ];
+  const patterns = fc
+    .tuple(fc.oneof(fc.constant(""), field(0, 59)), ...fields)
+    .map((all) => all.join(" ").trim());
+  const zones = fc.constantFrom(
+    undefined,
+    "UTC",
+    "Europe/Vienna",
+    "Australia/Lord_Howe",
+    "Pacific/Apia",
+    "America/Nuuk",
+  );
+  const changes = [
+    "2026-03-29T01:00Z",
+    "2026-10-25T01:00Z",
+    "2026-04-04T15:00Z",
+    "2011-12-30T10:00Z",
+    "2028-02-29",
+  ];
+  const near = fc.tuple(fc.constantFrom(...changes.map(Date.parse)), fc.integer({ min: -4e5, max: 4e5 }));
+  let plain = 0;
+  fc.assert(
+    fc.property(patterns, zones, near, (pattern, timezone, [change, seconds]) => {
+      if (parsePlain(pattern) === undefined) return;
+      plain++;
+      const from = change + seconds * 999;
+      const expected = new Cron(pattern, { timezone, fixedTimeRule: "no-wildcard" }).nextRuns(
+        2,
+        new Date(from),
+      );
+      const times = new CronTimes(pattern, timezone);
+      t.deepEqual(
+        [times.after(from), times.after(times.after(from))],
+        expected.map(Number),
+        `${pattern} in ${timezone} after ${from}`,
+      );
+    }),
+    { numRuns: Number(process.env.RUNS ?? 500) },
+  );
+  t.true(plain > 100);
+});
 
 test("a schedule runs once at each time of its pattern, until it is cancelled", (t) => {
   const { clock, runs, cancel } = start("*/5 * * * *");
@@ -66,14 +149,6 @@ test("a schedule follows adjustments of the wall clock", (t) => {
   t.is(runs.length, 1);
   clock.pass(2 * minute);
   t.deepEqual(runs, [60, 0]);
-});
-
-test("a time is not repeated when the clock is set back to just before it", (t) => {
-  const { clock, runs } = start("0 * * * *");
-  clock.pass(51 * minute);
-  clock.offset -= 30 * minute;
-  clock.pass(90 * minute);
-  t.deepEqual(runs, [60, 120]);
 });
 
 test("a suspended process is told the first time that it has missed", (t) => {

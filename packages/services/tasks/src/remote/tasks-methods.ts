@@ -28,6 +28,8 @@ import { ReplyIndex } from "./reply-index.ts";
 const declaredPerClientMax = 200_000;
 /** Checking a pattern takes as long as this many calls. */
 const patternCost = 10;
+/** Noting this many identities takes as long as one call. */
+const identitiesPerCall = 20;
 
 const any: Check = (_, value) => value;
 const name = text(255);
@@ -124,6 +126,7 @@ export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Schedu
         const client = clientOf(caller);
         if (client.declared + identities.length > declaredPerClientMax)
           throw new BusyError(`A client may declare at most ${declaredPerClientMax} schedules.`);
+        caller.charge(Math.floor(identities.length / identitiesPerCall));
         client.declared += identities.length;
         const cancel = client.store.declare(identities);
         return new Promise<void>((resolve) => {
@@ -150,7 +153,7 @@ export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Schedu
       run(argument, { caller, timeoutMs }) {
         const sent = fieldsOf<{ name?: string; after: string }>("The call", argument, {
           name: optional(name),
-          after: name,
+          after: text(4_000),
         });
         if (sent.name !== undefined) caller.access.demand("queues", "read", scopeOf(sent.name));
         caller.charge(1_000);

@@ -10,6 +10,38 @@ export interface Declaration extends Omit<ChosenSchedule, "stored"> {
   readonly localZone?: string | undefined;
 }
 
+const texts: Map<string, string> = new Map();
+const textsMax = 1_000;
+
+/** Returns an equal text that is already in memory, if there is one. */
+function common<Text extends string | undefined>(text: Text): Text {
+  if (text === undefined) return text;
+  if (!texts.has(text)) {
+    if (texts.size === textsMax) texts.clear();
+    texts.set(text, text);
+  }
+  return texts.get(text) as Text;
+}
+
+/** A copy that takes little memory: it has a fixed shape, and shares the texts that many schedules have in common. */
+export function compact(declaration: Declaration): Declaration {
+  const { name, pattern, input, timeZone, localZone, id, overlap, catchUp, key, priority, ttlMs } =
+    declaration;
+  return {
+    name: common(name),
+    pattern,
+    input,
+    timeZone: common(timeZone),
+    localZone: common(localZone),
+    id,
+    overlap: common(overlap),
+    catchUp: common(catchUp),
+    key,
+    priority,
+    ttlMs,
+  };
+}
+
 /** The same in all processes that declare this schedule. */
 export function identityOf({ name, pattern, input, timeZone, key, id }: Declaration): string {
   return id === undefined ? fingerprintOf([name, pattern, input, timeZone, key]) : identityOfId(name, id);

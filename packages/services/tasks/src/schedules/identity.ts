@@ -1,9 +1,11 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { isBytes, isDate, kindOfValue } from "@coterie/host";
 
 /** A short text that is the same for equal values, in any process and release. The order of properties does not count. */
 export function fingerprintOf(value: unknown): string {
-  return createHash("sha256").update(textOf(value, [])).digest("base64url").slice(0, 22);
+  const text = hash("sha256", textOf(value, []), "base64url");
+  // A slice would keep the whole text in memory.
+  return Buffer.from(text, "latin1").toString("latin1", 0, 22);
 }
 
 function textOf(value: unknown, parents: readonly unknown[]): string {

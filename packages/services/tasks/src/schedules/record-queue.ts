@@ -15,6 +15,8 @@ export interface RecordQueueOptions<Body> {
   readonly name: string;
   /** Undefined for a message that is not a known record. */
   readonly keyOf: (body: Body) => string | undefined;
+  /** Returns what the copy keeps of a known record. Default: the record. */
+  readonly compact?: (body: Body) => Body;
   /** Called when a record has appeared or disappeared. */
   readonly onChange?: (body: Body) => void;
 }
@@ -91,15 +93,18 @@ export class RecordQueue<Body> {
       }
   }
 
-  #add(id: number, body: Body): void {
-    const key = typeof body === "object" && body !== null ? this.#options.keyOf(body) : undefined;
+  #add(id: number, read: Body): void {
+    const key = typeof read === "object" && read !== null ? this.#options.keyOf(read) : undefined;
     this.#lastId = id;
     this.#keys.set(id, key);
     if (key === undefined) return;
-    const entries = this.#entries.get(key) ?? [];
-    if (entries.length > 0) this.#replaced.add(entries.at(-1)!.id);
-    entries.push({ id, body, readAt: this.#clock.now() });
-    this.#entries.set(key, entries);
+    const body = this.#options.compact?.(read) ?? read;
+    const entry = { id, body, readAt: this.#clock.now() };
+    const entries = this.#entries.get(key);
+    if (entries) this.#replaced.add(entries.at(-1)!.id);
+    // `push` would give each new array room for 17 entries.
+    if (entries) entries.push(entry);
+    else this.#entries.set(key, [entry]);
     this.#options.onChange?.(body);
   }
 

@@ -1,5 +1,6 @@
 import type { Clock, Deadline } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
+import { dayMs } from "./plain-pattern.ts";
 import { RecordQueue } from "./record-queue.ts";
 
 /** A message in `lastRunsQueue`: the schedule has added all its tasks up to this time. */
@@ -15,7 +16,8 @@ export interface LastRun {
 
 const ownersQueue = "coterie.schedules";
 const lastRunsQueue = "coterie.last-runs";
-const dayMs = 86_400_000;
+/** How many answers of `ownerOf` are kept for other schedules with the same slot. */
+const ownersMax = 1_000;
 /** How far the clocks of two processes may differ. */
 export const skewMsMax = 300_000;
 
@@ -49,6 +51,7 @@ export class ScheduleRecords {
   ownerOf(slot: string, proposed: string): Promise<string | undefined> {
     if (!this.#owners.has(slot)) {
       const owner = this.#propose(slot, proposed);
+      if (this.#owners.size === ownersMax) this.#owners.clear();
       this.#owners.set(slot, owner);
       owner.catch(() => this.#owners.delete(slot));
     }

@@ -1,16 +1,16 @@
 import { type Cancel, type Clock, StoppedError, sleepUntil, TimeoutError } from "@coterie/host";
 import { reasonOf } from "@coterie/queue";
-import { Batcher, takeFitting } from "@coterie/service-kit";
+import { Batcher } from "@coterie/service-kit";
 import { isPassing } from "../passing.ts";
 import { type Declaration, titleOf } from "./declaration.ts";
 import { changesMax, declaredMax, type ScheduleStore } from "./schedule-store.ts";
 import type { Action } from "./stored-schedules.ts";
 
-interface Change {
+/** Changes that are sent together. They have one name, so that a name that the token does not allow fails alone. */
+interface Batch {
   readonly action: Action;
-  readonly declaration: Declaration;
-  readonly count: 1;
-  readonly bytes: number;
+  readonly declarations: Declaration[];
+  bytes: number;
   readonly done: PromiseWithResolvers<void>;
 }
 
@@ -20,20 +20,27 @@ interface Group {
   cancel?: Cancel | undefined;
 }
 
-const batchMax = { count: changesMax, bytes: 262_144 };
+const batchBytesMax = 262_144;
 const retryMs = 500;
 /** How long a change keeps the process running without an answer. */
 const patienceMs = 30_000;
 
-/** Tells the cluster which schedules this process declares, in order. `every` cannot wait, so failures become warnings. */
+/** Tells the cluster which schedules this process declares, in order for each name. `every` cannot wait, so failures become warnings. */
 export class ScheduleChanges {
   readonly #clock: Clock;
   readonly #store: ScheduleStore;
   readonly #warn: (text: string) => void;
-  readonly #batcher: Batcher<Change> = new Batcher({ send: (batch) => this.#send(batch), take: takeAlike });
-  /** The changes that a caller or a warning must report. */
-  readonly #unreported: Set<Change> = new Set();
-  readonly #groups: Group[] = [];
+  readonly #batcher: Batcher<Batch> = new Batcher({
+    send: ([batch]) => this.#send(batch!),
+    take: (waiting) => [waiting.shift()!],
+  });
+  /** For each name, its last batch, until that is sent or reported. */
+  readonly #open: Map<string, Batch> = new Map();
+  /** The batches that a caller or a warning must report. */
+  readonly #unreported: Set<Batch> = new Set();
+  readonly #groups: Set<Group> = new Set();
+  readonly #groupsWithRoom: Set<Group> = new Set();
+  readonly #groupOf: Map<string, Group> = new Map();
   readonly #changedGroups: Set<Group> = new Set();
   readonly #stopping: AbortController = new AbortController();
   #endPatience: Cancel | undefined;
@@ -46,25 +53,44 @@ export class ScheduleChanges {
 
   /** Resolves when the cluster has made the change. `bytes`: the size of the input. */
   add(action: Action, declaration: Declaration, bytes: number): Promise<void> {
-    const change: Change = { action, declaration, count: 1, bytes, done: Promise.withResolvers() };
-    change.done.promise.catch(() => {});
-    if (action !== "replace") this.#unreported.add(change);
-    if (!this.#endPatience) this.#renewPatience();
-    this.#batcher.add(change);
-    return change.done.promise;
+    let batch = this.#open.get(declaration.name);
+    if (
+      batch?.action !== action ||
+      batch.declarations.length === changesMax ||
+      batch.bytes + bytes > batchBytesMax
+    ) {
+      batch = { action, declarations: [], bytes: 0, done: Promise.withResolvers() };
+      batch.done.promise.catch(() => {});
+      this.#open.set(declaration.name, batch);
+      if (action !== "replace") this.#unreported.add(batch);
+      if (!this.#endPatience) this.#renewPatience();
+      this.#batcher.add(batch);
+    }
+    batch.declarations.push(declaration);
+    batch.bytes += bytes;
+    return batch.done.promise;
+  }
+
+  #close(batch: Batch): void {
+    const { name } = batch.declarations[0]!;
+    if (this.#open.get(name) === batch) this.#open.delete(name);
   }
 
   /** The node learns of it before the next change. */
   setDeclared(identity: string, isDeclared: boolean): void {
-    let group = this.#groups.find(({ identities }) => identities.has(identity));
-    if (isDeclared === (group !== undefined)) return;
-    group ??= this.#groups.find(({ identities }) => identities.size < declaredMax);
-    if (group === undefined) {
-      group = { identities: new Set() };
-      this.#groups.push(group);
+    if (isDeclared === this.#groupOf.has(identity)) return;
+    const [withRoom = { identities: new Set<string>() }] = this.#groupsWithRoom;
+    const group = this.#groupOf.get(identity) ?? withRoom;
+    if (isDeclared) {
+      group.identities.add(identity);
+      this.#groupOf.set(identity, group);
+    } else {
+      group.identities.delete(identity);
+      this.#groupOf.delete(identity);
     }
-    if (isDeclared) group.identities.add(identity);
-    else group.identities.delete(identity);
+    this.#groups.add(group);
+    if (group.identities.size < declaredMax) this.#groupsWithRoom.add(group);
+    else this.#groupsWithRoom.delete(group);
     if (this.#changedGroups.size === 0) queueMicrotask(() => this.#sendGroups());
     this.#changedGroups.add(group);
   }
@@ -78,10 +104,11 @@ export class ScheduleChanges {
     this.#changedGroups.clear();
   }
 
-  async #send(batch: readonly Change[]): Promise<void> {
+  async #send(batch: Batch): Promise<void> {
     const { signal } = this.#stopping;
-    const { action, declaration } = batch[0]!;
-    const declarations = batch.map((change) => change.declaration);
+    const { action, declarations } = batch;
+    const declaration = declarations[0]!;
+    this.#close(batch);
     while (!signal.aborted)
       try {
         this.#sendGroups();
@@ -90,14 +117,12 @@ export class ScheduleChanges {
           this.#warn(
             `The ${titleOf(declaration)} replaces the stored ${replaced.join(" and the ")}, which now fires only while a process that declares it runs. If both are meant to stay, give each an id.`,
           );
-        for (const change of batch) {
-          this.#unreported.delete(change);
-          change.done.resolve();
-        }
+        this.#unreported.delete(batch);
+        batch.done.resolve();
         break;
       } catch (error) {
         if (!isPassing(error) || error instanceof StoppedError) {
-          this.#fail(batch, error);
+          this.#fail([batch], error);
           break;
         }
         await sleepUntil(this.#clock, this.#clock.now() + retryMs, signal).catch(() => {});
@@ -105,15 +130,19 @@ export class ScheduleChanges {
     this.#renewPatience();
   }
 
-  #fail(changes: Iterable<Change>, error: unknown): void {
-    const failed = [...changes].filter((change) => this.#unreported.delete(change));
+  #fail(batches: Iterable<Batch>, error: unknown): void {
+    const failed = [...batches].filter((batch) => this.#unreported.delete(batch));
     if (failed.length === 0) return;
-    for (const { done } of failed) done.reject(error);
-    const { action, declaration } = failed[0]!;
+    for (const batch of failed) {
+      this.#close(batch);
+      batch.done.reject(error);
+    }
+    const { action, declarations } = failed[0]!;
+    const count = failed.reduce((sum, batch) => sum + batch.declarations.length, 0);
     const mayCommit = (error as { readonly mayCommit?: boolean } | undefined)?.mayCommit;
     const outcome = `${mayCommit ? "may not have been" : "was not"} ${action === "store" ? "stored" : "stopped"}`;
-    const more = failed.length > 1 ? `, like ${failed.length - 1} more` : "";
-    this.#warn(`The ${titleOf(declaration)} ${outcome}${more}: ${reasonOf(error)}`);
+    const more = count > 1 ? `, like ${count - 1} more` : "";
+    this.#warn(`The ${titleOf(declarations[0]!)} ${outcome}${more}: ${reasonOf(error)}`);
   }
 
   #renewPatience(): void {
@@ -149,17 +178,7 @@ export class ScheduleChanges {
     this.#batcher.close();
     this.#stopping.abort();
     this.#renewPatience();
-    for (const { cancel } of this.#groups.splice(0)) cancel?.();
+    for (const { cancel } of this.#groups) cancel?.();
+    for (const known of [this.#groups, this.#groupsWithRoom, this.#groupOf]) known.clear();
   }
-}
-
-/** A batch has one name, so that a name that the token does not allow fails alone. */
-function takeAlike(waiting: Change[]): Change[] {
-  const { action, declaration } = waiting[0]!;
-  const end = waiting.findIndex(
-    (change, i) =>
-      i === changesMax || change.action !== action || change.declaration.name !== declaration.name,
-  );
-  const batch = takeFitting(waiting.slice(0, end < 0 ? undefined : end), batchMax);
-  return waiting.splice(0, batch.length);
 }

@@ -24,7 +24,7 @@ export interface ScheduleStore {
   declare(identities: readonly string[]): Cancel;
   /** Returns descriptions of the first schedules without an `id` that were replaced. Safe to repeat. */
   change(action: Action, declarations: readonly Declaration[], wait: Wait): Promise<readonly string[]>;
-  /** `after` is empty, or `next` of the previous page. */
+  /** Lists by name and id. `after` is empty, or `next` of the previous page. */
   list(name: string | undefined, after: string, wait: Wait): Promise<ListedPage>;
   remove(name: string, id: string, wait: Wait): Promise<boolean>;
   /** Keeps the process running until the returned function is called. `change` does not do so. */

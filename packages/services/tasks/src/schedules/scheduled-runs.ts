@@ -1,26 +1,24 @@
-import {
-  BusyError,
-  type Cancel,
-  type Clock,
-  StoppedError,
-  TimeoutError,
-  withoutContext,
-} from "@coterie/host";
+import { BusyError, type Clock, StoppedError, TimeoutError } from "@coterie/host";
 import { type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { ChangeWaiter, ClockJumps } from "@coterie/service-kit";
-import { CronTimes, schedule } from "../schedule.ts";
+import { CronTimes } from "../schedule.ts";
 import type { TaskMessage } from "../stored-tasks.ts";
-import type { Turns } from "../turns.ts";
-import { type Declaration, identityOf, titleOf, zoneOf } from "./declaration.ts";
+import { Turns } from "../turns.ts";
+import { type Declaration, titleOf, zoneOf } from "./declaration.ts";
+import { type Due, DueRuns } from "./due-runs.ts";
 import { fingerprintOf } from "./identity.ts";
-import { type LastRun, type ScheduleRecords, skewMsMax } from "./records.ts";
+import { type LastRun, ScheduleRecords, skewMsMax } from "./records.ts";
+import { type Timed, Timetable } from "./timetable.ts";
+import { limitWarnings } from "./warnings.ts";
 
+/** What the schedules of a process, or those of a scheduler, share. */
 export interface ScheduleParts {
   readonly clock: Clock;
   readonly queues: Queues;
   readonly records: ScheduleRecords;
   readonly turns: Turns;
-  readonly warn: (text: string) => void;
+  readonly timetable: Timetable;
+  readonly due: DueRuns;
+  readonly warn: (text: () => string) => void;
   /** The first schedule of this process with the same name and pattern, and without an `id`. */
   readonly firstLike: (declaration: Declaration) => ScheduledRuns | undefined;
   /** For stored schedules. If this node stops firing one, another node continues. */
@@ -34,6 +32,24 @@ export interface ScheduleParts {
 /** How many schedules start, or begin to add a run, in one turn of the event loop. */
 export const runsPerTurn = 50;
 
+export function scheduleParts(
+  clock: Clock,
+  queues: Queues,
+  warn: (text: string) => void,
+  own: Pick<ScheduleParts, "firstLike" | "stored">,
+): ScheduleParts {
+  return {
+    clock,
+    queues,
+    records: new ScheduleRecords(clock, queues),
+    turns: new Turns(clock, runsPerTurn),
+    timetable: new Timetable(clock),
+    due: new DueRuns(),
+    warn: limitWarnings(clock, warn),
+    ...own,
+  };
+}
+
 /** A run that is at most this late is added, whatever the queue's `rememberMs`. */
 const lateMsMin = 60_000;
 /** A run that is later than this follows a gap: the processes were down, or a clock has jumped. */
@@ -44,53 +60,60 @@ const catchUpMax = { latest: 1, all: 1_000 } as const;
 const patternLengthMax = 224;
 
 /** Adds the tasks of one schedule, in order. Every process that fires the schedule does so, with the same ids. */
-export class ScheduledRuns {
+export class ScheduledRuns implements Timed, Due {
   readonly declaration: Declaration;
   readonly times: CronTimes;
   /** The same in all processes that declare this schedule. */
   readonly identity: string;
+  nextAt: number = Number.POSITIVE_INFINITY;
+  place = -1;
+  number = 0;
+  isStopped = false;
   readonly #parts: ScheduleParts;
   readonly #declaredAt: number;
-  readonly #jumps: ClockJumps;
-  readonly #cancel: Cancel;
-  readonly #stopping: AbortController = new AbortController();
   /** The earliest run that has not been added. With `catchUp`: the time from which the records must be checked. */
   #due: number | undefined;
+  /** The latest time of the pattern that was due. */
+  #last: number = Number.NEGATIVE_INFINITY;
   /** This process has no runs to add up to this time. */
   #reached: number;
+  /** What `ownerOf` has answered for this schedule. */
+  #isOwner: boolean | undefined;
+  #firstDeclaredAt: number | undefined;
   #hasWarnedOfWait = false;
-  /** Resolves when no task is being added. */
-  idle: Promise<void> = Promise.resolve();
+  #hasWarnedOfError = false;
+  #endPause: (() => void) | undefined;
 
   /** Adds the runs after the time `since`. Throws `OptionError`. */
-  constructor(parts: ScheduleParts, declaration: Declaration, since: number = parts.clock.wall()) {
+  constructor(parts: ScheduleParts, declaration: Declaration, identity: string, since?: number) {
+    const wall = parts.clock.wall();
     this.#parts = parts;
     this.declaration = declaration;
     this.times = new CronTimes(declaration.pattern, zoneOf(declaration));
-    this.identity = identityOf(declaration);
-    this.#declaredAt = since;
-    this.#reached = since;
-    this.#jumps = new ClockJumps(parts.clock);
-    this.#cancel = schedule(parts.clock, this.times, (at) => this.#onDue(at.getTime()), this.#jumps);
-    const first = declaration.catchUp === "none" ? this.times.after(since) : since;
-    if (first !== undefined && first <= Math.max(since, parts.clock.wall())) this.#onDue(first);
+    this.identity = identity;
+    this.#declaredAt = this.#reached = Math.min(since ?? wall, wall);
+    this.#due = declaration.catchUp === "none" ? this.times.after(this.#reached) : this.#reached;
+    if (this.#due !== undefined && this.#due <= wall) parts.due.add(this);
+    else this.#waitFrom(wall);
   }
 
-  get isStopped(): boolean {
-    return this.#stopping.signal.aborted;
+  /** Without `catchUp`: no run up to this time is left to add. `wall` is the present time. */
+  doneUntil(wall: number): number {
+    return Math.min((this.#due ?? this.nextAt) - 1, Math.max(this.#reached, wall));
   }
 
-  /** Without `catchUp`: no run up to this time is left to add. */
-  get doneUntil(): number {
-    const next = this.times.after(this.#reached) ?? Number.POSITIVE_INFINITY;
-    return Math.min(next - 1, Math.max(this.#reached, this.#parts.clock.wall()));
+  #waitFrom(time: number): void {
+    this.#due = undefined;
+    if (this.isStopped) this.nextAt = this.times.after(time) ?? Number.POSITIVE_INFINITY;
+    else this.#parts.timetable.add(this, time);
   }
 
-  #onDue(at: number): void {
+  onDue(at: number): void {
+    // A clock that was set back reaches the same time again.
+    if (at === this.#last) return this.#waitFrom(at);
     if (at < this.#reached) this.#onSetBack(at);
-    if (this.#due !== undefined) return;
-    this.#due = at;
-    this.idle = withoutContext(() => this.#addDue());
+    this.#due = this.#last = at;
+    this.#parts.due.add(this);
   }
 
   #onSetBack(at: number): void {
@@ -101,38 +124,62 @@ export class ScheduledRuns {
     this.#reached = at - 1;
   }
 
-  async #addDue(): Promise<void> {
-    const { clock, turns, stored } = this.#parts;
-    const { signal } = this.#stopping;
-    let hasWarned = false;
-    while (this.#due !== undefined && !signal.aborted)
-      try {
-        const { catchUp } = this.declaration;
-        await turns.take();
-        // After an election, thousands of schedules get their confirmation together.
-        if (stored) await stored.confirm().then(() => turns.take());
-        if (stored && signal.aborted) break;
-        const doneUntil = await (catchUp === "none" ? this.#addIfRecent(this.#due) : this.#catchUp(catchUp));
-        this.#reached = doneUntil;
-        if (catchUp === "none") stored?.onAdvance();
-        const next = this.times.after(doneUntil);
-        this.#due = next !== undefined && next <= this.#wall() ? next : undefined;
-      } catch (error) {
-        if (error instanceof StoppedError) this.stop();
-        else if (!(hasWarned || error instanceof TimeoutError || error instanceof BusyError)) {
-          hasWarned = true;
-          this.#warn(`cannot add its task, and keeps trying: ${reasonOf(error)}`);
-        }
-        await new ChangeWaiter(clock).next([signal], clock.now() + retryMs);
-      }
-    if (this.#due !== undefined && this.declaration.catchUp === "none" && !stored)
-      this.#warn(`was stopped before its run of ${iso(this.#due)} was stored. ${lostAdvice}`);
-    this.#due = undefined;
+  async attempt(): Promise<boolean> {
+    const { turns, stored } = this.#parts;
+    const { catchUp } = this.declaration;
+    try {
+      await turns.take();
+      // After an election, many schedules get their confirmation together.
+      if (stored && !this.isStopped) await stored.confirm().then(() => turns.take());
+      if (stored && this.isStopped) return false;
+      const reached = await (catchUp === "none" ? this.#addIfRecent(this.#due!) : this.#catchUp(catchUp));
+      // Many puts are confirmed together.
+      await turns.take();
+      this.#advance(reached);
+    } catch (error) {
+      await this.#pauseAfter(error);
+    }
+    if (this.isStopped) this.giveUp();
+    return this.#due !== undefined && !this.isStopped;
+  }
+
+  #advance(reached: number): void {
+    this.#reached = reached;
+    this.#hasWarnedOfError = false;
+    if (this.declaration.catchUp === "none") this.#parts.stored?.onAdvance();
+    const next = this.times.after(reached);
+    const wall = this.#wall();
+    if (next !== undefined && next <= wall) this.#due = this.#last = next;
+    else this.#waitFrom(wall);
+  }
+
+  async #pauseAfter(error: unknown): Promise<void> {
+    const { clock } = this.#parts;
+    if (error instanceof StoppedError) this.stop();
+    else if (!(this.#hasWarnedOfError || error instanceof TimeoutError || error instanceof BusyError)) {
+      this.#hasWarnedOfError = true;
+      this.#warn(`cannot add its task, and keeps trying: ${reasonOf(error)}`);
+    }
+    if (this.isStopped) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#endPause = resolve;
+    await promise.then(clock.wake(clock.now() + retryMs, resolve));
+    this.#endPause = undefined;
+  }
+
+  /** Reports the run that a stopped schedule has not added. */
+  giveUp(): void {
+    const due = this.#due;
+    if (due === undefined || this.declaration.catchUp !== "none" || this.#parts.stored) return;
+    this.#parts.warn(
+      () =>
+        `The ${titleOf(this.declaration)} was stopped before its run of ${iso(due)} was stored. ${lostAdvice}`,
+    );
   }
 
   /** The clock may jump while a run is being added. Throws while that jump is in doubt, so that the run is tried again later. */
   #wall(): number {
-    if (this.#jumps.isInDoubt()) throw new TimeoutError("The clock has jumped.");
+    if (this.#parts.timetable.isInDoubt()) throw new TimeoutError("The clock has jumped.");
     return this.#parts.clock.wall();
   }
 
@@ -170,7 +217,7 @@ export class ScheduledRuns {
     if (catchUp === "all" && runs.length > 0 && runs[0] !== this.times.after(last))
       this.#warn(`catches up on its last ${runs.length} runs, and skips those before ${iso(runs[0]!)}.`);
     for (const at of runs) {
-      if (this.#stopping.signal.aborted) break;
+      if (this.isStopped) break;
       if (at <= last) continue;
       await this.#add(queue, await this.#idOf(at), { scheduledAt: new Date(at) });
       await records.recordRun(this.#recordOf(at, steadySince));
@@ -195,11 +242,13 @@ export class ScheduledRuns {
     const reached = this.#reached;
     if (last === undefined) await records.recordStart(this.#recordOf(reached, reached));
     if (id === undefined) return last?.at ?? reached;
-    const slot = fingerprintOf([this.identity, pattern, timeZone]);
-    const first = Number((await records.ownerOf(slot, String(this.#declaredAt))) ?? 0);
+    this.#firstDeclaredAt ??= Number(
+      (await records.ownerOf(fingerprintOf([this.identity, pattern, timeZone]), String(this.#declaredAt))) ??
+        0,
+    );
     if (last === undefined) return reached;
     // The clock may have been ahead at the declaration.
-    const since = Math.min(first, this.#declaredAt, reached);
+    const since = Math.min(this.#firstDeclaredAt, this.#declaredAt, reached);
     return since <= last.at || mayHaveMissedRun(last, since) ? last.at : since;
   }
 
@@ -223,20 +272,22 @@ export class ScheduledRuns {
   async #idOf(at: number): Promise<string> {
     const { records, firstLike } = this.#parts;
     const { name, pattern, id } = this.declaration;
-    const mayShare = id === undefined && pattern.length <= patternLengthMax;
-    const proposed = (firstLike(this.declaration) ?? this).identity;
-    const owner = mayShare && (await records.ownerOf(fingerprintOf([name, pattern]), proposed));
-    return `every ${owner === this.identity ? pattern : this.identity} ${iso(at)}`;
+    if (this.#isOwner === undefined && id === undefined && pattern.length <= patternLengthMax) {
+      const proposed = (firstLike(this.declaration) ?? this).identity;
+      this.#isOwner = (await records.ownerOf(fingerprintOf([name, pattern]), proposed)) === this.identity;
+    }
+    return `every ${this.#isOwner ? pattern : this.identity} ${iso(at)}`;
   }
 
   #warn(what: string): void {
-    this.#parts.warn(`The ${titleOf(this.declaration)} ${what}`);
+    this.#parts.warn(() => `The ${titleOf(this.declaration)} ${what}`);
   }
 
   /** A task that is being added may still be stored. */
   stop(): void {
-    this.#cancel();
-    this.#stopping.abort();
+    this.isStopped = true;
+    this.#parts.timetable.delete(this);
+    this.#endPause?.();
   }
 }
 

@@ -1,12 +1,13 @@
 import { type Cancel, Deadline, type Host, type Wait, withoutContext } from "@coterie/host";
 import { type Queues, reasonOf } from "@coterie/queue";
-import { sortedPage, values } from "@coterie/state-machine";
+import { values } from "@coterie/state-machine";
 import { Turns } from "../turns.ts";
 import { titleOf } from "./declaration.ts";
-import { ScheduleRecords } from "./records.ts";
+import { MultiMap } from "./multi-map.ts";
+import { cursorOf } from "./schedule-index.ts";
 import type { ListedPage, ListedSchedule, ScheduleStore } from "./schedule-store.ts";
-import { runsPerTurn, ScheduledRuns, type ScheduleParts } from "./scheduled-runs.ts";
-import { firstOf, type Stored, StoredSchedules } from "./stored-schedules.ts";
+import { runsPerTurn, ScheduledRuns, type ScheduleParts, scheduleParts } from "./scheduled-runs.ts";
+import { firstOf, type Search, type Stored, StoredSchedules } from "./stored-schedules.ts";
 
 /** A process that uses the stored schedules. */
 export interface Declarer {
@@ -17,7 +18,9 @@ export interface Declarer {
 
 interface Declared {
   readonly by: Declarer;
-  readonly identities: ReadonlySet<string>;
+  readonly identities: readonly string[];
+  /** Once the declaration has ended: how many changes of its process had begun by then. */
+  endedAfter?: number;
 }
 
 const afterChangeMs = 100;
@@ -29,8 +32,7 @@ const patienceMs = 5_000;
 /** A client may need this long to move to another node. */
 const reconnectMs = 10_000;
 const timeoutMs = 10_000;
-const page = { countMax: 1_000, bytesMax: 1_048_576 };
-const warningsPerMinute = 10;
+const page = { countMax: 500, bytesMax: 1_048_576 };
 const inputs = values<unknown>();
 
 /** Fires the stored schedules while this node leads the queues. Every node runs one scheduler. */
@@ -43,7 +45,8 @@ export class Scheduler implements Disposable {
   /** The schedules that this node fires, by identity. */
   readonly #firing: Map<string, { readonly stored: Stored; readonly runs: ScheduledRuns }> = new Map();
   /** What this node's process and its clients declare, by identity. */
-  readonly #declared: Map<string, Set<Declared>> = new Map();
+  readonly #declared: MultiMap<Declared> = new MultiMap();
+  readonly #endings: Turns;
   /** The identities that may have to start or stop. */
   readonly #changed: Set<string> = new Set();
   readonly #unwatch: Cancel;
@@ -52,7 +55,6 @@ export class Scheduler implements Disposable {
   #silentLeader: { readonly id: string; readonly since: number } | undefined;
   #tidiedAt: number = Number.NEGATIVE_INFINITY;
   #isTidying = false;
-  #warnings = { since: Number.NEGATIVE_INFINITY, count: 0 };
   #nextLook: { readonly at: number; readonly cancel: Cancel } | undefined;
   #isLooking = false;
   #isClosed = false;
@@ -63,12 +65,8 @@ export class Scheduler implements Disposable {
     this.#queues = queues;
     this.#starts = new Turns(clock, runsPerTurn);
     this.#stored = new StoredSchedules(clock, queues, (identity) => this.#onChange(identity));
-    this.#parts = {
-      clock,
-      queues,
-      records: new ScheduleRecords(clock, queues),
-      turns: new Turns(clock, runsPerTurn),
-      warn: (text) => this.#warn(text),
+    this.#endings = new Turns(clock, 10);
+    this.#parts = scheduleParts(clock, queues, (text) => host.warn?.(text), {
       firstLike: () => undefined,
       stored: {
         confirm: () => this.#stored.records.catchUp(),
@@ -76,26 +74,16 @@ export class Scheduler implements Disposable {
           this.#hasAdvanced = true;
         },
       },
-    };
+    });
     this.#unwatch = queues.onChange(() => this.#lookIn(afterChangeMs));
     this.#lookIn(afterChangeMs);
-  }
-
-  /** Thousands of schedules may have the same problem. */
-  #warn(text: string): void {
-    const now = this.#host.clock.now();
-    if (now - this.#warnings.since > 60_000) this.#warnings = { since: now, count: 0 };
-    const count = ++this.#warnings.count;
-    if (count > warningsPerMinute) return;
-    const more =
-      count === warningsPerMinute ? " Further warnings about schedules are left out for a minute." : "";
-    this.#host.warn?.(text + more);
   }
 
   /** Stops a schedule at once, so that it adds no run after it was changed or removed. */
   #onChange(identity: string): void {
     const firing = this.#firing.get(identity);
     if (firing && firing.stored !== this.#toFire(identity)) firing.runs.stop();
+    if (!(firing || this.#toFire(identity))) return this.#lookIn(0);
     this.#changed.add(identity);
     this.#lookIn(0);
   }
@@ -109,8 +97,8 @@ export class Scheduler implements Disposable {
   }
 
   #isDeclared({ body }: Stored, except?: Declarer): boolean {
-    for (const { by } of this.#declared.get(body.identity) ?? [])
-      if (by.id !== except?.id && by.mayAdd(body.declaration.name)) return true;
+    for (const { by, endedAfter } of this.#declared.get(body.identity))
+      if (endedAfter === undefined && by.id !== except?.id && by.mayAdd(body.declaration.name)) return true;
     return false;
   }
 
@@ -128,7 +116,11 @@ export class Scheduler implements Disposable {
     this.#isLooking = true;
     try {
       await this.#stored.records.update();
-      this.#followLeader();
+      if (this.#followLeader())
+        for (const identity of this.#stored.all.keys()) {
+          await this.#starts.take();
+          this.#restart(identity);
+        }
       for (const identity of this.#changed) {
         await this.#starts.take();
         this.#changed.delete(identity);
@@ -143,19 +135,22 @@ export class Scheduler implements Disposable {
     if (this.#stored.all.size > 0) this.#lookIn(lookMs);
   }
 
-  /** A leader of an earlier release has no scheduler, and writes no checkpoint. The other nodes then fire the schedules. */
-  #followLeader(): void {
+  /**
+   * Returns whether this node must start or stop firing. A leader of an earlier release has no scheduler, and writes no
+   * checkpoint. The other nodes then fire the schedules.
+   */
+  #followLeader(): boolean {
     const { id, clock } = this.#host;
     const { leader } = this.#queues.log.status();
-    if (leader === null) return;
+    if (leader === null) return false;
     if (this.#stored.all.size === 0 || this.#stored.checkpoint?.node === leader)
       this.#silentLeader = undefined;
     else if (this.#silentLeader?.id !== leader) this.#silentLeader = { id: leader, since: clock.now() };
     const isInCharge = leader === id || clock.now() - (this.#silentLeader?.since ?? Infinity) > patienceMs;
-    if (isInCharge === this.#isInCharge) return;
+    if (isInCharge === this.#isInCharge) return false;
     this.#isInCharge = isInCharge;
     this.#tidiedAt = Number.NEGATIVE_INFINITY;
-    for (const identity of this.#stored.all.keys()) this.#onChange(identity);
+    return true;
   }
 
   #restart(identity: string): void {
@@ -167,14 +162,18 @@ export class Scheduler implements Disposable {
     if (stored === undefined) return;
     const { declaration } = stored.body;
     const isContinued = before && firstOf(before.stored).id === firstOf(stored).id;
+    const { clock } = this.#host;
     const since =
-      isContinued && declaration.catchUp === "none" ? before.runs.doneUntil : this.#startOf(stored);
+      isContinued && declaration.catchUp === "none"
+        ? before.runs.doneUntil(clock.wall())
+        : this.#startOf(stored);
+    if (this.#firing.size === 0) this.#parts.timetable.trustClock();
     try {
-      const runs = new ScheduledRuns(this.#parts, declaration, Math.min(since, this.#host.clock.wall()));
+      const runs = new ScheduledRuns(this.#parts, declaration, stored.body.identity, since);
       this.#firing.set(identity, { stored, runs });
     } catch (error) {
       // Another version of Node.js may know other time zones.
-      this.#warn(`This node cannot fire the stored ${titleOf(declaration)}: ${reasonOf(error)}`);
+      this.#parts.warn(() => `This node cannot fire the stored ${titleOf(declaration)}: ${reasonOf(error)}`);
     }
   }
 
@@ -208,11 +207,12 @@ export class Scheduler implements Disposable {
     const isUnannounced = this.#silentLeader?.id === node;
     if (!(this.#hasAdvanced || isUnannounced)) return;
     this.#hasAdvanced = false;
-    let at = Math.floor(clock.wall());
-    for (const { stored, runs } of this.#firing.values())
-      if (stored.body.declaration.catchUp === "none") at = Math.min(at, runs.doneUntil);
+    const [wall, upTo] = [Math.floor(clock.wall()), this.#stored.lastId];
+    let at = wall;
+    for (const { runs } of this.#firing.values())
+      if (runs.declaration.catchUp === "none") at = Math.min(at, runs.doneUntil(wall));
     try {
-      await this.#stored.put([{ kind: "checkpoint", at, upTo: this.#stored.lastId, node }], time);
+      await this.#stored.put([{ kind: "checkpoint", at, upTo, node }], time);
     } catch (error) {
       this.#hasAdvanced = true;
       throw error;
@@ -221,27 +221,33 @@ export class Scheduler implements Disposable {
 
   /** The caller must check that the process may add the names that it changes or removes. Default: this node's process. */
   storeFor(by: Declarer = { id: this.#host.id, mayRead: () => true, mayAdd: () => true }): ScheduleStore {
-    const own = new Set<Declared>();
+    const searches = new Map<string, Search>();
+    const changes = new Set<Promise<unknown>>();
+    let changeCount = 0;
     const timeOf = (wait: Wait): Deadline => new Deadline(this.#host.clock, wait, timeoutMs);
     return {
       declare: (identities) => {
-        const declared = { by, identities: new Set(identities) };
-        own.add(declared);
-        this.#setDeclared(declared, true);
-        return () => void (own.delete(declared) && this.#setDeclared(declared, false));
+        const declared: Declared = { by, identities };
+        for (const identity of identities) this.#declared.add(identity, declared);
+        for (const identity of identities) this.#onDeclared(identity);
+        return () => {
+          if (declared.endedAfter !== undefined) return;
+          declared.endedAfter = changeCount;
+          // The connection may end before its changes are made.
+          void Promise.allSettled(changes).then(() => this.#forget(declared, searches));
+        };
       },
       change: async (action, declarations, wait) => {
-        // The connection may end before the change is made.
-        const declared = [...own];
+        const number = ++changeCount;
         const isNeeded = (identity: string): boolean =>
           action === "release"
             ? this.#isDeclared(this.#stored.all.get(identity)!, by)
-            : declared.some(({ identities }) => identities.has(identity));
-        const replaced = await this.#stored.change(action, declarations, isNeeded, timeOf(wait));
-        return replaced.slice(0, 3).map(titleOf);
+            : this.#declares(by, identity, number);
+        const change = this.#stored.change(action, declarations, { isNeeded, searches }, timeOf(wait));
+        changes.add(change);
+        return (await change.finally(() => changes.delete(change))).slice(0, 3).map(titleOf);
       },
-      list: (name, after, wait) =>
-        this.#list((one) => (name ?? one) === one && by.mayRead(one), after, timeOf(wait)),
+      list: (name, after, wait) => this.#list(name, after, by, timeOf(wait)),
       remove: (name, id, wait) => {
         const time = timeOf(wait);
         return this.#stored.remove(name, id, (identity) => this.#parts.records.forget(identity, time), time);
@@ -249,36 +255,43 @@ export class Scheduler implements Disposable {
     };
   }
 
-  #setDeclared(declared: Declared, isDeclared: boolean): void {
-    for (const identity of declared.identities) {
-      const all = this.#declared.get(identity) ?? new Set<Declared>();
-      if (isDeclared) this.#declared.set(identity, all.add(declared));
-      else if (all.delete(declared) && all.size === 0) this.#declared.delete(identity);
-      const stored = this.#stored.all.get(identity);
-      if (stored && this.#stored.isRetired(stored)) this.#onChange(identity);
+  /** Whether a process declares a schedule, or did so when its change with this number began. */
+  #declares(by: Declarer, identity: string, change: number = Number.POSITIVE_INFINITY): boolean {
+    for (const declared of this.#declared.get(identity))
+      if (declared.by === by && (declared.endedAfter ?? change) >= change) return true;
+    return false;
+  }
+
+  #onDeclared(identity: string): void {
+    const stored = this.#stored.all.get(identity);
+    if (stored && this.#stored.isRetired(stored)) this.#onChange(identity);
+  }
+
+  async #forget(declared: Declared, searches: ReadonlyMap<string, Search>): Promise<void> {
+    if (!this.#isClosed) await this.#endings.take();
+    for (const identity of this.#isClosed ? [] : declared.identities) {
+      this.#declared.delete(identity, declared);
+      this.#onDeclared(identity);
+      const declaration = this.#stored.all.get(identity)?.body.declaration;
+      if (declaration && declaration.id === undefined && !this.#declares(declared.by, identity))
+        searches.get(declaration.name)?.dropped.add(identity);
     }
   }
 
-  async #list(isWanted: (name: string) => boolean, after: string, time: Deadline): Promise<ListedPage> {
-    const { all, records } = this.#stored;
+  async #list(name: string | undefined, after: string, by: Declarer, time: Deadline): Promise<ListedPage> {
+    const { index, records } = this.#stored;
     await time.race(records.catchUp(), "The stored schedules could not be read in time.");
-    const isListed = (stored: Stored): boolean =>
-      !this.#stored.isRetired(stored) && isWanted(stored.body.declaration.name);
-    const { keys, next } = sortedPage(
-      all.keys(),
-      page.countMax,
-      (key) => key > after && isListed(all.get(key)!),
-    );
     const schedules: ListedSchedule[] = [];
     let bytes = 0;
-    for (const identity of keys) {
-      if (bytes > page.bytesMax) return { schedules, next: schedules.at(-1)!.identity };
-      const { declaration, at } = all.get(identity)!.body;
+    for (const stored of index.list(name, after, by.mayRead)) {
+      const { identity, declaration, at } = stored.body;
       const copy = inputs.encode(declaration.input);
       bytes += copy.length;
       schedules.push({ identity, at, declaration: { ...declaration, input: inputs.decode(copy) } });
+      if (bytes > page.bytesMax || schedules.length === page.countMax)
+        return { schedules, next: cursorOf(stored) };
     }
-    return { schedules, next };
+    return { schedules, next: undefined };
   }
 
   [Symbol.dispose](): void {
@@ -286,6 +299,6 @@ export class Scheduler implements Disposable {
     this.#unwatch();
     this.#nextLook?.cancel();
     for (const { runs } of this.#firing.values()) runs.stop();
-    this.#firing.clear();
+    for (const known of [this.#firing, this.#declared, this.#parts.due]) known.clear();
   }
 }

@@ -3,12 +3,19 @@ import type { Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { chooseScheduleOptions, looksLikeScheduleOptions, type ScheduleOptions } from "../options.ts";
 import { CronTimes } from "../schedule.ts";
-import { Turns } from "../turns.ts";
-import { type Declaration, identityOf, identityOfId, titleOf, versionOf, zoneOf } from "./declaration.ts";
-import { ScheduleRecords } from "./records.ts";
+import {
+  compact,
+  type Declaration,
+  identityOf,
+  identityOfId,
+  titleOf,
+  versionOf,
+  zoneOf,
+} from "./declaration.ts";
+import { MultiMap } from "./multi-map.ts";
 import { ScheduleChanges } from "./schedule-changes.ts";
 import type { ScheduleStore } from "./schedule-store.ts";
-import { runsPerTurn, ScheduledRuns, type ScheduleParts } from "./scheduled-runs.ts";
+import { ScheduledRuns, type ScheduleParts, scheduleParts } from "./scheduled-runs.ts";
 
 /** A schedule that this process has declared with `every`. */
 export interface ScheduleInfo {
@@ -54,6 +61,8 @@ interface Declared {
 /** How long `stop` waits for a schedule that is adding a task. */
 const addingMsMax = 1_000;
 const timeoutMs = 10_000;
+/** How many next runs `list` calculates at once. It calculates the others when they are read. */
+const calculatedMax = 50;
 const inputs = values<unknown>();
 
 /** The schedules of this process. */
@@ -61,22 +70,24 @@ export class Schedules {
   readonly #parts: ScheduleParts;
   readonly #storing: Storing | undefined;
   readonly #changes: ScheduleChanges | undefined;
-  /** A client keeps running while it fires a schedule itself, as a node does. Each value ends that. */
-  readonly #all: Map<Declared, Cancel | undefined> = new Map();
-  readonly #byIdentity: Map<string, Set<Declared>> = new Map();
+  readonly #warn: (text: string) => void;
+  readonly #all: Set<Declared> = new Set();
+  readonly #byIdentity: MultiMap<Declared> = new MultiMap();
   /** The schedules without an `id` that this process fires, by name and pattern. */
-  readonly #alike: Map<string, Set<Declared>> = new Map();
+  readonly #alike: Map<string, MultiMap<ScheduledRuns>> = new Map();
   readonly #warnedNames: Set<string> = new Set();
+  /** How many schedules this process fires itself. A client keeps running while there are any, as a node does. */
+  #firingCount = 0;
+  #endKeepAlive: Cancel | undefined;
 
   constructor(clock: Clock, queues: Queues, warn: (text: string) => void, storing?: Storing) {
-    this.#parts = {
-      clock,
-      queues,
-      warn,
-      records: new ScheduleRecords(clock, queues),
-      turns: new Turns(clock, runsPerTurn),
-      firstLike: (declaration) => this.#alike.get(likenessOf(declaration))?.values().next().value?.runs,
-    };
+    this.#parts = scheduleParts(clock, queues, warn, {
+      firstLike: ({ name, pattern }) => {
+        const [first] = this.#alike.get(name)?.get(pattern) ?? [];
+        return first;
+      },
+    });
+    this.#warn = warn;
     this.#storing = storing;
     this.#changes = storing && new ScheduleChanges(clock, storing.store, warn);
   }
@@ -88,16 +99,18 @@ export class Schedules {
 
   /** Throws `OptionError` and `NotKeptError` now, because there is no caller at the scheduled time. */
   declare(name: string, pattern: string, input: unknown, options: ScheduleOptions | undefined): Schedule {
-    const { queues, clock, warn } = this.#parts;
+    const { queues, clock, timetable } = this.#parts;
+    const warn = this.#warn;
     queues.existing(name);
     const encoded = inputs.encode(input);
     const { stored: isStored = this.#storing?.isDefault, ...chosen } = chooseScheduleOptions(options ?? {});
-    let declaration: Declaration = { ...chosen, name, pattern, input };
+    let declaration = compact({ name, pattern, input, ...chosen });
     if (isStored && this.#store)
-      declaration = { ...withLocalZone(declaration), input: inputs.decode(encoded) };
-    const runs = isStored ? undefined : new ScheduledRuns(this.#parts, declaration);
+      declaration = compact({ ...withLocalZone(declaration), input: inputs.decode(encoded) });
+    if (this.#firingCount === 0) timetable.trustClock();
+    const identity = identityOf(declaration);
+    const runs = isStored ? undefined : new ScheduledRuns(this.#parts, declaration, identity);
     const times = runs?.times ?? new CronTimes(pattern, zoneOf(declaration));
-    const identity = runs?.identity ?? identityOf(declaration);
     const declared = { declaration, identity, bytes: encoded.length, times, runs };
     if (times.after(clock.wall()) === undefined)
       warn(`The ${titleOf(declaration)} has no further run: its last year is over.`);
@@ -118,24 +131,32 @@ export class Schedules {
 
   #enter(declared: Declared): void {
     const { identity, declaration, runs } = declared;
-    const [earlier] = this.#byIdentity.get(identity) ?? [];
+    const [earlier] = this.#byIdentity.get(identity);
     // The cluster keeps only the latest version of a stored schedule.
     if (!runs && earlier && versionOf(earlier.declaration) !== versionOf(declaration))
-      for (const other of this.#byIdentity.get(identity)!) if (!other.runs) this.#leave(other);
-    this.#all.set(declared, runs && this.#storing?.store.keepAlive?.());
-    addTo(this.#byIdentity, identity, declared);
-    if (runs && declaration.id === undefined) addTo(this.#alike, likenessOf(declaration), declared);
+      for (const other of this.#byIdentity.get(identity)) if (!other.runs) this.#leave(other);
+    this.#all.add(declared);
+    this.#byIdentity.add(identity, declared);
     this.#changes?.setDeclared(identity, true);
+    if (runs === undefined) return;
+    if (this.#firingCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
+    const { name, pattern, id } = declaration;
+    if (id !== undefined) return;
+    if (!this.#alike.has(name)) this.#alike.set(name, new MultiMap());
+    this.#alike.get(name)!.add(pattern, runs);
   }
 
   #leave(declared: Declared): void {
     const { identity, declaration, runs } = declared;
-    this.#all.get(declared)?.();
-    this.#all.delete(declared);
-    deleteFrom(this.#byIdentity, identity, declared);
-    deleteFrom(this.#alike, likenessOf(declaration), declared);
-    runs?.stop();
+    if (!this.#all.delete(declared)) return;
+    this.#byIdentity.delete(identity, declared);
     this.#changes?.setDeclared(identity, this.#byIdentity.has(identity));
+    if (runs === undefined) return;
+    runs.stop();
+    if (--this.#firingCount === 0) this.#endKeepAlive?.();
+    const alike = this.#alike.get(declaration.name);
+    alike?.delete(declaration.pattern, runs);
+    if (alike?.size === 0) this.#alike.delete(declaration.name);
   }
 
   #release(declared: Declared): void {
@@ -146,14 +167,16 @@ export class Schedules {
   }
 
   list(): ScheduleInfo[] {
-    return [...this.#all.keys()].map(({ declaration, times }) => this.#infoOf(declaration, times));
-  }
-
-  #infoOf(declaration: Declaration, times: CronTimes): ScheduleInfo {
-    const { name, pattern, input } = declaration;
-    const next = times.after(this.#parts.clock.wall());
-    const timeZone = zoneOf(withLocalZone(declaration))!;
-    return { name, pattern, timeZone, input, nextRun: next === undefined ? undefined : new Date(next) };
+    const wall = this.#parts.clock.wall();
+    const local = localZone();
+    let calculated = 0;
+    return Array.from(this.#all, ({ declaration, times }) => {
+      const { name, pattern, input } = declaration;
+      const timeZone = zoneOf(declaration) ?? local;
+      return times.knows(wall) || ++calculated <= calculatedMax
+        ? { name, pattern, timeZone, input, nextRun: dateOf(times.after(wall)) }
+        : new LazyInfo(declaration, timeZone, times, wall);
+    });
   }
 
   /** The cluster must get the earlier calls of `every` first. */
@@ -172,20 +195,46 @@ export class Schedules {
     const all: StoredScheduleInfo[] = [];
     try {
       for (let after: string | undefined = ""; after !== undefined; ) {
-        const page = await this.#store.list(name, after, time.left);
+        // The default time limit applies to each page.
+        const left = wait.timeoutMs === undefined && after !== "" ? { ...wait, timeoutMs } : time.left;
+        const page = await this.#store.list(name, after, left);
         for (const { identity, declaration, at } of page.schedules) {
           await this.#parts.turns.take();
-          const { id = identity, pattern, overlap, catchUp, key, priority, ttlMs } = declaration;
-          const info = this.#infoOf(declaration, new CronTimes(pattern, zoneOf(declaration)));
-          all.push({ ...info, id, overlap, catchUp, key, priority, ttlMs, storedAt: new Date(at) });
+          const {
+            id = identity,
+            name,
+            pattern,
+            input,
+            overlap,
+            catchUp,
+            key,
+            priority,
+            ttlMs,
+          } = compact(declaration);
+          const timeZone = zoneOf(declaration) ?? localZone();
+          const nextRun = dateOf(new CronTimes(pattern, timeZone).after(this.#parts.clock.wall()));
+          const storedAt = new Date(at);
+          all.push({
+            name,
+            pattern,
+            timeZone,
+            input,
+            nextRun,
+            id,
+            overlap,
+            catchUp,
+            key,
+            priority,
+            ttlMs,
+            storedAt,
+          });
         }
         after = page.next;
       }
     } finally {
       release?.();
     }
-    const compare = (a: string, b: string): number => Number(a > b) - Number(a < b);
-    return all.sort((a, b) => compare(a.name, b.name) || compare(a.id, b.id));
+    return all;
   }
 
   async remove(name: string, id: string, wait: Wait): Promise<boolean> {
@@ -195,7 +244,7 @@ export class Schedules {
         "removeSchedule needs the name and the id of a schedule. storedSchedules lists both.",
       );
     const own = [identityOfId(name, id), id]
-      .flatMap((identity) => [...(this.#byIdentity.get(identity) ?? [])])
+      .flatMap((identity) => [...this.#byIdentity.get(identity)])
       .filter(({ declaration }) => declaration.name === name);
     const time = await this.#afterChanges(wait);
     const wasStored = await this.#store.remove(name, id, time.left);
@@ -205,43 +254,65 @@ export class Schedules {
 
   /** Stops the schedules that this process fires, and waits for the tasks and schedules that it is storing. */
   async stop(time: Deadline): Promise<void> {
-    const { clock } = this.#parts;
-    const all = [...this.#all.keys()];
-    for (const release of this.#all.values()) release?.();
+    const { clock, due } = this.#parts;
+    for (const { runs } of this.#all) runs?.stop();
     for (const known of [this.#all, this.#byIdentity, this.#alike]) known.clear();
-    for (const { runs } of all) runs?.stop();
+    if (this.#firingCount > 0) this.#endKeepAlive?.();
+    this.#firingCount = 0;
     const within = (step: Promise<unknown>, msMax: number): Promise<boolean> =>
       endsWithin(clock, step, { ...time.left, timeoutMs: Math.min(msMax, time.timeoutMs) });
     await Promise.all([
-      within(Promise.all(all.map(({ runs }) => runs?.idle)), addingMsMax),
+      within(due.idle, addingMsMax).finally(() => due.clear()),
       this.#changes && within(this.#changes.settled(), timeoutMs),
     ]);
     this.#changes?.stop();
   }
 }
 
+/** Has the same own properties as any `ScheduleInfo`, but calculates `nextRun` when that is read. */
+class LazyInfo implements ScheduleInfo {
+  readonly name: string;
+  readonly pattern: string;
+  readonly timeZone: string;
+  readonly input: unknown;
+  declare readonly nextRun: Date | undefined;
+  readonly #times: CronTimes;
+  readonly #wall: number;
+  static readonly #nextRun: PropertyDescriptor = {
+    enumerable: true,
+    get(this: LazyInfo): Date | undefined {
+      return dateOf(this.#times.after(this.#wall));
+    },
+  };
+
+  constructor({ name, pattern, input }: Declaration, timeZone: string, times: CronTimes, wall: number) {
+    this.name = name;
+    this.pattern = pattern;
+    this.timeZone = timeZone;
+    this.input = input;
+    this.#times = times;
+    this.#wall = wall;
+    Object.defineProperty(this, "nextRun", LazyInfo.#nextRun);
+  }
+}
+
+function dateOf(time: number | undefined): Date | undefined {
+  return time === undefined ? undefined : new Date(time);
+}
+
 let local: { readonly setting: string | undefined; readonly zone: string } | undefined;
 
 /** Looking up the time zone takes long. It changes only with `TZ`. */
-function withLocalZone(declaration: Declaration): Declaration {
-  if (zoneOf(declaration) !== undefined) return declaration;
+function localZone(): string {
   const setting = process.env.TZ;
   if (local === undefined || local.setting !== setting) {
     // With an invalid `TZ`, Node.js uses UTC, and names no zone or an unknown one.
     const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
     local = { setting, zone: zone === undefined || zone === "Etc/Unknown" ? "UTC" : zone };
   }
-  return { ...declaration, localZone: local.zone };
+  return local.zone;
 }
 
-function likenessOf({ name, pattern }: Declaration): string {
-  return JSON.stringify([name, pattern]);
-}
-
-function addTo(sets: Map<string, Set<Declared>>, key: string, declared: Declared): void {
-  sets.set(key, (sets.get(key) ?? new Set<Declared>()).add(declared));
-}
-
-function deleteFrom(sets: Map<string, Set<Declared>>, key: string, declared: Declared): void {
-  if (sets.get(key)?.delete(declared) && sets.get(key)!.size === 0) sets.delete(key);
+function withLocalZone(declaration: Declaration): Declaration {
+  return zoneOf(declaration) === undefined ? { ...declaration, localZone: localZone() } : declaration;
 }

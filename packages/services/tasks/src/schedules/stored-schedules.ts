@@ -1,7 +1,9 @@
 import { type Clock, type Deadline, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { type Declaration, identityOf, identityOfId, versionOf, zoneOf } from "./declaration.ts";
+import { Turns } from "../turns.ts";
+import { compact, type Declaration, identityOf, identityOfId, versionOf, zoneOf } from "./declaration.ts";
 import { type Entry, RecordQueue } from "./record-queue.ts";
+import { ScheduleIndex } from "./schedule-index.ts";
 
 /** A stored schedule. The latest record of each identity counts. */
 export interface ScheduleRecord {
@@ -12,7 +14,7 @@ export interface ScheduleRecord {
   /** When the record was stored. */
   readonly at: number;
   /** If the record continues the times of earlier records: the number and the time of the first. */
-  readonly first?: { readonly id: number; readonly at: number };
+  readonly first?: { readonly id: number; readonly at: number } | undefined;
 }
 
 /**
@@ -40,6 +42,22 @@ export type Stored = Entry<ScheduleRecord>;
 /** `store`: stores the schedule. `replace`: only retires the schedules that storing would replace. `release`: retires it. */
 export type Action = "store" | "replace" | "release";
 
+/** How far the schedules of one name without an `id` were compared with those that a process declares. */
+export interface Search {
+  /** The process declared the schedules in the messages up to this one, or they were retired. */
+  upTo: number;
+  /** The schedules that the process has stopped declaring since then. */
+  readonly dropped: Set<string>;
+}
+
+/** The process that makes a change. */
+export interface Changer {
+  /** Protects a schedule from being retired. */
+  readonly isNeeded: (identity: string) => boolean;
+  /** By name. Lasts from one change to the next. */
+  readonly searches: Map<string, Search>;
+}
+
 const schedulesMax = 100_000;
 const putMax = 1_000;
 /** A process may declare its schedules one after the other. A schedule that returns within this time misses no run. */
@@ -54,6 +72,12 @@ function keyOf(body: Body): string | undefined {
   return body.kind === "checkpoint" ? body.kind : undefined;
 }
 
+function compactRecord(body: Body): Body {
+  if (body.kind !== "schedule") return body;
+  const { identity, version, at, first } = body;
+  return { kind: "schedule", identity, version, declaration: compact(body.declaration), at, first };
+}
+
 /** A node's copy of the stored schedules, and the rules for changing them. */
 export class StoredSchedules {
   readonly records: RecordQueue<Body>;
@@ -61,18 +85,20 @@ export class StoredSchedules {
   readonly all: Map<string, Stored> = new Map();
   /** The highest number of a schedule's message. */
   lastId = 0;
+  readonly index: ScheduleIndex = new ScheduleIndex();
   readonly #clock: Clock;
-  /** For each name, the schedules without an `id` that are not retired. */
-  readonly #withoutId: Map<string, Set<string>> = new Map();
+  readonly #turns: Turns;
   /** The identity of each retired record. */
   readonly #retired: Map<number, string> = new Map();
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(clock: Clock, queues: Queues, onChange: (identity: string) => void) {
     this.#clock = clock;
+    this.#turns = new Turns(clock, 500);
     this.records = new RecordQueue<Body>(clock, queues, {
       name: "coterie.stored-schedules",
       keyOf,
+      compact: compactRecord,
       onChange: (body) => {
         if (body.kind === "checkpoint") return;
         this.#index(body);
@@ -86,14 +112,12 @@ export class StoredSchedules {
     if (body.kind === "retired" && this.#retirementOf(body.record)) this.#retired.set(body.record, identity);
     else if (body.kind === "retired") this.#retired.delete(body.record);
     const stored = this.records.entriesOf(identity).at(-1) as Stored | undefined;
-    const declaration = (stored ?? this.all.get(identity))?.body.declaration;
+    const before = this.all.get(identity);
+    if (before) this.index.delete(before);
+    if (stored && !this.isRetired(stored)) this.index.add(stored);
     if (stored) this.all.set(identity, stored);
     else this.all.delete(identity);
     this.lastId = Math.max(this.lastId, stored?.id ?? 0);
-    if (declaration === undefined || declaration.id !== undefined) return;
-    const others = this.#withoutId.get(declaration.name) ?? new Set<string>();
-    if (stored && !this.isRetired(stored)) this.#withoutId.set(declaration.name, others.add(identity));
-    else if (others.delete(identity) && others.size === 0) this.#withoutId.delete(declaration.name);
   }
 
   #retirementOf(record: number): Entry<Body> | undefined {
@@ -123,21 +147,25 @@ export class StoredSchedules {
     return result;
   }
 
-  /**
-   * Writes nothing if nothing changes. `isNeeded` protects a schedule from being retired. Returns the schedules without an `id`
-   * that the declarations have replaced.
-   */
+  /** Writes nothing if nothing changes. Returns the schedules without an `id` that the declarations have replaced. */
   change(
     action: Action,
     declarations: readonly Declaration[],
-    isNeeded: (identity: string) => boolean,
+    changer: Changer,
     time: Deadline,
   ): Promise<Declaration[]> {
     return this.#inTurn(time, async () => {
+      const { isNeeded, searches } = changer;
       const added: ScheduleRecord[] = [];
       const retired = new Set<Stored>();
-      const searched = new Set<string>();
-      for (const [identity, declaration] of new Map(declarations.map((one) => [identityOf(one), one]))) {
+      const searched = new Map<string, Search>();
+      const latest = new Map<string, Declaration>();
+      for (const declaration of declarations) {
+        await this.#turns.take();
+        if (action === "store" || this.all.size > 0) latest.set(identityOf(declaration), declaration);
+      }
+      for (const [identity, declaration] of latest) {
+        await this.#turns.take();
         const version = versionOf(declaration);
         const current = this.#current(identity);
         if (current?.body.version === version) {
@@ -147,28 +175,53 @@ export class StoredSchedules {
         if (action === "store") added.push(this.#recordOf(identity, version, declaration));
         else if (action === "replace" && current) retired.add(current);
         if (action === "release" || current) continue;
-        for (const other of this.#predecessorsOf(declaration, searched))
-          if (!isNeeded(other)) retired.add(this.all.get(other)!);
+        for (const other of this.#predecessorsOf(declaration, searches, searched)) {
+          if (!isNeeded(other.body.identity)) retired.add(other);
+          await this.#turns.take();
+        }
       }
       if (this.all.size + added.filter(({ identity }) => !this.all.has(identity)).length > schedulesMax)
         throw new OptionError(`At most ${schedulesMax} schedules can be stored. Remove some of them.`);
       // The retirements come first: a caller that tries again after an error finds its schedule still new.
       await this.#retire([...retired], time);
+      for (const [name, { upTo, dropped }] of searched) {
+        const search = searches.get(name) ?? { upTo, dropped: new Set() };
+        searches.set(name, Object.assign(search, { upTo }));
+        for (const identity of dropped) search.dropped.delete(identity);
+      }
       await this.put(added, time);
       const replaced = action === "release" ? [] : [...retired];
       return replaced.map(({ body }) => body.declaration).filter(({ id }) => id === undefined);
     });
   }
 
-  /** The schedules that a new schedule may be a later version of. Returns those of each name only once. */
-  #predecessorsOf(declaration: Declaration, searched: Set<string>): Iterable<string> {
+  /**
+   * Yields the schedules that a new schedule may be a later version of. Leaves out those that earlier searches have seen, and
+   * notes in `searched` what this search has seen.
+   */
+  *#predecessorsOf(
+    declaration: Declaration,
+    searches: ReadonlyMap<string, Search>,
+    searched: Map<string, Search>,
+  ): Iterable<Stored> {
     const { name, id } = declaration;
-    const others = this.#withoutId.get(name);
-    if (others === undefined || searched.has(name)) return [];
-    if (id !== undefined)
-      return [identityOf({ ...declaration, id: undefined })].filter((same) => others.has(same));
-    searched.add(name);
-    return others;
+    if (searched.has(name) || this.index.nextWithoutId(name, 0) === undefined) return;
+    if (id !== undefined) {
+      const same = this.#current(identityOf({ ...declaration, id: undefined }));
+      if (same) yield same;
+      return;
+    }
+    const search = { upTo: searches.get(name)?.upTo ?? 0, dropped: new Set(searches.get(name)?.dropped) };
+    searched.set(name, search);
+    for (const identity of search.dropped) if (this.#current(identity)) yield this.#current(identity)!;
+    for (
+      let next = this.index.nextWithoutId(name, search.upTo);
+      next;
+      next = this.index.nextWithoutId(name, next.id)
+    ) {
+      search.upTo = next.id;
+      yield next;
+    }
   }
 
   #recordOf(identity: string, version: string, declaration: Declaration): ScheduleRecord {
@@ -218,22 +271,25 @@ export class StoredSchedules {
   }
 
   /** Keeps the retired schedules that are still declared from being deleted. */
-  renewRetired(isDeclared: (stored: Stored) => boolean, time: Deadline): Promise<void> {
-    const old = [...this.#retired].flatMap(([record, identity]) => {
+  async renewRetired(isDeclared: (stored: Stored) => boolean, time: Deadline): Promise<void> {
+    const old: Stored[] = [];
+    for (const [record, identity] of this.#retired) {
       const stored = this.all.get(identity);
       const ageMs = Math.abs(this.#clock.wall() - this.#retirementOf(record)!.body.at);
-      return stored?.id === record && ageMs > renewMs && isDeclared(stored) ? [stored] : [];
-    });
-    return this.#retire(old, time);
+      if (stored?.id === record && ageMs > renewMs && isDeclared(stored)) old.push(stored);
+      await this.#turns.take();
+    }
+    await this.#retire(old, time);
   }
 
   /** Deletes the records that have no effect any more, oldest first. A retirement outlasts its schedule. */
-  deleteOutdated(time: Deadline): Promise<void> {
+  async deleteOutdated(time: Deadline): Promise<void> {
     const ids = new Set(this.records.replaced);
     for (const [record, identity] of this.#retired) {
       const { id, readAt } = this.#retirementOf(record)!;
       if (this.all.get(identity)?.id !== record) ids.add(id);
       else if (this.#clock.now() - readAt > retiredMs) ids.add(record);
+      await this.#turns.take();
     }
     return this.records.delete(
       [...ids].sort((a, b) => a - b),
