@@ -1,6 +1,5 @@
 import { OptionError } from "@coterie/host";
 import sorted from "sorted-btree";
-import type { Stored } from "./stored-schedules.ts";
 
 // `sorted-btree` is a CommonJS package: Node.js imports its `exports`, but Bun and some bundlers import the class.
 const BTree: typeof sorted extends { default: infer Class } ? Class : typeof sorted =
@@ -24,7 +23,7 @@ function keyOf(name: string, id = "", identity = "", message = 0): Key {
 }
 
 /** Finds stored schedules by their name. Contains those that are not retired. */
-export class ScheduleIndex {
+export class ScheduleIndex<Stored extends Key> {
   readonly #listed = new BTree<Key, undefined>(
     undefined,
     (a, b) => byName(a, b) || compare(listedId(a), listedId(b)) || compare(a.body.identity, b.body.identity),
@@ -60,7 +59,7 @@ export class ScheduleIndex {
   }
 }
 
-export function cursorOf(stored: Stored): string {
+export function cursorOf(stored: Key): string {
   return JSON.stringify([stored.body.declaration.name, listedId(stored), stored.body.identity]);
 }
 

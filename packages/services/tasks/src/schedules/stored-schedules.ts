@@ -85,7 +85,7 @@ export class StoredSchedules {
   readonly all: Map<string, Stored> = new Map();
   /** The highest number of a schedule's message. */
   lastId = 0;
-  readonly index: ScheduleIndex = new ScheduleIndex();
+  readonly index: ScheduleIndex<Stored> = new ScheduleIndex();
   readonly #clock: Clock;
   readonly #turns: Turns;
   /** The identity of each retired record. */
