@@ -129,7 +129,7 @@ class Delivery<Payload> implements CausalDelivery<Payload> {
       this.#pending.remove(entry);
       this.#delivered.observe(message.from, counter);
       result.push(message);
-      ready.push(...this.#pending.release({ id: message.from, counter }));
+      for (const next of this.#pending.release({ id: message.from, counter })) ready.push(next);
     }
     return result;
   }

@@ -215,7 +215,7 @@ export class DiskOverflow implements DurableOverflow, AsyncDisposable {
     const released = this.#released;
     this.#released = [];
     if (!(await this.#saveCheckpoint(save))) {
-      this.#released.push(...released);
+      this.#released = this.#released.concat(released);
       return false;
     }
     for (const { page, pages } of released) this.#pages.release(page, pages);

@@ -31,7 +31,7 @@ export async function readJournal(disk: Disk, published: number): Promise<Journa
         const { first, entries: recorded } = decodeRecord(record);
         const next = published + entries.length;
         if (first > next) gap ??= { what: "deleted", first: next, last: first - 1, file: journalFolder };
-        entries.push(...recorded.slice(Math.max(0, next - first)));
+        for (const entry of recorded.slice(Math.max(0, next - first))) entries.push(entry);
       },
     });
     await journal[Symbol.asyncDispose]();
