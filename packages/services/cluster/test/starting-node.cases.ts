@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import test from "ava";
-import { connect } from "../src/client/index.ts";
+import { webSocketDialer } from "../src/client/web-socket.ts";
 import { openCluster } from "../src/index.ts";
 
-test("a node takes no clients until it has caught up once", async (t) => {
+test.serial("a node takes no clients until it has caught up once", async (t) => {
   await using node = await openCluster({ inMemory: true, log: () => {} });
   const { log } = await node.queues();
   await using server = createServer().on("upgrade", (...request) => node.upgrade(...request));
@@ -13,7 +13,8 @@ test("a node takes no clients until it has caught up once", async (t) => {
   const barrier = log.barrier;
   const behind = async () => Promise.reject(Object.assign(new Error("behind"), { name: "TimeoutError" }));
   log.barrier = behind;
-  await t.throwsAsync(connect({ url, timeoutMs: 3_000 }), { message: /is still catching up/ });
+  const dial = webSocketDialer([new URL(url)], undefined);
+  await t.throwsAsync(dial(new AbortController().signal), { message: /status 503.* is still catching up/ });
   log.barrier = barrier;
   await using first = await openCluster({ url });
   // Under overload, all nodes are behind at times. They must not all refuse clients then.
