@@ -1,6 +1,7 @@
 import test from "ava";
 import { suite as naive } from "../simulation/naive.suite.ts";
 import { type RegisterCall, registers, type Suite, simulate } from "../src/index.ts";
+import { findSilent } from "../src/plan/answers.ts";
 
 interface Registers {
   get(key: string): unknown;
@@ -103,4 +104,11 @@ test("the judge learns when the faults ended, and must return a string or undefi
     name: "WorldOptionsError",
     message: /returned false/,
   });
+});
+
+test("the calls that are drawn for silent clients have different indexes", (t) => {
+  const failed = (client) => ({ process: `${client}.0`, input: { op: "put" }, outcome: "unknown" });
+  const history = [{ ...failed(0), outcome: "ok" }, ...[1, 1, 2, 2].map(failed)];
+  const silent = findSilent(history, { draw: (_, { index }) => ({ op: "put", index }) }, undefined);
+  t.is(new Set(silent.map(({ call }) => call.index)).size, 2);
 });

@@ -9,6 +9,8 @@ export interface Answers {
 
 /** With more kinds than this, `op` or `type` contains arbitrary values instead of kinds. */
 const kindsMax = 16;
+/** How many calls are drawn to find one of a kind. */
+const drawsMax = 100;
 
 /** Counts the calls of a history by kind. */
 export function countAnswers<Call>(
@@ -52,18 +54,20 @@ export function findSilent<Node, Call>(
 ): readonly Silent<Call>[] {
   const due = history.filter(({ input }) => !workload.mayGoUnanswered?.(input));
   const silent: Silent<Call>[] = [];
+  // Workloads make their values and ids unique by the index, so no two calls may get the same one.
+  const nextIndex = (): number => history.length + 1_000 + silent.length * drawsMax;
   for (const [kind, { asked, answered }] of countAnswers(due, workload)) {
     if (answered > 0) continue;
     const isOfKind = (call: Call): boolean => kindOf(call, workload) === kind;
     const last = due.findLast(({ input }) => isOfKind(input)) ?? due.at(-1)!;
-    const call = drawLike(workload, isOfKind, 0, history.length, random) ?? last.input;
+    const call = drawLike(workload, isOfKind, 0, nextIndex(), random) ?? last.input;
     silent.push({ whose: `of kind ${kind}`, asked, call });
   }
   if (silent.length > 0) return silent;
   for (const [client, own] of Map.groupBy(due, ({ process }) => Number(process.split(".")[0]))) {
     if (own.length < 2 || own.some(({ outcome }) => outcome === "ok")) continue;
     const mustBeAnswered = (call: Call): boolean => !workload.mayGoUnanswered?.(call);
-    const call = drawLike(workload, mustBeAnswered, client, history.length, random) ?? own.at(-1)!.input;
+    const call = drawLike(workload, mustBeAnswered, client, nextIndex(), random) ?? own.at(-1)!.input;
     silent.push({ whose: `of client ${client}`, asked: own.length, call });
   }
   return silent;
@@ -77,8 +81,8 @@ function drawLike<Node, Call>(
   from: number,
   random: Random,
 ): Call | undefined {
-  for (let index = from; index < from + 100; index++) {
-    const call = draw(random, { client, index: index + 1_000 });
+  for (let index = from; index < from + drawsMax; index++) {
+    const call = draw(random, { client, index });
     if (fits(call)) return call;
   }
   return undefined;
