@@ -87,7 +87,8 @@ if (isWorker) {
   for (const lock of ["a", "b"]) void keepLocking(lock, count);
 } else {
   // Killed workers must not use up a job's attempts.
-  for (const queue of ["note", "tick"]) await tasks.configure(queue, { attemptsMax: 1_000 });
+  for (const queue of ["note", "tick"])
+    await tasks.configure(queue, { attemptsMax: 1_000, lostAttemptsMax: 1_000 });
 }
 
 /** Only waits for changes, so the load balancer ends its connections. */
