@@ -282,3 +282,20 @@ test("verify reports damage to the newest snapshot, but not that a snapshot was 
   await disk.remove(`${folder}/0000000000000002.snapshot`);
   await t.throwsAsync(verified(), { code: "SNAPSHOT_CORRUPT", message: /is missing/ });
 });
+
+test("a snapshot can be read from any offset, without reading the pieces before it", async (t) => {
+  const piece = 256 * 1024;
+  for (const length of [3 * piece, 3 * piece + 5]) {
+    const disk = memoryDisk();
+    const store = await openSnapshots(disk, { folder });
+    await take(store, 1, length, piece);
+    const snapshot = await store.latest();
+    const readFrom = async (from) => Buffer.concat(await Array.fromAsync(store.read(snapshot, from)));
+    for (const from of [1, piece, piece + 1, 2 * piece - 1, 3 * piece, length])
+      t.true((await readFrom(from)).equals(body(1, length).subarray(from)), `from ${from}`);
+    await using file = await disk.open(`${folder}/${(await disk.list(folder))[0]}`);
+    await file.write(piece + 1_000, [text("damage")]);
+    t.is((await readFrom(2 * piece + 1)).length, length - 2 * piece - 1);
+    await t.throwsAsync(readFrom(piece + 1), { name: "SnapshotCorruptError" });
+  }
+});

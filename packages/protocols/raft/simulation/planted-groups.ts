@@ -63,11 +63,11 @@ export const groups: readonly PlantedBug[] = [
   bug(
     "moves-under-another-number",
     "gives a moved record a new number",
-    "../../../foundation/log-engine/src/groups/part.ts",
+    "../../../foundation/log-engine/src/groups/found-records.ts",
     {
-      find: "    this.#found.set(sequence, { position, records: hold ? records : [] });",
+      find: "    this.#sequences.push(sequence);",
       replace:
-        "    const last = Math.max(0, ...this.#found.keys());\n    this.#found.set(this.#found.has(sequence) ? last + 1 : sequence, { position, records: hold ? records : [] });",
+        "    this.#sequences.push(this.#sequences.includes(sequence) ? Math.max(...this.#sequences) + 1 : sequence);",
     },
     300,
     "raft-groups",

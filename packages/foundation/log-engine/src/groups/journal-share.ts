@@ -1,3 +1,4 @@
+import { type Clock, sleep } from "@coterie/host";
 import type { Excerpt, Journal, Replay } from "@coterie/storage";
 import { SharedRecord } from "../gen/log.ts";
 import type { Abandon, RepairLink } from "../journal/journal-repair.ts";
@@ -10,6 +11,7 @@ const overheadBytes = 8;
 
 export interface ShareParts {
   readonly errors: LogErrors;
+  readonly clock?: Clock | undefined;
   readonly journal: Journal;
   readonly part: Part;
   /** Appends a record. Resolves with the record's number once it is durable. */
@@ -56,7 +58,16 @@ export class JournalShare implements Journal {
         for (const record of records) replay(record, sequence);
       return;
     }
-    for (const { sequence, records } of found) for (const record of records) replay(record, sequence);
+    const { clock } = this.#parts;
+    let unpaused = 0;
+    for (const bytes of found) {
+      const { sequence, records } = SharedRecord.decode(bytes);
+      for (const record of records) replay(record, sequence);
+      unpaused += bytes.length;
+      if (unpaused < readBytes || !clock) continue;
+      unpaused = 0;
+      await sleep(clock, 0);
+    }
   }
 
   append(records: readonly Uint8Array[]): Promise<number> {

@@ -1,10 +1,5 @@
 import type { SharedRecord } from "../gen/log.ts";
-
-/** A group's record that was in the journal when the journal was opened. */
-export interface Found {
-  readonly sequence: number;
-  readonly records: readonly Uint8Array[];
-}
+import { FoundRecords } from "./found-records.ts";
 
 /** The position of a record that is not durable yet. */
 const nowhere = Number.POSITIVE_INFINITY;
@@ -20,9 +15,8 @@ export class Part {
   #durable = 1;
   /** The number of the record that voids all earlier records; 0 if there is none. */
   #destroyedAt = 0;
-  /** During startup: the records by number, with their positions. Their contents are included as far as memory allows. */
-  #found: Map<number, { readonly position: number; readonly records: readonly Uint8Array[] }> | null = null;
-  #isHeld = true;
+  /** The records found at startup, until the group is opened. */
+  #found: FoundRecords | null = null;
   /** During startup: the highest number found. */
   #latest = 0;
   /** How often the group was opened again within a process, summed over all processes. */
@@ -63,8 +57,11 @@ export class Part {
     return oldest;
   }
 
-  /** Adds a record during startup, in the journal's order. A record that was moved appears again, after later records. */
-  found({ sequence, records, destroyed, reopened }: SharedRecord, position: number, hold: boolean): void {
+  /**
+   * Adds a record during startup, in the journal's order. A record that was moved appears again, after later records. `bytes` is
+   * the encoded record, if it may be kept in memory.
+   */
+  found({ sequence, destroyed, reopened }: SharedRecord, position: number, bytes?: Uint8Array): void {
     // The record with the highest number has the current count. Older records may follow it, because they were moved.
     if (sequence >= this.#latest) this.reopened = reopened;
     this.#latest = Math.max(this.#latest, sequence);
@@ -72,24 +69,18 @@ export class Part {
       this.#found = null;
       this.#destroyedAt = sequence;
     }
-    this.#found ??= new Map();
-    if (!hold) this.#isHeld = false;
-    this.#found.set(sequence, { position, records: hold ? records : [] });
+    this.#found ??= new FoundRecords();
+    this.#found.add(sequence, position, bytes);
   }
 
   /** Called at the end of startup. Only the unbroken run of records up to the highest number is valid. */
   settle(): void {
     const found = this.#found;
     if (found === null) return;
-    let last = 0;
-    for (const sequence of found.keys()) last = Math.max(last, sequence);
-    let first = last;
-    while (found.has(first - 1) && first - 1 !== this.#destroyedAt) first--;
-    const positions: number[] = [];
-    for (let sequence = first; sequence <= last; sequence++) positions.push(found.get(sequence)!.position);
+    const { first, positions } = found.settle(this.#destroyedAt);
     this.#restart(first, positions);
-    this.#durable = last + 1;
-    if (this.isDestroyed || !this.#isHeld) this.#found = null;
+    this.#durable = this.next;
+    if (this.isDestroyed || !found.isHeld) this.#found = null;
   }
 
   #restart(first: number, positions: number[]): void {
@@ -98,14 +89,10 @@ export class Part {
   }
 
   /** Returns the records found at startup, in order. Undefined on later calls, and if they must be read from the journal. */
-  takeFound(): Found[] | undefined {
+  takeFound(): Iterable<Uint8Array> | undefined {
     const found = this.#found;
     this.#found = null;
-    if (found === null) return undefined;
-    const taken: Found[] = [];
-    for (let sequence = this.#first; found.has(sequence); sequence++)
-      taken.push({ sequence, records: found.get(sequence)!.records });
-    return taken;
+    return found?.contents();
   }
 
   /** The number for a record that is about to be written. */

@@ -30,7 +30,7 @@ export type JournalHost = Pick<Host, "disk" | "epoch" | "reach" | "fail" | "heal
 
 /** How much of the journal is kept in memory between startup and the opening of its groups. The rest is read again. */
 const foundBytesMax = 268_435_456;
-const moveBytes = 1_048_576;
+const moveBytes = 262_144;
 /** How many groups write a snapshot at a time during a repair. */
 const abandoningMax = 16;
 /** How many bytes of an append go into one record. */
@@ -104,10 +104,11 @@ export class SharedJournal implements AsyncDisposable {
       pendingBytesMax: 2 ** 31 - 1,
       clock: host.clock,
       extent: journalExtent(host),
+      replayReuses: true,
       replay: (bytes, position) => {
         held += bytes.length;
-        const record = SharedRecord.decode(new Uint8Array(bytes));
-        partOf(parts, record.group).found(record, position, held <= foundBytesMax);
+        const record = SharedRecord.decode(bytes);
+        partOf(parts, record.group).found(record, position, held <= foundBytesMax ? bytes : undefined);
       },
     });
     const isReopened = openedIn.get(host.disk) === host.epoch;
@@ -157,6 +158,7 @@ export class SharedJournal implements AsyncDisposable {
       part.wasOpen = true;
       const share = new JournalShare({
         errors: this.#options.protocol.errors,
+        clock: this.#host.clock,
         journal: this.#journal,
         part,
         write,
@@ -221,7 +223,7 @@ export class SharedJournal implements AsyncDisposable {
     this.#tidyAt = this.#journal.end + segmentBytes;
     await this.#trim();
     const { start, end } = this.#journal;
-    if (end - start <= this.#limit) return;
+    if (end - start <= this.#limit) return this.#moveFew();
     const before = this.#counters.movedBytes;
     const scanned = (await this.#moveUntil((start + end) / 2)) - start;
     await this.#trim();
@@ -230,6 +232,18 @@ export class SharedJournal implements AsyncDisposable {
     const needed = (end - start) * Math.min(1, moved / Math.max(1, scanned));
     this.#limit = Math.max(bytesMax, 2 * needed);
     this.#tidyAt = this.#journal.end + Math.max(segmentBytes, moved);
+  }
+
+  /**
+   * Moves a few records from the front, even below the limit. Otherwise one quiet group would keep the journal at its limit, and
+   * each start would read all of it.
+   */
+  async #moveFew(): Promise<void> {
+    const { segmentBytes } = this.#options;
+    const { start, end } = this.#journal;
+    if (end - start <= 3 * segmentBytes) return;
+    await this.#moveUntil(end - 2 * segmentBytes, segmentBytes / 16);
+    await this.#trim();
   }
 
   async #trim(): Promise<void> {
@@ -268,11 +282,12 @@ export class SharedJournal implements AsyncDisposable {
     if (!this.#closed) await this.#journal.trim(position);
   }
 
-  /** Moves the needed records before `until` to the end. Returns the position that was reached. */
-  async #moveUntil(until: number): Promise<number> {
+  /** Moves the needed records before `until` to the end, up to about `bytesMax`. Returns the position that was reached. */
+  async #moveUntil(until: number, bytesMax: number = Number.POSITIVE_INFINITY): Promise<number> {
+    const enough = this.#counters.movedBytes + bytesMax;
     let at = this.#journal.start;
-    while (at < until && !this.#closed) {
-      const excerpt = await this.#journal.read(at, moveBytes);
+    while (at < until && this.#counters.movedBytes < enough && !this.#closed) {
+      const excerpt = await this.#journal.read(at, Math.min(moveBytes, bytesMax));
       if (excerpt === undefined || excerpt.records.length === 0 || this.#closed) break;
       const { next } = excerpt;
       this.#host.reach(`${groupsFolder(this.#options.protocol)}:before-move`);

@@ -28,7 +28,7 @@ async function hasGroup(disk: Disk, folder: string, group: string): Promise<bool
   const part = new Part(group);
   const replay = (bytes: Uint8Array, position: number): void => {
     const record = SharedRecord.decode(bytes);
-    if (record.group === group) part.found(record, position, false);
+    if (record.group === group) part.found(record, position);
   };
   await peekJournal(disk, { folder, identity: folder, replay });
   part.settle();

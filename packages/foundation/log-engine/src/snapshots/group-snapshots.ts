@@ -111,14 +111,12 @@ export class GroupSnapshots {
     };
   }
 
-  /** Skips the bytes before `offset`, but still reads and verifies them. */
   async *#read(snapshot: Snapshot, offset: number): AsyncIterable<Uint8Array> {
-    let end = 0;
-    for await (const chunk of this.#store.read(snapshot)) {
-      const skip = Math.max(0, offset - end);
+    let end = offset;
+    for await (const chunk of this.#store.read(snapshot, offset)) {
       end += chunk.length;
       if (snapshot.sequence === this.#store.sequences[0]) this.#bytes = Math.max(this.#bytes, end);
-      if (skip < chunk.length) yield chunk.subarray(skip);
+      yield chunk;
     }
   }
 }

@@ -60,6 +60,7 @@ export class SnapshotSender {
   #pass = 1;
   #isAsking = true;
   #acknowledged = 0;
+  #bytes = 0;
   #retries = 0;
   #restart = true;
   #ended: boolean | null = null;
@@ -83,6 +84,7 @@ export class SnapshotSender {
   /** Resolves with `true` if the follower has installed the snapshot. Rejects if the snapshot cannot be read. */
   async send(snapshot: ReadableSnapshot, term: () => number): Promise<boolean> {
     const sum = await snapshot.sum();
+    this.#bytes = sum.bytes;
     const chunk = (offset: number, data: Uint8Array, last: boolean): void => {
       const value = {
         transfer: this.#transfer,
@@ -119,7 +121,8 @@ export class SnapshotSender {
     if (!this.#goesOn()) return;
     let offset = this.#acknowledged;
     let held: Uint8Array | undefined;
-    for await (const data of snapshot.read(offset)) {
+    // A read beyond the end would look like damage.
+    for await (const data of snapshot.read(Math.min(offset, this.#bytes))) {
       if (held !== undefined) {
         await this.#waitForRate(held.length);
         if (!this.#goesOn()) return;

@@ -20,6 +20,7 @@ class Room {
     },
   } as unknown as Host;
   journal!: SharedJournal;
+  options = options;
   readonly shares: Map<string, Journal> = new Map();
 
   static async open(): Promise<Room> {
@@ -29,7 +30,7 @@ class Room {
   }
 
   async start(): Promise<void> {
-    this.journal = await SharedJournal.open(this.host, options);
+    this.journal = await SharedJournal.open(this.host, this.options);
     this.shares.clear();
   }
 
@@ -188,6 +189,26 @@ test("a group that seldom writes does not keep the records of others on disk", a
   );
 });
 
+test("below its limit, the journal moves the few records of a quiet group, but little of a group that needs many", async (t) => {
+  for (const isTrimmed of [true, false]) {
+    const room = await Room.open();
+    room.options = { ...options, segmentBytes: 131_072, bytesMax: 1e9 };
+    await room.restart();
+    for (const group of ["quiet", "busy"]) await room.openShare(group);
+    await room.append("quiet", "q1");
+    for (let i = 0; i < 1_200; i++) {
+      const position = await room.append("busy", long(`b${i}`));
+      if (isTrimmed) await room.share("busy").trim(position);
+    }
+    const { keptBytes, movedBytes } = room.journal.metrics();
+    t.is(keptBytes < 5 * 131_072, isTrimmed);
+    t.true(movedBytes < 120_000, `${movedBytes} of 1,080,000 bytes were written again`);
+    await room.restart();
+    t.deepEqual(await room.openShare("quiet"), [{ record: "q1", position: 1 }]);
+    t.is((await room.openShare("busy")).length === 1_200, !isTrimmed);
+  }
+});
+
 test("if nearly all records are needed, they are seldom moved", async (t) => {
   const room = await Room.open();
   await room.openShare("hoarder");
@@ -225,8 +246,7 @@ test("a destroyed group stays deleted after a restart, and may be created again"
 
 test("a group opens with more records than a function can take as arguments", (t) => {
   const part = new Part("g");
-  for (let sequence = 1; sequence <= 600_000; sequence++)
-    part.found({ sequence, reopened: 0 }, 8 * sequence, false);
+  for (let sequence = 1; sequence <= 600_000; sequence++) part.found({ sequence, reopened: 0 }, 8 * sequence);
   part.settle();
   t.deepEqual([part.first, part.next, part.position(600_000)], [1, 600_001, 4_800_000]);
 });

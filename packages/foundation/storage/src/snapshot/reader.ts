@@ -43,16 +43,27 @@ export async function readSnapshot(disk: Disk, path: string, sequence: number): 
   return { sequence, metadata };
 }
 
-/** Yields the body in its stored pieces. Each piece is verified first. */
+/** Yields the body from byte `from` on, in its stored pieces. Each piece is verified first. */
 export async function* readBody(
   disk: Disk,
   path: string,
   sequence: number,
+  from = 0,
 ): AsyncGenerator<Uint8Array, void> {
   await using file = await disk.open(path);
   let { length: at, sum } = await readHeader(file, sequence);
   const damaged = (what: string) => new SnapshotCorruptError(file.path, sequence, at, what);
-  for (let bodyBytes = 0; ; ) {
+  // All pieces but the last are full. Reading begins with the piece that has the byte before `from`, because that piece exists.
+  const skipped = Math.max(0, Math.ceil(from / frameContentMax) - 1);
+  if (skipped > 0) {
+    const frameBytes = frameHeaderBytes + frameContentMax;
+    at += skipped * frameBytes;
+    // Each checksum continues the previous one.
+    const before = await file.read(at - frameBytes, frameHeaderBytes);
+    if (before.length < frameHeaderBytes) throw damaged("the file is cut off");
+    sum = new DataView(before.buffer, before.byteOffset).getUint32(4, true);
+  }
+  for (let bodyBytes = skipped * frameContentMax; ; ) {
     const bytes = await file.read(at, frameHeaderBytes + frameContentMax);
     if (bytes.length < frameHeaderBytes) throw damaged("the file is cut off");
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -69,7 +80,8 @@ export async function* readBody(
     sum = frameSum(frame, sum);
     if (view.getUint32(4, true) !== sum) throw damaged("the checksum of a piece is wrong");
     at += frame.length;
+    const unwanted = Math.max(0, from - bodyBytes);
     bodyBytes += length;
-    yield frame.subarray(frameHeaderBytes);
+    if (unwanted < length) yield frame.subarray(frameHeaderBytes + unwanted);
   }
 }

@@ -24,9 +24,10 @@ export interface SnapshotStore {
   latest(options?: { readonly before?: number }): Promise<Snapshot | undefined>;
   /**
    * Yields the body in pieces of at most 256 KiB. Each piece is verified first. Throws `SnapshotCorruptError` if the file is
-   * damaged or truncated: the caller must then discard all earlier pieces.
+   * damaged or truncated: the caller must then discard all earlier pieces. `from` is the offset of the first byte, at most the
+   * length of the body. Default: 0.
    */
-  read(snapshot: Snapshot): AsyncIterable<Uint8Array>;
+  read(snapshot: Snapshot, from?: number): AsyncIterable<Uint8Array>;
   /**
    * Begins a snapshot. `metadata` has at most 64 KiB and can be read without the body: the index and term of a log, for
    * instance. Rejects with `SnapshotStateError` while another snapshot is being written, and with `InvalidOptionError`.
@@ -88,9 +89,9 @@ class FolderOfSnapshots implements SnapshotStore {
     return await readSnapshot(this.#disk, this.#path(sequence), sequence);
   }
 
-  async *read({ sequence }: Pick<Snapshot, "sequence">): AsyncIterable<Uint8Array> {
+  async *read({ sequence }: Pick<Snapshot, "sequence">, from = 0): AsyncIterable<Uint8Array> {
     try {
-      yield* readBody(this.#disk, this.#path(sequence), sequence);
+      yield* readBody(this.#disk, this.#path(sequence), sequence, from);
     } catch (error) {
       // An older snapshot may have been removed on purpose.
       if (!isFileNotFound(error) || sequence !== this.#sequences[0]) throw error;
