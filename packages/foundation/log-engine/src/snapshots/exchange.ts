@@ -132,13 +132,14 @@ export class Snapshots {
         if (store.latest) parts.repair.received(store.latest);
       },
     });
-    this.#channel.receive((from, { body, requested, fileFormat }) => {
+    this.#channel.receive((from, { body, requested, fileFormat, fileChunk }) => {
+      const chunk = body?.$case === "chunk" ? body.value : fileChunk;
       if (body?.$case === "machine" || requested !== undefined) this.#formats.reported(from, fileFormat);
       if (body?.$case === "ack") this.#senders.get(from)?.receive(body.value);
       else if (body?.$case === "machine") parts.reported(from, body.value);
       else if (requested !== undefined) parts.requested(from, requested);
-      else if (body && [undefined, this.#fileFormat].includes(body.value.meta?.fileFormat))
-        this.#receiver.receive(from, body.value).catch((error: Error) => host.fail(error));
+      else if (chunk && [undefined, this.#fileFormat].includes(chunk.meta?.fileFormat))
+        this.#receiver.receive(from, chunk).catch((error: Error) => host.fail(error));
     });
   }
 

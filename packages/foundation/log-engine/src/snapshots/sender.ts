@@ -95,8 +95,9 @@ export class SnapshotSender {
         sum,
         pass: this.#pass,
       };
-      const $case = snapshot.meta.fileFormat === undefined ? "chunk" : "fileChunk";
-      this.#channel.send(this.#to, { term: term(), body: { $case, value } });
+      if (snapshot.meta.fileFormat === undefined)
+        this.#channel.send(this.#to, { term: term(), body: { $case: "chunk", value } });
+      else this.#channel.send(this.#to, { term: term(), body: undefined, fileChunk: value });
     };
     while (this.#ended === null) {
       this.#restart = false;
