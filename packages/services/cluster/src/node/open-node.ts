@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, withoutContext } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
@@ -98,11 +98,12 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       report = write;
       for (const text of early.splice(0)) write(text);
     };
+    const stateFolder = scratch ? undefined : resolve(directory, "state");
     const more = { cluster, founders, restore, seedAddresses, log, hasFixedAddress, watchProblems };
     const node = (await startCluster(
       host,
       membership,
-      { ...options, ...more, gateway, zone: settings.zone },
+      { ...options, ...more, gateway, zone: settings.zone, stateFolder },
       close,
     )) as ClusterNode;
     locals.serve(node);
