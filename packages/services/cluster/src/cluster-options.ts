@@ -34,6 +34,7 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   seeds: true,
   founders: true,
   zone: true,
+  quotaBytes: true,
   secret: true,
   restore: true,
   gateway: true,

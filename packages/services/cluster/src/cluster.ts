@@ -54,6 +54,16 @@ export interface ZoneStatus {
   readonly isCritical: boolean;
 }
 
+/** How much of its limit a service uses. */
+export interface QuotaStatus {
+  readonly service: "store" | "queues";
+  readonly usedBytes: number;
+  /** The size from which the service refuses to grow. */
+  readonly bytesMax: number;
+  /** Says what to do. Missing while the service uses less than 80 % of its limit. */
+  readonly warning?: string;
+}
+
 /** A line of the log that a node has written about the cluster's members. */
 export interface DecisionLine {
   /** Milliseconds since 1970. */
@@ -70,6 +80,8 @@ export interface ClusterStatus {
   readonly members: readonly ClusterMember[];
   /** Missing if no node names a zone. */
   readonly zones?: readonly ZoneStatus[];
+  /** Missing until the store or the queues are open on this node. */
+  readonly quotas?: readonly QuotaStatus[];
   /** The replicated groups on this node, by name. */
   readonly groups: Readonly<Record<string, GroupStatus>>;
   /** The services that are open on this node. */

@@ -28,6 +28,7 @@ const nodeVariables = [
   "SEEDS",
   "FOUNDERS",
   "ZONE",
+  "QUOTA",
   "SECRET",
   "RESTORE",
 ];

@@ -55,3 +55,18 @@ export function checkZone(zone: unknown): string | undefined {
     `zone (COTERIE_ZONE) must be a name such as "eu-west-1a", of at most 64 letters, digits and the characters . _ : / -, not ${JSON.stringify(zone)}.`,
   );
 }
+
+const sizeUnits = ["", "k", "m", "g", "t"];
+
+/** Checks a quota, which may be a text such as `20GB` or `1.5 GiB`. Returns its bytes. Throws `ClusterOptionError`. */
+export function checkQuota(quota: unknown): number | undefined {
+  if (quota === undefined) return undefined;
+  const [, digits, unit = "", binary] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i)?)?b?$/i.exec(String(quota)) ?? [];
+  const bytes = Math.floor(
+    Number(digits) * (binary ? 1_024 : 1_000) ** sizeUnits.indexOf(unit.toLowerCase()),
+  );
+  if (bytes >= 65_536 && Number.isSafeInteger(bytes)) return bytes;
+  throw new ClusterOptionError(
+    `quotaBytes (COTERIE_QUOTA) must be a size of at least 64 KiB, such as 20GB, 1.5GiB or 500000000, not ${typeof quota === "string" ? JSON.stringify(quota) : String(quota)}.`,
+  );
+}

@@ -12,7 +12,7 @@ import {
 } from "@coterie/host";
 import { ClusterOptionError } from "./errors.ts";
 import type { GatewayOptions } from "./gateway/token-options.ts";
-import { checkIds, checkZone } from "./options.ts";
+import { checkIds, checkQuota, checkZone } from "./options.ts";
 import { addressesOf } from "./settings/addresses.ts";
 import { backupPathOf, checkDataFolder, dataFolderOf } from "./settings/paths.ts";
 import { chooseSecret, refuseGuessableSecret } from "./settings/secret.ts";
@@ -44,6 +44,11 @@ export interface NodeOptions {
   readonly founders?: readonly NodeId[];
   /** The availability zone or rack of this node. The cluster spreads its voters over the zones. `COTERIE_ZONE`. Default: none. */
   readonly zone?: string;
+  /**
+   * How much data the store and the queues may hold together. The smallest quota of all nodes counts. `COTERIE_QUOTA`, such as
+   * `20GB`. Default: about a third of this node's disk.
+   */
+  readonly quotaBytes?: number;
   /** Encrypts the connections, and admits only nodes with the same secret, of at least 16 characters. `COTERIE_SECRET`. */
   readonly secret?: string;
   /** The path of a backup from which to bootstrap a new cluster. Only used at a node's first start. `COTERIE_RESTORE`. */
@@ -61,6 +66,7 @@ export interface NodeSettings {
   readonly seeds: readonly string[];
   readonly founders: readonly NodeId[] | undefined;
   readonly zone: string | undefined;
+  readonly quotaBytes: number | undefined;
   readonly secret: string | undefined;
   readonly restore: string | undefined;
 }
@@ -76,6 +82,7 @@ const variables = [
   "SEEDS",
   "FOUNDERS",
   "ZONE",
+  "QUOTA",
   "SECRET",
   "RESTORE",
   "URL",
@@ -137,6 +144,7 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
     seeds: checkSeeds(seeds),
     founders: founders && checkIds("founders", founders),
     zone: checkZone(zone),
+    quotaBytes: checkQuota(options.quotaBytes ?? (plainValue(literal("QUOTA") ?? "") || undefined)),
     secret,
     restore: options.restore ?? backupPathOf(literal("RESTORE")),
   };

@@ -4,6 +4,7 @@ import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/serv
 import test from "ava";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
+import { QuotaKeeper } from "../src/node/quota-keeper.ts";
 import { inStep } from "../src/node/in-step.ts";
 import { moveLeader } from "../src/node/leaders.ts";
 import { FakeGroup, never, outcomeOf, silent, surroundings } from "./fakes.ts";
@@ -27,6 +28,8 @@ function node(up = "abcd", voters = "abc", learners = "d") {
     ...{ log: { lines: [], write() {} }, options: {}, version: "" },
     damagedLogs: { [Symbol.dispose]: () => scene.ended.push("repairs") },
     gateway: gatewaySettings(undefined),
+    groups: new Map(),
+    quotas: new QuotaKeeper(scene),
     voting: { voters: 3, steadyMs: 0, replaceAfterMs: 60_000 },
     release: async () => void scene.ended.push("groups"),
   });

@@ -10,6 +10,8 @@ export class Nodes {
   settings = new Map();
   decisions: string[] = [];
   warnings: string[] = [];
+  /** Why nodes did not start. */
+  failures: Error[] = [];
   healths = new Map<string, NodeHealth>();
   /** The nodes whose syncs do not return. */
   hanging = new Set<string>();
@@ -33,7 +35,10 @@ export class Nodes {
         const settings = this.settings.get(host.id);
         settings.prepare?.(host);
         const membership = createMembership(host, { seeds: settings.seeds ?? [] });
-        const cluster = await startCluster(host, membership, settings);
+        const cluster = await startCluster(host, membership, settings).catch((error) => {
+ this.failures.push(error);
+ throw error;
+});
         cluster.on("decision", ({ group, change, error }) =>
           this.decisions.push(error ? `${group} could not: ${error}` : `${group}: ${change.reason}`),
         );

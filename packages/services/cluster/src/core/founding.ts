@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { oddUpTo } from "./next-change.ts";
+import type { Sizes } from "./quota.ts";
 
 /** The founders of a cluster, each with the id of the disk that it had when the cluster began. */
 export type Charter = Readonly<Record<NodeId, string>>;
@@ -20,6 +21,8 @@ export interface Introduction {
   readonly isRestoring?: boolean | undefined;
   /** Whether the node loses its data when it stops. */
   readonly inMemory?: boolean | undefined;
+  /** How much data the node has. */
+  readonly sizes?: Sizes | undefined;
 }
 
 export type FirstStep =

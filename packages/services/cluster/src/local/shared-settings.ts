@@ -4,7 +4,15 @@ import { FolderInUseError } from "@coterie/storage";
 import type { ClusterOptions } from "../cluster-options.ts";
 import { givenSettings } from "../settings.ts";
 
-const inherited = ["voters", "steadyMs", "replaceAfterMs", "coordination", "store", "queues"] as const;
+const inherited = [
+  "voters",
+  "steadyMs",
+  "replaceAfterMs",
+  "quotaBytes",
+  "coordination",
+  "store",
+  "queues",
+] as const;
 const compared = ["id", "cluster", "listen", "advertise", "seeds"] as const;
 
 /** What a node tells the other processes of its folder about its settings. */

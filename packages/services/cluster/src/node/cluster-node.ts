@@ -53,6 +53,7 @@ import { MemberKeeper } from "./member-keeper.ts";
 import type { Origin } from "./origin.ts";
 import { ProblemWatch, problemsOf } from "./problems.ts";
 import { prometheusText } from "./prometheus.ts";
+import type { QuotaKeeper } from "./quota-keeper.ts";
 import { Readiness } from "./readiness.ts";
 import { Removal } from "./removal.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
@@ -69,6 +70,9 @@ export interface ClusterNodeParts {
   readonly damagedLogs: DamagedLogs;
   readonly log: DecisionLog;
   readonly record: RecordLog;
+  /** Empty at first. The node adds the groups that it opens. */
+  readonly groups: Map<string, Group>;
+  readonly quotas: QuotaKeeper;
   readonly gateway: GatewaySettings;
   readonly options: ServicesOptions & { readonly cluster?: string | undefined };
   readonly voting: Chosen<VotingOptions>;
@@ -85,7 +89,7 @@ export class ClusterNode implements ClusterHandle {
   readonly gateway: NodeGateway;
   readonly tokenKeeper: TokenKeeper;
   readonly #parts: ClusterNodeParts;
-  readonly #groups: Map<string, Group> = new Map();
+  readonly #groups: Map<string, Group>;
   readonly #services: Services;
   readonly #objects: ClusterObjects;
   readonly #keeper: MemberKeeper;
@@ -105,7 +109,8 @@ export class ClusterNode implements ClusterHandle {
   constructor(parts: ClusterNodeParts) {
     const { host, membership, raft, rpc, record, options, voting, version, log, damagedLogs } = parts;
     const { voters: votersMax, steadyMs, replaceAfterMs } = voting;
-    const groups = this.#groups;
+    const { groups, quotas } = parts;
+    this.#groups = groups;
     this.host = host;
     this.membership = membership;
     this.#parts = parts;
@@ -130,7 +135,7 @@ export class ClusterNode implements ClusterHandle {
     const discard = (group: string, error: unknown): Promise<void> =>
       damagedLogs.discard(raft, group, error, record.inspect().members.all);
     const checkDocuments = (): Promise<void> => damagedLogs.checkDocuments(record.inspect().members.all);
-    this.#services = new Services({ host, raft, groups, options, peers, discard, checkDocuments });
+    this.#services = new Services({ host, raft, groups, quotas, options, peers, discard, checkDocuments });
     reachClients(host, peers);
     this.#objects = new ClusterObjects((...args) => createObjects(host, ...args));
     const demandOpen = (): void => this.#demandOpen();
@@ -241,6 +246,7 @@ export class ClusterNode implements ClusterHandle {
     this.#demandOpen();
     const service = await deadline.race(this.#open(name), `The service ${name} is still reading its data.`);
     await this.#groups.get(name)?.barrier(deadline.rest());
+    if (!this.#caughtUp.has(name)) await this.#parts.quotas.prepare(name, deadline.rest());
     this.#caughtUp.set(name, service);
     return service;
   }
@@ -339,7 +345,9 @@ export class ClusterNode implements ClusterHandle {
     });
     const [groups, services] = [statusOfAll(this.#groups), this.#services.names];
     const [zones, decisions] = [zonesOf(members, groups), this.#parts.log.lines];
-    return { id: this.host.id, members, ...(zones.length > 0 && { zones }), groups, services, decisions };
+    const quotas = this.#parts.quotas.status();
+    const optional = { ...(zones.length > 0 && { zones }), ...(quotas.length > 0 && { quotas }) };
+    return { id: this.host.id, members, ...optional, groups, services, decisions };
   }
 
   async reports(wait: Wait = {}): Promise<ReadonlyMap<NodeId, NodeReport>> {
@@ -445,6 +453,7 @@ export class ClusterNode implements ClusterHandle {
     if (!this.gateway.isShared) this.#stopServing();
     this.tokenKeeper[Symbol.dispose]();
     this.#keeper[Symbol.dispose]();
+    this.#parts.quotas[Symbol.dispose]();
     this.#problems[Symbol.dispose]();
     this.#parts.damagedLogs[Symbol.dispose]();
     try {

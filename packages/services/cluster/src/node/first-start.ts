@@ -4,6 +4,7 @@ import { nodeCall } from "@coterie/service-kit/node";
 import type { Method, Rpc } from "@coterie/transport";
 import { type Charter, type FirstStep, firstStep, type Introduction } from "../core/founding.ts";
 import type { Origin } from "./origin.ts";
+import type { QuotaKeeper } from "./quota-keeper.ts";
 import type { SeedSearch } from "./seed-search.ts";
 
 /** How long a node waits for the cluster before it warns, and between two warnings. */
@@ -31,6 +32,7 @@ export interface FirstStartParts {
   readonly rpc: Rpc;
   readonly origin: Origin;
   readonly intent: Intent;
+  readonly quotas: QuotaKeeper;
   /** Set if the node has a backup and seeds, but no list of founders. */
   readonly search: SeedSearch | undefined;
   /** Whether nodes of an older cluster may know this node's address. */
@@ -58,7 +60,10 @@ export type Beginning =
   /** `restores`: whether the cluster that the node has found began from a backup, or its members' settings name one. */
   | { readonly type: "join"; readonly restores: boolean };
 
-/** Asks the other nodes until it is clear whether this node begins a cluster or joins one. Throws the signal's reason. */
+/**
+ * Asks the other nodes until it is clear whether this node begins a cluster or joins one. Throws the signal's reason, and
+ * `ClusterOptionError` if the cluster's data does not fit on this node.
+ */
 export async function meetOthers(parts: FirstStartParts): Promise<Beginning> {
   const { host, membership, search, signal } = parts;
   const { founders } = parts.intent;
@@ -82,6 +87,7 @@ export async function meetOthers(parts: FirstStartParts): Promise<Beginning> {
     const step: FirstStep = doubt === undefined ? wanted : { type: "wait", reason: doubt };
     if (step.type === "found") return step;
     if (step.type === "join") {
+      for (const answer of answers.values()) if (answer?.sizes) await parts.quotas.demandRoom(answer.sizes);
       const restores = [...answers.values()].some((one) => one?.restores && (one.isMember || one.charter));
       return { type: "join", restores };
     }

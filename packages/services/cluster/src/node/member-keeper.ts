@@ -52,7 +52,7 @@ export function publishZone(membership: Membership, zone: string): void {
 export const reportsLoss = (member: Member | undefined, group: string): boolean =>
   (member?.metadata.lost ?? "").split(" ").includes(group);
 
-const isUp = (member: Member | undefined): boolean =>
+export const isUp = (member: Member | undefined): boolean =>
   member?.state === "alive" || member?.state === "suspect";
 
 /** Since when a node has been up or down. */

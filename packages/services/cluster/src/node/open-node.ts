@@ -13,6 +13,7 @@ import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
 import { settingsAtStart } from "../settings.ts";
+import { measureMachine } from "./capacity.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { inStep } from "./in-step.ts";
 import { addressesOfSeeds } from "./seed-search.ts";
@@ -99,11 +100,13 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       for (const text of early.splice(0)) write(text);
     };
     const stateFolder = scratch ? undefined : resolve(directory, "state");
+    const folders = { store: options.store?.folder, queues: undefined };
+    const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
     const more = { cluster, founders, restore, seedAddresses, log, hasFixedAddress, watchProblems };
     const node = (await startCluster(
       host,
       membership,
-      { ...options, ...more, gateway, zone: settings.zone, stateFolder },
+      { ...options, ...more, ...machine, gateway, zone: settings.zone },
       close,
     )) as ClusterNode;
     locals.serve(node);

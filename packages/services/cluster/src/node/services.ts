@@ -11,6 +11,7 @@ import type { TasksOptions } from "@coterie/tasks";
 import { Scheduler } from "@coterie/tasks/remote";
 import type { ClusterServices, ServiceName } from "../cluster.ts";
 import type { ClusterRecord } from "../core/record.ts";
+import type { QuotaKeeper } from "./quota-keeper.ts";
 
 /** Options that are passed on to the services, for all nodes alike. */
 export interface ServicesOptions {
@@ -29,6 +30,7 @@ export interface ServicesParts {
   readonly raft: RaftGroups;
   /** The services add their groups here. */
   readonly groups: Map<string, Group>;
+  readonly quotas: QuotaKeeper;
   readonly options: ServicesOptions;
   /** Returns the other nodes that are up. */
   readonly peers: () => readonly NodeId[];
@@ -106,7 +108,10 @@ export class Services implements AsyncDisposable {
       });
       this.#opening.set(name, opening);
       opening.then(
-        () => this.#names.add(name),
+        (service) => {
+          this.#names.add(name);
+          this.#parts.quotas.add(name, service);
+        },
         (error: unknown) => {
           this.#opening.delete(name);
           if (error instanceof NewerDataError) return this.#parts.host.fail(error);

@@ -7,14 +7,16 @@ import {
   type RaftGroupsHandle,
   type RaftGroupsOptions,
 } from "@coterie/raft";
-import { openCalls } from "@coterie/service-kit/node";
+import { type Group, openCalls } from "@coterie/service-kit/node";
 import { type BackupSource, restoreBackup } from "../backup/restore.ts";
 import type { ClusterHandle } from "../cluster.ts";
+import type { Capacity } from "../core/quota.ts";
 import { clusterRecord } from "../core/record.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.ts";
 import {
   checkIds,
+  checkQuota,
   checkZone,
   type ReportingOptions,
   reportingTable,
@@ -28,6 +30,7 @@ import { type FirstStartParts, type Intent, introduce, introduction, meetOthers 
 import { recordGroup } from "./groups.ts";
 import { publishNoDisk, publishZone } from "./member-keeper.ts";
 import { Origin } from "./origin.ts";
+import { QuotaKeeper } from "./quota-keeper.ts";
 import { demandCompleteRecovery } from "./recovery.ts";
 import { type SeedAddresses, SeedSearch } from "./seed-search.ts";
 import type { ServicesOptions } from "./services.ts";
@@ -51,6 +54,10 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
   readonly founders: readonly NodeId[];
   /** The zone of this node. The cluster spreads its voters over the zones. Default: none. */
   readonly zone?: string | undefined;
+  /** Measures where this node keeps its state. The services keep their limits unless all nodes have this option. */
+  readonly measure?: (() => Promise<Capacity>) | undefined;
+  /** Replaces the quota that follows from the disk. Needs `measure`. */
+  readonly quotaBytes?: number | undefined;
   /** Tokens and limits for clients. */
   readonly gateway?: GatewayOptions | undefined;
   /** The name of the cluster in its backups. Default: `coterie`. */
@@ -98,6 +105,7 @@ export async function startCluster(
   );
   const founders = checkIds("founders", options.founders);
   const zone = checkZone(options.zone);
+  const quotaBytes = checkQuota(options.quotaBytes);
   const gateway = gatewaySettings(options.gateway);
   const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
   if (options.inMemory) publishNoDisk(membership);
@@ -111,12 +119,15 @@ export async function startCluster(
     if (options.log === undefined) host.warn?.(text);
   };
   const damagedLogs = new DamagedLogs({ host, membership, rpc, origin, warn: tell });
+  const groups = new Map<string, Group>();
+  const quotas = new QuotaKeeper({ host, membership, groups, log, measure: options.measure, quotaBytes });
   const endScrub = origin.scrub(host.health);
   const stopWatching = host.health?.watch(tell);
   let opened: RaftGroups | undefined;
   let stopHastening = (): void => {};
   const release = async (): Promise<void> => {
     stopHastening();
+    quotas[Symbol.dispose]();
     endScrub?.();
     await opened?.[Symbol.asyncDispose]();
     stopWatching?.();
@@ -128,7 +139,7 @@ export async function startCluster(
     const { hasFixedAddress = false, restore, seedAddresses, inMemory = false } = options;
     const intent: Intent = { founders, restores: restore !== undefined, inMemory };
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
-    rpc.serve(introduce, () => introduction(origin, intent));
+    rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizes }));
     options.watchProblems?.((text) => log.write(text, true));
     const raft = await damagedLogs.openAll(() => createRaftGroups(host, timing), signal);
     opened = raft;
@@ -136,13 +147,14 @@ export async function startCluster(
       log.write(`${host.id} does not restore the backup, because its folder is not empty.`);
     if (!origin.isDecided)
       await decide(
-        { host, membership, rpc, origin, intent, search, hasFixedAddress, signal },
+        { host, membership, rpc, origin, intent, quotas, search, hasFixedAddress, signal },
         raft,
         log,
         options,
       );
     // For folders of the first release, whose identity is not fixed yet.
     else if (origin.firstVoters.length === 1) await host.beginCluster?.();
+    await quotas.start();
     const openRecord = (): Promise<ClusterNodeParts["record"]> =>
       raft.open(recordGroup, {
         voters: origin.firstVoters,
@@ -159,7 +171,7 @@ export async function startCluster(
     if (table) await record.propose({ type: "restoreTokens", table }, { signal, timeoutMs: 2 ** 30 });
     if (origin.restored) await origin.update({ restored: undefined, restoredTokens: undefined });
     const parts = { host, membership, raft, rpc, origin, damagedLogs, log, record, options, voting, version };
-    node = new ClusterNode({ ...parts, gateway, release: () => release().finally(closed) });
+    node = new ClusterNode({ ...parts, groups, quotas, gateway, release: () => release().finally(closed) });
     await node.join(signal);
     return node;
   } catch (error) {

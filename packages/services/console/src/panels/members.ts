@@ -82,6 +82,12 @@ function memberProblems(status: ClusterStatus): Problem[] {
   return versions.length > 1 ? [...away, mixed] : away;
 }
 
+function quotaProblems({ quotas = [] }: ClusterStatus): Problem[] {
+  return quotas.flatMap(({ warning, usedBytes, bytesMax }) =>
+    warning === undefined ? [] : { text: warning, isMinor: usedBytes < 0.95 * bytesMax },
+  );
+}
+
 function healthProblems(cluster: ConsoleCluster, status: ClusterStatus): Problem[] {
   const members = present(status);
   const advice =
@@ -169,6 +175,7 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
         ...ofHealth,
         ...memberProblems(status),
         ...zoneProblems(status),
+        ...quotaProblems(status),
         ...(isStuck && !isListed ? [{ text: last.text, link: { panel: historyTitle }, isMinor: true }] : []),
       ];
     },
