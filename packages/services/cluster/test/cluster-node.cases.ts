@@ -4,9 +4,9 @@ import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/serv
 import test from "ava";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
-import { QuotaKeeper } from "../src/node/quota-keeper.ts";
 import { inStep } from "../src/node/in-step.ts";
 import { moveLeader } from "../src/node/leaders.ts";
+import { QuotaKeeper } from "../src/node/quota-keeper.ts";
 import { FakeGroup, never, outcomeOf, silent, surroundings } from "./fakes.ts";
 
 /** The node a, which follows b. The record has no service. Each command of the node is committed at once. */

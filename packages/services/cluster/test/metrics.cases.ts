@@ -56,13 +56,17 @@ test("the metrics reference lists exactly the metrics of a node with all service
 });
 
 test("the metrics show how full the store and the queues are", async (t) => {
-  await using cluster = await openCluster({ inMemory: true });
+  await using cluster = await openCluster({ inMemory: true, quotaBytes: 50e6 });
   const { store, queues } = await cluster.services(["store", "queues"]);
   await store.put("key", "x".repeat(5_000));
   await (await queues.open("small", { bytesMax: 10_000 })).put("x".repeat(5_000));
   await (await queues.open("large")).put("x".repeat(50_000));
   const metrics = cluster.metrics();
-  t.like(metrics, { store_keys: 1, store_bytes_max: 2 ** 30, queue_bytes_max: 2 ** 30 });
+  t.is(metrics.store_keys, 1);
+  t.deepEqual(
+    [metrics.store_bytes_max, metrics.queue_bytes_max].map((max) => Math.round(max / 1e6)),
+    [50, 50],
+  );
   t.is(Math.floor(metrics.store_bytes / 1_000), 5);
   t.is(metrics.queue_fullest_ratio.toFixed(1), "0.5");
 });

@@ -36,9 +36,9 @@ export class Nodes {
         settings.prepare?.(host);
         const membership = createMembership(host, { seeds: settings.seeds ?? [] });
         const cluster = await startCluster(host, membership, settings).catch((error) => {
- this.failures.push(error);
- throw error;
-});
+          this.failures.push(error);
+          throw error;
+        });
         cluster.on("decision", ({ group, change, error }) =>
           this.decisions.push(error ? `${group} could not: ${error}` : `${group}: ${change.reason}`),
         );

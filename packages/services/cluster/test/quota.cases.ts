@@ -148,7 +148,25 @@ test("quota: an empty node that is too small for the data says so, and does not 
   await nodes.world.runFor(30_000);
   t.deepEqual(
     [...new Set(nodes.failures.map(({ message }) => message))].sort(),
-    ["b", "d"].map((id) => `Node ${id} is too small for the cluster's data. It needs 150 KiB of disk space, and has 100 KiB. Free some space, or give it a larger disk.`),
+    ["b", "d"].map(
+      (id) =>
+        `Node ${id} is too small for the cluster's data. It needs 150 KiB of disk space, and has 100 KiB. Free some space, or give it a larger disk.`,
+    ),
   );
   t.deepEqual([limits(), nodes.world.node("a").status().groups.store.learners], [before, []]);
+});
+
+test("quota: the history of a store in a small heap stays small", async (t) => {
+  const nodes = new Nodes("history", ["a"]);
+  await nodes.start("a", { founders: ["a"], measure: async () => all(heap(800 * KiB)) });
+  await nodes.up("a");
+  const sizes = await nodes.ask("a", async (cluster) => {
+    const [store, sizes] = [await cluster.store(), []];
+    for (let i = 0; i < 100; i++) {
+      await store.put("key", "x".repeat(10 * KiB));
+      sizes.push(store.metrics().store_history_bytes / KiB);
+    }
+    return sizes.slice(20);
+  });
+  t.true(Math.min(...sizes) > 40 && Math.max(...sizes) < 125, `${sizes}`);
 });

@@ -74,6 +74,17 @@ test("the overview says when the loss of a zone would stop the cluster, and the 
   t.regex(await overview({ id: "c", zone: undefined }), /The zone of c is unknown/);
 });
 
+test("the overview warns before the store is full", async (t) => {
+  await using cluster = await openCluster({ id: "a", inMemory: true, quotaBytes: 100 * 1_024 });
+  const store = await cluster.store();
+  const overview = async () =>
+    (await new Visitor(createConsole(cluster, { authorize: () => "read" })).open()).text;
+  await store.put("first", "x".repeat(75 * 1_024));
+  t.notRegex(await overview(), /full/);
+  await store.put("second", "x".repeat(10 * 1_024));
+  t.regex(await overview(), /The store is almost full: 85 KiB of 100 KiB .* raise quotaBytes/);
+});
+
 test("keys are listed in pages, also if they are not text", async (t) => {
   const { cluster, user } = await visited(t);
   const store = await cluster.store();

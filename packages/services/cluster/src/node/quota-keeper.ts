@@ -20,6 +20,7 @@ import {
 import { ClusterOptionError } from "../errors.ts";
 import { capacityOf, capacityText } from "./capacity.ts";
 import type { DecisionLog } from "./decision-log.ts";
+import { boundHistory } from "./history-bound.ts";
 import { isUp } from "./member-keeper.ts";
 
 const checkEveryMs = 1_000;
@@ -64,9 +65,9 @@ const sizeText = (bytes: number): string =>
 export class QuotaKeeper implements Disposable {
   readonly #parts: QuotaKeeperParts;
   readonly #services: Map<LimitedService, Limited> = new Map();
+  readonly #closed: AbortController = new AbortController();
   #measureAt = 0;
   #hasFailedToMeasure = false;
-  #isClosed = false;
   #cancel: Cancel = () => {};
 
   constructor(parts: QuotaKeeperParts) {
@@ -91,6 +92,11 @@ export class QuotaKeeper implements Disposable {
       const setLimit: Limited["setLimit"] = (bytesMax, wait) =>
         apiOf(store).propose({ type: "limit", bytesMax }, wait);
       this.#services.set(name, { usage, setLimit, warnedOf: 0 });
+      const { host, membership } = this.#parts;
+      const space = capacityOf(membership.self)?.store;
+      // It throws only when this node stops.
+      if (space?.kind === "heap")
+        boundHistory(store, space.bytes, host.clock, this.#closed.signal).catch(() => {});
     } else if (name === "queues") {
       const queues = service as Queues;
       const usage = (): ReturnType<Limited["usage"]> => {
@@ -157,12 +163,14 @@ export class QuotaKeeper implements Disposable {
       else if (isUp(member)) isComplete = false;
     }
     const limit = limitOf(name, capacities, this.sizes);
-    return isComplete || (limit && limit.bytesMax <= this.#services.get(name)!.usage().bytesMax) ? limit : undefined;
+    return isComplete || (limit && limit.bytesMax <= this.#services.get(name)!.usage().bytesMax)
+      ? limit
+      : undefined;
   }
 
   #check(): void {
     const { id, clock } = this.#parts.host;
-    if (this.#isClosed) return;
+    if (this.#closed.signal.aborted) return;
     this.#cancel = clock.wake(nextInstant(clock.now(), checkEveryMs), () => this.#check());
     if (clock.now() >= this.#measureAt) void this.#measure();
     for (const [name, service] of this.#services) {
@@ -183,7 +191,7 @@ export class QuotaKeeper implements Disposable {
     };
     const failed = (error: unknown): void => {
       service.failsSince ??= host.clock.now();
-      if (this.#isClosed || host.clock.now() < service.failsSince + patienceMs) return;
+      if (this.#closed.signal.aborted || host.clock.now() < service.failsSince + patienceMs) return;
       log.write(`Group ${name}: the limit cannot be set to ${sizeText(bytesMax)}. ${errorText(error)}`, true);
       service.failsSince = Number.POSITIVE_INFINITY;
     };
@@ -216,7 +224,7 @@ export class QuotaKeeper implements Disposable {
       const published = capacityOf(membership.self);
       const hasChanged = (name: LimitedService): boolean =>
         !published || Math.abs(capacity[name].bytes - published[name].bytes) > published[name].bytes / 50;
-      if (!this.#isClosed && limitedServices.some(hasChanged))
+      if (!this.#closed.signal.aborted && limitedServices.some(hasChanged))
         membership.update({ ...membership.self.metadata, capacity: capacityText(capacity) });
     } catch (error) {
       if (!this.#hasFailedToMeasure)
@@ -230,7 +238,7 @@ export class QuotaKeeper implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#isClosed = true;
+    this.#closed.abort();
     this.#cancel();
   }
 }

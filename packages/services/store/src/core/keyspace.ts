@@ -247,6 +247,10 @@ export class Keyspace {
     return this.#counts.bytes;
   }
 
+  get historyBytes(): number {
+    return this.#counts.historyBytes;
+  }
+
   get digest(): number {
     return this.#counts.digest;
   }

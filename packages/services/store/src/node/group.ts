@@ -135,6 +135,7 @@ export class Group implements Base {
       store_keys: keyspace.size,
       store_bytes: keyspace.bytes,
       store_bytes_max: this.state.bytesMax,
+      store_history_bytes: keyspace.historyBytes,
       store_leases: leases.size,
     };
   }
