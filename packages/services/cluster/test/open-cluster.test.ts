@@ -10,6 +10,7 @@ import "./damaged-folder.cases.ts";
 import "./empty-nodes.cases.ts";
 import "./history.cases.ts";
 import "./http.cases.ts";
+import "./long-reads.cases.ts";
 import "./metrics.cases.ts";
 import "./recovery.cases.ts";
 import "./starting-node.cases.ts";

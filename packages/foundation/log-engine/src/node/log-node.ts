@@ -406,6 +406,8 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   }
 
   async read(query: Query, options: ReadOptions = {}): Promise<Answer> {
+    // Callers of a stale read expect that no entry is applied during the call.
+    if (this.#readers.turn && options?.consistency !== "stale") await this.#readers.turn;
     this.#demandState("read");
     const began = this.#opened.host.clock.now();
     for (let left = options; ; left = await this.#afterRepair("A read", options, began)) {
@@ -413,7 +415,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       if (this.#repair.isActive) continue;
       try {
         this.#counters.reads++;
-        return this.#opened.replica.query(query);
+        return this.#readers.measure(() => this.#opened.replica.query(query));
       } catch (error) {
         if (!this.#stateChecks.repairs(error)) throw error;
       }

@@ -1,9 +1,12 @@
-import { type Clock, type Wait, Waiting } from "@coterie/host";
+import { type Clock, sleep, type Wait, Waiting } from "@coterie/host";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { TimeoutError } from "../errors.ts";
 import { Checks, type ReadOptions } from "../options.ts";
 import type { Applier } from "./applier.ts";
 import type { OpenedLog } from "./open.ts";
+
+/** After queries have taken this long, the next reads wait for a turn of the event loop. */
+const turnMs = 2;
 
 export interface ReadersParts {
   readonly core: AnyOrderingCore;
@@ -21,6 +24,9 @@ export class Readers {
   readonly #waiting: Waiting<void>;
   readonly #byTicket: Map<number, number[]> = new Map();
   #next = 1;
+  #queriedMs = 0;
+  /** Reads must wait for this promise. */
+  turn: Promise<void> | undefined;
 
   constructor(opened: OpenedLog, parts: ReadersParts) {
     this.#opened = opened;
@@ -42,6 +48,21 @@ export class Readers {
     const { consistency = "linearizable" } = options;
     if (consistency === "stale") return this.#freshEnough(options);
     if (consistency === "linearizable" || !this.#holdsLease()) await this.barrier(options);
+  }
+
+  /**
+   * Runs a query, and counts its time. A member may answer reads without any I/O. A loop of such reads, such as a listing, would
+   * otherwise block the event loop until it ends.
+   */
+  measure<Answer>(query: () => Answer): Answer {
+    const began = this.#clock.now();
+    const answer = query();
+    this.#queriedMs += this.#clock.now() - began;
+    if (this.#queriedMs >= turnMs)
+      this.turn ??= sleep(this.#clock, 0).then(() => {
+        [this.turn, this.#queriedMs] = [undefined, 0];
+      });
+    return answer;
   }
 
   async #freshEnough({ maxStalenessMs = Number.POSITIVE_INFINITY, ...wait }: ReadOptions): Promise<void> {

@@ -1,6 +1,6 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Clock, Deadline } from "@coterie/host";
-import type { StateCopy } from "@coterie/log-engine";
+import { inTurns, type StateCopy } from "@coterie/log-engine";
 import type { TokenTable } from "../core/token-table.ts";
 import { type BackupPart, writeBackup } from "./backup-file.ts";
 import { type CutParts, copyGroups, discard } from "./consistent-cut.ts";
@@ -41,7 +41,8 @@ export async function* takeBackup(
       for await (const { name, bytes } of documents?.export({ signal }) ?? [])
         yield { document: name, chunks: [bytes] };
     };
-    for await (const chunk of writeBackup({ cluster, takenAt, services, tokens: parts.tokens?.() }, all())) {
+    const header = { cluster, takenAt, services, tokens: parts.tokens?.() };
+    for await (const chunk of inTurns(clock, writeBackup(header, all()))) {
       signal?.throwIfAborted();
       yield chunk;
     }

@@ -1,0 +1,24 @@
+import test from "ava";
+import { openCluster } from "../src/index.ts";
+
+/** Repeats a call until the event loop has turned during it. A call that never lets the loop turn is repeated to the limit. */
+async function turnsWithin(limit, call) {
+  let hasTurned = false;
+  setImmediate(() => (hasTurned = true));
+  for (let count = 0; count < limit && !hasTurned; count++) await call();
+  return hasTurned;
+}
+
+test.serial("on a single node, loops of reads and a backup let the event loop turn", async (t) => {
+  await using cluster = await openCluster({ inMemory: true });
+  const { store, tasks } = await cluster.services(["store", "tasks"]);
+  await tasks.addAll(Array.from({ length: 1_000 }, (_, input) => ({ name: "mail", input })));
+  const page = () => tasks.list("mail", { state: "waiting", limit: 1_000 });
+  t.true(await turnsWithin(500, () => Promise.all([page(), page()])));
+
+  for (let i = 0; i < 40; i++) await store.put(`key/${i}`, "x".repeat(500_000));
+  const chunks = cluster.backup()[Symbol.asyncIterator]();
+  await chunks.next();
+  t.true(await turnsWithin(1_000, () => chunks.next()));
+  await chunks.return();
+});
