@@ -11,15 +11,23 @@ import type { TasksOptions } from "@coterie/tasks";
 import { Scheduler } from "@coterie/tasks/remote";
 import type { ClusterServices, ServiceName } from "../cluster.ts";
 import type { ClusterRecord } from "../core/record.ts";
+import { ClusterOptionError } from "../errors.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
+
+/** Where a service keeps its state. */
+interface StateOptions {
+  /** Keeps the state in the heap, with snapshots on disk. Default: false, which keeps the state in SQLite in the node's folder. */
+  readonly inMemory?: boolean | undefined;
+}
 
 /** Options that are passed on to the services, for all nodes alike. */
 export interface ServicesOptions {
   readonly coordination?: Omit<CoordinationOptions, "log" | "voters" | "votes" | "group" | "rights">;
   readonly store?: Omit<
     StoreOptions,
-    "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas"
-  >;
+    "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas" | "servesCopies"
+  > &
+    StateOptions;
   readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group">;
   readonly tasks?: TasksOptions;
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
@@ -31,7 +39,8 @@ export interface ServicesParts {
   /** The services add their groups here. */
   readonly groups: Map<string, Group>;
   readonly quotas: QuotaKeeper;
-  readonly options: ServicesOptions;
+  /** Without `stateFolder`, the services keep their state in memory by default. */
+  readonly options: ServicesOptions & { readonly stateFolder?: string | undefined };
   /** Returns the other nodes that are up. */
   readonly peers: () => readonly NodeId[];
   /** Discards a group whose files are damaged, so that it can be opened again. Otherwise throws `error`. */
@@ -139,9 +148,12 @@ export class Services implements AsyncDisposable {
       switch (name) {
         case "coordination":
           return await createCoordination(host, { ...options.coordination, log, voters });
-        case "store":
-          this.#store = await createStore(host, { ...options.store, log, voters });
+        case "store": {
+          const own = withFolder(name, options.store, options.stateFolder);
+          const servesCopies = options.store?.folder === undefined;
+          this.#store = await createStore(host, { ...own, servesCopies, log, voters });
           return this.#store;
+        }
         case "queues": {
           const queues = await createQueues(host, { ...options.queues, log, voters });
           this.scheduler = new Scheduler(host, queues);
@@ -174,6 +186,21 @@ export class Services implements AsyncDisposable {
       services.map((service) => service.status === "fulfilled" && service.value[Symbol.asyncDispose]()),
     );
   }
+}
+
+/** Replaces a service's option `inMemory` with the folder for its state. Throws `ClusterOptionError`. */
+function withFolder<Options extends StateOptions & { readonly folder?: string }>(
+  service: ServiceName,
+  options: Options | undefined,
+  stateFolder: string | undefined,
+): Omit<Options, "inMemory"> {
+  const { inMemory = false, ...rest } = options ?? ({} as Options);
+  if (typeof inMemory !== "boolean")
+    throw new ClusterOptionError(`${service}.inMemory must be true or false, not ${String(inMemory)}.`);
+  const hasFolder = options?.folder !== undefined;
+  if (inMemory && hasFolder)
+    throw new ClusterOptionError(`${service} has both inMemory and folder. Remove one of them.`);
+  return inMemory || hasFolder || stateFolder === undefined ? rest : { ...rest, folder: stateFolder };
 }
 
 export function addGroup(groups: Map<string, Group>, name: string, member: Group): void {

@@ -21,7 +21,7 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   readonly fileTransfer: FileTransfer;
   readonly #files: StateFiles<StateFile>;
   readonly #limits: StateLimits;
-  readonly #group: number;
+  readonly #group: number | undefined;
   /**
    * The state that watches and other callers see. While the log is applied again after damage, this is still the damaged state,
    * which refuses reads. So no caller sees the revision go back.
@@ -29,7 +29,7 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
   #shown: State;
   #hasApplied = false;
 
-  constructor(path: string, limits: StateLimits, group: number) {
+  constructor(path: string, limits: StateLimits, group?: number) {
     super(group);
     this.path = path;
     this.#files = new StateFiles(path, {

@@ -48,6 +48,11 @@ export interface StoreOptions extends Partial<Omit<StoreLogOptions, "stateMachin
    * nodes without a vote too: these nodes then keep no copy of the store, and send their requests to members.
    */
   readonly folder?: string;
+  /**
+   * With `folder`: members still send a copy of the store to nodes without a vote, which then omit `folder`. Use this option to move
+   * a store from memory to disk one member at a time. Not possible with `groups` or `members`. Default: false.
+   */
+  readonly servesCopies?: boolean;
   /** `false`: this node has no vote, keeps a copy of the store in memory, and sends its changes to members. Default: true. */
   readonly votes?: boolean;
 }
@@ -74,6 +79,8 @@ export async function createStore(host: Host, options: StoreOptions): Promise<St
     throw new StoreOptionError(
       `colocatesLeaders must be true or false, not ${String(rest.colocatesLeaders)}.`,
     );
+  if (rest.servesCopies && (groups > 1 || rest.members || rest.votes === false))
+    throw new StoreOptionError("servesCopies is only for members of a store without groups and members.");
   return openStore(host, log, { group: "store", ...rest });
 }
 
@@ -84,7 +91,10 @@ function demandCount(name: string, count: number, max: number): void {
 
 type GroupOptions = Omit<StoreLogOptions, "stateMachine">;
 type ShardsOptions = GroupOptions &
-  Pick<StoreOptions, "colocatesLeaders" | "folder" | "groups" | "members" | "replicas" | "votes">;
+  Pick<
+    StoreOptions,
+    "colocatesLeaders" | "folder" | "groups" | "members" | "replicas" | "servesCopies" | "votes"
+  >;
 
 /**
  * Creates the `Machine` of a group; `group` is the index of a shard. The type omits `state`, whose members may change between
@@ -96,13 +106,29 @@ export type MakeMachine = (group?: number) => Omit<Machine, "state" | "pause" | 
 export async function openStore(
   host: Host,
   openLog: OpenLog,
-  { colocatesLeaders = true, folder, groups = 1, members, replicas, votes = true, ...options }: ShardsOptions,
+  {
+    colocatesLeaders = true,
+    folder,
+    groups = 1,
+    members,
+    replicas,
+    servesCopies,
+    votes = true,
+    ...options
+  }: ShardsOptions,
   machineOf: MakeMachine = (group) => new Machine(stateLimits, group),
   limits: StateLimits = stateLimits,
 ): Promise<StoreNode> {
   const feed = new ChangeFeed(host.clock);
-  if (groups === 1 && !members && !folder) {
-    const parts = await openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine);
+  if (groups === 1 && !members && (!folder || servesCopies)) {
+    const parts = await (folder
+      ? openFollowedOnDisk(
+          host,
+          openLog,
+          options,
+          new DiskMachine(join(folder, `${options.group}.sqlite`), limits),
+        )
+      : openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine));
     return new StoreNode(host, new Group(host, parts, () => feed.onChange()), feed);
   }
   const { group, voters, timeoutMs = 10_000, commandBytesMax = 2 ** 20 } = options;
@@ -190,4 +216,19 @@ async function openOnDisk(
   machine.pause = () => sleep(host.clock, 0);
   const open = (): ReturnType<OpenLog> => openLog(host, { ...options, stateMachine: machine });
   return { machine, log: await machine.openWith(open) };
+}
+
+/** Other nodes cannot tell such a member from a member with its state in memory. */
+async function openFollowedOnDisk(
+  host: Host,
+  openLog: OpenLog,
+  options: GroupOptions,
+  machine: DiskMachine,
+): Promise<GroupParts> {
+  machine.pause = () => sleep(host.clock, 0);
+  const open: OpenLog = (_, followed) => machine.openWith(() => openLog(host, followed));
+  return {
+    machine,
+    ...(await kit.openGroup(host, open, { ...options, votes: true, stateMachine: machine })),
+  };
 }

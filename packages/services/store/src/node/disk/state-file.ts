@@ -88,7 +88,7 @@ export class StateFile implements OpenState {
   #records: Map<string, Uint8Array> = new Map();
 
   /** Creates the tables if `isNew` is set. Throws `StoreCorruptError`, and `NewerDataError` for a later format. */
-  constructor(file: SqliteFile, isNew: boolean, limits: StateLimits, group: number) {
+  constructor(file: SqliteFile, isNew: boolean, limits: StateLimits, group?: number) {
     this.file = file;
     if (isNew) createTables(file);
     this.#parts = new Parts(file);
