@@ -1,4 +1,5 @@
 export { type IndexPage, KeyIndex, type KeyIndexRoot, keyIndexSchema } from "./disk/key-index.ts";
+export type { OpenState } from "./disk/lazy-commits.ts";
 export { type Part, Parts, partsSchema } from "./disk/parts.ts";
 export {
   type Bytes,
@@ -9,4 +10,4 @@ export {
   type Row,
   SqliteFile,
 } from "./disk/sqlite-file.ts";
-export { type OpenState, StateFiles, type StateFormat, type TransferSteps } from "./disk/state-files.ts";
+export { StateFiles, type StateFormat, type TransferSteps } from "./disk/state-files.ts";

@@ -10,13 +10,14 @@ test("three processes repair one damaged file after another, and lose nothing", 
   for (const round of [
     { file: log, damage: "an older copy", moment: "after a kill" },
     { file: log, damage: "a flipped bit", moment: "while it runs" },
-    { file: /^store.*\.sqlite$/, damage: "a cut end", moment: "after a stop" },
+    { file: /^state.store\.sqlite$/, damage: "a cut end", moment: "after a stop" },
+    { file: /^state.store\.sqlite-wal$/, damage: "a missing file", moment: "while it runs" },
     { file: /^crdt-sync.journal.*\.journal$/, damage: "a missing file", moment: "just before a kill" },
   ] as const)
     await trial.round(round, (text) => t.log(text));
   await trial.end();
   const said = lines.join("\n");
-  t.is(trial.counts.size, 3);
+  t.is(trial.counts.size, 4);
   for (const repair of [
     /has fetched a good copy/,
     /has replaced the damaged part/,

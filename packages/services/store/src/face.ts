@@ -75,6 +75,7 @@ export type Face = StoreApi;
 /** Throws `StoreOptionError` for a store with several groups. */
 export function apiOf(store: Store): ServerApi {
   const { feed, group: base } = onlyGroupOf(store);
+  base.allowSnapshots();
   return {
     changes: feed,
     follow: (keys, after) => base.followFromCompacted(keys, after),

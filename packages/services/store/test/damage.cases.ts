@@ -59,7 +59,7 @@ async function twoCopies(path: string, count: number): Promise<[Buffer, Buffer]>
     const disk = new DiskMachine(path, limits, 0);
     await disk.open();
     for (const [command, at] of commands) disk.apply(command, at);
-    disk.store(new Map());
+    await disk.store(new Map());
     await disk.close();
     copies.push(readFileSync(path));
   }
@@ -136,10 +136,10 @@ test("the index on disk grows to several levels and shrinks to nothing, and a ch
   await disk.open();
   let check = disk.verify()[Symbol.iterator]();
   let index = 0;
-  const apply = (command: Parameters<Machine["apply"]>[0]): void => {
+  const apply = async (command: Parameters<Machine["apply"]>[0]): Promise<void> => {
     index++;
     for (const machine of machines) machine.apply(command, { index, time: 0 });
-    if (index % 3 === 0) disk.store(new Map([[`record ${index % 7}`, Uint8Array.of(index)]]));
+    if (index % 3 === 0) await disk.store(new Map([[`record ${index % 7}`, Uint8Array.of(index)]]));
     if (check.next().done) check = disk.verify()[Symbol.iterator]();
   };
   const key = (i: number): string => `${(i * 7_919) % 1_000}`.padEnd(200, "-");
@@ -150,7 +150,7 @@ test("the index on disk grows to several levels and shrinks to nothing, and a ch
     t.true(isDeepStrictEqual(found, wanted));
   };
   for (let i = 0; i < 1_000; i += 50)
-    apply(
+    await apply(
       change(
         ...Array.from(
           { length: 50 },
@@ -160,9 +160,9 @@ test("the index on disk grows to several levels and shrinks to nothing, and a ch
     );
   same();
   for (const digit of "5071382946") {
-    apply(change({ type: "delete", keys: keysWithPrefix(digit) }));
-    apply({ type: "compact", revision: memory.state.revision });
-    apply(change({ type: "put", key: "4", value: digit, lease: 0 }));
+    await apply(change({ type: "delete", keys: keysWithPrefix(digit) }));
+    await apply({ type: "compact", revision: memory.state.revision });
+    await apply(change({ type: "put", key: "4", value: digit, lease: 0 }));
     same();
   }
   t.is(disk.state.keyspace.size, 1);

@@ -37,7 +37,7 @@ async function openedAt(machine: DiskMachine): Promise<number> {
   return (await machine.open()).get("applied")?.[0] ?? 0;
 }
 
-test("a state on disk equals one in memory, and after a crash the last stored one", async (t) => {
+test("a state on disk equals one in memory, and after a crash the last synced one", async (t) => {
   const folder = await folderFor(t);
   let worlds = 0;
   await fc.assert(
@@ -60,7 +60,10 @@ test("a state on disk equals one in memory, and after a crash the last stored on
         for (const [i, [command, at]] of commands.entries()) {
           t.deepEqual(machine.apply(command, at), memory.apply(command, at));
           if (stores[i]) {
-            machine.store(new Map([["applied", Uint8Array.of(i + 1)]]));
+            await machine.store(new Map([["applied", Uint8Array.of(i + 1)]]));
+          }
+          if (stores[i] && i % 3 > 0) {
+            await machine.sync();
             [stored, then] = [i + 1, everythingOf(memory.state)];
           }
           if (i % 13 !== 12) continue;
@@ -92,6 +95,7 @@ test("synced data survives a power failure, whatever else was written", async (t
   const folder = await folderFor(t);
   const machine = open(join(folder, "0", "state"));
   await machine.open();
+  machine.commitEachBatch();
   const apply = (i: number): void => {
     machine.apply(put(`${i}`, "x".repeat(500)), { index: i, time: i });
     machine.store(new Map([["applied", Uint8Array.of(i)]]));
@@ -318,14 +322,14 @@ test("a file with many leases, large values and a long history is checked while 
     apply({ type: "grant", ttlMs: 60_000, lease });
     if (lease % 3 === 0) write(`key ${lease % 70}`, lease % 45 === 0 ? 70_000 : 9, lease);
   }
-  disk.store(new Map());
+  await disk.store(new Map());
   let steps = 0;
   // Each step changes rows before, at and after the end of the first page, and discards history.
   for (const _ of disk.verify()) {
     for (const lease of [100, 353, 354, 399]) apply({ type: "renew", lease });
     apply({ type: "revoke", lease: 102 + 3 * ++steps });
     for (let i = 0; i < 5; i++) write(`key ${steps * 5 + i}`, 9);
-    disk.store(new Map());
+    await disk.store(new Map());
   }
   const changes = ({ state: { keyspace } }) =>
     Array.from({ length: 52 }, (_, i) => keyspace.changesAfter(keyspace.compacted + i)?.revision);

@@ -28,7 +28,7 @@ async function opened(path, ...commands) {
   const machine = Object.assign(new DiskMachine(path, stateLimits, 0), { reported: [] });
   machine.records = await machine.open((error) => machine.reported.push(error));
   for (const command of commands) machine.apply(command, at);
-  if (commands.length > 0) machine.store(new Map());
+  if (commands.length > 0) await machine.store(new Map());
   return machine;
 }
 
@@ -129,7 +129,7 @@ test("each part of the state is stored even if nothing else has changed, and so 
       [`größe ${i - 2}`, null],
     ]);
     for (const [name, value] of changes) value ? records.set(name, value) : records.delete(name);
-    disk.store(changes);
+    await disk.store(changes);
     await disk.close();
     const again = await opened(path);
     const seen = ({ state }) => [
@@ -243,7 +243,8 @@ test("a full disk is no damage", async (t) => {
     message: /disk is full/,
   });
   t.false(file.isDamaged);
-  t.throws(() => file.all("SELECT * FROM missing"), corrupt);
+  // SQLite may have rolled back the transaction, so the file must not be used any further.
+  t.throws(() => file.all("SELECT * FROM rows"), { code: "DISK_FULL", message: /Free some space/ });
   file.close();
 });
 

@@ -169,7 +169,7 @@ async function checkStore(t, shards, seeds, draw) {
       const shard = command.shard ?? 0;
       const machine = store.machines[shard];
       const next = run.between(1, 40);
-      if (next <= 12) machine.store(new Map());
+      if (next <= 12) await machine.store(new Map());
       if (next === 1) await machine.close().then(() => open(shard));
       if (next === 2) await machine.restore([...machine.snapshot()], new Map());
       if (next <= 2) model.shards[shard].written = store.machines[shard].state.written;

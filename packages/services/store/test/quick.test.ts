@@ -3,6 +3,7 @@ import "./balance.cases.ts";
 import "./batches.cases.ts";
 import "./bounds.cases.ts";
 import "./calls.cases.ts";
+import "./commits.cases.ts";
 import "./damage.cases.ts";
 import "./disk.cases.ts";
 import "./duties.cases.ts";

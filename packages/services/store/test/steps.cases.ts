@@ -96,7 +96,7 @@ test.serial("a listing on disk reads neither deleted keys nor their part of the 
     remove("due/a"),
   ])
     disk.apply(command, at);
-  disk.store(new Map());
+  await disk.store(new Map());
   await disk.close();
   await disk.open();
   const first = (revision) => disk.state.keyspace.page(keysWithPrefix("due/"), 1, revision).entries[0].key;

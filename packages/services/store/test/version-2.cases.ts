@@ -39,7 +39,7 @@ const kinds = {
     await machine.open();
     t.teardown(() => machine.close());
     const restart = async () => {
-      machine.store(new Map());
+      await machine.store(new Map());
       await machine.close();
       await machine.open();
       await machine.restore(streamOf([...machine.snapshot()]), new Map());

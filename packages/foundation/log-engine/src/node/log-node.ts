@@ -1,6 +1,7 @@
 import { type Driver, drive, type Events, isError, type NodeId, type Wait } from "@coterie/host";
 import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
+import { isDiskFull } from "@coterie/storage/errors";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";
 import type { Entry } from "../gen/log.ts";
@@ -13,6 +14,7 @@ import { Agreement } from "./agreement.ts";
 import { Applier } from "./applier.ts";
 import { ApplyPause, type Pause } from "./apply-pause.ts";
 import type { Opened } from "./open.ts";
+import { inTurns } from "./pauses.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
 import { Repair } from "./repair.ts";
@@ -85,14 +87,18 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         applied: this.#onApplied,
         done: this.#onDone,
         failed: (error, entry) =>
-          failed(entry ? new errors.StateMachineError(options.group, "applied", entry, error) : error),
+          failed(
+            entry && !isDiskFull(error)
+              ? new errors.StateMachineError(options.group, "applied", entry, error)
+              : error,
+          ),
       },
       durable.recovered.applied,
     );
     this.#passedIndex = durable.recovered.applied.index;
     this.#pausing = new ApplyPause(this.#applier, () => ({
       version: replica.level,
-      chunks: this.#stateChecks.watch(replica.snapshot()),
+      chunks: inTurns(clock, this.#stateChecks.watch(replica.snapshot())),
     }));
     this.#repair = new Repair(opened, {
       core,
@@ -284,7 +290,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       },
       (error: Error) => {
         if (isDamage(error) && protocol.trustsMembers) this.#beginRepair(error);
-        else this.fail(unread ? error : thrown(error));
+        else this.fail(unread || isDiskFull(error) ? error : thrown(error));
       },
     );
   }

@@ -4,6 +4,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { StoppedError } from "@coterie/host";
+import { DiskError, DiskFullError } from "@coterie/storage/errors";
 
 /** A string in which each character stands for one byte. */
 export type Bytes = string;
@@ -27,6 +28,9 @@ export type Row = Readonly<Record<string, unknown>>;
 
 /** SQLite's result codes that say nothing about the file's content: PERM, BUSY, LOCKED, NOMEM, IOERR, FULL, CANTOPEN, TOOBIG. */
 const environmentCodes = [3, 5, 6, 7, 10, 13, 14, 18];
+/** The codes after which SQLite may roll back a transaction: NOMEM, IOERR, FULL. */
+const rollbackCodes = [7, 10, 13];
+const fullCode = 13;
 /** The extended codes of IOERR for a part of a file that cannot be read: READ, SHORT_READ, DATA, CORRUPTFS. */
 const unreadableCodes = [266, 522, 8_202, 8_458];
 
@@ -96,7 +100,7 @@ export class SqliteFile {
   }
 
   get isDamaged(): boolean {
-    return this.#failure !== undefined;
+    return damages.has(this.#failure as object);
   }
 
   /** Reports damage, and returns the error to throw. */
@@ -149,10 +153,24 @@ export class SqliteFile {
   #explain(error: unknown): unknown {
     const { errcode = 0, message } = error as { readonly errcode?: number; readonly message: string };
     const isOfMachine = environmentCodes.includes(errcode & 0xff) && !unreadableCodes.includes(errcode);
-    if (isOfMachine || error === this.#failure) return error;
+    if (error === this.#failure) return error;
+    if (isOfMachine)
+      return rollbackCodes.includes(errcode & 0xff) ? this.#stop(error as Error, errcode) : error;
     if (this.#isClosed)
       return this.#failure ?? new FileClosedError(`${this.path} has been closed.`, { cause: error });
     return this.damaged(`SQLite reports "${message}"`, error);
+  }
+
+  /** SQLite may have rolled back the open transaction, even in a read. Further statements would see and store a wrong state. */
+  #stop(cause: Error, errcode: number): Error {
+    this.#failure ??=
+      errcode === fullCode
+        ? new DiskFullError(
+            `The disk is full, so ${this.path} cannot grow. No acknowledged write is lost. Free some space, and start the node again.`,
+            { cause },
+          )
+        : new DiskError(`SQLite could not use ${this.path}: ${cause.message}`, { cause });
+    return this.#failure;
   }
 
   get(sql: string, ...values: Value[]): Row | undefined {
@@ -204,11 +222,16 @@ export class SqliteFile {
  */
 function connect(Database: typeof DatabaseSync, path: string): DatabaseSync {
   try {
-    return new Database(`${pathToFileURL(path).href}?vfs=unix-excl`);
+    return new Database(locationsOf(path)[0]);
   } catch {
     // Windows has no such VFS, and Node.js accepts URIs only from 22.15 on.
     return new Database(path);
   }
+}
+
+/** The names under which a file is opened, the preferred one first. All connections of a process must use the same name. */
+export function locationsOf(path: string): readonly [uri: string, path: string] {
+  return [`${pathToFileURL(path).href}?vfs=unix-excl`, path];
 }
 
 async function databaseClass(errors: FileErrors): Promise<typeof DatabaseSync> {

@@ -5,6 +5,7 @@ import { setImmediate } from "node:timers/promises";
 import type { LogStatus } from "@coterie/log-engine";
 import type { FileTransfer, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { FileCopies, writeCopy } from "./file-copies.ts";
+import { LazyCommits, type OpenState } from "./lazy-commits.ts";
 import {
   type FileErrors,
   fileEndings,
@@ -13,15 +14,6 @@ import {
   syncFile,
   syncFolder,
 } from "./sqlite-file.ts";
-
-/** A service's state in an open file. */
-export interface OpenState {
-  readonly file: SqliteFile;
-  /** Writes the changes, and commits the open transaction with `COMMIT; BEGIN`. */
-  store(changes: ReplicaChanges): void;
-  /** Closes the connections from `file.reader()` that are still open. */
-  closeReaders(): void;
-}
 
 /** How a service lays out its state in an SQLite file. */
 export interface StateFormat<Opened extends OpenState> {
@@ -45,8 +37,8 @@ export interface TransferSteps<Opened extends OpenState> {
 }
 
 /**
- * The files of a state machine on disk, through all steps that must survive a crash. Each `store` commits a transaction with all
- * commands since the previous `store`. Only `sync` makes SQLite's write-ahead log durable; commands can be applied in the meantime.
+ * The files of a state machine on disk, through all steps that must survive a crash. A transaction contains whole batches of
+ * commands. Only `sync` makes SQLite's write-ahead log durable; commands can be applied in the meantime.
  */
 export class StateFiles<Opened extends OpenState> {
   readonly path: string;
@@ -58,6 +50,8 @@ export class StateFiles<Opened extends OpenState> {
   readonly #leavingPath: string;
   #opened: Opened | undefined;
   #copies: FileCopies | undefined;
+  /** Created on first use, because a service may also commit each batch itself. */
+  #commits: LazyCommits | undefined;
   #damaged: (error: Error) => void = () => {};
 
   constructor(path: string, format: StateFormat<Opened>) {
@@ -97,6 +91,7 @@ export class StateFiles<Opened extends OpenState> {
     }
     file.onDamage = (error) => this.#damaged(error);
     this.#copies = new FileCopies(file);
+    this.#commits = undefined;
     return this.#opened;
   }
 
@@ -127,10 +122,11 @@ export class StateFiles<Opened extends OpenState> {
     await removeFiles(this.#newPath);
     const file = await SqliteFile.open(this.#newPath, this.#format.errors);
     try {
-      const made = this.#begin(file, true);
+      // After a crash or an error, the file is deleted. So it needs no journal, and its pages are written only once.
+      file.exec("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN");
+      const made = this.#format.open(file, true);
       made.store(await fill(made));
-      // `close` would not report a full disk.
-      file.exec("COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
+      file.exec("COMMIT; PRAGMA journal_mode = WAL");
     } catch (error) {
       file.close();
       await removeFiles(this.#newPath);
@@ -151,9 +147,38 @@ export class StateFiles<Opened extends OpenState> {
     return this.#openFile();
   }
 
+  /** Call this before a command changes the state, if you use `store`. Returns the state. */
+  applying(): Opened {
+    this.#lazy.isApplying = true;
+    return this.#opened!;
+  }
+
+  /** The value for `OnDiskStateMachine.store`. Commits only once enough has changed, and does checkpoints in another thread. */
+  store(changes: ReplicaChanges): void | Promise<void> {
+    return this.#lazy.store(changes);
+  }
+
+  /** Commits everything that was passed to `store`. Call this before you open a reader. */
+  commit(): void {
+    this.#commits?.commit();
+  }
+
+  /** Whether `store` covers all applied commands, and `commit` is possible. */
+  get isStored(): boolean {
+    return this.#opened?.file.isOpen === true && !this.#opened.file.isDamaged && !this.#commits?.isApplying;
+  }
+
+  get #lazy(): LazyCommits {
+    this.#commits ??= new LazyCommits(this.#opened!);
+    return this.#commits;
+  }
+
   async sync(): Promise<void> {
     const { file } = this.#opened!;
-    if (file.isOpen) file.demandInPlace();
+    if (file.isOpen) {
+      file.demandInPlace();
+      this.commit();
+    }
     try {
       await syncFile(`${this.path}-wal`);
     } catch (error) {
@@ -175,6 +200,7 @@ export class StateFiles<Opened extends OpenState> {
     return {
       format: steps.format,
       copy: () => {
+        this.commit();
         steps.flush?.(this.#opened!);
         return this.#copies!.begin();
       },
@@ -218,8 +244,13 @@ export class StateFiles<Opened extends OpenState> {
     return opened;
   }
 
-  /** Discards commands that were applied after the last `store`. */
+  /** Discards commands that were applied after the last `store`, and then also the batches of their transaction. */
   close(): void {
+    try {
+      this.commit();
+    } catch {
+      // The log still has these commands.
+    }
     this.#opened?.closeReaders();
     this.#opened?.file.close();
     this.#copies?.release();

@@ -12,8 +12,8 @@ export function drawFile(random: Random, directory: string): string {
   // The node only keeps the files in `damaged`, and never reads them.
   const used = paths.filter((path) => !path.startsWith("damaged")).sort();
   const kinds = [...Map.groupBy(used, kindOf)];
-  // The logs hold most of what was acknowledged.
-  const logs = kinds.filter(([kind]) => /^raft-groups.*(journal|snapshot)$|^store/.test(kind));
+  // The logs and the states hold most of what was acknowledged.
+  const logs = kinds.filter(([kind]) => /^raft-groups.*(journal|snapshot)$|^state/.test(kind));
   return pick(random, pick(random, random.float() < 0.5 ? logs : kinds)[1]);
 }
 

@@ -1,13 +1,11 @@
-// A node that uses all services. Environment variables configure it. With the argument `disk`, the store is in SQLite.
-import { join } from "node:path";
+// A node that uses all services. Environment variables configure it. With the argument `memory`, the store is in memory.
 import { defineObject } from "@coterie/objects";
 import { openCluster } from "../../src/index.ts";
 import { serveCalls } from "../serve-calls.ts";
 
-const folder = join(process.env["COTERIE_DATA"]!, "store");
 const cluster = await openCluster({
   steadyMs: 500,
-  ...(process.argv[2] === "disk" && { store: { folder } }),
+  ...(process.argv[2] === "memory" && { store: { inMemory: true } }),
 });
 // No supervisor restarts a node in this trial, so a node that stops ends the trial.
 cluster.host.failed.addEventListener("abort", () => setImmediate(() => process.exit(1)));

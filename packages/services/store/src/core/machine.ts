@@ -77,8 +77,8 @@ export abstract class StoreMachine {
     return writeSnapshot(this.state, this.pause);
   }
 
-  /** Resolves once a snapshot of the keyspace would contain all applied commands. */
-  async flush(): Promise<void> {}
+  /** From now on, a snapshot of the keyspace contains all finished batches of commands, whenever it is taken. */
+  commitEachBatch(): void {}
 
   /** Deletes the stored state, and calls `destroyLog` to delete the log. */
   destroy(destroyLog: () => Promise<void>): Promise<void> {

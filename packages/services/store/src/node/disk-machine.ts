@@ -28,6 +28,7 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
    */
   #shown: State;
   #hasApplied = false;
+  #commitsEachBatch = false;
 
   constructor(path: string, limits: StateLimits, group?: number) {
     super(group);
@@ -62,7 +63,7 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
 
   protected override get changed(): State {
     this.#hasApplied = true;
-    return this.#files.opened!.state;
+    return this.#files.applying().state;
   }
 
   protected override applied(at: LogPosition): void {
@@ -76,8 +77,20 @@ export class DiskMachine extends StoreMachine implements OnDiskStateMachine<Comm
     this.onChange();
   }
 
-  store(changes: ReplicaChanges): void {
-    this.#files.opened!.store(changes);
+  store(changes: ReplicaChanges): void | Promise<void> {
+    const storing = this.#files.store(changes);
+    if (this.#commitsEachBatch) this.#files.commit();
+    return storing;
+  }
+
+  override commitEachBatch(): void {
+    this.#commitsEachBatch = true;
+    if (this.#files.isStored) this.#files.commit();
+  }
+
+  override snapshot(): Iterable<Uint8Array> {
+    this.#files.commit();
+    return super.snapshot();
   }
 
   sync(): Promise<void> {

@@ -64,6 +64,11 @@ export class Group implements Base {
     return this.state.keyspace.revision;
   }
 
+  /** Call this before you take snapshots of the keyspace directly. A state on disk is then written more often. */
+  allowSnapshots(): void {
+    this.#machine.commitEachBatch();
+  }
+
   propose(command: Command, wait: Wait = {}): Promise<Result> {
     return command.type === "compact" ? this.#compact(command, wait) : this.log.propose(command, wait);
   }

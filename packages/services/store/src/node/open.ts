@@ -100,7 +100,9 @@ type ShardsOptions = GroupOptions &
  * Creates the `Machine` of a group; `group` is the index of a shard. The type omits `state`, whose members may change between
  * releases.
  */
-export type MakeMachine = (group?: number) => Omit<Machine, "state" | "pause" | "prepareApply" | "flush">;
+export type MakeMachine = (
+  group?: number,
+) => Omit<Machine, "state" | "pause" | "prepareApply" | "commitEachBatch">;
 
 /** Tests pass state machines with smaller limits. */
 export async function openStore(

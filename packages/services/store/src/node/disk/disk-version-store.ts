@@ -33,6 +33,8 @@ const latestMin = 1_024;
 const pieceWork = 256;
 /** The rows of discarded revisions are removed together, at least this often. */
 const discardedMax = 1_024;
+/** To change a row costs about as much as to write this many bytes. */
+const rowBytes = 1_024;
 /** The approximate number of bytes that one step of `verify` reads. */
 const stepBytes = 65_536;
 
@@ -66,8 +68,8 @@ export class DiskVersionStore implements VersionStore {
   /** The result of the last `flush`, which describes the data that a second connection sees. */
   #flushed: VersionsRoot;
   #flushedCompacted: number;
-  /** The work of the changes since the last `flush`. */
-  unflushed = 0;
+  /** About how many bytes have changed since the last `flush`. */
+  changedBytes = 0;
 
   /** `root` is undefined for a new file. */
   constructor(file: SqliteFile, root: VersionsRoot | undefined, compacted: number) {
@@ -106,7 +108,7 @@ export class DiskVersionStore implements VersionStore {
       ...(unswept !== undefined && { unswept }),
     };
     this.#flushedCompacted = compacted;
-    this.unflushed = 0;
+    this.changedBytes = 0;
     return this.#flushed;
   }
 
@@ -189,12 +191,13 @@ export class DiskVersionStore implements VersionStore {
     this.#sum = (this.#sum + hashOf(number)) >>> 0;
     // With this tag, listings skip deleted keys, and `count` rarely needs to read a version.
     this.#index.set(key, number, version > 0 ? revision : -revision);
-    this.unflushed += workOf(change);
+    this.changedBytes += rowBytes + sizeOf(change);
     return row;
   }
 
   #remove(number: number): void {
     this.#rows.removeVersion(number);
+    this.changedBytes += rowBytes;
     this.#sum = (this.#sum - hashOf(number)) >>> 0;
   }
 

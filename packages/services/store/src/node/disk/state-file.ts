@@ -150,11 +150,18 @@ export class StateFile implements OpenState {
     const changed = atCompacted !== this.#atCompacted && storedAtCompacted(state);
     if (changed) parts.set(kinds.last, lastChanges.encode([counts.compacted, changed]));
     this.#atCompacted = atCompacted;
-    while (this.versions.sweep());
     parts.seal(
       roots.encode({ format, counts, time: state.time, versions: this.versions.flush(counts.compacted) }),
     );
     this.file.exec("COMMIT; BEGIN");
+  }
+
+  get changedBytes(): number {
+    return this.versions.changedBytes;
+  }
+
+  sweep(): boolean {
+    return this.versions.sweep();
   }
 
   closeReaders(): void {
