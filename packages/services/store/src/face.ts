@@ -72,7 +72,13 @@ export interface ServerApi extends StoreApi {
 /** @deprecated Use `StoreApi`. */
 export type Face = StoreApi;
 
-/** Throws `StoreOptionError` for a store with several groups. */
+/** Sets the maximum size of a store. Throws `StoreOptionError` for a store with several groups. */
+export function setLimit(store: Store, bytesMax: number, wait?: Wait): Promise<Result> {
+  const command: ServerCommand = { type: "limit", bytesMax };
+  return onlyGroupOf(store).group.propose(command as unknown as Command, wait);
+}
+
+/** A store on disk then commits more often, because `snapshot` reads its file. Throws `StoreOptionError` for a store with several groups. */
 export function apiOf(store: Store): ServerApi {
   const { feed, group: base } = onlyGroupOf(store);
   base.allowSnapshots();

@@ -14,7 +14,6 @@ import { Agreement } from "./agreement.ts";
 import { Applier } from "./applier.ts";
 import { ApplyPause, type Pause } from "./apply-pause.ts";
 import type { Opened } from "./open.ts";
-import { inTurns } from "./pauses.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
 import { Repair } from "./repair.ts";
@@ -98,7 +97,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#passedIndex = durable.recovered.applied.index;
     this.#pausing = new ApplyPause(this.#applier, () => ({
       version: replica.level,
-      chunks: inTurns(clock, this.#stateChecks.watch(replica.snapshot())),
+      chunks: this.#stateChecks.watch(replica.snapshot()),
     }));
     this.#repair = new Repair(opened, {
       core,
