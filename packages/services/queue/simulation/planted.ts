@@ -60,7 +60,7 @@ export const planted: readonly PlantedBug[] = [
     "ids-not-in-snapshots",
     "A member that was brought up to date by a snapshot has forgotten which ids were used.",
     "core/snapshot.ts",
-    { find: "ids.set(record.generation, id, message, shape);", replace: ";" },
+    { find: "ids.set(ids[record.generation], id, message, shape);", replace: ";" },
     60,
   ),
   bug(

@@ -59,6 +59,23 @@ export class FlowConflictError extends Error {
 }
 
 /**
+ * The file of the queues is damaged. The node does not serve the damaged data, and repairs the file with data from its log or from
+ * another member. Calls on the node wait for the repair. Only a backup or a client's read that finds the damage fails.
+ * - May have happened: no
+ * - What to do: Repeat the call, and check the disk. If the node has no source for a good copy, restore it from a backup.
+ */
+export class QueueCorruptError extends Error {
+  readonly code = "QUEUE_CORRUPT";
+  override readonly name = "QueueCorruptError";
+  readonly mayCommit = false;
+  readonly path: string;
+  constructor(path: string, what: string, options?: ErrorOptions) {
+    super(`The file ${path} is damaged: ${what}.`, options);
+    this.path = path;
+  }
+}
+
+/**
  * The maximum number of queues, consuming processes or consumers has been reached.
  * - May have happened: no
  * - What to do: Remove unused queues, or close unused consumers.

@@ -7,6 +7,7 @@ export {
   FlowConflictError,
   GroupLimitError,
   NoQueueError,
+  QueueCorruptError,
   QueueElsewhereError,
   QueueFullError,
   QueueInUseError,

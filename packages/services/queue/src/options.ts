@@ -49,6 +49,11 @@ export interface QueuesOptions {
    * and forwards its commands to members. Default: true.
    */
   readonly votes?: boolean;
+  /**
+   * The folder in which a member keeps its messages and remembered ids, so that the backlog can be larger than memory. Members
+   * may differ in this option, and non-voting nodes ignore it. Default: none; they are in memory.
+   */
+  readonly folder?: string | null;
   /** The name of the group. Default: `queues`. */
   readonly group?: string;
   /** The name by which other clusters address this cluster's queues. Default: none. */
@@ -85,6 +90,10 @@ export const queuesTable: OptionTable<QueuesOptions> = {
   },
   voters: { is: [Array.isArray, "be a list of node ids"] },
   votes: { default: true },
+  folder: {
+    default: null,
+    is: [(value) => value === null || (typeof value === "string" && value !== ""), "be the path of a folder"],
+  },
   group: { default: "queues" },
   cluster: {
     default: null,
@@ -118,7 +127,10 @@ export interface QueueOptions {
   readonly holdMsMax?: number;
   /** How long a message can wait before it expires, unless it was put with its own `ttlMs`. Default: no limit. */
   readonly ttlMs?: number;
-  /** The maximum total size of the queue's messages, including 300 bytes of overhead each. Default: 268,435,456. */
+  /**
+   * The maximum total size of the queue's messages, including 300 bytes of overhead each. Without this option, the queue may also
+   * take half of the group's quota. Default: 268,435,456.
+   */
   readonly bytesMax?: number;
   /** The dead-letter queue, which is `NAME.dead` by default. Set this to `null` to delete failed messages instead. */
   readonly deadLetters?: string | null;
@@ -154,7 +166,7 @@ export const queueTable: OptionTable<QueueOptions> = {
   backoffMsMax: { default: 3_600_000, min: 0 },
   holdMsMax: { default: Number.POSITIVE_INFINITY },
   ttlMs: { default: Number.POSITIVE_INFINITY },
-  bytesMax: { default: 268_435_456 },
+  bytesMax: { default: limits.queueBytesMax },
   deadLetters: { is: [(value) => value === null || isName(value), `be ${name}, or null`] },
   rememberMs: { default: 600_000 },
   subjects: { default: [], is: [areSubjects, `be a list of at most ${limits.subjectsMax} subjects`] },

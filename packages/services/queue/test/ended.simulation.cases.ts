@@ -10,7 +10,7 @@ import { roleWorld } from "./role-world.ts";
 import { testOnNodes } from "./roles.ts";
 
 /** Node `a` runs this release, and node `b` has the given version. */
-async function start(version = 5) {
+async function start(version = 6) {
   const machine = new Machine();
   const world = roleWorld({
     seed: 1,

@@ -1,11 +1,9 @@
-import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
-import { Machine } from "../src/core/machine.ts";
 import { isSameFlow } from "../src/core/shapes.ts";
 import { NamedQueue } from "../src/node/named-queue.ts";
-import { drawCommand, drawSettings } from "./draws.ts";
-import { QueuesModel, situations } from "./model.ts";
+import { checkModel } from "./check-model.ts";
+import { situations } from "./model.ts";
 import { Scene } from "./scene.ts";
 
 const usualLimits = { ...limits };
@@ -20,44 +18,7 @@ test.serial(
   "drawn commands: messages are delivered once at a time, in order, and none is lost",
   async (t) => {
     restoreLimits(t);
-    await t.notThrowsAsync(
-      checkStateMachine({
-        seeds: 100,
-        commands: 80,
-        // Short times, so that commands arrive just before and just when leases and timers end.
-        pauseMsMax: 3,
-        idleMsMax: 300,
-        situations,
-        settings(random) {
-          const settings = drawSettings(random);
-          Object.assign(limits, settings.limits);
-          return settings;
-        },
-        create: (emit, run) =>
-          Object.assign(new Machine(), {
-            model: new QueuesModel(run),
-            onDelivered: ({ id, session, consumer, attempt }) =>
-              emit({ delivered: { id, session, consumer, attempt } }),
-            onOverdue: ({ id, attempt }) => emit({ overdue: { id, attempt } }),
-            onDied: ({ id }, reason) => emit({ died: { id, reason } }),
-          }),
-        draw: (_random, { state }, at, run) => drawCommand(state, at, run),
-        // Timers and deliveries in the same command may remove the reason for a refusal.
-        isRefused: (result, { state, model }) =>
-          result.refused !== undefined && model.nextDue() > state.time && state.delivered.length === 0,
-        inspect: (machine, command, result, _run, step) =>
-          machine.model.follow(machine, command, result, step),
-        observe: (machine) => [
-          machine.state.nextDue,
-          machine.state.timers.shift,
-          machine.state.usedBytes,
-          machine.query({ type: "list-queues", after: "", search: "", limit: 9 }),
-          machine
-            .query({ type: "queues" })
-            .map((queue) => machine.query({ type: "list-messages", queue, limit: 99 })),
-        ],
-      }),
-    );
+    await t.notThrowsAsync(checkModel({ seeds: 100, situations }));
   },
 );
 

@@ -68,8 +68,8 @@ export const planted = [
     name: "ids-forgotten-at-once",
     what: "remembers one generation of ids",
     file: "src/core/put-ids.ts",
-    find: "return this.recent.get(id) ?? this.older.get(id);",
-    replace: "return this.recent.get(id);",
+    find: "return this.recent.ids.get(id) ?? this.older.ids.get(id);",
+    replace: "return this.recent.ids.get(id);",
     test: "test/quick.test.ts",
   },
   {
@@ -124,7 +124,7 @@ export const planted = [
     name: "judges-forgotten",
     what: "returns to one judge per queue with a snapshot",
     file: "src/core/snapshot.ts",
-    find: "record.hasManyJudges ?? false",
+    find: "head.hasManyJudges ?? false",
     replace: "false",
     test: "test/quick.test.ts",
   },
@@ -163,9 +163,9 @@ export const planted = [
   {
     name: "snapshot-moves-on",
     what: "writes later messages into a snapshot",
-    file: "src/core/snapshot.ts",
-    find: "const messages = state.messages.clone();",
-    replace: "const messages = state.messages;",
+    file: "src/core/collections.ts",
+    find: "(collection as Tree<Key, Value>).clone();",
+    replace: "collection as Tree<Key, Value>;",
     test: "test/quick.test.ts",
   },
 ];

@@ -44,7 +44,7 @@ test.serial("clients cannot add new ids while all queues together remember too m
   const copy = new Machine();
   await copy.restore(ReadableStream.from(node.machine.snapshot()));
   const { ids } = copy.state.queues.get("q");
-  const sizes = [0, 1, 2].map(() => [ids.bytes, ids.rotate(ids.since, 1)][0]);
+  const sizes = [0, 1, 2].map(() => [copy.state.idBytes, ids.rotate(ids.since, 1)][0]);
   t.deepEqual(sizes, [628, 628, 0]);
 });
 

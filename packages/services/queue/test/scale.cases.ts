@@ -21,6 +21,53 @@ test("a full group refuses puts, still delivers and deletes, and counts remember
   t.is(await until(waiting), 5);
 });
 
+test("a full group keeps a reserve for replies, once all members support it", async (t) => {
+  const scene = new Scene();
+  for (const queue of ["replies.a", "coterie.replies"]) scene.open(queue, { bytesMax: 1e9 });
+  scene.put("backlog");
+  scene.do({ type: "limit", version: 5, bytesMax: 1 });
+  const half = "x".repeat(limits.reserveBytesMin / 2);
+  const refusals = (...puts) => puts.map(([queue, text]) => scene.put(text, { id: text[0] }, queue).refused);
+  t.deepEqual(refusals(["replies.a", "a"]), ["full"]);
+  scene.do({ type: "upgrade", version: 6 });
+  await scene.restore();
+  t.deepEqual(
+    refusals(["q", "a"], ["replies.a", half], ["coterie.replies", half], ["coterie.replies", "b"]),
+    ["full", undefined, "full", undefined],
+  );
+});
+
+test("a queue may take half of a large quota, unless a program has chosen its limit", async (t) => {
+  const { a, until, state } = await laggingNodes();
+  const usual = await until(a.open("usual"));
+  await until(a.open("chosen"));
+  const chosen = await until(a.open("chosen", { bytesMax: limits.queueBytesMax }));
+  await until(a.setLimit(1e10));
+  await until(a.log.barrier());
+  const limitOf = async (queue) => (await until(queue.options())).bytesMax;
+  t.deepEqual([await limitOf(usual), await limitOf(chosen)], [5e9, limits.queueBytesMax]);
+  for (const { name } of [usual, chosen]) state.queues.get(name).bytes = limits.queueBytesMax;
+  await t.notThrowsAsync(until(usual.put(1, { whenFull: "refuse" })));
+  await t.throwsAsync(until(chosen.put(1, { whenFull: "refuse" })), { code: "QUEUE_FULL" });
+});
+
+test.serial("a queue remembers as many ids as a quarter of the quota allows", (t) => {
+  const { idsMax } = limits;
+  t.teardown(() => Object.assign(limits, { idsMax }));
+  Object.assign(limits, { idsMax: 2 });
+  const remembered = (...commands) => {
+    const scene = new Scene({ ttlMs: 1 });
+    for (const command of commands) scene.do(command);
+    for (const id of "abcdefghijklmnopqrst") {
+      scene.put("", { id });
+      scene.pass(1);
+    }
+    return scene.machine.state.idBytes / 65;
+  };
+  const limit = { type: "limit", version: 5, bytesMax: 8 * 5 * 65 };
+  t.deepEqual([remembered(limit), remembered(limit, { type: "upgrade", version: 6 })], [2, 10]);
+});
+
 test("a list with a key that few messages lack takes several short queries", async (t) => {
   const { a, queue, until } = await laggingNodes();
   await until(queue.putAll(Array(limits.skippedMax + 5).fill(0), { key: "k" }));

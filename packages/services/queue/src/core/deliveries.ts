@@ -72,6 +72,7 @@ export function endTimers(state: State): void {
   for (let i = 0; i < limits.stepMax; i++) {
     const message = state.due;
     if (message === undefined) return;
+    state.collections.makeRoom();
     if (message.session !== 0) {
       state.overdue.push(message);
       refuse(state, message, "held for too long", null);

@@ -3,6 +3,7 @@ import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
 import { add, openQueue } from "./puts.ts";
 import type { Queue } from "./queue.ts";
+import { bytesMaxOf } from "./quota.ts";
 import type { State } from "./state.ts";
 
 /**
@@ -25,7 +26,7 @@ export function receive(
   for (const { number, put, hops, death } of messages) {
     if (number <= upTo) continue;
     const bytes = put.body.length + limits.messageBytes;
-    if (queue.bytes + bytes > queue.settings.bytesMax || state.usedBytes + bytes > state.bytesMax) break;
+    if (queue.bytes + bytes > bytesMaxOf(state, queue) || state.usedBytes + bytes > state.bytesMax) break;
     const message = state.messages.get(add(state, queue, put, at))!;
     if (message.onward !== null || death !== undefined) complete(state, message, { hops: hops + 1, death });
     upTo = number;
@@ -46,8 +47,8 @@ function complete(state: State, message: Message, { hops, death }: Pick<Passed, 
 
 /** Removes messages that the other cluster has received. */
 export function endForwarded(state: State, queue: Queue, upTo: number): Result {
-  const done = queue.waiting(limits.stepMax).filter(({ id }) => id <= upTo);
-  for (const message of done) state.change(message, undefined);
+  const done = queue.waitingIds(limits.stepMax).filter((id) => id <= upTo);
+  for (const id of done) state.change(state.messages.get(id), undefined);
   queue.totals.acknowledged += done.length;
   return { values: [done.length] };
 }

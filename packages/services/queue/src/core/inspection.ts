@@ -1,8 +1,10 @@
 import { sortedPage } from "@coterie/state-machine";
+import { inMemory } from "./collections.ts";
 import type { BasicCounts } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, type Place, placeOf } from "./message.ts";
 import { newPlaces, type Queue } from "./queue.ts";
+import { shownSettings } from "./quota.ts";
 import type { QueueSettings } from "./settings.ts";
 import type { State } from "./state.ts";
 
@@ -104,10 +106,10 @@ export function countsOf({ places, consumers, bytes, totals }: Queue): BasicCoun
 }
 
 function describe(state: State, queue: Queue): Description {
-  const { name, settings, isPaused } = queue;
+  const { name, isPaused } = queue;
   const [oldest] = byId(state, queue, undefined);
   const counts = { ...countsOf(queue), delayed: queue.places.delayed.size, isPaused };
-  return { name, settings, counts, oldestPutAt: oldest?.putAt ?? 0 };
+  return { name, settings: shownSettings(state, queue), counts, oldestPutAt: oldest?.putAt ?? 0 };
 }
 
 function inspected(state: State, message: Message): Inspected {
@@ -134,7 +136,7 @@ function* idsWithKey(queue: Queue, key: string, from = 0): Iterable<number> {
 /** If few messages have the key, sorts them into places of their own. */
 function placesFor(state: State, queue: Queue, key = ""): Queue["places"] {
   if (key === "") return queue.places;
-  const own = newPlaces();
+  const own = newPlaces(inMemory, queue.name);
   let count = 0;
   for (const message of byId(state, queue, undefined, key)) {
     if (++count > limits.stepMax) return queue.places;

@@ -1,8 +1,8 @@
 // A judge is a session that is reserved for one suspect. It gets no other messages, and gets the suspect once it holds none.
+import type { Sorted } from "./collections.ts";
 import type { Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
 import type { Consumer, Session } from "./sessions.ts";
-import type { Tree } from "./tree.ts";
 
 /** The parts of the state on which the choice depends. */
 interface State {
@@ -10,7 +10,7 @@ interface State {
   readonly turn: number;
   readonly hasManyJudges: boolean;
   readonly sessions: ReadonlyMap<number, Session>;
-  readonly messages: Tree<number, Message>;
+  readonly messages: Sorted<number, Message>;
 }
 
 /** A consumer whose session is to become a judge. */

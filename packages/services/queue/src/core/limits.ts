@@ -4,6 +4,10 @@ export const limits = {
   bytesMax: 1_073_741_824,
   /** The overhead of a message in addition to its body. */
   messageBytes: 300,
+  /** The default of a queue's `bytesMax`. */
+  queueBytesMax: 268_435_456,
+  /** The least room for replies in a full group. */
+  reserveBytesMin: 16_777_216,
   queuesMax: 10_000,
   nameLengthMax: 255,
   sessionsMax: 10_000,
@@ -17,7 +21,7 @@ export const limits = {
   subjectsMax: 1_000,
   /** Messages of one `putAll`. */
   putMax: 10_000,
-  /** Ids of earlier puts that a queue remembers. */
+  /** Ids of earlier puts that a queue remembers, unless a large quota has room for more. */
   idsMax: 1_000_000,
   /** How many messages one log entry may delete or move, and how many delays and expiries it may handle. */
   stepMax: 1_000,

@@ -18,16 +18,16 @@ import {
 } from "./operations.ts";
 import { move, openQueue, publish, purge, put, removeQueue } from "./puts.ts";
 import type { Queue } from "./queue.ts";
+import { shownSettings } from "./quota.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 import { State } from "./state.ts";
 
-/** The state machine of a group's queues. */
-export class Machine implements StateMachine<Command, Result, Query, Answer> {
+/** The state machine of a group's queues, wherever it keeps its state. */
+export class QueuesMachine {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
-  readonly restoresInPieces = true;
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 5: `Addition`. */
-  readonly version = 5;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 6: `Addition`. */
+  readonly version = 6;
   readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
@@ -81,11 +81,11 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
     return writeSnapshot(this.state);
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.state = await readSnapshot(chunks);
+  /** Continues with another state. */
+  protected replace(state: State): void {
+    this.state = state;
     this.onRestored();
-    const held = [...this.state.queues.values()].flatMap(({ places }) => places.held.keysArray());
-    this.#report(held.sort((a, b) => a.turn - b.turn));
+    this.#report(state.held);
     this.onChange();
   }
 
@@ -97,6 +97,15 @@ export class Machine implements StateMachine<Command, Result, Query, Answer> {
       this.#reported = message.turn;
       this.onDelivered(message);
     }
+  }
+}
+
+/** The state machine with its state in memory. */
+export class Machine extends QueuesMachine implements StateMachine<Command, Result, Query, Answer> {
+  readonly restoresInPieces = true;
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.replace(await readSnapshot(chunks));
   }
 }
 
@@ -182,7 +191,7 @@ function ask(state: State, query: Query): Answer {
   const queue = state.queues.get(query.queue);
   if (queue === undefined) return null;
   if (query.type === "peek") return queue.waiting(query.limit).map(peeked);
-  return { counts: countsOf(queue), settings: queue.settings };
+  return { counts: countsOf(queue), settings: shownSettings(state, queue) };
 }
 
 function peeked({ id, body, priority, key, subject, attempt, death }: Message): Peeked {

@@ -102,6 +102,39 @@ export const storedLostReason = "whoever had it was lost";
 /** Fields of a message that no consumer holds. */
 export const unheld = { session: 0, consumer: 0, turn: 0, availableAt: 0 } as const;
 
+/** The usual value of each field. Files on disk depend on the order of the fields, so a new field goes to the end. */
+export const usual: Omit<Message, "id" | "queue" | "body"> = {
+  priority: 0,
+  key: "",
+  expiresAt: 0,
+  availableAt: 0,
+  isBehind: false,
+  attempt: 0,
+  failures: 0,
+  isSuspect: false,
+  wasLost: false,
+  session: 0,
+  consumer: 0,
+  turn: 0,
+  death: null,
+  subject: "",
+  onward: null,
+  putAt: 0,
+  reason: "",
+  error: "",
+  lost: 0,
+  dueWall: 0,
+  shiftedAt: 0,
+  putId: "",
+  isAside: false,
+  agesFrom: 0,
+  parent: 0,
+  children: null,
+  shape: "",
+};
+
+export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];
+
 export type Place = "ready" | "suspect" | "delayed" | "behind" | "parent" | "held";
 
 export function placeOf({ session, isBehind, availableAt, isSuspect, children }: Message): Place {
@@ -136,6 +169,15 @@ export function byKey(a: Keyed, b: Keyed): number {
   if (a.key !== b.key) return a.key < b.key ? -1 : 1;
   return a.id - b.id;
 }
+
+/** The order of an index. Comparing the `fieldsOf` two messages one by one must give the same result as `compare`. */
+export interface Order {
+  compare(a: Message, b: Message): number;
+  fieldsOf(message: Message): readonly (number | string)[];
+}
+
+export const turnOrder: Order = { compare: byTurn, fieldsOf: ({ priority, id }) => [-priority, id] };
+export const keyOrder: Order = { compare: byKey, fieldsOf: ({ key, id }) => [key, id] };
 
 type Placed = Omit<Message, "isBehind">;
 

@@ -53,7 +53,9 @@ export type Addition =
   /** Brings all delays in shifted time forward, by up to `lostMs`. */
   | { readonly type: "skip-downtime"; readonly version: 5; readonly lostMs: number; readonly at: number }
   /** Sets the group's limit for messages and remembered ids together. */
-  | { readonly type: "limit"; readonly version: 5; readonly bytesMax: number };
+  | { readonly type: "limit"; readonly version: 5; readonly bytesMax: number }
+  /** Lets the limits of queues and of their ids follow the group's limit, and keeps room for replies. */
+  | { readonly type: "upgrade"; readonly version: 6 };
 
 const additions = new Set<string>([
   "upgrade",
@@ -73,6 +75,7 @@ export function performAddition(state: State, command: Addition): Result {
   switch (command.type) {
     case "upgrade":
       if (command.version === 5) allowManyJudges(state);
+      if (command.version === 6) state.followsQuota = true;
       return { values: [] };
     case "forget-ids":
       for (const { ids, settings } of state.queues.values())

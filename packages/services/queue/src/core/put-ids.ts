@@ -1,13 +1,22 @@
-import { limits } from "./limits.ts";
-import { type Tree, tree } from "./tree.ts";
-
-type Ids = Tree<string, number>;
+import type { Collections, Sorted } from "./collections.ts";
+import { areTooManyIds, type Quota } from "./quota.ts";
 
 /** The size with which a remembered id counts. */
 export const idBytes = (id: string): number => id.length + 64;
 
-function ids(): Ids {
-  return tree<string, number>((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+/** The parts of the state that the ids of a queue use. */
+export interface IdsGroup extends Quota {
+  readonly collections: Collections;
+  /** The sum over all queues. */
+  idBytes: number;
+}
+
+export interface Generation {
+  /** The number of the message with each id. */
+  readonly ids: Sorted<string, number>;
+  /** The shapes of flows, by the numbers of their roots. */
+  readonly shapes: Sorted<number, string>;
+  bytes: number;
 }
 
 /**
@@ -15,60 +24,71 @@ function ids(): Ids {
  * whole. So no put has to remove single ids.
  */
 export class PutIds {
-  recent: Ids = ids();
-  older: Ids = ids();
+  /** The two take turns as the younger generation. */
+  readonly generations: readonly [Generation, Generation];
+  recentAt: 0 | 1 = 0;
   /** The log time at which the younger generation began. */
   since = 0;
-  /** The shapes of each generation's flows, by the numbers of their roots. Entries never change, so snapshots need no copy. */
-  shapes: Readonly<Record<"recent" | "older", Map<number, string>>> = { recent: new Map(), older: new Map() };
-  /** The size of each generation. */
-  #bytes = { recent: 0, older: 0 };
-  /** Has the sum over all queues. */
-  readonly #group: { idBytes: number };
+  readonly #group: IdsGroup;
 
-  constructor(group: { idBytes: number }) {
+  constructor(queue: string, group: IdsGroup) {
+    const generation = (at: number): Generation => ({
+      ids: group.collections.names(`ids${at} ${queue}`),
+      shapes: group.collections.shapes(`shapes${at} ${queue}`),
+      bytes: 0,
+    });
+    this.generations = [generation(0), generation(1)];
     this.#group = group;
   }
 
-  get bytes(): number {
-    return this.#bytes.recent + this.#bytes.older;
+  get recent(): Generation {
+    return this.generations[this.recentAt];
+  }
+
+  get older(): Generation {
+    return this.generations[this.recentAt === 0 ? 1 : 0];
   }
 
   /** The number of the message that was put with this id; undefined if the id is unknown. */
   get(id: string): number | undefined {
-    return this.recent.get(id) ?? this.older.get(id);
+    return this.recent.ids.get(id) ?? this.older.ids.get(id);
   }
 
   shapeOf(root: number): string | undefined {
-    return this.shapes.recent.get(root) ?? this.shapes.older.get(root);
+    return this.recent.shapes.get(root) ?? this.older.shapes.get(root);
   }
 
   add(id: string, message: number, time: number, forMs: number, shape = ""): void {
-    if (time - this.since >= forMs || this.recent.size >= limits.idsMax / 2) this.rotate(time, forMs);
-    this.set("recent", id, message, shape);
+    const { ids, bytes } = this.recent;
+    if (time - this.since >= forMs || areTooManyIds(this.#group, ids.size, bytes)) this.rotate(time, forMs);
+    this.set(this.recent, id, message, shape);
   }
 
-  set(generation: "recent" | "older", id: string, message: number, shape = ""): void {
-    const bytes = this[generation].set(id, message) ? idBytes(id) : 0;
-    this.#bytes[generation] += bytes;
+  set(generation: Generation, id: string, message: number, shape = ""): void {
+    const bytes = generation.ids.set(id, message) ? idBytes(id) : 0;
+    generation.bytes += bytes;
     this.#group.idBytes += bytes;
-    if (shape !== "") this.shapes[generation].set(message, shape);
+    if (shape !== "") generation.shapes.set(message, shape);
   }
 
   /** Whether there are ids, and all of them are older than `forMs`. */
   areOutdated(time: number, forMs: number): boolean {
-    return this.recent.size > 0 && time - this.since >= 2 * forMs;
+    return this.recent.ids.size > 0 && time - this.since >= 2 * forMs;
   }
 
   /** Begins a new generation. */
   rotate(time: number, forMs: number): void {
     // After a long pause, the younger generation is outdated as well.
-    const isKept = !this.areOutdated(time, forMs);
-    this.older = isKept ? this.recent : ids();
-    this.recent = ids();
-    this.shapes = { recent: new Map(), older: isKept ? this.shapes.recent : new Map() };
-    this.#group.idBytes -= isKept ? this.#bytes.older : this.bytes;
-    this.#bytes = { recent: 0, older: isKept ? this.#bytes.recent : 0 };
+    if (this.areOutdated(time, forMs)) this.discard(this.recent);
+    this.discard(this.older);
+    this.recentAt = this.recentAt === 0 ? 1 : 0;
     this.since = time;
+  }
+
+  discard(generation: Generation): void {
+    generation.ids.clear();
+    generation.shapes.clear();
+    this.#group.idBytes -= generation.bytes;
+    generation.bytes = 0;
   }
 }

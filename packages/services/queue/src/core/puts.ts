@@ -4,6 +4,7 @@ import { limits } from "./limits.ts";
 import { type Message, unrelated } from "./message.ts";
 import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
+import { bytesMaxOf, reserveOf } from "./quota.ts";
 import { fresh, type State } from "./state.ts";
 
 /** Puts all messages or none. Returns their numbers. If an id was used before, returns the number of the earlier message. */
@@ -39,6 +40,7 @@ export function refusalOf(
   puts: Iterable<readonly [Queue, readonly Put[]]>,
 ): Refusal | undefined {
   let sum = 0;
+  let areReplies = true;
   for (const [queue, messages] of puts) {
     let bytes = 0;
     for (const { id, body } of messages) {
@@ -46,12 +48,21 @@ export function refusalOf(
       bytes += body.length + limits.messageBytes;
       if (id !== undefined && state.quota !== undefined) sum += idBytes(id);
     }
-    if (bytes > 0 && queue.bytes + bytes > queue.settings.bytesMax)
-      return { refused: "full", what: "queue", limit: queue.settings.bytesMax, queue: queue.name };
+    const limit = bytesMaxOf(state, queue);
+    if (bytes > 0 && queue.bytes + bytes > limit)
+      return { refused: "full", what: "queue", limit, queue: queue.name };
+    areReplies &&= state.forReplies.has(queue);
     sum += bytes;
   }
   const isFull = sum > 0 && state.usedBytes + sum > state.bytesMax;
-  return isFull ? { refused: "full", what: "group", limit: state.bytesMax } : undefined;
+  if (!isFull || (areReplies && replyBytes(state) + sum <= reserveOf(state))) return undefined;
+  return { refused: "full", what: "group", limit: state.bytesMax };
+}
+
+function replyBytes({ forReplies }: State): number {
+  let sum = 0;
+  for (const { bytes } of forReplies) sum += bytes;
+  return sum;
 }
 
 /** Adds a message to a queue. Returns its number. */
@@ -116,22 +127,34 @@ export function removeQueue(state: State, queue: Queue): Result {
 
 /** Deletes waiting messages, up to the limit for one command. Returns their number. */
 export function purge(state: State, queue: Queue, version = 0): Result {
-  const messages = queue.waiting(limits.stepMax);
-  for (const message of messages) state.delete(current(state, message, version));
-  return { values: [messages.length] };
+  return { values: [forWaiting(state, queue, version, (message) => state.delete(message))] };
 }
 
 /** Moves waiting messages, up to the limit for one command. Each message keeps its number, and so its position in the order. */
 export function move(state: State, queue: Queue, to: Queue, version = 0): Result {
-  const messages = queue === to ? [] : queue.waiting(limits.stepMax);
-  for (const waiting of messages) {
-    const message = current(state, waiting, version);
+  const moveOne = (message: Message): void =>
     state.add(message, { ...message, ...fresh, queue: to.name, death: null });
-  }
-  return { values: [messages.length] };
+  return { values: [queue === to ? 0 : forWaiting(state, queue, version, moveOne)] };
 }
 
-/** Removing a message replaces the record of the next message with its key. Version 0 of the commands used the old record. */
-function current(state: State, message: Message, version: number): Message {
-  return version === 0 ? message : state.messages.get(message.id)!;
+/**
+ * Removing a message replaces the record of the next message with its key. Version 0 of the commands uses the old record, so the
+ * new one stays in its index. Returns the number of messages.
+ */
+function forWaiting(state: State, queue: Queue, version: number, remove: (message: Message) => void): number {
+  const { messages, collections } = state;
+  if (version === 0) {
+    const records = queue.waiting(limits.stepMax);
+    for (const message of records) {
+      if (messages.get(message.id)?.isBehind !== message.isBehind) collections.keepStale(message.id);
+      remove(message);
+    }
+    return records.length;
+  }
+  const ids = queue.waitingIds(limits.stepMax);
+  for (const id of ids) {
+    collections.makeRoom();
+    remove(messages.get(id)!);
+  }
+  return ids.length;
 }

@@ -1,5 +1,17 @@
-import { byKey, byTurn, holdsKey, type Keyed, type Message, type Place, placeOf, sizeOf } from "./message.ts";
-import { PutIds } from "./put-ids.ts";
+import { type Collections, pagesOf, type Sorted } from "./collections.ts";
+import {
+  byTurn,
+  holdsKey,
+  type Keyed,
+  keyOrder,
+  type Message,
+  type Order,
+  type Place,
+  placeOf,
+  sizeOf,
+  turnOrder,
+} from "./message.ts";
+import { type IdsGroup, PutIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import { type QueueSettings, unlimited } from "./settings.ts";
@@ -14,35 +26,47 @@ export interface Totals {
   died: number;
 }
 
-export function newPlaces(): Record<Place, Tree<Message>> {
+export function newPlaces(collections: Collections, queue: string): Record<Place, Sorted<Message>> {
+  const index = (place: Place, order = turnOrder): Sorted<Message> =>
+    collections.index(`${place} ${queue}`, order);
   return {
-    ready: tree(byTurn),
-    suspect: tree(byTurn),
-    delayed: tree(byTurn),
-    behind: tree<Message>(byKey),
-    parent: tree(byTurn),
-    held: tree(byTurn),
+    ready: index("ready"),
+    suspect: index("suspect"),
+    delayed: index("delayed"),
+    behind: index("behind", keyOrder),
+    parent: index("parent"),
+    held: index("held"),
+  };
+}
+
+/** All messages age at the same speed, so their order does not change with time. */
+function agedOrder(ageingMs: number, ageingSince: number): Order {
+  const rank = ({ agesFrom, priority }: Message): number => (agesFrom || ageingSince) - priority * ageingMs;
+  return {
+    compare: (a, b) => rank(a) - rank(b) || byTurn(a, b),
+    fieldsOf: (message) => [rank(message), ...turnOrder.fieldsOf(message)],
   };
 }
 
 /** A queue. There is one sorted tree of messages for each `Place`, and one of consumers. So a delivery takes O(log n). */
 export class Queue {
   readonly name: string;
+  readonly #collections: Collections;
   #settings!: QueueSettings;
-  readonly places: Readonly<Record<Place, Tree<Message>>> = newPlaces();
+  readonly places: Readonly<Record<Place, Sorted<Message>>>;
   /** In a queue with ageing, the ready messages in the order of delivery. */
-  #aged: Tree<Message> | undefined;
+  #aged: Sorted<Message> | undefined;
   readonly rate: Rate = new Rate();
   /** The number of the message with each `putId`. */
-  readonly #putIds: Map<string, number> = new Map();
+  readonly #putIds: Sorted<string, number>;
   /** The ids of all messages, oldest first. `State` updates them, because they do not change with a message's place. */
-  readonly numbers: Tree<number> = tree((a, b) => a - b);
+  readonly numbers: Sorted<number>;
   /** The same for the messages that have a key, sorted by key first. */
-  readonly keyed: Tree<Keyed> = tree(byKey);
+  readonly keyed: Sorted<Keyed>;
   /** Consumers that can get a message. The consumer that has waited longest comes first. */
   readonly takers: Tree<Consumer> = tree((a, b) => a.turn - b.turn);
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
-  readonly keys: Set<string> = new Set();
+  readonly keys: Sorted<string, number>;
   readonly ids: PutIds;
   /** Before version 5: the only session that tries the suspects; 0: none. */
   judge = 0;
@@ -54,9 +78,16 @@ export class Queue {
   bytes = 0;
   totals: Totals = { put: 0, acknowledged: 0, refused: 0, expired: 0, died: 0 };
 
-  constructor(name: string, settings: QueueSettings, group: { idBytes: number }) {
+  constructor(name: string, settings: QueueSettings, group: IdsGroup) {
+    const { collections } = group;
     this.name = name;
-    this.ids = new PutIds(group);
+    this.#collections = collections;
+    this.places = newPlaces(collections, name);
+    this.#putIds = collections.names(`putIds ${name}`);
+    this.numbers = collections.numbers(`numbers ${name}`);
+    this.keyed = collections.keyed(`keyed ${name}`);
+    this.keys = collections.names(`keys ${name}`);
+    this.ids = new PutIds(name, group);
     this.settings = settings;
   }
 
@@ -69,10 +100,16 @@ export class Queue {
     const isSame = settings.ageingMs === this.#settings?.ageingMs;
     this.#settings = settings;
     if (isSame) return;
-    // All messages age at the same speed, so their order does not change with time.
-    const rank = ({ agesFrom, priority }: Message): number => (agesFrom || ageingSince) - priority * ageingMs;
-    this.#aged = Number.isFinite(ageingMs) ? tree((a, b) => rank(a) - rank(b) || byTurn(a, b)) : undefined;
-    if (this.#aged) for (const message of this.places.ready.keys()) this.#aged.set(message, undefined);
+    this.#aged?.clear();
+    this.#aged = undefined;
+    if (!Number.isFinite(ageingMs)) return;
+    this.#aged = this.#collections.index(`aged ${this.name}`, agedOrder(ageingMs, ageingSince));
+    // A queue that is opened on disk has this index already.
+    if (this.#aged.size > 0) return;
+    for (const batch of pagesOf(this.places.ready)) {
+      for (const message of batch) this.#aged.set(message, undefined);
+      this.#collections.makeRoom();
+    }
   }
 
   get ages(): boolean {
@@ -124,7 +161,7 @@ export class Queue {
     if (place === "ready") this.#aged?.set(message, undefined);
     if (message.putId !== "") this.#putIds.set(message.putId, message.id);
     this.bytes += sizeOf(message);
-    if (holdsKey(message)) this.keys.add(message.key);
+    if (holdsKey(message)) this.keys.set(message.key, message.id);
   }
 
   leave(message: Message): void {
@@ -138,18 +175,34 @@ export class Queue {
 
   /** The next waiting message with this key. */
   nextOf(key: string): Message | undefined {
-    const next = this.places.behind.getPairOrNextHigher({ key, id: 0 } as Message)?.[0];
+    const [next] = this.places.behind.keys({ key, id: 0 } as Message);
     return next?.key === key ? next : undefined;
   }
 
   /** Messages that no consumer holds, at most `count`, in the order of delivery. */
   waiting(count: number): Message[] {
-    const found: Message[] = [];
+    return [...this.#waiting(count)];
+  }
+
+  /** Like `waiting`, but the bodies need not fit into memory together. */
+  waitingIds(count: number): number[] {
+    return Array.from(this.#waiting(count), ({ id }) => id);
+  }
+
+  *#waiting(count: number): Iterable<Message> {
+    let left = count;
     for (const place of ["suspect", "ready", "delayed", "behind", "parent"] as const)
       for (const message of this.places[place].keys()) {
-        if (found.length === count) return found;
-        found.push(message);
+        if (left-- === 0) return;
+        yield message;
       }
-    return found;
+  }
+
+  /** Must be called when the queue is removed. */
+  clear(): void {
+    for (const generation of this.ids.generations) this.ids.discard(generation);
+    // Version 0 of `purge` and `move` can leave entries behind.
+    for (const left of [...Object.values(this.places), this.#aged, this.#putIds, this.keys]) left?.clear();
+    for (const left of [this.numbers, this.keyed]) left.clear();
   }
 }

@@ -6,6 +6,8 @@ export interface QueueSettings {
   readonly holdMsMax: number;
   readonly ttlMs: number;
   readonly bytesMax: number;
+  /** Set if a program has passed the default of `bytesMax`, which then does not grow with the quota. */
+  readonly isBytesMaxChosen?: true | undefined;
   readonly deadLetters: string | null;
   readonly rememberMs: number;
   /** For a queue of another cluster: the name by which that cluster recognises the messages of this queue. */

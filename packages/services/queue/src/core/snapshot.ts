@@ -1,14 +1,13 @@
 import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
 import { addConsumer } from "./dispatch.ts";
-import { type Message, sizeOf, unrelated } from "./message.ts";
+import { type Message, optionalFields, sizeOf, usual } from "./message.ts";
 import type { Totals } from "./queue.ts";
 import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import type { QueueSettings } from "./settings.ts";
 import { State } from "./state.ts";
 import { noShift, type Shift } from "./timers.ts";
-import type { Tree } from "./tree.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a head, the queues, the sessions with their
 // consumers, the ids of recent puts, and the messages. Indexes are rebuilt from these records.
@@ -21,6 +20,7 @@ interface Head {
   readonly nextExpiry: number;
   readonly isUpgraded?: true;
   readonly hasManyJudges?: true;
+  readonly followsQuota?: true;
   readonly lost?: number;
   readonly shapesAfter?: number;
   readonly quota?: number;
@@ -57,7 +57,7 @@ interface StoredOrigins {
   readonly received: readonly (readonly [origin: string, upTo: number])[];
 }
 
-type StoredRecord =
+export type StoredRecord =
   | Head
   | StoredOrigins
   | StoredQueue
@@ -71,69 +71,66 @@ const idBytes = 50;
 
 const { framed, read } = snapshotRecords(values<StoredRecord>(), "little-endian");
 
-const usual: Omit<Message, "id" | "queue" | "body"> = {
-  priority: 0,
-  key: "",
-  expiresAt: 0,
-  availableAt: 0,
-  isBehind: false,
-  attempt: 0,
-  failures: 0,
-  isSuspect: false,
-  wasLost: false,
-  session: 0,
-  consumer: 0,
-  turn: 0,
-  death: null,
-  subject: "",
-  onward: null,
-  putAt: 0,
-  reason: "",
-  error: "",
-  lost: 0,
-  dueWall: 0,
-  shiftedAt: 0,
-  ...unrelated,
-};
-
-const fields = Object.keys(usual) as (keyof typeof usual)[];
-
-/** Writes the state at the time of the call, even if the state changes while the snapshot is being written. */
-export function writeSnapshot(state: State): Iterable<Uint8Array> {
+/** The records of everything but the ids and the messages. */
+export function headsOf(state: State): StoredRecord[] {
   const { time, lastId, turn, nextExpiry, isUpgraded, hasManyJudges, lost, shapesAfter, quota } = state;
   const upgrades = {
     ...(isUpgraded && { isUpgraded }),
     ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
     ...(quota !== undefined && { quota }),
+    ...(state.followsQuota && { followsQuota: state.followsQuota }),
   };
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];
-  const ids: [string, StoredIds["generation"], Tree<string, number>, ReadonlyMap<number, string>][] = [];
-  for (const { name, settings, totals, judge, ids: remembered, isPaused, rate } of state.queues.values()) {
-    const stored = { queue: name, settings, totals: { ...totals }, judge, idsSince: remembered.since };
+  for (const { name, settings, totals, judge, ids, isPaused, rate } of state.queues.values()) {
+    const stored = { queue: name, settings, totals: { ...totals }, judge, idsSince: ids.since };
     const { entries } = rate;
     heads.push({ ...stored, ...(isPaused && { isPaused }), ...(entries.length > 0 && { rate: entries }) });
-    for (const generation of ["older", "recent"] as const)
-      if (remembered[generation].size > 0)
-        ids.push([name, generation, remembered[generation].clone(), remembered.shapes[generation]]);
   }
   for (const session of state.sessions.values()) heads.push({ session: storedSession(session) });
   if (state.received.size > 0) heads.push({ received: [...state.received] });
-  const frames = heads.map(framed);
-  const messages = state.messages.clone();
+  return heads;
+}
+
+/** Writes the state at the time of the call, even if the state changes while the snapshot is being written. */
+export function writeSnapshot(state: State): Iterable<Uint8Array> {
+  const frames = headsOf(state).map(framed);
+  const view = state.collections.view();
+  const ids: Iterable<StoredIds>[] = [];
+  for (const queue of state.queues.values())
+    for (const generation of ["older", "recent"] as const) {
+      const { ids: numbers, shapes } = queue.ids[generation];
+      if (numbers.size > 0)
+        ids.push(
+          storedIds({ idsOf: queue.name, generation }, view.entriesOf(numbers), view.lookupOf(shapes)),
+        );
+    }
+  const messages = view.entriesOf(state.messages);
   return (function* () {
-    yield Buffer.concat(frames);
-    for (const [idsOf, generation, tree, shapes] of ids)
-      for (const batch of batches(tree.entries(), recordBytes, ([id]) => id.length + idBytes))
-        yield framed({
-          idsOf,
-          generation,
-          ids: batch.map(([id, root]) => (shapes.has(root) ? [id, root, shapes.get(root)!] : [id, root])),
-        });
-    for (const batch of batches(messages.values(), recordBytes, (one) => sizeOf(one) + one.error.length))
-      yield framed({ messages: batch.map(storedMessage) });
+    try {
+      yield Buffer.concat(frames);
+      for (const records of ids) for (const record of records) yield framed(record);
+      for (const batch of batches(messages, recordBytes, ([, one]) => sizeOf(one) + one.error.length))
+        yield framed({ messages: batch.map(([, one]) => storedMessage(one)) });
+    } finally {
+      view.close();
+    }
   })();
+}
+
+function* storedIds(
+  owner: Omit<StoredIds, "ids">,
+  entries: Iterable<readonly [string, number]>,
+  shapeOf: (root: number) => string | undefined,
+): Iterable<StoredIds> {
+  for (const batch of batches(entries, recordBytes, ([id]) => id.length + idBytes)) {
+    const ids = batch.map(([id, root]): StoredIds["ids"][number] => {
+      const shape = shapeOf(root);
+      return shape === undefined ? [id, root] : [id, root, shape];
+    });
+    yield { ...owner, ids };
+  }
 }
 
 function storedSession({ held: _, consumers, ...session }: Session): StoredSession {
@@ -146,49 +143,47 @@ function storedMessage(message: Message): StoredMessage {
     queue: message.queue,
     body: bytesOf(message.body),
   };
-  for (const field of fields) if (message[field] !== usual[field]) stored[field] = message[field];
+  for (const field of optionalFields) if (message[field] !== usual[field]) stored[field] = message[field];
   return stored as StoredMessage;
 }
 
-/** Throws if the snapshot is invalid. */
-export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<State> {
-  const state = new State();
+/** Fills an empty state. Waits for `afterRecord` after each record. Throws if the snapshot is invalid. */
+export async function readSnapshot(
+  chunks: AsyncIterable<Uint8Array>,
+  state: State = new State(),
+  afterRecord?: () => Promise<void>,
+): Promise<State> {
   let isBegun = false;
   for await (const record of read(chunks)) {
-    if ("format" in record) {
-      if (record.format !== 1) throw new Error(`The snapshot has format ${String(record.format)}, not 1.`);
-      const { time, lastId, turn, nextExpiry, isUpgraded = false, lost = 0, shapesAfter = lastId } = record;
-      Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter });
-      state.hasManyJudges = record.hasManyJudges ?? false;
-      state.quota = record.quota;
-      state.timers.shift = record.shift ?? noShift;
-      isBegun = true;
-    } else take(state, record);
+    isBegun ||= "format" in record;
+    take(state, record);
+    if (afterRecord) await afterRecord();
   }
   if (!isBegun) throw new Error("The snapshot has no head.");
-  // When a session ends, its messages are requeued in the order of their deliveries.
-  for (const { held } of state.sessions.values()) {
-    const ids = [...held].sort((a, b) => state.messages.get(a)!.turn - state.messages.get(b)!.turn);
-    held.clear();
-    for (const id of ids) held.add(id);
-  }
-  // The snapshot was taken after all possible deliveries, so no queue has messages to deliver now.
-  state.touched.clear();
+  resume(state);
   return state;
 }
 
-function take(state: State, record: Exclude<StoredRecord, Head>): void {
-  if ("received" in record) for (const [origin, upTo] of record.received) state.received.set(origin, upTo);
+/** Must be called after the last `take`. */
+export function resume(state: State): void {
+  // When a session ends, its messages are requeued in the order of their deliveries.
+  for (const { id, session } of state.held) state.sessions.get(session)!.held.add(id);
+  // The records were written after all possible deliveries, so no queue has messages to deliver now.
+  state.touched.clear();
+}
+
+/** Adds a record to a state that is being restored. */
+export function take(state: State, record: StoredRecord): void {
+  if ("format" in record) takeHead(state, record);
+  else if ("received" in record)
+    for (const [origin, upTo] of record.received) state.received.set(origin, upTo);
   else if ("idsOf" in record) {
     const { ids } = state.queues.get(record.idsOf)!;
-    for (const [id, message, shape] of record.ids) ids.set(record.generation, id, message, shape);
+    for (const [id, message, shape] of record.ids) ids.set(ids[record.generation], id, message, shape);
   } else if ("session" in record) takeSession(state, record.session);
   else if ("messages" in record)
-    for (const { body, ...stored } of record.messages) {
-      const message: Message = { ...usual, ...stored, body: bodyOf(body) };
-      state.change(undefined, message);
-      if (message.session !== 0) state.sessions.get(message.session)!.held.add(message.id);
-    }
+    for (const { body, ...stored } of record.messages)
+      state.change(undefined, { ...usual, ...stored, body: bodyOf(body) });
   else {
     const queue = state.queue(record.queue, record.settings);
     queue.judge = record.judge;
@@ -197,6 +192,16 @@ function take(state: State, record: Exclude<StoredRecord, Head>): void {
     queue.ids.since = record.idsSince;
     Object.assign(queue.totals, record.totals);
   }
+}
+
+function takeHead(state: State, head: Head): void {
+  if (head.format !== 1) throw new Error(`The snapshot has format ${String(head.format)}, not 1.`);
+  const { time, lastId, turn, nextExpiry, isUpgraded = false, lost = 0, shapesAfter = lastId } = head;
+  Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter });
+  state.hasManyJudges = head.hasManyJudges ?? false;
+  state.followsQuota = head.followsQuota ?? false;
+  state.quota = head.quota;
+  state.timers.shift = head.shift ?? noShift;
 }
 
 function takeSession(state: State, stored: StoredSession): void {

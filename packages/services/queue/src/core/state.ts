@@ -1,5 +1,6 @@
 import { Topics } from "@coterie/state-machine";
 import type { Body } from "./body.ts";
+import { type Collections, inMemory, type Sorted } from "./collections.ts";
 import { chooseJudges } from "./judges.ts";
 import { LimitedQueues } from "./limited-queues.ts";
 import { limits } from "./limits.ts";
@@ -15,10 +16,10 @@ import {
   unheld,
 } from "./message.ts";
 import { Queue } from "./queue.ts";
+import { isForReplies } from "./quota.ts";
 import type { Session } from "./sessions.ts";
 import { hasLimits, type QueueSettings, unlimited } from "./settings.ts";
 import { Timers } from "./timers.ts";
-import { type Tree, tree } from "./tree.ts";
 
 /** The replicated state. Queues, sessions, consumers and messages are records. Everything else is an index of these records. */
 export class State {
@@ -30,6 +31,8 @@ export class State {
   isUpgraded = false;
   /** Whether the `upgrade` to version 5 was applied. It changes the rules for suspects, delays and expired messages. */
   hasManyJudges = false;
+  /** Whether the `upgrade` to version 6 was applied. It changes how the queues share the group's limit. */
+  followsQuota = false;
   lastId = 0;
   /** Counts all deliveries. */
   turn = 0;
@@ -51,6 +54,7 @@ export class State {
   readonly #subjects: Topics<Queue> = new Topics();
   /** Queues of other clusters. */
   readonly outgoing: Set<Queue> = new Set();
+  readonly forReplies: Set<Queue> = new Set();
   /** The queues of other clusters that the current command has changed. */
   readonly changedOutgoing: Set<Queue> = new Set();
   readonly limited: LimitedQueues = new LimitedQueues((queue) => this.#hasDemand(queue));
@@ -59,8 +63,9 @@ export class State {
   readonly sessions: Map<number, Session> = new Map();
   /** The same sessions for each client, oldest first. */
   readonly #clients: Map<string, Set<Session>> = new Map();
-  readonly messages: Tree<number, Message> = tree((a, b) => a - b);
-  readonly timers: Timers = new Timers();
+  readonly collections: Collections;
+  readonly messages: Sorted<number, Message>;
+  readonly timers: Timers;
   /** No lease ends before this log time. */
   nextExpiry: number = Number.POSITIVE_INFINITY;
   /** Queues that may have messages to deliver. Empty between commands. */
@@ -73,6 +78,12 @@ export class State {
   died: { readonly message: Message; readonly reason: string }[] = [];
   /** Children whose parents have not been told of their end. Empty between commands. */
   readonly ended: { readonly parent: number; readonly outcome: Outcome }[] = [];
+
+  constructor(collections: Collections = inMemory) {
+    this.collections = collections;
+    this.messages = collections.messages();
+    this.timers = new Timers(collections);
+  }
 
   /** The log time at which the next lease, delay, expiry or time limit ends, or a rate allows the next delivery. */
   get nextDue(): number {
@@ -87,6 +98,12 @@ export class State {
   /** Ids count only after the first `limit` command, because earlier releases do not count them. */
   get usedBytes(): number {
     return this.bytes + (this.quota === undefined ? 0 : this.idBytes);
+  }
+
+  /** The messages that consumers hold, in the order of their deliveries. */
+  get held(): Message[] {
+    const held = [...this.queues.values()].flatMap(({ places }) => [...places.held.keys()]);
+    return held.sort((a, b) => a.turn - b.turn);
   }
 
   addSession(session: Session): void {
@@ -227,6 +244,7 @@ export class State {
     const { forwards, subjects = [] } = queue.settings;
     this.queues.set(queue.name, queue);
     if (forwards !== undefined) this.outgoing.add(queue);
+    if (isForReplies(queue.name)) this.forReplies.add(queue);
     this.#onChange(queue);
     for (const subject of subjects) this.#subjects.add(subject, queue);
     return queue;
@@ -244,8 +262,9 @@ export class State {
   removeQueue(queue: Queue): void {
     this.#forgetSubjects(queue);
     this.queues.delete(queue.name);
-    this.idBytes -= queue.ids.bytes;
+    queue.clear();
     this.outgoing.delete(queue);
+    this.forReplies.delete(queue);
     this.limited.delete(queue);
   }
 

@@ -1,11 +1,18 @@
-import type { Message } from "./message.ts";
-import { type Tree, tree } from "./tree.ts";
+import type { Collections, Sorted } from "./collections.ts";
+import type { Message, Order } from "./message.ts";
 
 const never = Number.POSITIVE_INFINITY;
 
 /** When a delivery times out, or a waiting message expires; 0: never. */
 function deadlineOf({ session, availableAt, expiresAt }: Message): number {
   return session === 0 ? expiresAt : availableAt;
+}
+
+function timeOrder(timeOf: (message: Message) => number): Order {
+  return {
+    compare: (a, b) => timeOf(a) - timeOf(b) || a.id - b.id,
+    fieldsOf: (message) => [timeOf(message), message.id],
+  };
 }
 
 /** What the timers know of downtime. Snapshots contain these field names. */
@@ -26,17 +33,29 @@ export const noShift: Shift = { offsetMs: 0, wallLeadMs: 0, leadMsMin: never };
  * downtime. `endOf` therefore checks each delay against its wall-clock time.
  */
 export class Timers {
-  readonly #deadlines: Tree<Message> = tree((a, b) => deadlineOf(a) - deadlineOf(b) || a.id - b.id);
+  readonly #deadlines: Sorted<Message>;
   /** Delays in log time, which must be shortened one by one. */
-  readonly fixed: Tree<Message> = tree((a, b) => a.availableAt - b.availableAt || a.id - b.id);
-  readonly #shifted: Tree<Message> = tree((a, b) => a.shiftedAt - b.shiftedAt || a.id - b.id);
+  readonly fixed: Sorted<Message>;
+  readonly #shifted: Sorted<Message>;
   shift: Shift = noShift;
+
+  constructor(collections: Collections) {
+    this.#deadlines = collections.index("deadlines", timeOrder(deadlineOf));
+    this.fixed = collections.index(
+      "fixed",
+      timeOrder(({ availableAt }) => availableAt),
+    );
+    this.#shifted = collections.index(
+      "shifted",
+      timeOrder(({ shiftedAt }) => shiftedAt),
+    );
+  }
 
   get size(): number {
     return this.#deadlines.size + this.fixed.size + this.#shifted.size;
   }
 
-  #delaysFor({ session, availableAt, shiftedAt }: Message): Tree<Message> | undefined {
+  #delaysFor({ session, availableAt, shiftedAt }: Message): Sorted<Message> | undefined {
     if (session !== 0 || availableAt === 0) return undefined;
     return shiftedAt === 0 ? this.fixed : this.#shifted;
   }

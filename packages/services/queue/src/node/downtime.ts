@@ -1,9 +1,10 @@
 import { type Host, StoppedError } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
-import { batches } from "@coterie/state-machine";
+import { isUnavailable } from "@coterie/service-kit/disk";
+import { pagesOf } from "../core/collections.ts";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import type { Machine } from "../core/machine.ts";
+import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition, Shortened } from "../core/operations.ts";
 import type { QueuesLog } from "../options.ts";
@@ -21,7 +22,7 @@ const retryMs = 5_000;
  */
 export class Downtime {
   readonly #host: Host;
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
   readonly #log: QueuesLog;
   readonly #upgrade: Upgrade;
   readonly #closed: AbortController = new AbortController();
@@ -32,7 +33,7 @@ export class Downtime {
   #isCorrecting = false;
   #hasStarted = false;
 
-  constructor(host: Host, machine: Machine, log: QueuesLog, upgrade: Upgrade) {
+  constructor(host: Host, machine: QueuesMachine, log: QueuesLog, upgrade: Upgrade) {
     this.#host = host;
     this.#machine = machine;
     this.#log = log;
@@ -90,7 +91,7 @@ export class Downtime {
       try {
         if (await this.#shorten(lostMs)) continue;
       } catch (error) {
-        if (error instanceof StoppedError) break;
+        if (error instanceof StoppedError && !isUnavailable(error)) break;
       }
       this.#lostMs += lostMs;
       await new ChangeWaiter(clock).next([signal], clock.now() + retryMs);
@@ -105,7 +106,7 @@ export class Downtime {
     const at = Math.floor(clock.wall());
     if (Math.min(lostMs, timers.lateMs(time, at)) >= toleranceMs)
       await this.#propose({ type: "skip-downtime", version: 5, lostMs: Math.floor(lostMs), at });
-    for (const batch of batches(timers.fixed.clone().keys(), limits.stepMax, () => 1)) {
+    for (const batch of pagesOf(timers.fixed)) {
       const delays = batch.flatMap((message) => this.#shortened(message, lostMs));
       if (delays.length > 0) {
         if (!this.#upgrade.isDone) await this.#upgrade.request();

@@ -1,10 +1,11 @@
 import { type Host, StoppedError } from "@coterie/host";
 import { LeaderDuty, type Task } from "@coterie/service-kit";
+import { ifAvailable } from "@coterie/service-kit/disk";
 import { CallTimeoutError, RemoteError, UnreachableError } from "@coterie/transport";
 import { bytesOf } from "../core/body.ts";
 import type { Passed } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import type { Machine } from "../core/machine.ts";
+import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Queue } from "../core/queue.ts";
 import type { QueuesLog } from "../options.ts";
@@ -23,7 +24,7 @@ const retryMsMax = 5_000;
  */
 export class Forwarder {
   readonly #host: Host;
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
   readonly #log: QueuesLog;
   readonly #clusters: Clusters;
   /** The duty to forward each queue's messages, by queue name. */
@@ -32,7 +33,7 @@ export class Forwarder {
   /** The latest log time, and the time of this node's clock when the node applied it. */
   #applied = { time: 0, at: 0 };
 
-  constructor(host: Host, machine: Machine, log: QueuesLog, clusters: Clusters) {
+  constructor(host: Host, machine: QueuesMachine, log: QueuesLog, clusters: Clusters) {
     this.#host = host;
     this.#machine = machine;
     this.#log = log;
@@ -73,7 +74,7 @@ export class Forwarder {
       }
     };
     const task = (): Task | undefined => {
-      const first = this.#machine.state.queues.get(name)?.places.ready.minKey();
+      const first = ifAvailable(() => this.#machine.state.queues.get(name)?.places.ready.minKey());
       return first && { id: first.id, inMs: 0 };
     };
     return new LeaderDuty(this.#host, this.#log, { task, perform, patienceMs, retryMs });

@@ -129,6 +129,7 @@ export class Inspector {
       subjects = [],
       forwards: _,
       ageingSince: __,
+      isBytesMaxChosen: _chosen,
       ...settings
     } = (await this.#describe(queue, read)).settings;
     return {

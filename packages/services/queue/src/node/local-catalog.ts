@@ -1,6 +1,7 @@
 import type { Wait } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
-import type { Machine } from "../core/machine.ts";
+import { limits } from "../core/limits.ts";
+import type { QueuesMachine } from "../core/machine.ts";
 import { unlimited } from "../core/settings.ts";
 import { QueueElsewhereError, valuesOf } from "../errors.ts";
 import { chooseQueueOptions, type QueueOptions, type QueuesLog } from "../options.ts";
@@ -10,10 +11,10 @@ import type { Catalog } from "./views.ts";
 /** The queues in this node's copy of the state. */
 export class LocalCatalog implements Catalog {
   readonly #log: QueuesLog;
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
   readonly #clusters: Clusters;
 
-  constructor(log: QueuesLog, machine: Machine, clusters: Clusters) {
+  constructor(log: QueuesLog, machine: QueuesMachine, clusters: Clusters) {
     this.#log = log;
     this.#machine = machine;
     this.#clusters = clusters;
@@ -31,6 +32,7 @@ export class LocalCatalog implements Catalog {
     const current = this.#machine.state.queues.get(name)?.settings;
     if (current === undefined || (current.forwards === undefined && this.#clusters.isElsewhere(name)))
       return false;
+    if (settings.bytesMax === limits.queueBytesMax && !current.isBytesMaxChosen) return false;
     return Object.entries(settings).every(
       ([option, value]) =>
         JSON.stringify({ ...unlimited, ...current }[option as keyof QueueOptions]) === JSON.stringify(value),
@@ -45,7 +47,11 @@ export class LocalCatalog implements Catalog {
   commandOf(queue: string, options: QueueOptions): Command {
     const { settings, defaults } = chooseQueueOptions(queue, options);
     const complete = { ...defaults, ...this.#clusters.forwardingOf(queue) };
-    return { type: "open-queue", queue, defaults: complete, ...this.#versioned(queue, settings) };
+    const chosen = {
+      ...settings,
+      ...(settings.bytesMax === limits.queueBytesMax && { isBytesMaxChosen: true }),
+    };
+    return { type: "open-queue", queue, defaults: complete, ...this.#versioned(queue, chosen) };
   }
 
   /** Settings of version 3 need all members. So the command has them only if it changes them. */

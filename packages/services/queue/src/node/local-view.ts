@@ -1,5 +1,6 @@
 import type { Clock, Wait } from "@coterie/host";
-import type { Machine } from "../core/machine.ts";
+import { ifAvailable, isUnavailable } from "@coterie/service-kit/disk";
+import type { QueuesMachine } from "../core/machine.ts";
 import type { QueueSettings } from "../core/settings.ts";
 import { rethrowAfter } from "../errors.ts";
 import type { QueuesLog } from "../options.ts";
@@ -16,9 +17,9 @@ export class LocalView implements ProducerView, InboxView {
   readonly upgrade: Upgrade;
   readonly room: Room;
   readonly #log: QueuesLog;
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
 
-  constructor(log: QueuesLog, machine: Machine, clock: Clock, timeoutMs: number) {
+  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number) {
     this.supports = machine.version;
     this.upgrade = new Upgrade(log, machine, clock, timeoutMs);
     this.room = new Room(machine, clock);
@@ -38,15 +39,23 @@ export class LocalView implements ProducerView, InboxView {
   }
 
   checkBeforePut(flows: Flows): void {
-    checkBeforePut(this.#machine.state, flows);
+    // The check after the put finds the same conflicts.
+    ifAvailable(() => checkBeforePut(this.#machine.state, flows));
   }
 
   async checkAfterPut(flows: Flows, numbers: readonly number[], wait: Wait): Promise<void> {
     // A node without a vote may get the result before it has applied the command.
     const hasIds = flows.some(([root]) => root!.id !== undefined);
-    if (hasIds && numbers.some((number) => number > this.#machine.state.lastId))
-      await this.#log.barrier(wait).catch((error) => rethrowAfter(numbers.length, error));
-    checkAfterPut(this.#machine.state, flows, numbers);
+    for (let isBehind = hasIds && numbers.some((number) => number > this.#machine.state.lastId); ; ) {
+      if (isBehind) await this.#log.barrier(wait).catch((error) => rethrowAfter(numbers.length, error));
+      try {
+        return checkAfterPut(this.#machine.state, flows, numbers);
+      } catch (error) {
+        // The barrier also waits for a repair.
+        if (!isUnavailable(error)) throw error;
+        isBehind = true;
+      }
+    }
   }
 
   settingsOf(queue: string): QueueSettings | undefined {
@@ -62,7 +71,8 @@ export class LocalView implements ProducerView, InboxView {
   }
 
   holderOf(id: number, attempt: number): number {
-    const message = this.#machine.state.messages.get(id);
+    // A held message is always in memory.
+    const message = ifAvailable(() => this.#machine.state.messages.get(id));
     return message?.attempt === attempt ? message.session : 0;
   }
 }

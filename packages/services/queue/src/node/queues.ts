@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import {
   type Cancel,
   type Chosen,
@@ -10,14 +11,16 @@ import {
   Waiting,
 } from "@coterie/host";
 import { MembersBehindError } from "@coterie/log-engine";
-import { LogClock, openGroup } from "@coterie/service-kit";
+import { LogClock, type LogTime, openGroup } from "@coterie/service-kit";
+import { ifAvailable } from "@coterie/service-kit/disk";
 import type { Command } from "../core/commands.ts";
-import { Machine } from "../core/machine.ts";
+import { Machine, type QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition } from "../core/operations.ts";
 import { type QueuesLog, type QueuesOptions, queuesTable } from "../options.ts";
 import { BaseQueues, type Queues } from "./base-queues.ts";
 import { Clusters } from "./clusters.ts";
+import { DiskMachine } from "./disk-machine.ts";
 import { Downtime } from "./downtime.ts";
 import { Forwarder } from "./forwarder.ts";
 import { Inbox } from "./inbox.ts";
@@ -42,23 +45,34 @@ export interface Observer {
  * Throws `OptionError`, and the log's errors.
  */
 export async function createQueues(host: Host, options: QueuesOptions): Promise<Queues> {
-  return openQueues(host, options, new Machine());
+  return openQueues(host, options);
 }
 
 /** Like `createQueues`, with a state machine that the caller can inspect. */
-export async function openQueues(host: Host, options: QueuesOptions, machine: Machine): Promise<QueuesNode> {
+export async function openQueues(
+  host: Host,
+  options: QueuesOptions,
+  given?: Machine | DiskMachine,
+): Promise<QueuesNode> {
   const chosen = chooseOptions("createQueues", options, queuesTable);
-  const { log: openLog, voters, votes, group, timeoutMs } = chosen;
+  const { log: openLog, voters, votes, folder, group, timeoutMs } = chosen;
+  const machine =
+    given ?? (votes && folder ? new DiskMachine(join(folder, `${group}.sqlite`)) : new Machine());
   // With two journal writes at a time, messages wait less while the disk is still writing earlier entries.
   const settings = { votes, group, voters, stateMachine: machine, timeoutMs, journalWritesMax: 2 };
   const { log, followers } = await openGroup(host, openLog, settings);
   return new QueuesNode(host, machine, log, chosen, followers);
 }
 
+/** Nothing is due while a state on disk is being repaired. */
+function logTimeOf({ state }: QueuesMachine): LogTime {
+  return { time: state.time, nextDue: ifAvailable(() => state.nextDue) ?? Number.POSITIVE_INFINITY };
+}
+
 /** The public fields, apart from `log`, are for the gateway. */
 export class QueuesNode extends BaseQueues {
   readonly log: QueuesLog;
-  readonly machine: Machine;
+  readonly machine: QueuesMachine;
   readonly view: LocalView;
   readonly catalog: LocalCatalog;
   readonly parts: QueueParts;
@@ -75,7 +89,7 @@ export class QueuesNode extends BaseQueues {
   /** `followers` serves nodes without a vote. */
   constructor(
     host: Host,
-    machine: Machine,
+    machine: QueuesMachine,
     log: QueuesLog,
     options: Chosen<QueuesOptions>,
     followers?: Disposable,
@@ -94,7 +108,7 @@ export class QueuesNode extends BaseQueues {
     producer.onPropose = () => inbox.acks.flush();
     const inspector = new Inspector(log, clock, machine.state.time);
     this.parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
-    this.#logClock = new LogClock(host, log, { type: "tick" }, () => machine.state);
+    this.#logClock = new LogClock(host, log, { type: "tick" }, () => logTimeOf(machine));
     this.#clusters = new Clusters(host, log, options, (queue) => room.demandForDeadLetters(queue));
     this.catalog = new LocalCatalog(log, machine, this.#clusters);
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);

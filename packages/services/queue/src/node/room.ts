@@ -1,5 +1,6 @@
 import { type Clock, type Wait, Waiting } from "@coterie/host";
-import type { Machine } from "../core/machine.ts";
+import type { QueuesMachine } from "../core/machine.ts";
+import { bytesMaxOf } from "../core/quota.ts";
 import type { State } from "../core/state.ts";
 import { QueueFullError } from "../errors.ts";
 
@@ -16,26 +17,29 @@ export interface Lack {
 const deadLettersShare = 1 / 4;
 
 /** The size of the fullest queue, as a fraction of the size at which puts begin to wait. */
-export function fullestRatio({ queues, bytesMax }: State): number {
+export function fullestRatio(state: State): number {
+  const { queues, bytesMax } = state;
   const deadLetters = new Set(Array.from(queues.values(), ({ settings }) => settings.deadLetters));
   let ratio = 0;
-  for (const { name, bytes, settings } of queues.values()) {
-    const limit = Math.max(settings.bytesMax, deadLetters.has(name) ? bytesMax * deadLettersShare : 1);
-    ratio = Math.max(ratio, bytes / limit);
+  for (const queue of queues.values()) {
+    const limit = deadLetters.has(queue.name)
+      ? Math.max(queue.settings.bytesMax, bytesMax * deadLettersShare)
+      : bytesMaxOf(state, queue);
+    ratio = Math.max(ratio, queue.bytes / limit);
   }
   return ratio;
 }
 
 /** Lets puts wait for room, first come, first served. */
 export class Room {
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
   readonly #callers: Waiting<void>;
   /** The waiting puts by their numbers, for each thing that is full. */
   readonly #lines: Map<string, Map<number, Lack>> = new Map();
   #last = 0;
   #closed: (() => Error) | undefined;
 
-  constructor(machine: Machine, clock: Clock) {
+  constructor(machine: QueuesMachine, clock: Clock) {
     this.#machine = machine;
     this.#callers = new Waiting(clock);
   }
@@ -75,7 +79,7 @@ export class Room {
       return limit - bytes;
     }
     const queue = state.queues.get(name);
-    return queue === undefined ? Number.POSITIVE_INFINITY : queue.settings.bytesMax - queue.bytes;
+    return queue === undefined ? Number.POSITIVE_INFINITY : bytesMaxOf(state, queue) - queue.bytes;
   }
 
   /** Resolves when there may be room. Throws `QueueFullError` after the timeout. */

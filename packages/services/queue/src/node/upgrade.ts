@@ -1,6 +1,6 @@
 import type { Clock } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
-import type { Machine } from "../core/machine.ts";
+import type { QueuesMachine } from "../core/machine.ts";
 import type { Addition } from "../core/operations.ts";
 import type { QueuesLog } from "../options.ts";
 
@@ -15,13 +15,13 @@ const againMs = 10_000;
  */
 export class Upgrade {
   readonly #log: QueuesLog;
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   #attempt: Promise<void> | undefined;
   #failedAt: number | undefined;
 
-  constructor(log: QueuesLog, machine: Machine, clock: Clock, timeoutMs: number) {
+  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number) {
     this.#log = log;
     this.#machine = machine;
     this.#clock = clock;

@@ -1,7 +1,8 @@
 import { type Cancel, Events, type Host } from "@coterie/host";
+import { ifAvailable } from "@coterie/service-kit/disk";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import type { Machine } from "../core/machine.ts";
+import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition } from "../core/operations.ts";
 import type { Queue } from "../core/queue.ts";
@@ -26,25 +27,25 @@ interface Failures {
   cancel: Cancel;
 }
 
-/** Looks after what no caller waits for: messages that have failed, queues without consumers, outdated ids, and version 5. */
+/** Looks after what no caller waits for: messages that have failed, queues without consumers, outdated ids, and upgrades. */
 export class Watchdog {
   readonly events: Events<{ unserved: ReadonlyMap<string, number> }> = new Events();
   readonly #host: Host;
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
   readonly #log: QueuesLog;
   readonly #inbox: Inbox;
   readonly #inspector: Inspector;
   readonly #failures: Map<string, Failures> = new Map();
   /** The queues without consumers at the last check, each with its number of ended deliveries. */
   #idle: Map<string, number> = new Map();
-  /** When each type of command may be proposed again. */
-  readonly #retriesAt: Map<string, number> = new Map();
+  /** When the command of each version may be proposed again. */
+  readonly #retriesAt: Map<number, number> = new Map();
   #cancel: Cancel;
   #isClosed = false;
-  /** When `onChange` may look for a reason to upgrade again. */
-  #looksAt = 0;
+  /** The upgrade that `onChange` has tried last, and when it may try that upgrade again. */
+  #looked = { version: 0, until: 0 };
 
-  constructor(host: Host, machine: Machine, log: QueuesLog, inbox: Inbox, inspector: Inspector) {
+  constructor(host: Host, machine: QueuesMachine, log: QueuesLog, inbox: Inbox, inspector: Inspector) {
     this.#host = host;
     this.#machine = machine;
     this.#log = log;
@@ -77,7 +78,7 @@ export class Watchdog {
   #warn(queue: string): void {
     const failures = this.#failures.get(queue)!;
     const { count, latest, isNew } = failures;
-    const dead = this.#machine.state.messages.get(latest.id);
+    const dead = ifAvailable(() => this.#machine.state.messages.get(latest.id));
     if (count === 0 || !(isNew || dead?.death)) return void this.#failures.delete(queue);
     const others = count > 1 ? ` So have ${count - 1} earlier messages.` : "";
     const where = dead?.death ? ` It is now in ${dead.queue}, from where you can retry it.` : "";
@@ -94,24 +95,30 @@ export class Watchdog {
     this.#findUnserved(queues.filter((queue) => isIdle(queue, time)));
     if (queues.some(({ ids, settings }) => ids.areOutdated(time, settings.rememberMs)))
       void this.#propose({ type: "forget-ids", version: 4 });
-    this.#upgrade();
+    const { lost, hasManyJudges } = this.#machine.state;
+    this.#upgrade(lost > 0 && !hasManyJudges ? 5 : this.#wantedVersion);
   }
 
   /** Must be called whenever the state has changed. Delays that begin before the upgrade must be rewritten, so it should come early. */
   onChange(): void {
-    const { hasManyJudges, timers } = this.#machine.state;
     const { id, clock } = this.#host;
-    if (hasManyJudges || timers.size < limits.stepMax || clock.now() < this.#looksAt) return;
-    this.#looksAt = clock.now() + checkMs;
+    const version = this.#wantedVersion;
+    if (version === undefined || (version === this.#looked.version && clock.now() < this.#looked.until))
+      return;
+    this.#looked = { version, until: clock.now() + checkMs };
     // A command is being applied.
-    if (this.#log.status().leader === id) queueMicrotask(() => this.#upgrade());
+    if (this.#log.status().leader === id) queueMicrotask(() => this.#upgrade(version));
   }
 
-  /** The upgrade rules out a rollback, so it waits until the group has a use for it. */
-  #upgrade(): void {
-    const { lost, hasManyJudges, timers } = this.#machine.state;
-    if (!hasManyJudges && (lost > 0 || timers.size >= limits.stepMax))
-      void this.#propose({ type: "upgrade", version: 5 });
+  /** An upgrade rules out a rollback, so it waits until the group has a use for it. */
+  get #wantedVersion(): 5 | 6 | undefined {
+    const { hasManyJudges, timers, quota, followsQuota } = this.#machine.state;
+    if (!hasManyJudges && timers.size >= limits.stepMax) return 5;
+    return quota !== undefined && !followsQuota ? 6 : undefined;
+  }
+
+  #upgrade(version: 5 | 6 | undefined): void {
+    if (version !== undefined) void this.#propose({ type: "upgrade", version });
   }
 
   /** Consumers that poll are not always registered, so a queue counts only if no delivery has ended between two checks. */
@@ -129,14 +136,14 @@ export class Watchdog {
     const { id, clock } = this.#host;
     // In a protocol without a leader, each member proposes the command.
     if ((this.#log.status().leader ?? id) !== id) return;
-    if (clock.now() < (this.#retriesAt.get(command.type) ?? 0)) return;
+    if (clock.now() < (this.#retriesAt.get(command.version) ?? 0)) return;
     // The log asks only members. Consumers without a vote apply the commands too.
     for (const { supports = 0 } of this.#machine.state.sessions.values())
       if (supports < command.version) return;
-    this.#retriesAt.set(command.type, clock.now() + retryMs);
+    this.#retriesAt.set(command.version, clock.now() + retryMs);
     try {
       await this.#log.propose(command as unknown as Command, { timeoutMs: checkMs });
-      this.#retriesAt.delete(command.type);
+      this.#retriesAt.delete(command.version);
     } catch {
       // There is no majority, or a member runs an earlier release.
     }
@@ -153,5 +160,5 @@ export class Watchdog {
 function isIdle(queue: Queue, time: number): boolean {
   const { consumers, places, isPaused, settings } = queue;
   if (consumers > 0 || places.held.size > 0 || isPaused || settings.forwards !== undefined) return false;
-  return (queue.next ?? places.suspect.minKey())?.death === null && queue.opensAt <= time;
+  return ifAvailable(() => queue.next ?? places.suspect.minKey())?.death === null && queue.opensAt <= time;
 }

@@ -1,6 +1,7 @@
 import type { Clock } from "@coterie/host";
+import { ifAvailable } from "@coterie/service-kit/disk";
 import type { Put } from "../core/commands.ts";
-import type { Machine } from "../core/machine.ts";
+import type { QueuesMachine } from "../core/machine.ts";
 import { GroupLimitError } from "../errors.ts";
 import type { PutCommand } from "../node/put-commands.ts";
 
@@ -17,13 +18,13 @@ const reservedMs = 10_000;
 
 /** Keeps clients from filling the nodes' memory with what does not count as messages. The methods throw `GroupLimitError`. */
 export class ClientQuotas {
-  readonly #machine: Machine;
+  readonly #machine: QueuesMachine;
   readonly #clock: Clock;
   readonly #words: WeakMap<readonly string[], number> = new WeakMap();
   /** By the names of the queues. */
   readonly #reserved: Map<string, { readonly words: number; readonly until: number }> = new Map();
 
-  constructor(machine: Machine, clock: Clock) {
+  constructor(machine: QueuesMachine, clock: Clock) {
     this.#machine = machine;
     this.#clock = clock;
   }
@@ -33,7 +34,7 @@ export class ClientQuotas {
     const { idBytesMax } = clientQuotas;
     const { quota, idBytes } = this.#machine.state;
     // The group's own limit covers the ids, once it is set.
-    if (quota !== undefined || idBytes < idBytesMax || !this.#hasNewId(command)) return;
+    if (quota !== undefined || idBytes < idBytesMax || !ifAvailable(() => this.#hasNewId(command))) return;
     const message = `The queues remember ${idBytesMax} bytes of ids, which is the limit. Retry later, put messages without an id, or lower rememberMs.`;
     throw Object.assign(new GroupLimitError("bytes of ids", idBytesMax), { message });
   }

@@ -1,0 +1,79 @@
+import { byNumber } from "../../core/collections.ts";
+import type { Message } from "../../core/message.ts";
+import { DiskSorted, type Shelf } from "./disk-sorted.ts";
+import { readMessage, removeMessage, writeMessage } from "./message-rows.ts";
+import { lastNumberOf } from "./sort-keys.ts";
+
+/** About the memory that a message takes. It does not depend on `limits`, unlike the size with which the message counts. */
+const memoryOf = ({ body, children, error }: Message): number =>
+  400 + body.length + error.length + (children?.bytes ?? 0);
+
+/** The messages by their numbers. Each has a row, and the index has the row's checksum. Held messages also stay in memory. */
+export class DiskMessages extends DiskSorted<number, Message> {
+  /** The memory of the messages that are not on disk. */
+  unwrittenBytes = 0;
+  /** The size of the rows that were written since the last commit. */
+  writtenBytes = 0;
+  readonly #cachedBytesMax: number;
+  /** The held messages that are on disk. */
+  readonly #held: Map<number, Message> = new Map();
+  /** Other messages that were read, in two generations. When the first is full, it replaces the second. */
+  #cached: [Map<number, Message>, Map<number, Message>] = [new Map(), new Map()];
+  #cachedBytes = 0;
+
+  constructor(shelf: Shelf, cachedBytesMax: number) {
+    const { file } = shelf.ranges;
+    super(shelf, "messages", {
+      compare: byNumber,
+      fieldsOf: (id) => [id],
+      write: (id, message) => {
+        this.unwrittenBytes -= memoryOf(message);
+        this.writtenBytes += memoryOf(message);
+        if (message.session !== 0) this.#held.set(id, message);
+        return writeMessage(file, message);
+      },
+      keyOf: lastNumberOf,
+      valueOf: (id, checksum, from) => readMessage(from, id, checksum),
+      removed: (id) => {
+        removeMessage(file, id);
+        this.#held.delete(id);
+        for (const cached of this.#cached) cached.delete(id);
+      },
+    });
+    this.#cachedBytesMax = cachedBytesMax;
+  }
+
+  protected override read(id: number): Message | undefined {
+    const known = this.#held.get(id) ?? this.#cached[0].get(id) ?? this.#cached[1].get(id);
+    if (known) return known;
+    const message = super.read(id);
+    if (message?.session) this.#held.set(id, message);
+    else if (message) this.#cache(message);
+    return message;
+  }
+
+  #cache(message: Message): void {
+    if (this.#cachedBytes > this.#cachedBytesMax / 2) {
+      this.#cached = [new Map(), this.#cached[0]];
+      this.#cachedBytes = 0;
+    }
+    this.#cachedBytes += memoryOf(message);
+    this.#cached[0].set(message.id, message);
+  }
+
+  override set(id: number, message: Message): boolean {
+    this.#uncount(id);
+    this.unwrittenBytes += memoryOf(message);
+    return super.set(id, message);
+  }
+
+  override delete(id: number): boolean {
+    this.#uncount(id);
+    return super.delete(id);
+  }
+
+  #uncount(id: number): void {
+    const before = this.inMemory.get(id);
+    if (before) this.unwrittenBytes -= memoryOf(before);
+  }
+}
