@@ -17,6 +17,7 @@ import { measureMachine } from "./capacity.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { inStep } from "./in-step.ts";
 import { addressesOfSeeds } from "./seed-search.ts";
+import { withFolder } from "./services.ts";
 import { startCluster } from "./start-cluster.ts";
 
 const secretAdvice =
@@ -100,7 +101,10 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       for (const text of early.splice(0)) write(text);
     };
     const stateFolder = scratch ? undefined : resolve(directory, "state");
-    const folders = { store: options.store?.folder, queues: undefined };
+    const folders = {
+      store: withFolder("store", options.store, stateFolder).folder,
+      queues: options.queues?.folder ?? undefined,
+    };
     const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
     const more = { cluster, founders, restore, seedAddresses, log, hasFixedAddress, watchProblems };
     const node = (await startCluster(

@@ -4,7 +4,7 @@ import { nextInstant } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
-import { apiOf } from "@coterie/store/face";
+import { setLimit as setStoreLimit } from "@coterie/store/face";
 import type { QuotaStatus } from "../cluster.ts";
 import {
   type Capacity,
@@ -89,8 +89,7 @@ export class QuotaKeeper implements Disposable {
         const { store_bytes: usedBytes = 0, store_bytes_max: bytesMax = 0 } = store.metrics();
         return { usedBytes, bytesMax };
       };
-      const setLimit: Limited["setLimit"] = (bytesMax, wait) =>
-        apiOf(store).propose({ type: "limit", bytesMax }, wait);
+      const setLimit: Limited["setLimit"] = (bytesMax, wait) => setStoreLimit(store, bytesMax, wait);
       this.#services.set(name, { usage, setLimit, warnedOf: 0 });
       const { host, membership } = this.#parts;
       const space = capacityOf(membership.self)?.store;

@@ -189,7 +189,7 @@ export class Services implements AsyncDisposable {
 }
 
 /** Replaces a service's option `inMemory` with the folder for its state. Throws `ClusterOptionError`. */
-function withFolder<Options extends StateOptions & { readonly folder?: string }>(
+export function withFolder<Options extends StateOptions & { readonly folder?: string }>(
   service: ServiceName,
   options: Options | undefined,
   stateFolder: string | undefined,
