@@ -7,4 +7,5 @@ import "./link.cases.ts";
 import "./log.cases.ts";
 import "./overlaps.cases.ts";
 import "./remote-log.cases.ts";
+import "./row-cache.cases.ts";
 import "./sessions.cases.ts";

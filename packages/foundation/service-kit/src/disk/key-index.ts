@@ -1,4 +1,5 @@
 import { crc32 } from "node:zlib";
+import { RowCache } from "./row-cache.ts";
 import { type Bytes, bufferOf, type SqliteFile } from "./sqlite-file.ts";
 
 export const keyIndexSchema: string = "CREATE TABLE nodes (id INTEGER PRIMARY KEY, record BLOB);";
@@ -36,7 +37,7 @@ const entryBytes = 20;
 /** A node is split beyond this size, so that several nodes fit into one of SQLite's pages. */
 const nodeBytesMax = 1_300;
 const entriesMin = 8;
-const cachedBytesMax = 4 * 2 ** 20;
+const cachedBytesMax = 8 * 2 ** 20;
 const dirtyMax = 512;
 
 /**
@@ -51,9 +52,8 @@ export class KeyIndex {
   #nextId: number;
   /** Nodes that have changed since the last `flush`. The parent of such a node is here too. */
   readonly #dirty: Map<number, Node> = new Map();
-  /** Verified nodes, in two generations. When the first is full, it replaces the second. */
-  #cached: [Map<number, Node>, Map<number, Node>] = [new Map(), new Map()];
-  #cachedBytes = 0;
+  /** Verified nodes. */
+  readonly #cache: RowCache<Node> = new RowCache(cachedBytesMax, sizeOf);
   /** The highest `-tag` below each node that has only negative tags, as far as known. Undefined until `pageIn` is used. */
   #ceilings: Map<number, number> | undefined;
 
@@ -71,10 +71,11 @@ export class KeyIndex {
   }
 
   #node(id: number, checksum: number, fromDisk: boolean): Node {
-    const known = this.#dirty.get(id) ?? (fromDisk ? undefined : this.#cached[0].get(id));
-    if (known) return known;
-    if (fromDisk) return this.#read(id, checksum);
-    return this.#cache(this.#cached[1].get(id) ?? this.#read(id, checksum));
+    const dirty = this.#dirty.get(id);
+    if (dirty || fromDisk) return dirty ?? this.#read(id, checksum);
+    const node = this.#cache.peek(id) ?? this.#read(id, checksum);
+    this.#cache.use(id, node);
+    return node;
   }
 
   #read(id: number, checksum: number): Node {
@@ -82,17 +83,6 @@ export class KeyIndex {
     if (!record || record.length < headerBytes || crc32(record) !== checksum)
       throw this.#file.damaged(`node ${id} of the index is missing or has changed`);
     return decode(id, record);
-  }
-
-  #cache(node: Node): Node {
-    if (this.#cached[0].has(node.id)) return node;
-    this.#cachedBytes += sizeOf(node);
-    if (this.#cachedBytes > cachedBytesMax / 2) {
-      this.#cached = [new Map(), this.#cached[0]];
-      this.#cachedBytes = 0;
-    }
-    this.#cached[0].set(node.id, node);
-    return node;
   }
 
   #pathTo(key: Bytes, fromDisk: boolean = false): Path {
@@ -204,7 +194,8 @@ export class KeyIndex {
         if (!node.isLeaf) node.keys[0] = "";
         return;
       }
-      for (const nodes of [this.#dirty, ...this.#cached]) nodes.delete(node.id);
+      this.#dirty.delete(node.id);
+      this.#cache.delete(node.id);
       this.#file.run("DELETE FROM nodes WHERE id = ?", node.id);
     }
     this.#rootId = this.#create(true, [], [], []).id;
@@ -225,7 +216,8 @@ export class KeyIndex {
       if (child) node.tags[i] = this.#write(child);
     }
     if (this.#ceilings) this.#noteCeiling(node);
-    const record = encode(this.#cache(node));
+    this.#cache.use(node.id, node);
+    const record = encode(node);
     this.#file.run(
       "INSERT INTO nodes VALUES (?1, ?2) ON CONFLICT DO UPDATE SET record = ?2",
       node.id,

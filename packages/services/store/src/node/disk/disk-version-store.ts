@@ -1,5 +1,5 @@
 import type { SqliteFile } from "@coterie/service-kit/disk";
-import { type IndexPage, KeyIndex } from "@coterie/service-kit/disk";
+import { type IndexPage, KeyIndex, RowCache } from "@coterie/service-kit/disk";
 import { firstWhere } from "@coterie/state-machine";
 import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
 import {
@@ -16,7 +16,6 @@ import {
 import { withExactLease } from "../../core/lease-id.ts";
 import { workOf } from "../../core/steps.ts";
 import { readVersions } from "./disk-snapshot.ts";
-import { VersionCache } from "./version-cache.ts";
 import { hashOf, type RevisionRow, type VersionRow, VersionRows, type VersionsRoot } from "./version-rows.ts";
 
 /** A change that has left the history. `deletedKey` is set if the change is a deletion. */
@@ -26,7 +25,7 @@ interface Unswept {
   readonly deletedKey: Bytes | undefined;
 }
 
-const cachedBytesMax = 16 * 2 ** 20;
+const cachedBytesMax = 8 * 2 ** 20;
 /** The rows of at least this many latest revisions are kept in memory, because every watch reads them. */
 const latestMin = 1_024;
 /** A piece of a revision ends after this much work. */
@@ -47,7 +46,7 @@ export class DiskVersionStore implements VersionStore {
   readonly #rows: VersionRows;
   /** Reads the oldest revisions. Watches use `#rows`, so that both can read ahead. */
   readonly #oldestRows: VersionRows;
-  readonly #cache: VersionCache<StoredVersion> = new VersionCache(cachedBytesMax);
+  readonly #cache: RowCache<StoredVersion> = new RowCache<StoredVersion>(cachedBytesMax, sizeOf);
   readonly #index: KeyIndex;
   readonly #salt: number;
   readonly #readers: Set<SqliteFile> = new Set();
@@ -138,7 +137,7 @@ export class DiskVersionStore implements VersionStore {
     const number = this.#index.get(key);
     if (number === undefined) return undefined;
     const version = this.#version(number);
-    this.#cache.use(version);
+    this.#cache.use(number, version);
     return version;
   }
 
@@ -177,7 +176,8 @@ export class DiskVersionStore implements VersionStore {
   }
 
   push(change: KeyValue, previous: PlacedVersion | null): void {
-    this.#cache.use(new StoredVersion(this.#insert(change, previous?.place ?? 0), this.#previousOf));
+    const row = this.#insert(change, previous?.place ?? 0);
+    this.#cache.use(row.number, new StoredVersion(row, this.#previousOf));
   }
 
   #insert(change: KeyValue, previous: number): VersionRow {
