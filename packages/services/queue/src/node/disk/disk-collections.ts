@@ -31,8 +31,9 @@ export interface CollectionsRoot {
 }
 
 /** One step of `tidy` writes this many entries, or about this many bytes of messages. */
-const stepEntries = 512;
+const stepEntries = 128;
 const stepBytes = 2 ** 20;
+const largeFileEntries = 50_000;
 /** A command may exceed the sizes by this factor. */
 const commandFactor = 8;
 /** A parent is rewritten for each child, so a few large messages stay in memory. */
@@ -172,7 +173,8 @@ export class DiskCollections implements Collections {
 
   /** Whether `tidy` should be called. */
   get isCrowded(): boolean {
-    return this.#exceeds(1);
+    // In a large file, each entry may be on a page of its own, so a commit has time for fewer.
+    return this.#exceeds(this.#shelf.ranges.size > largeFileEntries ? 1 / 8 : 1);
   }
 
   makeRoom(): void {
@@ -184,15 +186,15 @@ export class DiskCollections implements Collections {
     const messages = this.#messages;
     let done = 0;
     for (const collection of this.#shelf.unwritten)
-      for (let isFull = true; isFull; ) {
-        const share = collection === messages ? Math.min(1, stepBytes / (messages.unwrittenBytes + 1)) : 1;
-        const countMax = share < 1 ? Math.ceil(share * messages.inMemory.size) : stepEntries;
-        const count = collection.write(Math.min(countMax, stepEntries));
-        isFull = count === Math.min(countMax, stepEntries);
+      for (let hasMore = true; hasMore; ) {
+        const fitting = collection === messages ? messages.countWithin(stepBytes) : stepEntries;
+        const countMax = Math.min(fitting, stepEntries);
+        const count = collection.write(countMax);
+        hasMore = count === countMax;
         // Discarded entries leave at least as fast as new ones come.
         if (count > 0) this.#shelf.ranges.sweep(count);
         done += count;
-        if (!isFull && done < stepEntries) continue;
+        if (!hasMore && done < stepEntries) continue;
         done = 0;
         yield;
       }
@@ -200,7 +202,7 @@ export class DiskCollections implements Collections {
 
   /** Deletes a few discarded entries. */
   sweep(): void {
-    this.#shelf.ranges.sweep(stepEntries / 4);
+    this.#shelf.ranges.sweep(stepEntries);
   }
 
   /** About how much the open transaction has changed. */

@@ -61,6 +61,11 @@ export class DiskMessages extends DiskSorted<number, Message> {
     this.#cached[0].set(message.id, message);
   }
 
+  /** About how many of the messages in memory take this much of it; at least 1. */
+  countWithin(bytes: number): number {
+    return Math.max(1, Math.floor((bytes * this.inMemory.size) / (this.unwrittenBytes + 1)));
+  }
+
   override set(id: number, message: Message): boolean {
     this.#uncount(id);
     this.unwrittenBytes += memoryOf(message);

@@ -25,6 +25,7 @@ export class Ranges {
   readonly #discarded: Bytes[];
   /** How many ranges there have been. A prefix is never used again. */
   #count: number;
+  #size: number;
 
   constructor(file: SqliteFile, root: RangesRoot | undefined) {
     this.file = file;
@@ -32,6 +33,12 @@ export class Ranges {
     this.#byName = new Map(root?.byName);
     this.#discarded = [...(root?.discarded ?? [])];
     this.#count = root?.count ?? 0;
+    this.#size = sizeOf(this.#byName);
+  }
+
+  /** The number of entries at the last `flush`. */
+  get size(): number {
+    return this.#size;
   }
 
   get(name: string): Range | undefined {
@@ -66,6 +73,7 @@ export class Ranges {
   /** Writes the index. The result is valid until the next change. */
   flush(): RangesRoot {
     this.changes = 0;
+    this.#size = sizeOf(this.#byName);
     return {
       index: this.index.flush(),
       count: this.#count,
@@ -73,6 +81,12 @@ export class Ranges {
       discarded: this.#discarded,
     };
   }
+}
+
+function sizeOf(ranges: ReadonlyMap<string, Range>): number {
+  let sum = 0;
+  for (const { size } of ranges.values()) sum += size;
+  return sum;
 }
 
 /** The keys with this prefix, each with its number. */
