@@ -1,3 +1,4 @@
+import { RowCache } from "@coterie/service-kit/disk";
 import { byNumber } from "../../core/collections.ts";
 import type { Message } from "../../core/message.ts";
 import { DiskSorted, type Shelf } from "./disk-sorted.ts";
@@ -14,12 +15,10 @@ export class DiskMessages extends DiskSorted<number, Message> {
   unwrittenBytes = 0;
   /** The size of the rows that were written since the last commit. */
   writtenBytes = 0;
-  readonly #cachedBytesMax: number;
   /** The held messages that are on disk. */
   readonly #held: Map<number, Message> = new Map();
-  /** Other messages that were read, in two generations. When the first is full, it replaces the second. */
-  #cached: [Map<number, Message>, Map<number, Message>] = [new Map(), new Map()];
-  #cachedBytes = 0;
+  /** Other messages that were read. */
+  readonly #cache: RowCache<Message>;
 
   constructor(shelf: Shelf, cachedBytesMax: number) {
     const { file } = shelf.ranges;
@@ -37,28 +36,17 @@ export class DiskMessages extends DiskSorted<number, Message> {
       removed: (id) => {
         removeMessage(file, id);
         this.#held.delete(id);
-        for (const cached of this.#cached) cached.delete(id);
+        this.#cache.delete(id);
       },
     });
-    this.#cachedBytesMax = cachedBytesMax;
+    this.#cache = new RowCache(cachedBytesMax, memoryOf);
   }
 
   protected override read(id: number): Message | undefined {
-    const known = this.#held.get(id) ?? this.#cached[0].get(id) ?? this.#cached[1].get(id);
-    if (known) return known;
-    const message = super.read(id);
+    const message = this.#held.get(id) ?? this.#cache.peek(id) ?? super.read(id);
     if (message?.session) this.#held.set(id, message);
-    else if (message) this.#cache(message);
+    else if (message) this.#cache.use(id, message);
     return message;
-  }
-
-  #cache(message: Message): void {
-    if (this.#cachedBytes > this.#cachedBytesMax / 2) {
-      this.#cached = [new Map(), this.#cached[0]];
-      this.#cachedBytes = 0;
-    }
-    this.#cachedBytes += memoryOf(message);
-    this.#cached[0].set(message.id, message);
   }
 
   /** About how many of the messages in memory take this much of it; at least 1. */
