@@ -85,6 +85,32 @@ test("the replies for killed clients expire, and make room if their queue is ful
   t.deepEqual(await messages("coterie.replies"), []);
 });
 
+test("a full group refuses new tasks, and workers still finish runs and flows", async (t) => {
+  const { world, ask } = await start();
+  const outputs = [];
+  const keep = (call) => void call.then((output) => outputs.push(output), t.fail);
+  world.on("n1", ({ tasks }) => keep(tasks.run("double", 1)));
+  world.on("n2", ({ tasks }) =>
+    keep(tasks.runFlow({ name: "sum", children: [{ name: "double", input: 2 }] })),
+  );
+  await ask("n1", ({ tasks }) => tasks.add("bad", 0));
+  await world.runFor(500);
+  await ask("n1", ({ queues }) => queues.setLimit(1));
+  await t.throwsAsync(
+    ask("n2", ({ tasks }) => tasks.add("double", 3, { whenFull: "refuse" })),
+    { code: "QUEUE_FULL", message: /group is full/ },
+  );
+  await ask("n3", async ({ tasks }) => {
+    await tasks.configure("bad", { attemptsMax: 2, backoffMs: 1 });
+    await tasks.work("bad", () => Promise.reject(new Error("no")), { onError() {} });
+    await tasks.work("double", double);
+    await tasks.work("sum", ({ children }) => children[0].output + 1);
+  });
+  await world.runFor(1_000);
+  t.deepEqual(outputs.sort(), [2, 5]);
+  t.like(await ask("n1", ({ tasks }) => tasks.counts("bad")), { failed: 1, waiting: 0 });
+});
+
 test("a client refuses assign, and its workers get tasks while the nodes use it", async (t) => {
   const { ask } = await start({ clients: 1, assign: leastLoaded });
   await ask("n1", ({ tasks }) => tasks.work("job", () => new Promise(() => {})));
