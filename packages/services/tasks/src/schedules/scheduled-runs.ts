@@ -8,7 +8,6 @@ import { type Due, DueRuns } from "./due-runs.ts";
 import { fingerprintOf } from "./identity.ts";
 import { type LastRun, ScheduleRecords, skewMsMax } from "./records.ts";
 import { type Timed, Timetable } from "./timetable.ts";
-import { limitWarnings } from "./warnings.ts";
 
 /** What the schedules of a process, or those of a scheduler, share. */
 export interface ScheduleParts {
@@ -31,6 +30,7 @@ export interface ScheduleParts {
 
 /** How many schedules start, or begin to add a run, in one turn of the event loop. */
 export const runsPerTurn = 50;
+const warningsPerMinute = 10;
 
 export function scheduleParts(
   clock: Clock,
@@ -307,4 +307,16 @@ function mayHaveMissedRun({ at, pattern, timeZone }: LastRun, until: number): bo
 
 function iso(time: number): string {
   return new Date(time).toISOString();
+}
+
+/** Limits the warnings about runs, because thousands of schedules may have the same problem. */
+function limitWarnings(clock: Clock, warn: (text: string) => void): (text: () => string) => void {
+  let since = Number.NEGATIVE_INFINITY;
+  let count = 0;
+  return (text) => {
+    if (clock.now() - since > 60_000) [since, count] = [clock.now(), 0];
+    if (++count < warningsPerMinute) warn(text());
+    else if (count === warningsPerMinute)
+      warn(`${text()} Further warnings about schedules are left out for a minute.`);
+  };
 }
