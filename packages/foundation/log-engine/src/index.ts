@@ -59,6 +59,7 @@ export {
 } from "./groups/groups.ts";
 export { SharedJournal } from "./groups/shared-journal.ts";
 export { destroyLog } from "./journal/destroyed.ts";
+export { LogFiller } from "./journal/log-filler.ts";
 export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
 export type { Pause, StateCopy } from "./node/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
@@ -70,3 +71,4 @@ export { OutsiderError } from "./outsiders.ts";
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog } from "./replicated-log.ts";
+export { CommittedLog } from "./snapshots/committed-log.ts";

@@ -11,6 +11,8 @@ import { RunningSum, sumOf } from "./sum.ts";
  * only one snapshot is kept for it, and only while a follower needs the snapshot.
  */
 export class GroupSnapshots {
+  /** A reader still needs the entries after this index, so a snapshot replaces only those beyond `bytesMax`. */
+  needed: { readonly index: number; readonly bytesMax: number } | undefined;
   readonly #host: Host;
   readonly #name: string;
   readonly #store: SnapshotStore;

@@ -172,7 +172,9 @@ export class SnapshotPolicy {
     const { log } = core.inspection;
     if (index > log.base.index) {
       const trail = Math.max(index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes));
-      core.compact(trail, durable.snapshots.bytes);
+      const { needed } = durable.snapshots;
+      const kept = needed ? Math.max(needed.index, log.reachBack(index, needed.bytesMax)) : trail;
+      core.compact(Math.min(trail, kept), durable.snapshots.bytes);
     }
     taken(index);
   }

@@ -10,6 +10,7 @@ import {
   type Consensus,
   type GroupMember,
   type Groups,
+  LogFiller,
   openGroups,
   type Protocol,
 } from "@coterie/log-engine";
@@ -17,7 +18,7 @@ import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensu
 import { checkHeartbeats } from "../core/leader-options.ts";
 import type { LeaderBody, LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
-import { type ConsensusNode, openConsensus } from "./member.ts";
+import { openConsensus } from "./member.ts";
 
 /** Many groups on one host. */
 export interface ConsensusGroups
@@ -38,6 +39,14 @@ export interface ConsensusGroups
 export interface GroupCopies extends Pick<AnyGroups, "pause" | "beginFrom"> {}
 
 type AnyGroups = Groups<never, never, GroupMember>;
+
+/** Passed in place of a group's options, it opens a `LogFiller` in place of a member. */
+const filling = {};
+
+/** Opens the log of a new group, to fill it from a backup. Dispose of the result before you open the group. */
+export function fillLog(groups: ConsensusGroups, group: string): Promise<LogFiller> {
+  return groups.open(group, filling as never) as unknown as Promise<LogFiller>;
+}
 
 /** Options for all groups of a host. Durations are in milliseconds, sizes in bytes. Use the same options on every host. */
 export interface ConsensusGroupsOptions {
@@ -123,12 +132,21 @@ export async function openConsensusGroups<Body extends MessageBody>(
   const { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax, quiesceAfterMs } = settings;
   // Settings that all groups of a host share.
   const common = { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax };
-  const groups: Groups<LeaderMessage<Body>, AnyOptions, AnyNode<Body>> = await openGroups(host, {
+  const groups: Groups<LeaderMessage<Body>, AnyOptions, GroupMember> = await openGroups(host, {
     ...settings,
     protocol,
     messages: protocol.messages,
     weigh: weighMessage,
     start: async (groupHost, group, groupOptions, open) => {
+      if (groupOptions === filling) {
+        const segmentBytes = settings.journalSegmentBytes;
+        return LogFiller.open(
+          groupHost,
+          { ...protocol, termStep: protocol.termStep ?? 1, trustsMembers: true },
+          { group, segmentBytes, commandBytesMax },
+          open,
+        );
+      }
       warnOfUnknown("groups.open", groupOptions, consensusOptionNames);
       if (!groups.stored.includes(group)) await refuseOwnJournal(host, protocol, group);
       const quiescence = { afterMs: quiesceAfterMs, group, announcesCommits: settings.announcesCommits };
@@ -154,7 +172,6 @@ async function refuseOwnJournal(
 }
 
 type AnyOptions = ConsensusOptions<never, unknown, never, unknown>;
-type AnyNode<Body extends MessageBody> = ConsensusNode<Body, never, unknown, never, unknown>;
 
 /** The overhead of an entry or a proposal, in bytes. */
 const overheadBytes = 48;

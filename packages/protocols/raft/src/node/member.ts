@@ -2,6 +2,7 @@ import { Events, type Host, type NodeId, type Wait, warnOfUnknown } from "@coter
 import {
   bootstrap,
   type ChangeOptions,
+  CommittedLog,
   type Configuration,
   type Consensus,
   type ConsensusEvents,
@@ -64,6 +65,11 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
   );
 }
 
+const committedLogs: WeakMap<object, CommittedLog> = new WeakMap();
+
+/** The committed entries of a member that this package has opened. For backups. */
+export const committedLogOf = (member: object): CommittedLog => committedLogs.get(member)!;
+
 /** One member of a group: the log, which runs the protocol's core, and the features of protocols with a leader. */
 export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Answer>
   implements Consensus<Command, Result, Query, Answer>
@@ -119,6 +125,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       });
     const random = host.random.fork(`${name}/${group}`);
     this.#core = protocol.createCore(coreOptions, random, durable.recovered, clock.now());
+    committedLogs.set(this, new CommittedLog(opened as never, () => this.#core.inspection));
     this.#transfers = new LeadershipTransfers(clock, this.#core, errors);
     this.#membership = new Membership({
       errors,
