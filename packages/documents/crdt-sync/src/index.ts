@@ -4,7 +4,13 @@ export { DocumentCopyError, DocumentDeletedError, DocumentsFullError, RequestErr
 export type { DocumentHistory, SavedVersion, VersionRef } from "./history/interface.ts";
 export type { DocumentChange, Grant, HistoryOptions, ListOptions, ServeOptions, Visit } from "./options.ts";
 export type { SynchronizeOptions } from "./server/copier.ts";
-export type { DocumentInfo, DocumentsPage, ExportedDocument } from "./server/inventory.ts";
+export type {
+  DocumentChanges,
+  DocumentInfo,
+  DocumentsPage,
+  ExportedDocument,
+  ExportOptions,
+} from "./server/inventory.ts";
 export type {
   ClientSelection,
   /** @deprecated Use `ClientSelection`. */

@@ -31,6 +31,19 @@ export interface ExportedDocument {
   readonly isInternal?: boolean;
 }
 
+/** Options of `export`. */
+export interface ExportOptions extends Wait {
+  /** Exports only these documents. Default: all. */
+  readonly names?: readonly string[] | undefined;
+}
+
+/** The documents that have changed on a server, including its own entries. */
+export interface DocumentChanges {
+  readonly names: readonly string[];
+  /** Pass this number to the next call. It is only valid until the server is closed. */
+  readonly lastChange: number;
+}
+
 /** A document of any schema. */
 interface Plain {
   value(): unknown;
@@ -62,11 +75,25 @@ export class Inventory {
     });
   }
 
-  async *export(wait: Wait = {}): AsyncGenerator<ExportedDocument, void, void> {
-    await timedCall(this.#clock, wait, "The export", () => this.#documents.repairs.whenComplete());
+  changes(since: number): DocumentChanges {
+    const { catalog } = this.#documents;
+    const { names } = catalog.page({ after: undefined, limit: Number.POSITIVE_INFINITY, since });
+    return { names, lastChange: catalog.lastChange };
+  }
+
+  *#names(wanted: readonly string[] | undefined): Iterable<string> {
+    const { catalog } = this.#documents;
+    if (wanted) return yield* wanted.filter((name) => catalog.has(name));
     for (let after: string | undefined; ; ) {
-      const [name] = this.#documents.catalog.page({ after, limit: 1 }).names;
-      if (name === undefined) return;
+      [after] = catalog.page({ after, limit: 1 }).names;
+      if (after === undefined) return;
+      yield after;
+    }
+  }
+
+  async *export({ names, ...wait }: ExportOptions = {}): AsyncGenerator<ExportedDocument, void, void> {
+    await timedCall(this.#clock, wait, "The export", () => this.#documents.repairs.whenComplete());
+    for (const name of this.#names(names)) {
       const bytes = await timedCall(this.#clock, wait, `The export of ${name}`, () =>
         this.#documents.visit(name, ({ content }) =>
           "root" in content
@@ -77,7 +104,6 @@ export class Inventory {
         if (!(error instanceof DocumentDeletedError)) throw error;
       });
       if (bytes) yield isCompanion(name) ? { name, bytes, isInternal: true } : { name, bytes };
-      after = name;
     }
   }
 

@@ -9,7 +9,13 @@ import { chooseServeOptions, type ListOptions, type ServeOptions } from "../opti
 import { Copier, type SynchronizeOptions } from "./copier.ts";
 import { DocumentStore } from "./document-store.ts";
 import { Documents, otherServers } from "./documents.ts";
-import { type DocumentsPage, type ExportedDocument, Inventory } from "./inventory.ts";
+import {
+  type DocumentChanges,
+  type DocumentsPage,
+  type ExportedDocument,
+  type ExportOptions,
+  Inventory,
+} from "./inventory.ts";
 import { checkedName } from "./names.ts";
 import type { ClientSelection } from "./peer-calls.ts";
 import type { Handlers } from "./requests.ts";
@@ -47,7 +53,9 @@ export interface DocumentServer extends AsyncDisposable {
   /** Returns a paginated list of the documents on this server without opening them. Throws `OptionError` and disk errors. */
   list(options?: ListOptions): Promise<DocumentsPage>;
   /** Yields the current state of each document on this server. `timeoutMs` applies to each document. */
-  export(wait?: Wait): AsyncIterable<ExportedDocument>;
+  export(options?: ExportOptions): AsyncIterable<ExportedDocument>;
+  /** Lists the documents that have changed since an earlier call, or all for 0. The result of `serveDocuments` always has this method. */
+  changes?(since: number): DocumentChanges;
   /**
    * Merges an exported document into the document with its name, and resolves once the result is on disk. Throws `OptionError`,
    * disk errors, and a `CrdtError` if the bytes are damaged or do not match the option `content`.
@@ -111,7 +119,8 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     attachments,
     history: (document) => histories.of(document),
     list: (options) => inventory.list(options),
-    export: (wait) => inventory.export(wait),
+    export: (options) => inventory.export(options),
+    changes: (since) => inventory.changes(since),
     import: (document, wait) => inventory.import(document, wait),
     synchronize: async (wait) => copier?.synchronize(wait),
     metrics: () => ({ connections: clients.connections.size, documents: documents.count }),
