@@ -108,6 +108,13 @@ export interface Revocation {
   readonly as?: string;
 }
 
+/** Skips the revisions up to this one, and so the tokens that a cluster may have granted after its backup. Not in the public types. */
+interface Advance {
+  readonly type: "advance";
+  readonly revision: number;
+  readonly as?: string;
+}
+
 /** A file's content, and its revisions. */
 export interface File {
   readonly content: Content;
@@ -146,7 +153,7 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
   let offsetMs = Number.NEGATIVE_INFINITY;
   const machine = stateMachine<State, Command, Result, Query, Answer>({
     initial: emptyState,
-    version: 4,
+    version: 5,
     versionOf,
     apply(state, command, { index, time }) {
       offsetMs = time - now();
@@ -171,9 +178,10 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
   return Object.assign(machine, { unreportedVersion: 2 });
 }
 
-/** Caches need version 1, rights version 2, revocations version 3, and more than 1,024 locks of a session version 4. */
-function versionOf(command: Command | Revocation): number {
+/** Caches need version 1, rights version 2, revocations version 3, more than 1,024 locks of a session version 4, and `advance` version 5. */
+function versionOf(command: Command | Revocation | Advance): number {
   const { type, as } = command;
+  if (type === "advance") return 5;
   if (type === "acquire" && command.isOneOfMany) return 4;
   if (type === "revoke") return 3;
   return as !== undefined || type === "acl" ? 2 : type === "cache" ? 1 : 0;
@@ -181,13 +189,17 @@ function versionOf(command: Command | Revocation): number {
 
 function apply(
   state: State,
-  command: Command | Revocation,
+  command: Command | Revocation | Advance,
   index: number,
   time: number,
   listener: Listener,
 ): Outcome {
   const { as: caller } = command;
   const { granted } = listener;
+  if (command.type === "advance") {
+    if (caller === undefined) state.revision = Math.max(state.revision, command.revision);
+    return { done: true };
+  }
   if ("session" in command && command.session !== null && !mayUse(state, command.session, command))
     return { refused: "session" };
   if (command.type === "revoke") {
