@@ -105,6 +105,9 @@ catalogs:
     ava:
       specifier: 8.1.2
       version: 8.1.2
+    aws4fetch:
+      specifier: ^1.0.20
+      version: 1.0.20
     cli-progress:
       specifier: 3.12.0
       version: 3.12.0
@@ -275,6 +278,9 @@ importers:
       '@opentelemetry/api':
         specifier: ^1.9.0
         version: 1.10.0
+      aws4fetch:
+        specifier: ^1.0.20
+        version: 1.0.20
       bcryptjs:
         specifier: ^3.0.3
         version: 3.0.3
@@ -492,10 +498,10 @@ importers:
     dependencies:
       '@astrojs/starlight':
         specifier: 0.43.1
-        version: 0.43.1(astro@7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))(supports-color@7.2.0)(typescript@6.0.3)
+        version: 0.43.1(astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1))(supports-color@7.2.0)(typescript@6.0.3)
       astro:
         specifier: 7.5.1
-        version: 7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
+        version: 7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1)
       github-slugger:
         specifier: 2.0.0
         version: 2.0.0
@@ -1703,6 +1709,9 @@ importers:
       '@coterie/transport':
         specifier: workspace:^
         version: link:../../foundation/transport
+      aws4fetch:
+        specifier: 'catalog:'
+        version: 1.0.20
       ws:
         specifier: 'catalog:'
         version: 8.23.4
@@ -2482,6 +2491,8 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+
+  tools/frameworks: {}
 
   tools/mutate:
     dependencies:
@@ -4790,6 +4801,9 @@ packages:
 
   aws4@1.13.2:
     resolution: {integrity: sha512-lHe62zvbTB5eEABUVi/AwVh0ZKY9rMMDhmm+eeyuuUQbQ3+J+fONVQOZyj+DdrvD4BY33uYniyRJ4UJIaSKAfw==}
+
+  aws4fetch@1.0.20:
+    resolution: {integrity: sha512-/djoAN709iY65ETD6LKCtyyEI04XIBP5xVvfmNxsEP0uJB5tyaGBztSryRr4HqMStr9R06PisQE7m9zDTXKu6g==}
 
   axobject-query@4.1.0:
     resolution: {integrity: sha512-qIj0G9wZbMGNLjLmg1PT6v2mE9AH2zlnADJD/2tC6E00hgmhUOfEB6greHPAfLRSufHqROIUTkw6E+M3lH0PTQ==}
@@ -8166,11 +8180,11 @@ snapshots:
       github-slugger: 2.0.0
       satteri: 0.11.7
 
-  '@astrojs/mdx@8.1.6(@astrojs/markdown-satteri@0.4.10)(astro@7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))':
+  '@astrojs/mdx@8.1.6(@astrojs/markdown-satteri@0.4.10)(astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1))':
     dependencies:
       '@astrojs/internal-helpers': 0.13.3
       '@astrojs/markdown-satteri': 0.4.10
-      astro: 7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
+      astro: 7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1)
       es-module-lexer: 3.0.6
 
   '@astrojs/prism@4.1.2':
@@ -8187,16 +8201,16 @@ snapshots:
       sitemap: 10.0.0
       zod: 4.6.7
 
-  '@astrojs/starlight@0.43.1(astro@7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))(supports-color@7.2.0)(typescript@6.0.3)':
+  '@astrojs/starlight@0.43.1(astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1))(supports-color@7.2.0)(typescript@6.0.3)':
     dependencies:
       '@astrojs/markdown-satteri': 0.4.10
-      '@astrojs/mdx': 8.1.6(@astrojs/markdown-satteri@0.4.10)(astro@7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
+      '@astrojs/mdx': 8.1.6(@astrojs/markdown-satteri@0.4.10)(astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1))
       '@astrojs/sitemap': 3.7.6
       '@pagefind/default-ui': 1.6.0
       '@types/hast': 3.0.5
       '@types/mdast': 4.0.4
-      astro: 7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
-      astro-expressive-code: 0.44.4(astro@7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
+      astro: 7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1)
+      astro-expressive-code: 0.44.4(astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1))
       bcp-47: 2.1.2
       hast-util-format: 1.1.0
       hast-util-select: 6.0.5
@@ -10115,13 +10129,13 @@ snapshots:
 
   assert-plus@1.0.0: {}
 
-  astro-expressive-code@0.44.4(astro@7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)):
+  astro-expressive-code@0.44.4(astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1)):
     dependencies:
-      astro: 7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
+      astro: 7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1)
       rehype-expressive-code: 0.44.4
       url-extras: 0.1.0
 
-  astro@7.5.1(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1):
+  astro@7.5.1(@types/node@24.19.2)(aws4fetch@1.0.20)(esbuild@0.28.2)(yaml@2.9.1):
     dependencies:
       '@astrojs/compiler-rs': 0.6.0
       '@astrojs/internal-helpers': 0.14.0
@@ -10169,7 +10183,7 @@ snapshots:
       tinyps: 0.5.2
       ultrahtml: 1.7.0
       unifont: 1.0.3
-      unstorage: 1.17.6
+      unstorage: 1.17.6(aws4fetch@1.0.20)
       verkit: 0.5.0
       vite: 8.4.6(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
       vitefu: 1.1.4(vite@8.4.6(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
@@ -10278,6 +10292,8 @@ snapshots:
   aws-ssl-profiles@1.1.2: {}
 
   aws4@1.13.2: {}
+
+  aws4fetch@1.0.20: {}
 
   axobject-query@4.1.0: {}
 
@@ -13618,7 +13634,7 @@ snapshots:
 
   unpipe@1.0.0: {}
 
-  unstorage@1.17.6:
+  unstorage@1.17.6(aws4fetch@1.0.20):
     dependencies:
       anymatch: 3.1.3
       chokidar: 5.0.0
@@ -13628,6 +13644,8 @@ snapshots:
       node-fetch-native: 1.6.7
       ofetch: 1.5.1
       ufo: 1.6.4
+    optionalDependencies:
+      aws4fetch: 1.0.20
 
   update-browserslist-db@1.4.0(browserslist@4.30.0):
     dependencies:

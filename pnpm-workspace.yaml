@@ -46,6 +46,7 @@ catalog:
   "@types/react": 19.3.4
   "@types/react-dom": 19.3.0
   asciichart: 1.5.25
+  aws4fetch: ^1.0.20
   ava: 8.1.2
   cli-progress: 3.12.0
   "@types/asciichart": 1.5.8

@@ -37,6 +37,27 @@ export function clusterCommands(program: Command): void {
     ),
   );
 
+  const continuous = (): Promise<typeof import("../commands/continuous-backup.ts")> =>
+    import("../commands/continuous-backup.ts");
+  const urlArgument = ["[url]", "s3://BUCKET/PREFIX or a folder; default: COTERIE_BACKUP_URL"] as const;
+
+  program
+    .command("list-backup")
+    .description("list the times that a continuous backup can restore; needs COTERIE_BACKUP_KEY")
+    .argument(...urlArgument)
+    .option(...jsonOption)
+    .action(async (url, options) =>
+      (await continuous()).showRanges({ ...options, url, signal: interrupted() }),
+    );
+
+  program
+    .command("verify-backup")
+    .description("check all of a continuous backup, and restore it into a temporary folder")
+    .argument(...urlArgument)
+    .option("--at <time>", "the time to restore, such as 2027-01-31T14:05:00Z; default: the latest")
+    .option(...jsonOption)
+    .action(async (url, options) => (await continuous()).verify({ ...options, url, signal: interrupted() }));
+
   program
     .command("completion")
     .description('complete commands and options in a shell: eval "$(coterie completion bash)"')

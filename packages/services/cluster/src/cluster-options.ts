@@ -36,6 +36,7 @@ export const optionNames: Readonly<Record<keyof ClusterOptions, true>> = {
   zone: true,
   quotaBytes: true,
   secret: true,
+  backup: true,
   restore: true,
   gateway: true,
   version: true,

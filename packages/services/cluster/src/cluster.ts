@@ -75,6 +75,15 @@ export interface DecisionLine {
   readonly isProblem: boolean;
 }
 
+/** The state of the continuous backup. */
+export interface BackupStatus {
+  readonly url: string;
+  /** The backup can restore all writes that are older than this. */
+  readonly ageMs: number;
+  /** Set while the backup is failing or stale. The node stays ready. */
+  readonly problem?: string;
+}
+
 export interface ClusterStatus {
   readonly id: NodeId;
   readonly members: readonly ClusterMember[];
@@ -86,6 +95,8 @@ export interface ClusterStatus {
   readonly groups: Readonly<Record<string, GroupStatus>>;
   /** The services that are open on this node. */
   readonly services: readonly ServiceName[];
+  /** Missing if this node has no option `backup`. */
+  readonly backup?: BackupStatus;
   /** The last 100 decisions of all nodes since this node's start, oldest first. */
   readonly decisions: readonly DecisionLine[];
 }

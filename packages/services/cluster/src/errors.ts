@@ -23,7 +23,7 @@ export class ClusterMemberError extends Error {
 }
 
 /**
- * The file is not a complete backup, or this node cannot restore it.
+ * The backup is incomplete or damaged, its bucket has failed, its key is wrong, or this node cannot restore it.
  * - May have happened: not applicable
  * - What to do: Restore an intact backup on a node that has an empty data folder and cannot reach a running cluster.
  */

@@ -1,5 +1,8 @@
 export { type BackupHeader, checkBackup } from "./backup/backup-file.ts";
+export type { BackupRange } from "./backup/points.ts";
 export type { BackupSource } from "./backup/restore.ts";
+export type { BackupLocation, BackupOptions, RestoreOptions } from "./backup/settings.ts";
+export { type BackupReport, listBackup, type VerifyOptions, verifyBackup } from "./backup/verify.ts";
 export type { ClientOptions } from "./client/connect.ts";
 export type { Client } from "./client/index.ts";
 export type * from "./cluster.ts";

@@ -31,6 +31,7 @@ const nodeVariables = [
   "QUOTA",
   "SECRET",
   "RESTORE",
+  "BACKUP_URL",
 ];
 
 /**

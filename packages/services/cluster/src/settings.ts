@@ -10,6 +10,7 @@ import {
   warnOfUnknownVariables,
   withoutContext,
 } from "@coterie/host";
+import type { BackupOptions, RestoreOptions } from "./backup/settings.ts";
 import { ClusterOptionError } from "./errors.ts";
 import type { GatewayOptions } from "./gateway/token-options.ts";
 import { checkIds, checkQuota, checkZone } from "./options.ts";
@@ -51,8 +52,13 @@ export interface NodeOptions {
   readonly quotaBytes?: number;
   /** Encrypts the connections, and admits only nodes with the same secret, of at least 16 characters. `COTERIE_SECRET`. */
   readonly secret?: string;
-  /** The path of a backup from which to bootstrap a new cluster. Only used at a node's first start. `COTERIE_RESTORE`. */
-  readonly restore?: string;
+  /** Backs the cluster up continuously, to a bucket or a folder. `false` ignores `COTERIE_BACKUP_URL`. */
+  readonly backup?: BackupOptions | false;
+  /**
+   * The backup from which to bootstrap a new cluster: a continuous backup, or the path of a file. Only used at a node's first
+   * start. `COTERIE_RESTORE`.
+   */
+  readonly restore?: string | RestoreOptions;
   /** Tokens and limits for clients. */
   readonly gateway?: GatewayOptions;
 }
@@ -68,7 +74,7 @@ export interface NodeSettings {
   readonly zone: string | undefined;
   readonly quotaBytes: number | undefined;
   readonly secret: string | undefined;
-  readonly restore: string | undefined;
+  readonly restore: string | RestoreOptions | undefined;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -85,6 +91,11 @@ const variables = [
   "QUOTA",
   "SECRET",
   "RESTORE",
+  "RESTORE_AT",
+  "RESTORE_PAUSED",
+  "BACKUP_URL",
+  "BACKUP_KEY",
+  "BACKUP_RETENTION_MS",
   "URL",
   "TOKEN",
   "TOKENS",

@@ -31,9 +31,10 @@ test("the metrics reference has the types and descriptions that Prometheus gets"
 test("the metrics reference lists exactly the metrics of a node with all services", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   t.teardown(() => rmSync(directory, { recursive: true }));
-  await using cluster = await openCluster({ id: "a", directory });
+  const backup = { url: join(directory, "backup"), key: "k".repeat(32) };
+  await using cluster = await openCluster({ id: "a", directory, backup });
   await cluster.services(["store", "queues", "tasks", "coordination", "documents"]);
-  await using _client = await openCluster({ directory });
+  await using _client = await openCluster({ directory, backup });
   await cluster.objects({ counter: { initial: 0, methods: {} } });
   const expected = (plain, inGroup) =>
     documented
@@ -51,7 +52,9 @@ test("the metrics reference lists exactly the metrics of a node with all service
 
   const keys = expected(String, (name, group) => name.replace("raft_", `raft_${group}_`));
   t.deepEqual(Object.keys(cluster.metrics()).sort(), keys);
-  const ofHost = documented.filter(({ name, hasGroup }) => !hasGroup && !/^(cluster|store)_/.test(name));
+  const ofHost = documented.filter(
+    ({ name, hasGroup }) => !hasGroup && !/^(backup|cluster|store)_/.test(name),
+  );
   t.deepEqual(Object.keys(cluster.host.metrics()).sort(), ofHost.map(({ name }) => name).sort());
 });
 

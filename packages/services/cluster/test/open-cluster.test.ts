@@ -6,6 +6,7 @@ import { InsecureAddressError, jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 import { settingsOf } from "../src/settings.ts";
+import "./backup-folder.cases.ts";
 import "./damaged-folder.cases.ts";
 import "./empty-nodes.cases.ts";
 import "./history.cases.ts";

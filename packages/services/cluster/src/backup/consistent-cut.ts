@@ -1,4 +1,4 @@
-import { type Deadline, errorText, StoppedError } from "@coterie/host";
+import { type Deadline, errorText, type NodeId, StoppedError } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/node";
@@ -51,13 +51,7 @@ async function tryToCopy(
   copies: Map<string, StateCopy>,
 ): Promise<void> {
   await Promise.all(names.map((name) => groups.get(name)!.barrier(deadline.rest(answerMs))));
-  const leaders = names.map((name) => groups.get(name)!.status().leader);
-  // Backups on several nodes must choose the same leader.
-  const leader = new Set(leaders).size === 1 ? leaders[0] : groups.get(recordGroup)!.status().leader;
-  if (!leader) throw new Error("The cluster has no leader.");
-  await Promise.all(names.map((name) => moveLeader(rpc, groups, name, leader, deadline.step(answerMs))));
-  // A new leader's commit index is only complete once it has committed an entry of its own term.
-  const terms = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
+  const { leader, confirm } = await commonLeader({ rpc, groups }, names, deadline);
   const pauses = names.map((name) => raft.pause(name));
   try {
     const paused = deadline.step(pauseMs);
@@ -70,9 +64,41 @@ async function tryToCopy(
   } finally {
     for (const pause of pauses) pause[Symbol.dispose]();
   }
-  const later = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
-  if (copies.size < names.length || terms.some((term, i) => term !== later[i]))
-    throw new Error("The leader or the members have changed.");
+  await confirm();
+  if (copies.size < names.length) throw new Error("The members have changed.");
+}
+
+/** The commit indexes that these groups had at one moment. Makes one try, and throws if the leaders change. */
+export async function commitIndexes(
+  parts: Pick<CutParts, "rpc" | "groups">,
+  names: readonly string[],
+  deadline: Deadline,
+): Promise<Map<string, number>> {
+  if (names.length === 0) return new Map();
+  const { leader, confirm } = await commonLeader(parts, names, deadline);
+  const status = await parts.rpc.call(leader, report, null, deadline.rest(answerMs));
+  await confirm();
+  return new Map(names.map((name) => [name, status[name]!.commitIndex]));
+}
+
+/** Moves the leaders of these groups to one node. `confirm` throws unless that node has led them all the time since. */
+async function commonLeader(
+  { rpc, groups }: Pick<CutParts, "rpc" | "groups">,
+  names: readonly string[],
+  deadline: Deadline,
+): Promise<{ readonly leader: NodeId; readonly confirm: () => Promise<void> }> {
+  const leaders = names.map((name) => groups.get(name)!.status().leader);
+  // Backups on several nodes must choose the same leader.
+  const leader = new Set(leaders).size === 1 ? leaders[0] : groups.get(recordGroup)!.status().leader;
+  if (!leader) throw new Error("The cluster has no leader.");
+  await Promise.all(names.map((name) => moveLeader(rpc, groups, name, leader, deadline.step(answerMs))));
+  // A new leader's commit index is only complete once it has committed an entry of its own term.
+  const terms = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
+  const confirm = async (): Promise<void> => {
+    const later = await rpc.call(leader, confirmLeader, names, deadline.rest(answerMs));
+    if (terms.some((term, i) => term !== later[i])) throw new Error("The leader has changed.");
+  };
+  return { leader, confirm };
 }
 
 /** Releases copies that will not be read. A state machine on disk notices this only once its chunks were requested. */

@@ -1,6 +1,7 @@
 import { NewerDataError, type NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
+import type { BackupRights } from "../backup/policy.ts";
 import {
   changeTokens,
   noTokens,
@@ -18,6 +19,7 @@ export interface ClusterRecord {
   /** Nodes that were told to leave, each with the number of its process. A node that starts again joins again. */
   readonly leaving: Readonly<Record<NodeId, number>>;
   readonly tokens?: TokenTable;
+  readonly backup?: BackupRights;
 }
 
 export type RecordCommand =
@@ -30,6 +32,8 @@ export type RecordCommand =
     }
   /** A negative `epoch` removes the node from `leaving`. */
   | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number }
+  /** Adds writers of the continuous backup. */
+  | ({ readonly type: "backup"; readonly writers: readonly string[] } & BackupRights)
   | TokenCommand;
 
 type RecordResult = TokenRefusal | null;
@@ -40,7 +44,10 @@ type Writable = {
   leaving: Record<NodeId, number>;
   releases?: Record<string, string>;
   tokens?: TokenTable;
+  backup?: BackupRights;
 };
+
+const writersMax = 32;
 
 const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
   ["addToken", "revokeToken", "restoreTokens"].includes(command.type);
@@ -50,8 +57,8 @@ export function clusterRecord(
   onChange: () => void,
 ): StateMachine<RecordCommand, RecordResult, null, ClusterRecord> {
   return stateMachine<Writable, RecordCommand, RecordResult, null, ClusterRecord>({
-    version: 1,
-    versionOf: (command) => Number(isAboutTokens(command)),
+    version: 2,
+    versionOf: (command) => (command.type === "backup" ? 2 : Number(isAboutTokens(command))),
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {
       if (isAboutTokens(command)) {
@@ -61,6 +68,10 @@ export function clusterRecord(
       } else if (command.type === "found") {
         record.services[command.service] ??= command.voters;
         if (command.release) record.releases = { ...record.releases, [command.service]: command.release };
+      } else if (command.type === "backup") {
+        const { type: _, writers, ...more } = command;
+        const earlier = record.backup?.writers?.filter((id) => !writers.includes(id)) ?? [];
+        record.backup = { ...record.backup, ...more, writers: [...earlier, ...writers].slice(-writersMax) };
       } else if (command.type !== "leave") {
         const { type, release } = command as { readonly type: string; readonly release?: string };
         throw new NewerDataError(`The cluster's log has the unknown command ${type}`, release);

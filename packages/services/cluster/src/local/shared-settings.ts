@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { warnOfSetting } from "@coterie/host";
 import { FolderInUseError } from "@coterie/storage";
+import { hasBackup } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";
 import { givenSettings } from "../settings.ts";
 
@@ -20,6 +21,7 @@ export interface SharedSettings {
   readonly pid: number;
   readonly hasSecret: boolean;
   readonly hasTokens: boolean;
+  readonly hasBackup?: boolean;
   /** A process that takes over uses these where it has none of its own. */
   readonly options: Pick<ClusterOptions, (typeof compared)[number] | (typeof inherited)[number] | "zone">;
 }
@@ -35,7 +37,13 @@ export function sharedSettings(options: ClusterOptions, id: string, cluster: str
   if (typeof options.store?.folder === "string")
     others.store = { ...options.store, folder: resolve(options.store.folder) };
   const all = { ...others, id, cluster, listen, advertise, seeds, zone } as SharedSettings["options"];
-  return { pid: process.pid, hasSecret: Boolean(secret), hasTokens: hasTokens(options), options: all };
+  return {
+    pid: process.pid,
+    hasSecret: Boolean(secret),
+    hasTokens: hasTokens(options),
+    hasBackup: hasBackup(options.backup),
+    options: all,
+  };
 }
 
 /** Throws `FolderInUseError` if the options describe another node than the one that runs on the folder. */
@@ -58,6 +66,10 @@ export function demandSameNode(directory: string, options: ClusterOptions, runni
     );
   }
   if (given.secret && !running.hasSecret) refuse("which has no secret");
+  if (hasBackup(options.backup) !== (running.hasBackup === true))
+    warnOfSetting(
+      `This process shares node ${running.options.id} in process ${running.pid}, but only one of the two has the option backup (COTERIE_BACKUP_URL). The backup stops while the other one runs the node. Give all processes the same option.`,
+    );
 }
 
 /** The options with which this process continues the node. Undefined if it lacks the node's secret. */

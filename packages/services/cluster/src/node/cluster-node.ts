@@ -22,6 +22,9 @@ import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";
 import type { Rpc } from "@coterie/transport";
+import { ContinuousBackup } from "../backup/continuous-backup.ts";
+import { finishReplay } from "../backup/replay.ts";
+import type { BackupSettings } from "../backup/settings.ts";
 import { takeBackup } from "../backup/take-backup.ts";
 import type {
   ClusterEvents,
@@ -59,6 +62,8 @@ import { Removal } from "./removal.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
 import { zonesOf } from "./zone-status.ts";
 
+const lastUploadMs = 5_000;
+
 const closedError = (): Error => new StoppedError("The cluster node was closed.");
 
 export interface ClusterNodeParts {
@@ -77,6 +82,7 @@ export interface ClusterNodeParts {
   readonly options: ServicesOptions & { readonly cluster?: string | undefined };
   readonly voting: Chosen<VotingOptions>;
   readonly version: string;
+  readonly backup?: BackupSettings | undefined;
   /** Closes the groups, and everything below them. */
   readonly release: () => Promise<void>;
 }
@@ -96,11 +102,13 @@ export class ClusterNode implements ClusterHandle {
   readonly #readiness: Readiness;
   readonly #problems: ProblemWatch;
   readonly #removal: Removal;
+  readonly #backup: ContinuousBackup | undefined;
   readonly #events: Events<ClusterEvents> = new Events();
   /** The services with which this node has caught up once. */
   readonly #caughtUp: Map<ServiceName, AsyncDisposable> = new Map();
   #record: ClusterRecord = { services: {}, leaving: {} };
   #tasks: Tasks | undefined;
+  #documents: DocumentServer | undefined;
   #hasAllDocuments = false;
   #closed: Promise<void> | undefined;
   /** A node that is shared still serves its machine while its own jobs end. Any other node stops when it begins to close. */
@@ -150,6 +158,7 @@ export class ClusterNode implements ClusterHandle {
       settings: { votersMax, steadyMs, replaceAfterMs, forgetAfterMs: 10 * replaceAfterMs },
       leaving: () => this.#record.leaving,
       forget: (node) => record.propose({ type: "leave", node, epoch: -1 }),
+      isPaused: () => parts.origin.afterReplay !== undefined,
       decided: (decision) => this.#events.emit("decision", decision),
       left: (group) => this.#removal.onLeft(group),
     });
@@ -161,6 +170,15 @@ export class ClusterNode implements ClusterHandle {
       // Until the node has joined, it does not know which groups it may begin.
       catchUp: async () => parts.origin.earlierServices && this.#catchUpWithAll(this.#begin({})),
     });
+    this.#backup =
+      parts.backup &&
+      new ContinuousBackup({
+        ...{ host, rpc, groups, record, settings: parts.backup, cluster: options.cluster ?? "coterie" },
+        knownRecord: () => this.#record,
+        documents: () => this.#documents,
+        takeBase: (wait) => this.backup(wait),
+        tell: (text, isProblem) => log.write(text, isProblem),
+      });
   }
 
   /** Waits until this node is a member of the cluster and has its record. */
@@ -177,9 +195,17 @@ export class ClusterNode implements ClusterHandle {
     }
     await this.#update();
     demandKnownServices(this.#record);
-    if (origin.earlierServices !== undefined) return;
-    await origin.update({ earlierServices: Object.keys(this.#record.services) });
-    await this.#update();
+    if (origin.earlierServices === undefined) {
+      await origin.update({ earlierServices: Object.keys(this.#record.services) });
+      await this.#update();
+    }
+    if (origin.afterReplay) {
+      await this.#catchUpWithAll(this.#begin({ signal, timeoutMs: 2 ** 30 }));
+      const queues = this.#caughtUp.get("queues") as Queues | undefined;
+      await finishReplay(origin.afterReplay, { record, groups: this.#groups, queues }, signal);
+      await origin.update({ afterReplay: undefined });
+    }
+    this.#backup?.start();
   }
 
   /** Called when the cluster's record has changed. */
@@ -201,7 +227,16 @@ export class ClusterNode implements ClusterHandle {
   }
 
   #open<Name extends ServiceName>(name: Name): Promise<ClusterServices[Name]> {
-    return this.#services.open(name, this.#parts.origin.firstVotersOf(name, this.#record.services[name]!));
+    const opening = this.#services.open(
+      name,
+      this.#parts.origin.firstVotersOf(name, this.#record.services[name]!),
+    );
+    if (name === "documents")
+      opening.then(
+        (server) => (this.#documents = server as DocumentServer),
+        () => {},
+      );
+    return opening;
   }
 
   #alive(): NodeId[] {
@@ -347,7 +382,15 @@ export class ClusterNode implements ClusterHandle {
     const [zones, decisions] = [zonesOf(members, groups), this.#parts.log.lines];
     const quotas = this.#parts.quotas.status();
     const optional = { ...(zones.length > 0 && { zones }), ...(quotas.length > 0 && { quotas }) };
-    return { id: this.host.id, members, ...optional, groups, services, decisions };
+    return {
+      id: this.host.id,
+      members,
+      ...optional,
+      groups,
+      services,
+      decisions,
+      ...(this.#backup && { backup: this.#backup.status() }),
+    };
   }
 
   async reports(wait: Wait = {}): Promise<ReadonlyMap<NodeId, NodeReport>> {
@@ -416,6 +459,7 @@ export class ClusterNode implements ClusterHandle {
       ...this.host.metrics?.(),
       ...Object.fromEntries(ofGroups),
       ...this.#services.metrics(),
+      ...this.#backup?.metrics(),
       cluster_ready: Number(!this.#closed && !this.#removal.isRemoved && this.#readiness.isWorking()),
       cluster_nodes_with_problems: up.filter(({ problems }) => problems !== undefined).length,
       cluster_voters: votersOf(members),
@@ -460,7 +504,13 @@ export class ClusterNode implements ClusterHandle {
       await closeServices(this.host, deadline, signal, {
         tasks: this.#tasks,
         objects: this.#objects,
-        closeQueues: (wait) => this.#services.closeQueues(wait),
+        closeQueues: async (wait) => {
+          // The queues close their log.
+          if (this.#backup)
+            await this.#backup.flush({ signal, timeoutMs: Math.min(lastUploadMs, wait.timeoutMs!) });
+          await this.#services.closeQueues(wait);
+          this.#backup?.[Symbol.dispose]();
+        },
         closeOthers: () => {
           this.#stopServing();
           return this.#services[Symbol.asyncDispose]();
@@ -468,6 +518,7 @@ export class ClusterNode implements ClusterHandle {
       });
     } finally {
       this.#stopServing();
+      this.#backup?.[Symbol.dispose]();
       await this.#parts.release();
     }
   }

@@ -25,6 +25,8 @@ export interface MemberKeeperParts {
   readonly leaving: () => Readonly<Record<NodeId, number>>;
   /** Removes a node from `leaving`. */
   readonly forget: (id: NodeId) => Promise<unknown>;
+  /** While this returns true, no group gets other members. */
+  readonly isPaused?: () => boolean;
   readonly decided: (decision: Decision) => void;
   /** Called when the leader of a group reports that this node is no longer a member. */
   readonly left: (group: string) => void;
@@ -104,6 +106,7 @@ export class MemberKeeper implements Disposable {
     this.#cancel = host.clock.wake(nextInstant(host.clock.now(), checkEveryMs), () => this.#check());
     this.#publish();
     this.#observe();
+    if (this.#parts.isPaused?.()) return;
     for (const [name, group] of groups) {
       if (!this.#reconcilers.has(group)) this.#reconcilers.set(group, this.#reconcilerOf(name, group));
       void this.#reconcilers.get(group)!.step();

@@ -11,6 +11,8 @@ export const gauges: Readonly<Record<string, string>> = {
   cluster_zones: "Number of zones that the nodes name.",
   cluster_zones_critical:
     "Number of zones whose loss would stop the cluster, because too few voters are up elsewhere.",
+  backup_age_seconds: "The continuous backup can restore all writes that are older than this.",
+  backup_failing: "1 if the continuous backup is failing or stale, otherwise 0.",
   health_problems: "Number of problems that this node has at the moment, such as damaged data.",
   raft_is_leader: "1 if this node leads the group, otherwise 0.",
   raft_term: "Current term, which increases with each election.",
@@ -76,6 +78,8 @@ export const gauges: Readonly<Record<string, string>> = {
 };
 
 export const counters: Readonly<Record<string, string>> = {
+  backup_uploaded_bytes_total: "Size of the changes and bases that this node has uploaded, in bytes.",
+  backup_gaps_total: "Gaps in the continuous backup that this node has noticed.",
   gateway_calls_total: "Calls that clients have sent to this node.",
   gateway_errors_total: "Calls of clients that have failed.",
   gateway_throttled_total: "Times that this node paused a client, because of its rate or its unread results.",

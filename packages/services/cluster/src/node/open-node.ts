@@ -6,6 +6,13 @@ import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, errorText, type Host, OutdatedFolderError, withoutContext } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecret } from "@coterie/transport";
+import {
+  backupSettings,
+  isContinuous,
+  type RestoreSettings,
+  restoreSettings,
+  warnOfTimeForFile,
+} from "../backup/settings.ts";
 import { type ClusterOptions, logOf } from "../cluster-options.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { withTokenVariable } from "../gateway/token-options.ts";
@@ -18,7 +25,7 @@ import type { ClusterNode } from "./cluster-node.ts";
 import { inStep } from "./in-step.ts";
 import { addressesOfSeeds } from "./seed-search.ts";
 import { withFolder } from "./services.ts";
-import { startCluster } from "./start-cluster.ts";
+import { type NodeStartOptions, startCluster } from "./start-cluster.ts";
 
 const secretAdvice =
   "set the option secret or COTERIE_SECRET to the same random text on all nodes, or listen on 127.0.0.1";
@@ -32,6 +39,8 @@ export interface NodeMode {
   /** The id of the client through which this process will use the node. */
   readonly client?: string | undefined;
   readonly onListening?: (endpoint: Endpoint | undefined) => void;
+  /** Makes this node the trial restore of a continuous backup. */
+  readonly trial?: { readonly restore: RestoreSettings; readonly onRestored: (time: number) => void };
 }
 
 /** Starts a node in this thread. Unless it is exclusive or in memory, it serves the other processes of its folder. Throws like `openCluster`. */
@@ -42,6 +51,8 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
   const lines: string[] = [];
   const settings = await settingsAtStart({ ...options, log: (line) => lines.push(line) });
   const { id, cluster, listen, advertise, secret, seeds, restore: backup } = settings;
+  // A test that asks for a node in memory must not write to the backup of its environment.
+  const continuousBackup = backupSettings(options.backup ?? (options.inMemory ? false : undefined));
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
   const directory = scratch ?? settings.directory;
   const closing: (() => PromiseLike<void>)[] = [];
@@ -92,7 +103,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     const membership = createMembership(seeded, { cluster, seeds, settings: { probeIntervalMs: 2_000 } });
     closing.push(() => membership[Symbol.asyncDispose]());
     const founders = settings.founders ?? (seeds.length > 0 && backup === undefined ? [] : [id]);
-    const restore = backup === undefined ? undefined : () => readFile(backup);
+    const backups = { continuousBackup, restore: undefined, ...restoreOf(backup, options, mode) };
     const mustSearch = settings.founders === undefined && seeds.length > 0;
     const seedAddresses = mustSearch ? () => addressesOfSeeds(seeds) : undefined;
     const hasFixedAddress = !listen.endsWith(":*");
@@ -106,7 +117,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       queues: options.queues?.folder ?? undefined,
     };
     const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
-    const more = { cluster, founders, restore, seedAddresses, log, hasFixedAddress, watchProblems };
+    const more = { ...backups, cluster, founders, seedAddresses, log, hasFixedAddress, watchProblems };
     const node = (await startCluster(
       host,
       membership,
@@ -123,6 +134,19 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     if (error instanceof InsecureAddressError) throw new InsecureAddressError(listen, secretAdvice);
     throw error;
   }
+}
+
+function restoreOf(
+  backup: ClusterOptions["restore"],
+  options: ClusterOptions,
+  { trial }: NodeMode,
+): Pick<NodeStartOptions, "restore" | "continuousRestore" | "onRestored"> {
+  if (trial) return { continuousRestore: { settings: () => trial.restore }, onRestored: trial.onRestored };
+  if (backup === undefined) return {};
+  if (isContinuous(backup))
+    return { continuousRestore: { settings: () => restoreSettings(backup, options.backup) } };
+  warnOfTimeForFile(backup as string);
+  return { restore: () => readFile(backup as string) };
 }
 
 async function* readFile(path: string): AsyncIterable<Uint8Array> {

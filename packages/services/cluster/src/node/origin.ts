@@ -1,5 +1,6 @@
 import { type Health, type Host, type NodeId, reportRepair } from "@coterie/host";
 import { type AtomicFile, type MirroredFile, openAtomicFile, openMirroredFile } from "@coterie/storage";
+import type { AfterReplay } from "../backup/replay.ts";
 import type { Charter } from "../core/founding.ts";
 import type { TokenTable } from "../core/token-table.ts";
 
@@ -9,6 +10,7 @@ interface Stored {
   readonly earlierServices?: readonly string[];
   readonly restored?: readonly string[];
   readonly restoredTokens?: TokenTable;
+  readonly afterReplay?: AfterReplay;
   readonly isFromBackup?: boolean;
   /** Missing until the node has decided how it starts. */
   readonly firstVoters?: readonly NodeId[];
@@ -96,6 +98,11 @@ export class Origin {
   /** The tokens of that backup. */
   get restoredTokens(): TokenTable | undefined {
     return this.#stored.restoredTokens;
+  }
+
+  /** Set from the start of the restore of a continuous backup until these steps are done. */
+  get afterReplay(): AfterReplay | undefined {
+    return this.#stored.afterReplay;
   }
 
   /** Whether the node's cluster began from a backup. */

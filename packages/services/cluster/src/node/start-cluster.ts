@@ -8,7 +8,8 @@ import {
   type RaftGroupsOptions,
 } from "@coterie/raft";
 import { type Group, openCalls } from "@coterie/service-kit/node";
-import { type BackupSource, restoreBackup } from "../backup/restore.ts";
+import { type BackupSource, type Restore, restoreBackup } from "../backup/restore.ts";
+import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Capacity } from "../core/quota.ts";
 import { clusterRecord } from "../core/record.ts";
@@ -81,6 +82,15 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
   readonly signal?: AbortSignal | undefined;
 }
 
+/** What `openCluster` adds to the options. */
+export interface NodeStartOptions extends StartOptions {
+  readonly continuousBackup?: BackupSettings | undefined;
+  /** Takes the place of `restore`. */
+  readonly continuousRestore?: Restore | undefined;
+  /** Called with the time of the restored data. */
+  readonly onRestored?: ((time: number) => void) | undefined;
+}
+
 /**
  * Starts this node of a cluster on a host. Resolves once the node is a member and has caught up, however long that takes.
  * `closed` is called when the node has been disposed of.
@@ -93,6 +103,7 @@ export async function startCluster(
   options: StartOptions,
   closed: () => Promise<void> = async () => {},
 ): Promise<ClusterHandle> {
+  const { continuousBackup: backup, continuousRestore } = options as NodeStartOptions;
   const { voters, steadyMs, replaceAfterMs } = options;
   const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
   const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);
@@ -136,7 +147,8 @@ export async function startCluster(
   };
   let node: ClusterNode | undefined;
   try {
-    const { hasFixedAddress = false, restore, seedAddresses, inMemory = false } = options;
+    const { hasFixedAddress = false, seedAddresses, inMemory = false } = options;
+    const restore = continuousRestore ?? options.restore;
     const intent: Intent = { founders, restores: restore !== undefined, inMemory };
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizes }));
@@ -171,7 +183,14 @@ export async function startCluster(
     if (table) await record.propose({ type: "restoreTokens", table }, { signal, timeoutMs: 2 ** 30 });
     if (origin.restored) await origin.update({ restored: undefined, restoredTokens: undefined });
     const parts = { host, membership, raft, rpc, origin, damagedLogs, log, record, options, voting, version };
-    node = new ClusterNode({ ...parts, groups, quotas, gateway, release: () => release().finally(closed) });
+    node = new ClusterNode({
+      ...parts,
+      backup,
+      groups,
+      quotas,
+      gateway,
+      release: () => release().finally(closed),
+    });
     await node.join(signal);
     return node;
   } catch (error) {
@@ -185,10 +204,10 @@ async function decide(
   parts: FirstStartParts,
   raft: RaftGroupsHandle,
   log: DecisionLog,
-  options: StartOptions,
+  options: NodeStartOptions,
 ): Promise<void> {
   const { host, origin, intent, signal } = parts;
-  const { restore } = options;
+  const restore = options.continuousRestore ?? options.restore;
   if (origin.restored && !restore)
     throw new ClusterBackupError(
       "The restore of a backup into this folder was interrupted. Start the node with the backup again, or with an empty folder.",
@@ -220,6 +239,7 @@ async function decide(
   }
   if (restore) {
     const { cluster, takenAt } = await restoreBackup(restore, { host, raft, origin, options, signal });
+    options.onRestored?.(takenAt);
     log.write(
       `${host.id} has restored the backup of cluster ${cluster} from ${new Date(takenAt).toISOString()}.`,
     );

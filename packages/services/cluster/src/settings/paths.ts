@@ -21,7 +21,7 @@ const generated = new Set([
 /** These names also have other uses, so they count only next to a package.json, and never stop a start. */
 const oftenGenerated = new Set(["dist", "build", "out", ".build", ".vercel", ".netlify", ".serverless"]);
 
-const withHome = (path: string): string => path.replace(/^~(?=$|[/\\])/, () => homedir());
+export const withHome = (path: string): string => path.replace(/^~(?=$|[/\\])/, () => homedir());
 
 /** The data folder that the option or the variable means. A node that already has data under the literal text keeps it. */
 export function dataFolderOf(option: string | undefined, variable: string | undefined): string {

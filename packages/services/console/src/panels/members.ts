@@ -169,7 +169,8 @@ export function membersPanel(cluster: ConsoleCluster): Panel {
       const status = cluster.status();
       const last = status.decisions.at(-1);
       const isStuck = last?.isProblem === true && cluster.host.clock.wall() - last.at < recentMs;
-      const ofHealth = healthProblems(cluster, status);
+      const ofBackup = status.backup?.problem ? [{ text: shortened(status.backup.problem, 600) }] : [];
+      const ofHealth = [...healthProblems(cluster, status), ...ofBackup];
       const isListed = last !== undefined && ofHealth.some(({ text }) => text.includes(last.text));
       return [
         ...ofHealth,

@@ -1,0 +1,34 @@
+import { listBackup, verifyBackup } from "@coterie/cluster";
+import { say } from "../command-line/terminal.ts";
+
+interface Flags {
+  readonly url: string | undefined;
+  readonly json?: boolean;
+  readonly signal: AbortSignal;
+}
+
+const timeText = (ms: number): string => new Date(ms).toISOString();
+
+/** Prints the time spans that a continuous backup can restore. */
+export async function showRanges({ url, json, signal }: Flags): Promise<void> {
+  const ranges = await listBackup({ url, signal });
+  const lines = ranges.map(
+    ({ from, to, generation }) => `${timeText(from)} to ${timeText(to)}  generation ${generation}`,
+  );
+  say(json ? JSON.stringify(ranges) : lines.join("\n"));
+}
+
+/** Checks a continuous backup with a trial restore. Throws if the backup has a gap or damage. */
+export async function verify({ url, at, json, signal }: Flags & { readonly at?: string }): Promise<void> {
+  const report = await verifyBackup({ url, at, signal });
+  const { problems, restored } = report;
+  if (json) say(JSON.stringify(report));
+  else {
+    for (const problem of problems) say(problem);
+    if (restored)
+      say(
+        `restored ${timeText(restored.time)} for a trial: ${restored.keys} keys, ${restored.messages} messages, services: ${restored.services.join(", ") || "none"}`,
+      );
+  }
+  if (problems.length > 0) throw new Error("The backup has a gap or damage.");
+}

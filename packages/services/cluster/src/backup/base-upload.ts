@@ -1,0 +1,38 @@
+import { type Archive, objectBytes } from "./archive.ts";
+import { type Base, partName, type Run } from "./layout.ts";
+
+/** Uploads one base, with one part in memory at a time. */
+export class BaseUpload {
+  readonly #archive: Archive;
+  readonly #base: { run: Run; first: number; id: string; parts: number; bytes: number };
+
+  constructor(archive: Archive, base: Pick<Base, "run" | "first" | "id">) {
+    this.#archive = archive;
+    this.#base = { ...base, parts: 0, bytes: 0 };
+  }
+
+  /** Resolves with the base, which still needs its first point. */
+  async upload(chunks: AsyncIterable<Uint8Array>): Promise<Omit<Base, "point" | "time">> {
+    const base = this.#base;
+    let part: Uint8Array[] = [];
+    let bytes = 0;
+    const store = async (): Promise<void> => {
+      await this.#archive.addPart(base, base.parts++, part);
+      base.bytes += bytes;
+      [part, bytes] = [[], 0];
+    };
+    for await (const chunk of chunks) {
+      part.push(chunk);
+      bytes += chunk.length;
+      if (bytes >= objectBytes) await store();
+    }
+    if (bytes > 0) await store();
+    return base;
+  }
+
+  /** Deletes the parts of an upload that has failed. */
+  async discard(): Promise<void> {
+    const base = this.#base;
+    for (; base.parts > 0; base.parts--) await this.#archive.remove(partName(base, base.parts - 1));
+  }
+}

@@ -1,0 +1,219 @@
+import { type Cancel, Deadline, endsWithin, errorText, type Wait } from "@coterie/host";
+import { nextInstant } from "@coterie/log-engine";
+import { committedLogOf } from "@coterie/raft/leader";
+import { nodeCall } from "@coterie/service-kit/node";
+import type { Method } from "@coterie/transport";
+import type { BackupStatus } from "../cluster.ts";
+import { ClusterBackupError } from "../errors.ts";
+import { recordGroup } from "../node/groups.ts";
+import { moveLeader } from "../node/leaders.ts";
+import { Archive, BucketError } from "./archive.ts";
+import type { SegmentHeader } from "./layout.ts";
+import { Uploader, type UploaderParts, type Writer } from "./uploader.ts";
+
+/** What the leader tells the other nodes. */
+interface Progress {
+  readonly ageMs: number;
+  readonly ends: SegmentHeader["ends"];
+  readonly problem?: string | undefined;
+  readonly hasBucketFailed: boolean;
+}
+
+const progress: Method<null, Progress> = nodeCall("backup-progress");
+
+const askEveryMs = 5_000;
+/** Longer than an election together with the pause between two questions to the leader. */
+const staleMs = 15_000;
+const takeOverEveryMs = 60_000;
+const refusedMs = 10_000;
+
+/** A node's part in the continuous backup. The leader of the cluster's record uploads. The others are ready to take over. */
+export class ContinuousBackup implements Disposable {
+  readonly #parts: UploaderParts;
+  readonly #writer: Writer;
+  readonly #stop: AbortController = new AbortController();
+  #uploader: Uploader | undefined;
+  /** The backup can restore all writes that were acknowledged before this time. */
+  #safeAt: number;
+  /** Whether the last round has moved `#safeAt`. */
+  #isRestorable = false;
+  #ends: SegmentHeader["ends"] = {};
+  /** Why this node's last upload, or its last question to the leader, has failed. */
+  #error: unknown;
+  #leadersProblem: string | undefined;
+  #told: string | undefined;
+  #step: Promise<void> | undefined;
+  #stepAt = 0;
+  #takeOverAt = 0;
+  #cancel: Cancel = () => {};
+
+  constructor(parts: UploaderParts) {
+    this.#parts = parts;
+    const { id, epoch, clock, random } = parts.host;
+    const draws = random.fork(`backup/${id}/${epoch}/${clock.wall()}`);
+    const newId = (): string => `${draws.uint32().toString(36)}${draws.uint32().toString(36)}`;
+    this.#writer = { id: newId(), newId, uploadedBytes: 0, gaps: 0 };
+    this.#safeAt = clock.now();
+    parts.rpc.serve(progress, () => ({
+      ...{ ageMs: this.#ageMs, ends: this.#ends, problem: this.#problem },
+      hasBucketFailed: this.#error instanceof BucketError,
+    }));
+  }
+
+  get #ageMs(): number {
+    return this.#parts.host.clock.now() - this.#safeAt;
+  }
+
+  get #isStale(): boolean {
+    return this.#ageMs > staleMs + 2 * this.#parts.settings.intervalMs;
+  }
+
+  /** Errors of the cluster itself, as during an election, count only once the backup is stale. */
+  get #problem(): string | undefined {
+    if (this.#leadersProblem !== undefined) return this.#leadersProblem;
+    const error = this.#error ?? this.#uploader?.taskError;
+    if (error instanceof ClusterBackupError) return `The backup is failing. ${error.message}`;
+    if (!this.#isStale) return this.#uploader?.documentProblem?.replace(/^/, "The backup is incomplete. ");
+    const reason = error === undefined ? "An upload has not ended yet." : errorText(error);
+    return `The backup at ${this.#parts.settings.bucket.url} lacks the latest writes. ${reason}`;
+  }
+
+  status(): BackupStatus {
+    const [{ url }, problem] = [this.#parts.settings.bucket, this.#problem];
+    return { url, ageMs: Math.round(this.#ageMs), ...(problem !== undefined && { problem }) };
+  }
+
+  metrics(): Record<string, number> {
+    return {
+      backup_age_seconds: Math.round(this.#ageMs) / 1_000,
+      backup_failing: Number(this.#problem !== undefined),
+      backup_uploaded_bytes_total: this.#writer.uploadedBytes,
+      backup_gaps_total: this.#writer.gaps,
+    };
+  }
+
+  /** Call this once the node has joined its cluster. */
+  start(): void {
+    const { host, settings, groups, record } = this.#parts;
+    const now = host.clock.now();
+    if (this.#stop.signal.aborted || host.failed.aborted) return;
+    this.#cancel = host.clock.wake(nextInstant(now, Math.min(settings.intervalMs, 1_000)), () =>
+      this.start(),
+    );
+    const leads = record.status().leader === host.id;
+    if (leads !== (this.#uploader !== undefined)) {
+      this.#uploader?.[Symbol.dispose]();
+      this.#uploader = leads ? new Uploader(this.#parts, this.#writer) : undefined;
+      [this.#error, this.#leadersProblem, this.#stepAt] = [undefined, undefined, 0];
+    }
+    for (const [name, group] of groups)
+      if (name !== recordGroup)
+        committedLogOf(group).keepAfter(this.#ends[name]?.index ?? 0, settings.backlogBytesMax);
+    this.#tell();
+    if (!this.#step && now >= this.#stepAt) void this.#run();
+  }
+
+  #tell(): void {
+    const problem = this.#leadersProblem === undefined ? this.#problem : undefined;
+    if (problem === this.#told) return;
+    if (problem !== undefined) this.#parts.tell(problem, true);
+    else if (this.#leadersProblem === undefined) this.#parts.tell("The backup works again.");
+    this.#told = problem;
+  }
+
+  #run(): Promise<void> {
+    const uploader = this.#uploader;
+    const step = uploader ? this.#upload(uploader) : this.#follow();
+    this.#step = step
+      .then(
+        () => undefined,
+        (error: unknown) => error,
+      )
+      .then((error) => {
+        const { host, settings } = this.#parts;
+        this.#step = undefined;
+        if (uploader !== this.#uploader) return;
+        this.#error = error;
+        if (error instanceof ClusterBackupError && !(error instanceof BucketError))
+          this.#stepAt = host.clock.now() + Math.max(refusedMs, settings.intervalMs);
+        // A round that has missed its successor's turn does not wait for the turn after that.
+        else if (uploader && !error && !this.#stop.signal.aborted && host.clock.now() >= this.#stepAt)
+          void this.#run();
+      });
+    return this.#step;
+  }
+
+  async #upload(uploader: Uploader): Promise<void> {
+    const { host, settings } = this.#parts;
+    const began = host.clock.now();
+    this.#stepAt = nextInstant(began, settings.intervalMs);
+    this.#isRestorable = false;
+    this.#isRestorable = await uploader.round();
+    if (this.#isRestorable) this.#safeAt = began;
+    this.#ends = uploader.ends;
+  }
+
+  /** Learns which entries this node must keep, and takes the leadership from a node that cannot upload. */
+  async #follow(): Promise<void> {
+    const { host, rpc, record } = this.#parts;
+    const [began, { leader }] = [host.clock.now(), record.status()];
+    this.#stepAt = nextInstant(began, askEveryMs);
+    const answer = await (leader === null
+      ? undefined
+      : rpc
+          .call(leader, progress, null, { signal: this.#stop.signal, timeoutMs: askEveryMs })
+          .catch(() => undefined));
+    if (this.#uploader) return;
+    this.#leadersProblem = answer?.problem;
+    if (answer) [this.#ends, this.#safeAt] = [answer.ends, Math.max(this.#safeAt, began - answer.ageMs)];
+    if (leader === null) throw new Error("The cluster has no leader.");
+    if (this.#isStale && (answer?.hasBucketFailed ?? true)) await this.#takeOver();
+    if (!answer) throw new Error(`The leader ${leader} does not answer, or has no option backup.`);
+  }
+
+  async #takeOver(): Promise<void> {
+    const { host, rpc, groups, record, settings } = this.#parts;
+    const { signal } = this.#stop;
+    if (host.clock.now() < this.#takeOverAt || !record.status().voters.includes(host.id)) return;
+    this.#takeOverAt = host.clock.now() + takeOverEveryMs;
+    await new Archive(settings, host.clock, signal).bases();
+    await moveLeader(
+      rpc,
+      groups,
+      recordGroup,
+      host.id,
+      new Deadline(host.clock, { signal, timeoutMs: askEveryMs }),
+    );
+  }
+
+  /** Uploads the changes so far, if this node uploads. Logs a failure. */
+  async flush(wait: Wait): Promise<void> {
+    const { host, tell, settings } = this.#parts;
+    const uploader = this.#uploader;
+    if (!uploader || host.failed.aborted) return;
+    let isComplete = false;
+    const finish = async (): Promise<void> => {
+      await this.#step;
+      // The first base needs a round before it and a round after it.
+      for (let rounds = 0; rounds < 2 && !isComplete && !this.#stop.signal.aborted; rounds++) {
+        if (rounds > 0) await uploader.idle();
+        const safeAt = this.#safeAt;
+        await (this.#step ?? this.#run());
+        isComplete = this.#isRestorable || this.#safeAt > safeAt;
+        if (this.#error) return;
+      }
+    };
+    await endsWithin(host.clock, finish(), wait);
+    if (!isComplete)
+      tell(
+        `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. The next leader uploads them.`,
+        true,
+      );
+  }
+
+  [Symbol.dispose](): void {
+    this.#stop.abort();
+    this.#cancel();
+    this.#uploader?.[Symbol.dispose]();
+  }
+}

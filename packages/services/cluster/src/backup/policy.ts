@@ -1,0 +1,68 @@
+// The decisions about a continuous backup, without I/O.
+import type { Base, BaseName, SegmentHeader } from "./layout.ts";
+
+const dayMs = 86_400_000;
+/** These limit the work of a restore. */
+const segmentsMax = 20_000;
+const logBytesMin = 256 * 2 ** 20;
+
+/** The base from which to restore the time `at`. `bases` are in the order of their names. */
+export function baseFor(bases: readonly BaseName[], at: number): BaseName | undefined {
+  return bases.findLast(({ time }) => time <= at);
+}
+
+/**
+ * The oldest base that is needed to restore every point from `since` on. All objects before it can be deleted. If a clock was
+ * wrong, a base with a recent time protects all that follow it.
+ */
+export function oldestNeeded(bases: readonly BaseName[], since: number): BaseName | undefined {
+  const recent = bases.findIndex(({ time }) => time > since);
+  return recent < 0 ? bases.at(-1) : bases[Math.max(0, recent - 1)];
+}
+
+/** Whether the chain needs a new base. `last` is its last segment. */
+export function isBaseDue(
+  base: Base | undefined,
+  last: { readonly number: number; readonly header: Pick<SegmentHeader, "bytes" | "time"> },
+  retentionMs: number,
+): boolean {
+  if (base === undefined) return true;
+  const { bytes, time } = last.header;
+  if (bytes >= Math.max(base.bytes, logBytesMin) || last.number - base.point >= segmentsMax) return true;
+  return bytes > 0 && time - base.time >= Math.min(dayMs, retentionMs / 2);
+}
+
+/** What a cluster's record says about its continuous backup. */
+export interface BackupRights {
+  /** The latest processes of this cluster that may have written segments. */
+  readonly writers?: readonly string[];
+  /** The last segment of the backup from which this cluster was restored. */
+  readonly restoredAfter?: { readonly run: string; readonly number: number };
+}
+
+/**
+ * Whether a cluster may continue a chain: as its `owner`, or as the `heir` that was restored from it. A copy of a cluster has other
+ * marks. A copy of whole disks has the same marks, but the record of only one of the two lists the last writer.
+ */
+export function roleIn(
+  { number, header }: { readonly number: number; readonly header: SegmentHeader },
+  { writers = [], restoredAfter }: BackupRights,
+  marks: readonly string[],
+): "owner" | "heir" | "stranger" {
+  const isSameCluster = marks.length === 0 || marks.some((mark) => header.marks.includes(mark));
+  if (isSameCluster && writers.includes(header.writer)) return "owner";
+  return restoredAfter?.run === header.run.id && restoredAfter.number === number ? "heir" : "stranger";
+}
+
+/**
+ * The revision from which a cluster continues that is restored at this time: 100 for each millisecond since 2026. No cluster uses
+ * revisions that fast, so this is beyond the revisions of the lost cluster, and of earlier restores of the same backup.
+ */
+export const firstRevisionAt = (wallMs: number): number =>
+  100 * Math.max(0, Math.floor(wallMs) - Date.UTC(2026, 0));
+
+/** Whether a command only extends a lease or advances log time. An idle cluster writes such commands, and their loss does no harm. */
+export function isRenewal(command: unknown): boolean {
+  const { type } = (command ?? {}) as { readonly type?: unknown };
+  return type === "renew" || type === "keep-alive" || type === "tick";
+}

@@ -1,0 +1,158 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { errorText, systemClock, type Wait, withTimeLimit } from "@coterie/host";
+import { openNode } from "../node/open-node.ts";
+import type { ServicesOptions } from "../node/services.ts";
+import { Archive, BucketError } from "./archive.ts";
+import { checkBackup } from "./backup-file.ts";
+import { WrongKeyError } from "./encryption.ts";
+import { baseName, parseBaseName } from "./layout.ts";
+import { type BackupRange, demandLink, findRanges, isDamage, noBase, timeText } from "./points.ts";
+import {
+  archiveSettings,
+  type BackupLocation,
+  type RestoreOptions,
+  type RestoreSettings,
+  timeOf,
+} from "./settings.ts";
+
+/** Options of `verifyBackup`. Without `documents`, the trial restore leaves the documents out, because it lacks their schemas. */
+export interface VerifyOptions
+  extends BackupLocation,
+    Pick<RestoreOptions, "at">,
+    Pick<ServicesOptions, "documents">,
+    Wait {}
+
+/** The result of `verifyBackup`. */
+export interface BackupReport {
+  /** Gaps, objects that are missing or damaged, and the error of the trial restore. Empty if the backup is intact. */
+  readonly problems: readonly string[];
+  /** What the trial has restored. Missing if it has failed. */
+  readonly restored?: {
+    /** Milliseconds since 1970. */
+    readonly time: number;
+    readonly services: readonly string[];
+    readonly keys: number;
+    readonly messages: number;
+  };
+}
+
+const problemsMax = 100;
+
+/** Lists the time spans that a continuous backup can restore. Throws `ClusterOptionError`, `ClusterBackupError`, or the signal's reason. */
+export async function listBackup(options: BackupLocation & Wait = {}): Promise<readonly BackupRange[]> {
+  return limited(options, async (signal) => {
+    const archive = new Archive(archiveSettings(options), systemClock(), signal);
+    const ranges = await findRanges(archive);
+    if (ranges.length === 0) throw noBase(archive);
+    return ranges;
+  });
+}
+
+/**
+ * Reads and checks every object of a continuous backup, and restores it into a temporary folder. Writes nothing to the backup.
+ * Throws `ClusterOptionError`, the signal's reason, and `ClusterBackupError` if the backup cannot be read at all.
+ */
+export async function verifyBackup(options: VerifyOptions = {}): Promise<BackupReport> {
+  return limited(options, (signal) => verify(options, signal));
+}
+
+async function verify(options: VerifyOptions, signal: AbortSignal): Promise<BackupReport> {
+  const { documents } = options;
+  const settings = { ...archiveSettings(options), at: timeOf(options.at) };
+  const problems = await findProblems(new Archive(settings, systemClock(), signal));
+  try {
+    const restored = await tryRestore(
+      { ...settings, skipsDocuments: !documents },
+      { signal, ...(documents && { documents }) },
+    );
+    return { problems, restored };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (error instanceof BucketError) throw error;
+    return { problems: [...problems, `The trial restore has failed: ${errorText(error)}`] };
+  }
+}
+
+function limited<Value>(
+  { signal, timeoutMs = 2 ** 40 }: Wait,
+  work: (signal: AbortSignal) => Promise<Value>,
+): Promise<Value> {
+  return withTimeLimit(systemClock(), timeoutMs, (late) =>
+    work(signal ? AbortSignal.any([signal, late]) : late),
+  );
+}
+
+export async function findProblems(archive: Archive): Promise<string[]> {
+  const bases = await archive.bases();
+  if (bases.length === 0) throw noBase(archive);
+  const found: { readonly number: number; readonly text: string }[] = [];
+  const note = (number: number, error: unknown): void => {
+    if (!isDamage(error)) throw error;
+    found.push({ number, text: error.message });
+  };
+  let last = (await archive.lastNumber(bases.at(-1)!.first)) ?? 0;
+  let wrongKeys = 0;
+  for (const name of bases)
+    try {
+      const base = await archive.base(name);
+      last = Math.max(last, base.point);
+      await checkBackup(archive.parts(base));
+    } catch (error) {
+      if (error instanceof WrongKeyError && ++wrongKeys === bases.length) throw error;
+      note(name.first, error);
+    }
+  const named = new Set<string>();
+  let runId: string | undefined;
+  for (let next = bases[0]!.first; next <= last && found.length < problemsMax; next++)
+    try {
+      for await (const segment of archive.segments(next, last)) {
+        const { run, base, time } = segment.header;
+        demandLink(archive, runId ?? run.id, segment);
+        if (run.followsGap && run.first === next)
+          found.push({ number: next, text: `The backup has a gap that ends at ${timeText(time)}.` });
+        if (base !== undefined) named.add(base);
+        runId = run.id;
+        next++;
+      }
+    } catch (error) {
+      note(next, error);
+      runId = undefined;
+    }
+  // The cluster may have added bases and pruned objects in the meantime.
+  const current = await archive.bases();
+  for (const base of current) named.delete(baseName(base));
+  for (const name of named) note(parseBaseName(name)!.first, archive.missing(name));
+  return found.flatMap(({ number, text }) => (number >= (current[0]?.first ?? 0) ? [text] : []));
+}
+
+async function tryRestore(
+  restore: RestoreSettings,
+  options: Pick<ServicesOptions, "documents"> & { readonly signal: AbortSignal },
+): Promise<NonNullable<BackupReport["restored"]>> {
+  const directory = await mkdtemp(join(tmpdir(), "coterie-trial-"));
+  try {
+    // These options replace the environment's, so that the trial meets no cluster and uploads nothing.
+    const alone = {
+      id: "trial",
+      seeds: [],
+      founders: ["trial"],
+      listen: "tcp://127.0.0.1:*",
+      advertise: "",
+      secret: "",
+    };
+    let time = 0;
+    const onRestored = (takenAt: number): void => {
+      time = takenAt;
+    };
+    await using node = await openNode(
+      { ...options, ...alone, directory, backup: false, exclusive: true, log: () => {} },
+      { keepAlive: true, trial: { restore, onRestored } },
+    );
+    const { store_keys: keys = 0, queue_messages: messages = 0 } = node.metrics();
+    return { time, services: node.status().services, keys, messages };
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}

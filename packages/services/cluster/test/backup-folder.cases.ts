@@ -1,0 +1,125 @@
+import { cpSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import test from "ava";
+import { FolderBucket } from "../src/backup/folder-bucket.ts";
+import { backupSettings, restoreSettings } from "../src/backup/settings.ts";
+import { listBackup, openCluster, verifyBackup } from "../src/index.ts";
+import { key } from "./backups.ts";
+import { checkBucket } from "./bucket-contract.ts";
+
+function setUp(t) {
+  const root = mkdtempSync(join(tmpdir(), "backup-"));
+  t.teardown(() => rmSync(root, { recursive: true }));
+  const backup = { url: join(root, "bucket"), key, intervalMs: 20 };
+  const open = (name, more = {}) =>
+    openCluster({ id: "a", directory: join(root, name), log: () => {}, backup, ...more });
+  return { root, backup, open };
+}
+
+async function until(holds) {
+  while (!holds()) await sleep(10);
+}
+
+test("a folder is a bucket", (t) => checkBucket(t, new FolderBucket(setUp(t).backup.url)));
+
+test("a node that closes completes its backup, and each restore goes beyond all earlier tokens and revisions", async (t) => {
+  const { backup, open } = setUp(t);
+  const numbersOf = async (cluster, value) => {
+    const { store, coordination } = await cluster.services(["store", "coordination"]);
+    await store.put("greeting", value);
+    return [store.revision, await coordination.withLock("lock", ({ token }) => token)];
+  };
+  {
+    await using first = await open("first");
+    await numbersOf(first, "kept");
+    await (await first.tasks()).add("mail", "to ada");
+  }
+  const [{ to: at }] = await listBackup(backup);
+  await using second = await open("first", { backup: false });
+  let numbers = await numbersOf(second, "lost");
+  for (const name of ["restored", "restored again"]) {
+    await using cluster = await open(name, { restore: { at: new Date(at), paused: true } });
+    t.is((await (await cluster.store()).get("greeting")).value, "kept");
+    t.like((await (await cluster.queues()).list()).queues.find(({ name }) => name.endsWith("mail")).counts, {
+      isPaused: true,
+    });
+    const [revision, token] = await numbersOf(cluster, name);
+    t.true(revision > numbers[0] && token > numbers[1], `${revision}, ${token} after ${numbers}`);
+    numbers = [revision, token];
+  }
+  t.deepEqual(
+    (await listBackup(backup)).map(({ generation }) => generation),
+    [1, 2, 3],
+  );
+  t.like(await verifyBackup(backup), { problems: [], restored: { keys: 1, messages: 1 } });
+  const segments = join(backup.url, "log/000000000");
+  truncateSync(join(segments, readdirSync(segments).at(-1)), 60);
+  t.regex(String((await verifyBackup(backup)).problems), /is damaged.*The trial restore has failed/);
+  await t.throwsAsync(verifyBackup({ ...backup, key: "x".repeat(32) }), { message: /another key/ });
+});
+
+test("a copy of a node's folder does not write into the node's backup", async (t) => {
+  const { root, open } = setUp(t);
+  {
+    await using original = await open("original");
+    await (await original.store()).put("greeting", "hello");
+  }
+  cpSync(join(root, "original"), join(root, "copy"), { recursive: true });
+  await using copy = await open("copy");
+  await until(() => copy.status().backup.problem);
+  t.regex(copy.status().backup.problem, /backup of another cluster, or of a copy/);
+  await using original = await open("original");
+  await (await original.store()).put("greeting", "again");
+  await until(() => original.metrics().backup_uploaded_bytes_total > 0);
+});
+
+test("a node reports a folder that cannot be written, and catches up when it can", async (t) => {
+  const { backup, open } = setUp(t);
+  writeFileSync(backup.url, "a file");
+  const lines: string[] = [];
+  await using cluster = await open("node", { log: (line) => lines.push(line) });
+  await (await cluster.store()).put("greeting", "hello");
+  await until(() => lines.some((line) => /backup is failing.*ENOTDIR/.test(line)));
+  await cluster.ready();
+  rmSync(backup.url);
+  await until(() => lines.some((line) => line.includes("can restore every point")));
+  t.is(cluster.status().backup.problem, undefined);
+});
+
+test("the settings of a backup come from options and variables, and mistakes are refused", (t) => {
+  const env = {
+    ...{
+      COTERIE_BACKUP_URL: '"s3://shop/eu/1/"',
+      COTERIE_BACKUP_KEY: key,
+      COTERIE_BACKUP_RETENTION_MS: "7200000",
+    },
+    ...{
+      AWS_ACCESS_KEY_ID: "id",
+      AWS_SECRET_ACCESS_KEY: "secret",
+      COTERIE_RESTORE_AT: "2027-01-31T15:05+01:00",
+    },
+  };
+  t.like(backupSettings(undefined, env), { bucket: { url: "s3://shop/eu/1" }, key, retentionMs: 7_200_000 });
+  t.is(backupSettings(false, env), undefined);
+  t.is(backupSettings(undefined, {}), undefined);
+  t.like(restoreSettings("s3://old", {}, env), {
+    bucket: { url: "s3://old" },
+    at: Date.UTC(2027, 0, 31, 14, 5),
+  });
+  const mistakes = [
+    [{ COTERIE_BACKUP_KEY: "" }, /needs a key/],
+    [{ COTERIE_BACKUP_KEY: "short" }, /at least 32/],
+    [{ AWS_SECRET_ACCESS_KEY: "" }, /needs credentials/],
+    [{ AWS_ENDPOINT_URL: "localhost:9000" }, /endpoint/],
+    [{ COTERIE_BACKUP_URL: "https://shop.example/backup" }, /s3:\/\/BUCKET/],
+    [{ COTERIE_BACKUP_URL: "s3://shop/../other" }, /s3:\/\/BUCKET/],
+    [{ COTERIE_BACKUP_RETENTION_MS: "7d" }, /retentionMs/],
+    [{ COTERIE_BACKUP_RETENTION_MS: "7" }, /retentionMs/],
+  ] as const;
+  for (const [more, message] of mistakes)
+    t.throws(() => backupSettings(undefined, { ...env, ...more }), { code: "CLUSTER_OPTION", message });
+  for (const at of ["2027-01-31T14:05:00", "yesterday", Number.NaN])
+    t.throws(() => restoreSettings({ at }, {}, env), { code: "CLUSTER_OPTION", message: /time zone/ });
+});
