@@ -1,12 +1,16 @@
 // A state on disk commits many batches together, and keeps its write-ahead log short.
 import { cpSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { createHost } from "@coterie/host";
+import { createRaft } from "@coterie/raft";
+import { SqliteFile } from "@coterie/service-kit/disk";
 import test from "ava";
 import { ManualClock } from "../../queue/test/manual-clock.ts";
 import { keysWithPrefix } from "../src/core/key-range.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { apiOf } from "../src/face.ts";
+import { createStore } from "../src/index.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { Group } from "../src/node/group.ts";
 import { StoreNode } from "../src/node/store-node.ts";
@@ -113,3 +117,34 @@ test("a server's snapshot of the keys has all finished batches", async (t) => {
   t.is(count(), 2);
   await machine.close();
 });
+
+test.serial(
+  "a full disk stops the node with a clear error, and the next start has all acknowledged writes",
+  async (t) => {
+    const directory = await folderFor(t);
+    const options = { log: createRaft, voters: ["a"], folder: join(directory, "state"), timeoutMs: 60_000 };
+    const hostOptions = { id: "a", listen: "tcp://127.0.0.1:*", directory };
+    const { open } = SqliteFile;
+    let count = 0;
+    try {
+      SqliteFile.open = async (...args) => {
+        const file = await open(...args);
+        file.exec("PRAGMA max_page_count = 1000");
+        return file;
+      };
+      await using host = await createHost(hostOptions);
+      await using store = await createStore(host, options);
+      await t.throwsAsync(async () => {
+        for (; count < 20; count++) await store.put(`${count}`, "x".repeat(500_000));
+      });
+      t.like(host.failed.reason, { name: "DiskFullError" });
+      t.regex(host.failed.reason.message, /store\.sqlite.*Free some space/);
+    } finally {
+      SqliteFile.open = open;
+    }
+    await using host = await createHost(hostOptions);
+    await using store = await createStore(host, options);
+    t.true(count > 5);
+    t.is((await store.get(`${count - 1}`))?.value.length, 500_000);
+  },
+);

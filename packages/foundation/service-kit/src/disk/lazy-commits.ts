@@ -22,8 +22,6 @@ const uncommittedBytesMax = 2 * 2 ** 20;
 const batchBytes = 512;
 /** A longer write-ahead log is moved into the file. */
 const logBytesMax = 8 * 2 ** 20;
-/** The pages of a transaction fit into this cache, so that SQLite writes each of them once. */
-const cacheBytes = 16 * 2 ** 20;
 /** One step of sweeping makes at least this many calls, and then continues for this long. */
 const sweepsMin = 32;
 const sweepMs = 5;
@@ -48,7 +46,6 @@ export class LazyCommits {
     this.#state = state;
     // SQLite cuts the log to this limit when it reuses the log. So the file is larger only if its content is.
     state.file.exec(`PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = ${logBytesMax}`);
-    state.file.exec(`PRAGMA cache_size = -${cacheBytes / 1_024}`);
   }
 
   /** Ends a batch of commands. If this returns a promise, the state must not be changed or closed until it has settled. */

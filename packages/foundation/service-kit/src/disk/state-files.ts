@@ -15,6 +15,9 @@ import {
   syncFolder,
 } from "./sqlite-file.ts";
 
+/** 16 MiB. The pages of a transaction fit into this cache, so that SQLite writes each of them once. */
+const cacheSize = "PRAGMA cache_size = -16384";
+
 /** How a service lays out its state in an SQLite file. */
 export interface StateFormat<Opened extends OpenState> {
   readonly errors: FileErrors;
@@ -98,7 +101,7 @@ export class StateFiles<Opened extends OpenState> {
   #begin(file: SqliteFile, isNew: boolean): Opened {
     // On macOS, only a full sync empties the drive's cache before SQLite reuses its write-ahead log.
     file.exec(
-      "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON; BEGIN",
+      `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON; ${cacheSize}; BEGIN`,
     );
     return this.#format.open(file, isNew);
   }
@@ -123,7 +126,7 @@ export class StateFiles<Opened extends OpenState> {
     const file = await SqliteFile.open(this.#newPath, this.#format.errors);
     try {
       // After a crash or an error, the file is deleted. So it needs no journal, and its pages are written only once.
-      file.exec("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN");
+      file.exec(`PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; ${cacheSize}; BEGIN`);
       const made = this.#format.open(file, true);
       made.store(await fill(made));
       file.exec("COMMIT; PRAGMA journal_mode = WAL");
