@@ -1,7 +1,7 @@
 import { type Host, type NodeId, sleep } from "@coterie/host";
 import { Gateway } from "@coterie/service-kit/gateway";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
-import type { Invariant, Suite } from "@coterie/simulation";
+import type { Invariant, Settings, Suite } from "@coterie/simulation";
 import type { StoreNode } from "../src/node/store-node.ts";
 import { remoteStore, storeMethods } from "../src/remote.ts";
 import { type Member, startMember, watchAll } from "./member.ts";
@@ -9,11 +9,13 @@ import { type Member, startMember, watchAll } from "./member.ts";
 /** How often a call is followed by a cut, which may come before or after the call takes effect. */
 const cutChance = 0.4;
 
-/** The first three nodes are members and gateways. The others are clients. */
-async function startNode(host: Host, nodes: readonly NodeId[]): Promise<Member> {
-  const gateways = nodes.slice(0, 3);
+const clientCount = 3;
+
+/** The last three nodes are clients. The others are members and gateways. */
+async function startNode(host: Host, nodes: readonly NodeId[], settings: Settings): Promise<Member> {
+  const gateways = nodes.slice(0, -clientCount);
   if (gateways.includes(host.id)) {
-    const member = await startMember(host, gateways);
+    const member = await startMember(host, gateways, settings);
     const store = async (gateway: Gateway) => storeMethods(gateway, member.store);
     serveSimulated(new Gateway(host, { services: { store } }));
     return member;
@@ -44,12 +46,16 @@ function revisionsRise(): Invariant<Member> {
   };
 }
 
-/** The same suite, with half of its calls made by clients. */
-export function withClients<Call>(name: string, suite: Suite<Member, Call>): Suite<Member, Call> {
+/** The same suite, with about half of its calls made by clients. With four gateways, each lacks the replicas of some shards. */
+export function withClients<Call>(
+  name: string,
+  suite: Suite<Member, Call>,
+  gateways: number = 3,
+): Suite<Member, Call> {
   return {
     ...suite,
     name,
-    nodes: 6,
+    nodes: gateways + clientCount,
     node: startNode,
     heals: "all",
     invariants: () => [...(suite.invariants?.() ?? []), revisionsRise()],

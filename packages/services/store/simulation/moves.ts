@@ -56,6 +56,7 @@ export function withMoves<Call extends { readonly op: string }>(
 }
 
 async function move({ store: { base } }: Member, { keys, to }: Move, wait: Wait): Promise<string> {
+  if (base.isRemote) return "a client moves no keys";
   if (!(base instanceof Shards)) throw new Error("It is one group.");
   const from = base.all.findIndex(({ owned }, i) => i !== to && owned.has(keys));
   return from < 0 ? "elsewhere" : ((await base.migrate(from, keys, to, wait)).refused ?? "given");

@@ -24,6 +24,7 @@ export const suite: Suite<Member, Call | Move> = {
 
 /** No disk is lost in this suite, so a voter without a vote has deleted a replica too early. */
 function hasItsVotes({ store }: Member): boolean {
+  if (store.base.isRemote) return true;
   return (store.base as Shards).all.every(({ log }) => {
     const view = log?.inspect?.();
     return !(view?.isUnconfirmed && view.leader !== null && view.members.isVoter(view.id));
@@ -33,7 +34,9 @@ function hasItsVotes({ store }: Member): boolean {
 function isSettled({ states, told }: Member, members: readonly Member[]): boolean {
   const last = told.at(-1);
   const toldUpTo = last === undefined ? 0 : "revision" in last ? last.revision : last.beginsBehind;
-  return states().every((state, i) => {
+  // A client has no state, and must have been told what a member holds.
+  const held = states().length > 0 ? states() : members.find((one) => one.states().length > 0)!.states();
+  return held.every((state, i) => {
     const digests = new Set(members.flatMap((member) => member.states()[i]?.keyspace.digest ?? []));
     if (digests.size !== 1) return false;
     if (state === undefined) return true;

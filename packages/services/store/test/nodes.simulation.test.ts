@@ -9,5 +9,6 @@ import "./operations.simulation.cases.ts";
 import "./remote.simulation.cases.ts";
 import "./replicas.simulation.cases.ts";
 import "./resuming.simulation.cases.ts";
+import "./sharded-clients.simulation.cases.ts";
 import "./store.simulation.cases.ts";
 import "./suite.simulation.cases.ts";

@@ -14,6 +14,7 @@ import { createStore } from "../src/index.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { onlyGroupOf } from "../src/node/only-group.ts";
 import { pollChanges } from "../src/remote/change-polls.ts";
+import { groupBackend } from "../src/remote/group-backend.ts";
 import { RemotePosition } from "../src/remote/remote-position.ts";
 import { folderFor } from "./support/folder.ts";
 import { laggingStores } from "./support/lagging-stores.ts";
@@ -191,7 +192,7 @@ for (const isOnDisk of [false, true])
     ]) {
       let polls = 0;
       const call = async (_, cursor, { signal }) => {
-        let reply = pollChanges(group, feed, ++polls % 2 ? cursor : { ...cursor, offset: 0 }, { signal });
+        let reply = pollChanges(groupBackend(group, feed), feed, ++polls % 2 ? cursor : { ...cursor, offset: 0 }, { signal });
         while (reply instanceof Promise) reply = (await reply)();
         return reply.value;
       };

@@ -2,6 +2,8 @@ import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/store.suite.ts";
 import { suite as clients } from "../simulation/store-clients.suite.ts";
+import { suite as clientsGroups } from "../simulation/store-clients-groups.suite.ts";
+import { suite as clientsGroupsRegisters } from "../simulation/store-clients-groups-registers.suite.ts";
 import { suite as clientsRegisters } from "../simulation/store-clients-registers.suite.ts";
 import { suite as groups } from "../simulation/store-groups.suite.ts";
 import { suite as groupsRegisters } from "../simulation/store-groups-registers.suite.ts";
@@ -28,7 +30,7 @@ test("the same is true while keys migrate between groups", async (t) => {
 });
 
 test("the same is true for clients whose gateways fail and whose connections are cut", async (t) => {
-  for (const one of [clients, clientsRegisters]) {
+  for (const one of [clients, clientsRegisters, clientsGroups, clientsGroupsRegisters]) {
     const report = await simulate({ ...one, ...short, seed: 1 });
     t.true(report.ok, report.story);
   }

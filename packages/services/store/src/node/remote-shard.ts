@@ -4,6 +4,8 @@ import {
   type FollowedLog,
   followLog,
   type LogStatus,
+  TimeoutError as LogTimeoutError,
+  MemberRefusedError,
   openFollowChannels,
   openFollowed,
   type ReadOptions,
@@ -12,12 +14,13 @@ import {
 import type { ByteCodec, LogPosition, StateMachine } from "@coterie/state-machine";
 import { type Extent, extentOf } from "../core/balance.ts";
 import { compact } from "../core/codec.ts";
-import { type Command, isListing, type Query, type Result } from "../core/commands.ts";
+import { type Command, isListing, type Query, type Result, type Transaction } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
 import { sizeOf } from "../core/keyspace.ts";
 import { type OwnedRange, OwnedRanges } from "../core/owned-ranges.ts";
 import { type History, historyOf, type ShardSummary, sendable } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
+import { batchBytes, type Cost, costOf, tooCostly } from "../remote/costs.ts";
 import type { Group } from "./group.ts";
 import { type Changeable, isChangeable, type ReportedMembers, settledAt, votersOf } from "./voters.ts";
 
@@ -36,7 +39,13 @@ interface News extends ReportedMembers {
 }
 
 type Question =
-  | { readonly type: "read"; readonly query: Query; readonly options: ReadOptions }
+  /** With `costOf`, asks for that transaction's cost instead. Earlier releases would propose a question of a new type. */
+  | {
+      readonly type: "read";
+      readonly query: Query;
+      readonly options: ReadOptions;
+      readonly costOf?: Transaction;
+    }
   | { readonly type: "history"; readonly keys: KeyRange; readonly after: number }
   | {
       readonly type: "extent";
@@ -46,7 +55,7 @@ type Question =
     };
 
 type Message = News | Command | Question;
-type Reply = Result | History | Extent | null;
+type Reply = Result | History | Extent | Cost | null;
 
 /** The maximum number of revisions in one response. */
 const historyMax = 500;
@@ -54,6 +63,8 @@ const historyMax = 500;
 const pageBytesMax = 2 ** 22;
 /** A query without a response is repeated after this time, because messages may be lost. */
 const patienceMs = 2_000;
+
+const nothing: Query = { revision: 0, if: [], do: [], else: [] };
 
 /** Stands in for the update after the current command. The update is created only if a follower needs it encoded. */
 const latestNews: Message = { type: "tick" };
@@ -192,10 +203,12 @@ export async function serveRemoteShards(
 async function answer(member: Group, message: Command | Question, wait: Wait): Promise<Reply> {
   switch (message.type) {
     case "read":
+      if (message.costOf) return member.inspect(({ keyspace }) => costOf(keyspace, message.costOf!), wait);
       return shortened(message.query, await member.read(message.query, { ...message.options, ...wait }));
     case "history":
       return member.inspect(
-        ({ keyspace }) => sendable(historyOf(keyspace, message.keys, message.after, historyMax)),
+        ({ keyspace }) =>
+          sendable(shortHistory(historyOf(keyspace, message.keys, message.after, historyMax))),
         wait,
       );
     case "extent":
@@ -216,6 +229,16 @@ function shortened(query: Query, result: Result): Result {
   });
   if (end < 0) return result;
   return { ...result, answers: [{ entries: page.entries.slice(0, end), more: true }] } as Result;
+}
+
+/** Ends a history with the revision that makes it too large. The caller then requests the rest. */
+function shortHistory(history: History): History {
+  let bytes = 0;
+  const last = history.done.findIndex(({ changes }) => {
+    for (const change of changes) bytes += sizeOf(change) + (change.previous ? sizeOf(change.previous) : 0);
+    return bytes >= batchBytes;
+  });
+  return last < 0 ? history : { done: history.done.slice(0, last + 1), upTo: history.done[last]!.revision };
 }
 
 export interface RemoteShardParts {
@@ -265,6 +288,23 @@ export class RemoteShard implements AsyncDisposable {
     return this.#ask({ type: "extent", keys, held, pieceBytes }) as Promise<Extent>;
   }
 
+  async cost({ if: conditions, do: steps, else: others }: Transaction, wait: Wait): Promise<Cost> {
+    const costOf = { if: conditions, do: steps, else: others };
+    try {
+      const cost = (await this.#ask({ type: "read", query: nothing, options: {}, costOf }, wait)) as
+        | Cost
+        | Result;
+      if ("count" in cost) return cost;
+      throw new MemberRefusedError(
+        "A member",
+        "",
+        "it runs an earlier release, which serves no clients of a sharded store.",
+      );
+    } catch (error) {
+      throw error instanceof MemberRefusedError && error.reason === "STORE_LIMIT" ? tooCostly() : error;
+    }
+  }
+
   /** Queries change nothing, so they may be repeated. */
   async #ask(question: Question, { signal, timeoutMs = this.#timeoutMs }: Wait = {}): Promise<Reply> {
     const { clock } = this.#host;
@@ -274,7 +314,9 @@ export class RemoteShard implements AsyncDisposable {
       try {
         return await this.#log.propose(question, { signal, timeoutMs: Math.min(left, patienceMs) });
       } catch (error) {
-        if (!(error instanceof TimeoutError) || deadline - clock.now() <= 0) throw error;
+        if (!(error instanceof TimeoutError)) throw error;
+        if (deadline - clock.now() <= 0)
+          throw new LogTimeoutError("A read", timeoutMs, this.status().leader, false);
       }
     }
   }

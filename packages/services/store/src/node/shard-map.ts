@@ -3,6 +3,7 @@ import type { Done, Query } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
 import { type OwnedRanges, type Part, partsOf } from "../core/owned-ranges.ts";
 import type { ChangeFeed } from "./change-feed.ts";
+import { RecentRevisions } from "./recent-revisions.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 
 /** The shards that currently own a range. Its owners have not changed since revision `since`. */
@@ -24,6 +25,8 @@ export class ShardMap {
   readonly #clock: Clock;
   /** The ranges that each shard owns. */
   owned: readonly OwnedRanges[];
+  /** When this node heard of which revision of each shard. */
+  readonly recent: readonly RecentRevisions[];
   /** Cached locations, shared by all watches of the same range. Cleared whenever keys have migrated. */
   readonly #locations: Map<string, Location | undefined> = new Map();
   /** The revision to which each shard is being advanced. */
@@ -35,11 +38,14 @@ export class ShardMap {
     this.feed = feed;
     this.#clock = clock;
     this.owned = all.map(({ owned }) => owned);
+    this.recent = all.map(() => new RecentRevisions(clock));
+    for (const index of all.keys()) this.update(index);
   }
 
   /** Must be called when the state of a shard has changed. */
   update(index: number): void {
-    const { owned } = this.all[index]!;
+    const { owned, revision } = this.all[index]!;
+    this.recent[index]!.add(revision);
     if (owned === this.owned[index]) return;
     this.owned = this.owned.with(index, owned);
     this.#locations.clear();

@@ -1,12 +1,13 @@
 import type { Host, NodeId, Wait } from "@coterie/host";
 import type { FollowChannels, LogStatus, ReadOptions } from "@coterie/log-engine";
 import { type Extent, extentOf } from "../core/balance.ts";
-import type { Command, Query, Result } from "../core/commands.ts";
+import type { Command, Query, Result, Transaction } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
 import { versions } from "../core/machine.ts";
 import type { OwnedRanges } from "../core/owned-ranges.ts";
 import type { History, ShardSummary } from "../core/shard-summary.ts";
 import type { State } from "../core/state.ts";
+import { type Cost, costOf } from "../remote/costs.ts";
 import { Group, type GroupParts } from "./group.ts";
 import { noteLeftShard } from "./left-shards.ts";
 import { openLinks, RemoteShard, type Service, serveRemoteShards } from "./remote-shard.ts";
@@ -247,6 +248,15 @@ export class ShardReplica implements AsyncDisposable {
     const local = this.#localGroup;
     if (!local) return this.#remote!.extent(keys, held, pieceBytes);
     return local.inspect((state) => extentOf(state, keys, held, pieceBytes));
+  }
+
+  /** What a client's transaction costs in this shard. Throws `StoreLimitError`. */
+  cost(transaction: Transaction, wait: Wait): Promise<Cost> {
+    return this.#call((group) =>
+      group instanceof Group
+        ? group.inspect(({ keyspace }) => costOf(keyspace, transaction), wait)
+        : group.cost(transaction, wait),
+    );
   }
 
   status(): LogStatus {

@@ -1,4 +1,5 @@
 import type { KeyRange } from "../core/key-range.ts";
+import { groupsMax } from "../core/keyspace.ts";
 import { type OwnedRanges, partsOf } from "../core/owned-ranges.ts";
 import { CompactedError } from "../errors.ts";
 import type { Position, Step } from "./base.ts";
@@ -32,12 +33,13 @@ export class ShardsPosition implements Position {
   #former: Owners | undefined;
   revision: number;
 
-  constructor(map: ShardMap, keys: KeyRange, after: number | undefined) {
+  /** Leaves out each shard's changes up to its revision in `starts`. */
+  constructor(map: ShardMap, keys: KeyRange, after: number, starts: readonly number[] = []) {
     this.#map = map;
     this.#keys = keys;
-    this.#begin = new Map(map.all.map((shard) => [shard, after ?? shard.revision]));
-    this.#start = after === undefined ? map.revision : undefined;
-    this.revision = after ?? Math.min(...map.used.map(({ revision }) => revision));
+    this.#begin = new Map(map.all.map((shard, i) => [shard, Math.max(after, starts[i] ?? 0)]));
+    this.#start = starts.length > 0 ? Math.max(after, ...starts) : undefined;
+    this.revision = after;
   }
 
   next(): Step | undefined {
@@ -56,9 +58,10 @@ export class ShardsPosition implements Position {
       return first;
     }
     if (this.#start !== undefined ? upTo >= this.#start : upTo > this.revision) {
+      const work = Math.ceil(((upTo - this.revision) * shards.length) / groupsMax);
       this.#start = undefined;
       this.revision = upTo;
-      return { revision: upTo, changes: [] };
+      return { revision: upTo, changes: [], work };
     }
     if (first) {
       // Advancing only to this change would cost one write for each of the later changes, one after another.
@@ -84,7 +87,8 @@ export class ShardsPosition implements Position {
       const { used } = this.#map;
       const start = this.#start;
       if (used.every(({ revision }) => revision >= start)) return { shards: used, until: start };
-      this.#map.advance(used, start);
+      // A client may name any start, so it counts only when this node has seen it.
+      if (start <= this.#map.revision) this.#map.advance(used, start);
       return undefined;
     }
     if (!this.#location || this.#owned !== owned) {

@@ -9,10 +9,12 @@ import {
   type Transaction,
 } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
-import { groupsMax, type KeyValue, type Page } from "../core/keyspace.ts";
+import { groupsMax, type KeyValue, type Page, sizeOf } from "../core/keyspace.ts";
 import { type Part, partsOf } from "../core/owned-ranges.ts";
 import { rangesOf, type StateLimits, stateLimits } from "../core/state.ts";
 import { StoreOptionError } from "../errors.ts";
+import type { Cost } from "../remote/costs.ts";
+import type { Samples } from "../remote/messages.ts";
 import { Balancer } from "./balancer.ts";
 import type { Base, Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
@@ -54,6 +56,8 @@ export class Shards implements Base {
   readonly #balancer: Balancer;
   readonly #placement: ReplicaPlacement;
   readonly #colocation: LeaderColocation | undefined;
+  /** The name of the store, which is also that of its first shard. */
+  readonly name: string;
   readonly all: readonly ShardReplica[];
   readonly #map: ShardMap;
   /** The local replica, if the store has one shard whose replicas do not move. */
@@ -72,6 +76,7 @@ export class Shards implements Base {
     for (const migrator of this.#migrators) migrator.onChange();
     this.#balancer = new Balancer(host, this.all, this.#pieceBytes);
     const names = shards.map(({ replica }) => replica.name);
+    this.name = names[0]!;
     this.#placement = new ReplicaPlacement(host, this.all, names, options.plan);
     if (options.colocatesLeaders && shards.length > 1)
       this.#colocation = new LeaderColocation(host, this.all);
@@ -154,12 +159,46 @@ export class Shards implements Base {
     );
   }
 
-  follow(keys: KeyRange, after?: number): Position {
+  /** Resolves once this node has heard of all earlier changes. */
+  async barrier(wait: Wait): Promise<void> {
+    await this.#map.latest(this.#map.used, wait);
+  }
+
+  /** With `starts`, leaves out each shard's changes up to its revision there. */
+  follow(keys: KeyRange, after?: number, starts?: readonly number[]): Position {
     if (this.only && !this.only.state.isSharded) return this.only.follow(keys, after);
-    return new ShardsPosition(this.#map, keys, after);
+    if (after !== undefined) return new ShardsPosition(this.#map, keys, after, starts);
+    // A shard has revision 0 until this node has heard from one of its members.
+    const now = this.#map.used.map(({ revision }) => Math.max(1, revision));
+    return new ShardsPosition(this.#map, keys, Math.min(...now), now);
+  }
+
+  /** When this node heard of which revision, for each shard that owns or has owned keys. */
+  recent(): Samples[] {
+    return this.#map.used.map((_, i) => this.#map.recent[i]!.after(0));
   }
 
   // --- Locations of keys --------------------------------------------------------------------------------------------
+
+  /** Whether several shards own the keys of a transaction, or some of the keys are migrating. */
+  isSpread(transaction: Transaction): boolean {
+    return this.#map.ownerOf(rangesOf(transaction)) === undefined;
+  }
+
+  /** What a client's transaction costs in each shard that owns some of its keys. Throws `StoreLimitError`. */
+  costs(transaction: Transaction, wait: Wait): Promise<Cost[]> {
+    const ranges = rangesOf(transaction);
+    return this.#retry("A transaction", wait, async (left) => {
+      const parts = this.#partsOf(ranges);
+      return parts && Promise.all(this.#map.shardsOf(parts).map((shard) => shard.cost(transaction, left)));
+    });
+  }
+
+  /** Undefined while some of the keys are migrating. */
+  #partsOf(ranges: readonly KeyRange[]): Part[] | undefined {
+    const found = ranges.map((keys) => partsOf(this.#map.owned, keys));
+    return found.every(({ isWhole }) => isWhole) ? found.flatMap(({ parts }) => parts) : undefined;
+  }
 
   /** Sends the request to the shard that owns all its keys. If several shards own the keys, first migrates them to one. */
   #whereKeysAre(
@@ -174,9 +213,8 @@ export class Shards implements Base {
         const result = await act(owner, left);
         return result.refused === "elsewhere" ? undefined : result;
       }
-      const found = ranges.map((keys) => partsOf(this.#map.owned, keys));
-      if (!found.every(({ isWhole }) => isWhole)) return undefined;
-      const parts = found.flatMap((one) => one.parts);
+      const parts = this.#partsOf(ranges);
+      if (!parts) return undefined;
       const shards = [...new Set(parts.map(({ shard }) => shard))].sort((a, b) => a - b);
       return this.#gather(parts, shards, left);
     });
@@ -249,7 +287,7 @@ export class Shards implements Base {
   /** Reads a page of a range at one revision, even if several shards own parts of the range. */
   #list(query: Listing, options: ReadOptions): Promise<Result> {
     const { consistency, maxStalenessMs } = options;
-    const [{ keys, limit }] = query.do;
+    const [{ keys }] = query.do;
     return this.#retry("A read", options, async (left) => {
       const { parts, isWhole } = partsOf(this.#map.owned, keys, query.revision || undefined);
       const shards = this.#map.shardsOf(parts);
@@ -266,31 +304,34 @@ export class Shards implements Base {
       const latest = await this.#map.latest(shards, left);
       const revision = query.revision || latest;
       await Promise.all(shards.map((shard) => this.#map.bringTo(shard, revision, left)));
-      return this.#pageOf(shards, keys, limit, { revision, wait: left });
+      return this.#pageOf(shards, query.do[0], { revision, wait: left });
     });
   }
 
   /** Undefined if this node has not applied the revision yet, or if shards outside `shards` owned some of the keys. */
   async #pageOf(
     shards: readonly ShardReplica[],
-    keys: KeyRange,
-    limit: number,
+    { keys, limit, bytesMax }: Listing["do"][0],
     { revision, wait }: { readonly revision: number; readonly wait: Wait },
   ): Promise<Result | undefined> {
     const { parts, isWhole } = partsOf(this.#map.owned, keys, revision);
     if (shards.some((shard) => shard.revision < revision)) return undefined;
     if (!isWhole || !parts.every(({ shard }) => shards.includes(this.all[shard]!))) return undefined;
     const entries: KeyValue[] = [];
-    let more = false;
+    let [more, bytes] = [false, 0];
     for (const part of parts) {
+      more = bytes >= (bytesMax ?? Number.POSITIVE_INFINITY) && entries.length < limit;
+      if (more) break;
       // Reads one extra entry to find out whether there are more.
       const get = { type: "get", keys: part.keys, limit: limit - entries.length + 1 } as const;
-      const query: Query = { revision, if: [], do: [get], else: [] };
+      const size = bytesMax && { bytesMax: Math.max(1, bytesMax - bytes) };
+      const query: Query = { revision, if: [], do: [{ ...get, ...size }], else: [] };
       const result = await this.all[part.shard]!.read(query, { consistency: "stale", ...wait });
       if (result.refused === "compacted") return result;
       if (result.refused !== undefined) return undefined;
       const page = result.answers[0] as Page;
       entries.push(...page.entries);
+      for (const entry of page.entries) bytes += sizeOf(entry);
       more = page.more || entries.length > limit;
       if (more) break;
     }

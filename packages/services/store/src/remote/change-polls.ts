@@ -3,40 +3,33 @@ import { type Call, logReply } from "@coterie/service-kit/gateway";
 import { detached, sizeOf, type Version } from "../core/keyspace.ts";
 import { CompactedError } from "../errors.ts";
 import type { ChangeFeed } from "../node/change-feed.ts";
-import type { Group } from "../node/group.ts";
-import type { GroupPosition } from "../node/group-position.ts";
+import type { Backend, ClientPosition } from "./backend.ts";
 import { batchBytes } from "./costs.ts";
 import type { ChangeBatch, Cursor } from "./messages.ts";
 
 /** A poll looks at about this many changes at a time. */
 const lookedMax = 2_000;
-/** An answer takes about as long as this many changes. */
-const answerWork = 10;
 
 /**
  * Returns the next changes after a cursor, or a promise of the next attempt. A batch has no changes if the client must only move
  * its cursor past the changes of other keys.
  */
-export function pollChanges(
-  group: Group,
-  feed: ChangeFeed,
-  { keys, after, skip, offset = 0 }: Cursor,
-  call: Call,
-): unknown {
-  const position = group.follow(keys, after, { offset, isOfClient: true });
-  const known = { count: offset > 0 ? 0 : skip };
+export function pollChanges(backend: Backend, feed: ChangeFeed, cursor: Cursor, call: Call): unknown {
+  const { after, skip } = cursor;
+  const { position, isMoveDue, next } = backend.follow(cursor);
+  const known = { count: position.offset ? 0 : skip };
   const attempt = (): unknown => {
     demandRunning(feed);
     try {
       const { batch, isAtEnd } = batchAt(position, known);
-      const hasMoved = batch.upTo > after && (after < group.sleeping.round || !isAtEnd || skip > 0);
-      if (batch.changes.length > 0 || hasMoved) return logReply(group, batch);
+      const hasMoved = batch.upTo > after && (isMoveDue() || !isAtEnd || skip > 0);
+      if (batch.changes.length > 0 || hasMoved) return logReply(backend.log, batch);
       if (!isAtEnd) return Promise.resolve(feed.turn(lookedMax)).then(() => attempt);
     } catch (error) {
       if (!(error instanceof CompactedError)) throw error;
-      return logReply<ChangeBatch>(group, { changes: [], upTo: after, compacted: error.compacted });
+      return logReply<ChangeBatch>(backend.log, { changes: [], upTo: after, compacted: error.compacted });
     }
-    return feed.nextFor(position, [call.signal], answerWork).then(() => attempt);
+    return next(call.signal).then(() => attempt);
   };
   return attempt();
 }
@@ -52,7 +45,7 @@ function demandRunning(feed: ChangeFeed): void {
 
 /** `known.count` is the number of next changes that the client already has. */
 function batchAt(
-  position: GroupPosition,
+  position: ClientPosition["position"],
   known: { count: number },
 ): { readonly batch: ChangeBatch; readonly isAtEnd: boolean } {
   const changes: Version[] = [];
@@ -73,6 +66,6 @@ function batchAt(
     }
     looked += Math.max(1, step.work ?? 0);
   }
-  const offset = known.count === 0 && position.offset > 0 ? { offset: position.offset } : {};
+  const offset = known.count === 0 && position.offset ? { offset: position.offset } : {};
   return { batch: { changes, upTo: position.revision, ...offset }, isAtEnd };
 }

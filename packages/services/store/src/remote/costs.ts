@@ -1,5 +1,6 @@
 // Bounds the work and the size of the results that a client's request causes.
-import type { Operation, Transaction } from "../core/commands.ts";
+import type { Caller } from "@coterie/service-kit/gateway";
+import { isListing, type Operation, type Query, type Transaction } from "../core/commands.ts";
 import { isOneKey, type KeyRange, oneKey } from "../core/key-range.ts";
 import { type Keyspace, sizeOf } from "../core/keyspace.ts";
 import { StoreLimitError } from "../errors.ts";
@@ -10,6 +11,10 @@ export const batchBytes = 1_048_576;
 const keysMax = 250_000;
 const resultBytesMax = 16 * 1_048_576;
 const overlapsMax = 8;
+/** Looking at this many keys counts as one call against the client's rate. */
+const keysPerCall = 10;
+/** This many values fit into a result, even if each has the size of a whole command. */
+const fewKeys = 16;
 
 export interface Cost {
   /** The keys that are looked at. */
@@ -30,10 +35,7 @@ export function costOf(keyspace: Keyspace, transaction: Transaction, revision?: 
       ? keyspace.in(keys, revision)
       : keyspace.keysIn(keys)) {
       if (isReturned && typeof found !== "string") bytes += sizeOf(found);
-      if (++count > keysMax || bytes > resultBytesMax)
-        throw new StoreLimitError(
-          `A client's transaction may look at ${keysMax} keys, and return ${resultBytesMax} bytes. Use smaller ranges, or read with range().`,
-        );
+      if (++count > keysMax || bytes > resultBytesMax) throw tooCostly();
       if (--left === 0) return;
     }
   };
@@ -43,6 +45,43 @@ export function costOf(keyspace: Keyspace, transaction: Transaction, revision?: 
     else if (step.type === "get") look(step.keys, step.limit, true);
     else look(step.keys, Number.POSITIVE_INFINITY, false);
   return { count, bytes };
+}
+
+export function tooCostly(): Error {
+  return new StoreLimitError(
+    `A client's transaction may look at ${keysMax} keys, and return ${resultBytesMax} bytes. Use smaller ranges, or read with range().`,
+  );
+}
+
+/** Adds up the costs in several shards. Throws `StoreLimitError`. */
+export function totalOf(costs: readonly Cost[]): Cost {
+  const sum = (what: keyof Cost): number => costs.reduce((all, cost) => all + cost[what], 0);
+  const [count, bytes] = [sum("count"), sum("bytes")];
+  if (count > keysMax || bytes > resultBytesMax) throw tooCostly();
+  return { count, bytes };
+}
+
+/**
+ * The cost of a transaction that only compares and changes a few single keys, which needs no state; otherwise undefined. A put
+ * returns the value that it replaces, but the writer of that value has paid for its size.
+ */
+export function costOfFewKeys(transaction: Transaction): Cost | undefined {
+  const steps = [...transaction.do, ...transaction.else] as Operation[];
+  const count = transaction.if.length + steps.length;
+  const isCheap = (step: Operation): boolean =>
+    step.type === "put" || (step.type === "delete" && isOneKey(step.keys));
+  return count <= fewKeys && steps.every(isCheap) && transaction.if.every(({ keys }) => isOneKey(keys))
+    ? { count, bytes: 0 }
+    : undefined;
+}
+
+export function charge(caller: Caller, { count, bytes }: Cost): void {
+  caller.charge(count / keysPerCall, bytes);
+}
+
+/** A listing's page may be cut short, and the client then asks for the rest. */
+export function bounded(query: Query): Query {
+  return isListing(query) ? { ...query, do: [{ ...query.do[0], bytesMax: batchBytes }] } : query;
 }
 
 /**

@@ -19,6 +19,8 @@ export interface Cursor {
   readonly skip: number;
   /** The `offset` of the last batch. It replaces `skip`, and spares the gateway reading these changes again. */
   readonly offset?: number | undefined;
+  /** The revision of each shard when the watch began. A shard's changes up to there are left out. */
+  readonly starts?: readonly number[] | undefined;
 }
 
 export interface ChangeBatch {
@@ -31,5 +33,13 @@ export interface ChangeBatch {
   readonly compacted?: number;
 }
 
-/** The result of `recent`: the revisions that a node had reached some time ago, the latest first. */
+/** The revisions that a node had reached some time ago, the latest first. */
 export type Samples = readonly (readonly [ageMs: number, revision: number])[];
+
+/** The result of `recent`. A sharded store has samples for each shard, because an idle shard may still use a low revision. */
+export type Recent = Samples | { readonly shards: readonly Samples[] };
+
+/** The mark of the error with which the gateway of a sharded store refuses to open a session. */
+export interface NoSessions {
+  readonly hasNoSessions: true;
+}

@@ -4,7 +4,7 @@ import type { KeyRange } from "../core/key-range.ts";
 import type { Version } from "../core/keyspace.ts";
 import { CompactedError } from "../errors.ts";
 import type { Position, Step } from "../node/base.ts";
-import type { ChangeBatch, Cursor, Samples } from "./messages.ts";
+import type { ChangeBatch, Cursor, Recent, Samples } from "./messages.ts";
 
 export interface PositionParts {
   readonly clock: Clock;
@@ -28,6 +28,8 @@ export class RemotePosition implements Position {
   /** The changes so far of a revision that takes several batches. */
   #begun: Version[] = [];
   #offset: number | undefined;
+  /** See `Cursor.starts`. */
+  #starts: readonly number[] | undefined;
   #failure: { readonly error: unknown } | undefined;
   /** The time at which the watch began, until the revision of that time is known. */
   #beganAt: number | undefined;
@@ -49,9 +51,15 @@ export class RemotePosition implements Position {
    */
   async #findStart(options: CallOptions): Promise<void> {
     const { call, clock } = this.#parts;
-    const samples = await call<Samples>("recent", this.revision, options);
+    const recent = await call<Recent>("recent", this.revision, options);
     const elapsedMs = (clock.now() - this.#beganAt!) * clockRateMax;
-    this.revision = samples.find(([ageMs]) => ageMs > elapsedMs)?.[1] ?? this.revision;
+    const startIn = (samples: Samples): number | undefined =>
+      samples.find(([ageMs]) => ageMs > elapsedMs)?.[1];
+    // The revision that this client has seen says nothing about a single shard.
+    if ("shards" in recent) {
+      this.#starts = recent.shards.map((samples) => startIn(samples) ?? 1);
+      this.revision = Math.min(...this.#starts);
+    } else this.revision = startIn(recent) ?? this.revision;
     this.#beganAt = undefined;
   }
 
@@ -88,6 +96,7 @@ export class RemotePosition implements Position {
       after: this.revision,
       skip: this.#begun.length,
       offset: this.#offset,
+      ...(this.#starts?.some((start) => start > this.revision) && { starts: this.#starts }),
     };
     const { changes, upTo, offset, compacted } = await this.#parts.call<ChangeBatch>("changes", cursor, {
       ...options,

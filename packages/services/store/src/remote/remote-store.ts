@@ -1,6 +1,7 @@
 import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
-import type { LogStatus, ReadOptions } from "@coterie/log-engine";
+import { type LogStatus, OutcomeUnknownError, type ReadOptions } from "@coterie/log-engine";
 import { type Link, RemoteLog } from "@coterie/service-kit/remote";
+import { encodePooled } from "@coterie/state-machine";
 import {
   type Command,
   type Done,
@@ -16,7 +17,7 @@ import type { Base, KeptLease, Position, Put, Written } from "../node/base.ts";
 import { ChangeFeed } from "../node/change-feed.ts";
 import { StoreNode } from "../node/store-node.ts";
 import type { Store } from "../store.ts";
-import type { Granted } from "./messages.ts";
+import type { Granted, NoSessions } from "./messages.ts";
 import { type PositionParts, RemotePosition } from "./remote-position.ts";
 
 export interface RemoteStoreOptions {
@@ -31,6 +32,12 @@ export function remoteStore(host: Host, link: Link, options: RemoteStoreOptions 
   return new StoreNode(host, new RemoteBase(link, options), new ChangeFeed(host.clock));
 }
 
+/** The link sends a call again that a gateway has given up after a minute. */
+const onceMsMax = 50_000;
+
+const isRepeatable = ({ type }: Command | Put): boolean =>
+  type === "renew" || type === "revoke" || type === "compact";
+
 /** Sends every request to a gateway. */
 class RemoteBase implements Base {
   readonly isRemote = true;
@@ -38,15 +45,19 @@ class RemoteBase implements Base {
   revision = 1;
   readonly #log: RemoteLog<Command | Put, Result, Query, Result>;
   readonly #parts: PositionParts;
+  readonly #timeoutMs: number;
+  /** False once a gateway has said that the store is sharded. */
+  #hasSessions = true;
   #isClosed = false;
 
   constructor(link: Link, { timeoutMs = 10_000, isBackground = false }: RemoteStoreOptions) {
     this.#log = new RemoteLog(link, {
       service: "store",
       timeoutMs,
-      isRepeatable: ({ type }) => type === "renew" || type === "revoke" || type === "compact",
+      isRepeatable,
       errors: { StoreLimitError, StoreOptionError },
     });
+    this.#timeoutMs = timeoutMs;
     this.#parts = {
       clock: link.clock,
       hold: (): Cancel => (isBackground ? () => {} : link.hold()),
@@ -67,9 +78,39 @@ class RemoteBase implements Base {
     return result;
   }
 
-  async propose(command: Command | Put, wait?: Wait): Promise<Result> {
+  async propose(command: Command | Put, wait: Wait = {}): Promise<Result> {
     this.#demandOpen();
-    return this.#seen(await this.#log.propose(command, wait));
+    const { signal, timeoutMs = this.#timeoutMs } = wait;
+    if (!this.#hasSessions && !isRepeatable(command)) return this.#proposeOnce(command, signal, timeoutMs);
+    const { clock } = this.#parts;
+    const began = clock.now();
+    try {
+      return this.#seen(await this.#log.propose(command, wait));
+    } catch (error) {
+      if (!(error as Partial<NoSessions> | undefined)?.hasNoSessions) throw error;
+    }
+    this.#hasSessions = false;
+    return this.#proposeOnce(command, signal, Math.max(0, timeoutMs - (clock.now() - began)));
+  }
+
+  /** Without a session, a write must not be sent again. A second grant only leaves an unused lease, which expires. */
+  async #proposeOnce(
+    command: Command | Put,
+    signal: AbortSignal | undefined,
+    timeoutMs: number,
+  ): Promise<Result> {
+    const log = this.#log;
+    const proposal = { command: encodePooled(command), seen: log.seen };
+    const isOnce = command.type !== "grant";
+    const options = { signal, timeoutMs: Math.min(timeoutMs, onceMsMax), isChange: true, isOnce };
+    try {
+      return this.#seen(await log.call<Result>("propose", proposal, options));
+    } catch (error) {
+      // Callers take a `StoppedError` for the end of the store.
+      if (!(error instanceof StoppedError) || log.link.stopped.aborted || signal?.aborted) throw error;
+      const message = `${error.message} Read the keys to find out, or retry the write if it is idempotent.`;
+      throw Object.assign(new OutcomeUnknownError(), { message });
+    }
   }
 
   put(put: Put, wait: Wait): Promise<Written | Refusal> {

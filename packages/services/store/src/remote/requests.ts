@@ -12,6 +12,7 @@ import {
 import { keyBytesMax } from "../bytes.ts";
 import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
+import { groupsMax } from "../core/keyspace.ts";
 import { StoreOptionError } from "../errors.ts";
 import type { Put } from "../node/base.ts";
 import { demandTtl } from "../options.ts";
@@ -74,7 +75,13 @@ const commands = {
   compact: { revision: whole },
 };
 const queryFields = { revision: whole, ...transactionFields(reads) };
-const cursorFields = { keys, after: whole, skip: whole, offset: optional(whole) };
+const cursorFields = {
+  keys,
+  after: whole,
+  skip: whole,
+  offset: optional(whole),
+  starts: optional(listOf(whole, groupsMax)),
+};
 
 export type ClientCommand =
   | Put
