@@ -29,6 +29,8 @@ const nodeVariables = [
   "FOUNDERS",
   "ZONE",
   "QUOTA",
+  "SHARDS",
+  "REPLICAS",
   "SECRET",
   "RESTORE",
   "BACKUP_URL",

@@ -1,4 +1,5 @@
 import type { NodeId, OptionTable } from "@coterie/host";
+import type { ShardCounts } from "./core/shard-nodes.ts";
 import { ClusterOptionError } from "./errors.ts";
 
 /** Controls how a cluster assigns its voters. Use the same values on all nodes. Durations are in milliseconds. */
@@ -68,5 +69,28 @@ export function checkQuota(quota: unknown): number | undefined {
   if (bytes >= 65_536 && Number.isSafeInteger(bytes)) return bytes;
   throw new ClusterOptionError(
     `quotaBytes (COTERIE_QUOTA) must be a size of at least 64 KiB, such as 20GB, 1.5GiB or 500000000, not ${typeof quota === "string" ? JSON.stringify(quota) : String(quota)}.`,
+  );
+}
+
+/** Checks the store's options `shards` and `replicas`. Undefined for a store without shards. Throws `ClusterOptionError`. */
+export function checkShards({
+  shards,
+  replicas,
+}: {
+  readonly shards?: unknown;
+  readonly replicas?: unknown;
+} = {}): ShardCounts | undefined {
+  if (shards !== undefined && !(Number.isInteger(shards) && Number(shards) >= 1 && Number(shards) <= 64))
+    throw new ClusterOptionError(
+      `store.shards (COTERIE_SHARDS) must be a whole number from 1 to 64, not ${String(shards)}.`,
+    );
+  if (replicas !== undefined && !isOddUpTo(7)(replicas))
+    throw new ClusterOptionError(
+      `store.replicas (COTERIE_REPLICAS) must be 1, 3, 5 or 7, not ${String(replicas)}.`,
+    );
+  if (Number(shards ?? 1) > 1) return { shards: Number(shards), replicas: Number(replicas ?? 3) };
+  if (replicas === undefined) return undefined;
+  throw new ClusterOptionError(
+    "store.replicas (COTERIE_REPLICAS) needs store.shards (COTERIE_SHARDS) of at least 2.",
   );
 }

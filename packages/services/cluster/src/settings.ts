@@ -89,6 +89,8 @@ const variables = [
   "FOUNDERS",
   "ZONE",
   "QUOTA",
+  "SHARDS",
+  "REPLICAS",
   "SECRET",
   "RESTORE",
   "RESTORE_AT",
@@ -181,6 +183,16 @@ export async function settingsAtStart(
   }
   const secret = await chooseSecret({ ...settings, directory, isFirstStart, signal: options.signal });
   return { ...settings, id, secret, cluster: clusterNameOf(settings.cluster, owner?.cluster) };
+}
+
+/** The variables for the store's options `shards` and `replicas`. */
+export function shardVariables(env: Environment = process.env): { shards?: number; replicas?: number } {
+  const entries = (["SHARDS", "REPLICAS"] as const).flatMap((name) => {
+    const text = plainValue(literalIn(env, name) ?? "");
+    // The check of the options names a text that is not a number.
+    return text === "" ? [] : [[name.toLowerCase(), Number(text) || text]];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** The host name as a node id. */

@@ -219,7 +219,15 @@ test("services: a service that does not open leaves no group, is reported once, 
     steps.push(`discard ${name}`);
   };
   const checkDocuments = () => Promise.reject(damage());
-  const services = new Services({ host, raft, groups, options: {}, discard, checkDocuments });
+  const services = new Services({
+    host,
+    raft,
+    groups,
+    shards: surroundings().shards,
+    options: {},
+    discard,
+    checkDocuments,
+  });
   for (const name of ["store", "queues", "coordination"]) {
     const calls = [services.open(name, ["a"]), services.open(name, ["a"])];
     for (const call of calls) await t.throwsAsync(call, { is: failure });

@@ -4,6 +4,7 @@ import { NodeHealth, seededRandom } from "@coterie/host";
 import { report, statusOfAll } from "@coterie/service-kit/node";
 import { memoryDisk } from "@coterie/storage";
 import { HandClock } from "../../../foundation/node-kit/test/hand-clock.ts";
+import { ShardKeeper } from "../src/node/shard-keeper.ts";
 
 export { outcomeOf } from "../../../foundation/node-kit/test/hand-clock.ts";
 
@@ -121,7 +122,8 @@ export function surroundings(up = "abc", named = { cluster: new FakeGroup() }) {
       return statusOfAll(groups);
     },
   };
-  return { host, clock, membership, groups, rpc, answers, served, sent, warnings, receivers };
+  const shards = new ShardKeeper({ host, membership, groups, sharding: () => undefined });
+  return { host, clock, membership, groups, shards, rpc, answers, served, sent, warnings, receivers };
 }
 
 export const silent = () => Promise.reject(new Error("No answer."));

@@ -11,7 +11,14 @@ function keeping(up, groups, prepare = () => {}) {
   Object.assign(scene, { leaving: {}, lines: [], decisions: [], left: [], forgotten: [] });
   prepare(scene);
   scene.keeper = new MemberKeeper({
-    ...{ host: scene.host, membership: scene.membership, groups: scene.groups, settings, version: "1.2" },
+    ...{
+      host: scene.host,
+      membership: scene.membership,
+      groups: scene.groups,
+      shards: scene.shards,
+      settings,
+      version: "1.2",
+    },
     log: { write: (text, isProblem) => scene.lines.push(`${isProblem ? "! " : ""}${text}`) },
     leaving: () => scene.leaving,
     forget: (id) => new Promise((resolve, reject) => scene.forgotten.push({ id, resolve, reject })),

@@ -33,9 +33,12 @@ export type { KeyspaceSnapshot, KeyValue, Page, Version } from "./core/keyspace.
 export { type Leased, type LeaseId, leaseFields, leaseIdOf, leaseOf } from "./core/lease-id.ts";
 /** The state machine of each group, for tools that inspect the groups, or fill a store with existing data. */
 export { Machine } from "./core/machine.ts";
+export { placeReplicas } from "./core/placement.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
 export type { Base, Position } from "./node/base.ts";
+export { hasLeftShard, noteLeftShard } from "./node/left-shards.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";
+export { type ShardView, shardNames, shardsOf } from "./node/shard-views.ts";
 
 /** The low-level API of a store with one group, for servers of other protocols. */
 export interface StoreApi extends Pick<Base, "propose" | "read" | "revision" | "status"> {

@@ -28,9 +28,9 @@ export const transfer: Method<{ readonly group: string; readonly to?: NodeId | u
 /** Asks a node to confirm with a majority that it leads these groups. Returns the term of each. */
 export const confirmLeader: Method<readonly string[], readonly number[]> = nodeCall("confirm-leader");
 
-/** Answers the questions of other nodes about this node's groups. */
-export function serveGroups(rpc: Rpc, groups: OpenGroups): void {
-  rpc.serve(report, () => statusOfAll(groups));
+/** Answers the questions of other nodes about this node's groups. `elsewhere` returns the groups that only other nodes hold. */
+export function serveGroups(rpc: Rpc, groups: OpenGroups, elsewhere?: () => NodeReport["groups"]): void {
+  rpc.serve(report, () => ({ ...statusOfAll(groups), ...elsewhere?.() }));
   rpc.serve(transfer, async ({ group, to }, { signal }) => {
     await groups.get(group)?.transferLeadership(to, { signal });
     return null;
@@ -65,7 +65,10 @@ export async function collectReports(
   return new Map(
     answers.map(([id, groups]) => {
       let behind = 0;
-      for (const [name, index] of committed) behind += index - (groups[name]?.appliedIndex ?? 0);
+      for (const [name, index] of committed) {
+        const { voters = [], learners = [], appliedIndex = 0 } = groups[name] ?? {};
+        if (voters.length === 0 || [...voters, ...learners].includes(id)) behind += index - appliedIndex;
+      }
       return [id, { groups, behind }];
     }),
   );

@@ -296,7 +296,8 @@ export class Link implements Disposable {
     const error = isError ? receivedError(value as SentError, options.errors) : undefined;
     const now = this.clock.now();
     const wasCutShort = !options.isPoll && now - call.sentAt > 0.9 * remoteLimits.callMsMax && now < deadline;
-    if (error?.name === "TimeoutError" && wasCutShort) return this.#calls.sendAgain(call);
+    const mayRepeat = !options.isOnce || (error as { readonly mayCommit?: boolean })?.mayCommit === false;
+    if (error?.name === "TimeoutError" && wasCutShort && mayRepeat) return this.#calls.sendAgain(call);
     this.#calls.delete(call);
     if (error === undefined) return this.#waiting.answer(number, value);
     // This attempt may have had no effect, but an earlier one may have had.

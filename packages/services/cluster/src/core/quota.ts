@@ -29,7 +29,7 @@ export interface Limit {
 /** A disk also holds the logs. */
 const logBytes = 2 ** 29;
 /** The limit of a service that has never been given one. */
-const initialBytesMax = 2 ** 30;
+export const initialBytesMax: number = 2 ** 30;
 /** The cluster sets only multiples of this prime. So it recognizes a limit that a program has set, even in a restored backup. */
 const unit = 1_021;
 
@@ -54,16 +54,22 @@ function limitsOfNode(node: NodeId, capacity: Capacity, service: LimitedService,
   return limits;
 }
 
-/** The limit that suits the smallest of these nodes. Undefined if there are none. */
+/** The limit for each group of a service that suits the smallest of these nodes. Undefined if there are none. */
 export function limitOf(
   service: LimitedService,
   capacities: ReadonlyMap<NodeId, Capacity>,
   sizes: Sizes,
+  groupsPerNode = 1,
 ): Limit | undefined {
   const [smallest] = [...capacities]
     .flatMap(([node, capacity]) => limitsOfNode(node, capacity, service, sizes))
     .sort((a, b) => a.bytesMax - b.bytesMax || (a.node < b.node ? -1 : 1));
-  return smallest && { ...smallest, bytesMax: unit * Math.max(1, Math.floor(smallest.bytesMax / unit)) };
+  return (
+    smallest && {
+      ...smallest,
+      bytesMax: unit * Math.max(1, Math.floor(smallest.bytesMax / groupsPerNode / unit)),
+    }
+  );
 }
 
 /** Whether a program has set this limit itself. The cluster leaves such a limit alone. */

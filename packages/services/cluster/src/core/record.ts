@@ -2,6 +2,7 @@ import { NewerDataError, type NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import type { BackupRights } from "../backup/policy.ts";
+import type { ShardCounts, Sharding, ShardNode } from "./shard-nodes.ts";
 import {
   changeTokens,
   noTokens,
@@ -20,6 +21,8 @@ export interface ClusterRecord {
   readonly leaving: Readonly<Record<NodeId, number>>;
   readonly tokens?: TokenTable;
   readonly backup?: BackupRights;
+  /** Missing if the store has no shards. */
+  readonly sharding?: Sharding;
 }
 
 export type RecordCommand =
@@ -29,7 +32,11 @@ export type RecordCommand =
       readonly service: string;
       readonly voters: readonly NodeId[];
       readonly release?: string;
+      /** Only for the store. */
+      readonly counts?: ShardCounts | undefined;
     }
+  /** Names the nodes that should hold the store's shards. */
+  | { readonly type: "place"; readonly nodes: readonly ShardNode[] }
   /** A negative `epoch` removes the node from `leaving`. */
   | { readonly type: "leave"; readonly node: NodeId; readonly epoch: number }
   /** Adds writers of the continuous backup. */
@@ -45,6 +52,7 @@ type Writable = {
   releases?: Record<string, string>;
   tokens?: TokenTable;
   backup?: BackupRights;
+  sharding?: Sharding;
 };
 
 const writersMax = 32;
@@ -52,13 +60,28 @@ const writersMax = 32;
 const isAboutTokens = (command: RecordCommand): command is TokenCommand =>
   ["addToken", "revokeToken", "restoreTokens"].includes(command.type);
 
+/** The command that opens a service. `counts` divides the store. */
+export function founding(
+  service: string,
+  voters: readonly NodeId[],
+  counts: ShardCounts | undefined,
+): RecordCommand {
+  return { type: "found", service, voters, ...(service === "store" && counts && { counts }) };
+}
+
+function versionOf(command: RecordCommand): number {
+  if (command.type === "backup" || command.type === "place" || (command.type === "found" && command.counts))
+    return 2;
+  return Number(isAboutTokens(command));
+}
+
 /** Calls `onChange` after each change, on every node. */
 export function clusterRecord(
   onChange: () => void,
 ): StateMachine<RecordCommand, RecordResult, null, ClusterRecord> {
   return stateMachine<Writable, RecordCommand, RecordResult, null, ClusterRecord>({
     version: 2,
-    versionOf: (command) => (command.type === "backup" ? 2 : Number(isAboutTokens(command))),
+    versionOf,
     initial: () => ({ services: {}, leaving: {} }),
     apply(record, command) {
       if (isAboutTokens(command)) {
@@ -66,13 +89,16 @@ export function clusterRecord(
         if (typeof tokens === "string") return tokens;
         record.tokens = tokens;
       } else if (command.type === "found") {
+        if (command.counts && !record.services[command.service])
+          record.sharding = { ...command.counts, nodes: command.voters.toSorted().map((id) => ({ id })) };
         record.services[command.service] ??= command.voters;
         if (command.release) record.releases = { ...record.releases, [command.service]: command.release };
       } else if (command.type === "backup") {
         const { type: _, writers, ...more } = command;
         const earlier = record.backup?.writers?.filter((id) => !writers.includes(id)) ?? [];
         record.backup = { ...record.backup, ...more, writers: [...earlier, ...writers].slice(-writersMax) };
-      } else if (command.type !== "leave") {
+      } else if (command.type === "place") record.sharding &&= { ...record.sharding, nodes: command.nodes };
+      else if (command.type !== "leave") {
         const { type, release } = command as { readonly type: string; readonly release?: string };
         throw new NewerDataError(`The cluster's log has the unknown command ${type}`, release);
       } else if (command.epoch < 0) delete record.leaving[command.node];

@@ -33,13 +33,15 @@ import type {
   ClusterObjectsOptions,
   ClusterServices,
   ClusterStatus,
+  GroupStatus,
   NodeReport,
   ReadyOptions,
   ServiceName,
   TransferOptions,
 } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
-import type { ClusterRecord, RecordLog } from "../core/record.ts";
+import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts";
+import type { ShardCounts } from "../core/shard-nodes.ts";
 import { NodeGateway } from "../gateway/node-gateway.ts";
 import { TokenKeeper } from "../gateway/token-keeper.ts";
 import type { GatewaySettings } from "../gateway/token-options.ts";
@@ -60,6 +62,7 @@ import type { QuotaKeeper } from "./quota-keeper.ts";
 import { Readiness } from "./readiness.ts";
 import { Removal } from "./removal.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
+import { ShardKeeper } from "./shard-keeper.ts";
 import { zonesOf } from "./zone-status.ts";
 
 const lastUploadMs = 5_000;
@@ -78,6 +81,8 @@ export interface ClusterNodeParts {
   /** Empty at first. The node adds the groups that it opens. */
   readonly groups: Map<string, Group>;
   readonly quotas: QuotaKeeper;
+  /** The shards that this node's options ask for. */
+  readonly counts?: ShardCounts | undefined;
   readonly gateway: GatewaySettings;
   readonly options: ServicesOptions & { readonly cluster?: string | undefined };
   readonly voting: Chosen<VotingOptions>;
@@ -99,6 +104,7 @@ export class ClusterNode implements ClusterHandle {
   readonly #services: Services;
   readonly #objects: ClusterObjects;
   readonly #keeper: MemberKeeper;
+  readonly #shards: ShardKeeper;
   readonly #readiness: Readiness;
   readonly #problems: ProblemWatch;
   readonly #removal: Removal;
@@ -138,23 +144,45 @@ export class ClusterNode implements ClusterHandle {
     this.tokens = this.gateway.tokens;
     this.handle = this.gateway.handle;
     addGroup(groups, recordGroup, record);
-    serveGroups(rpc, groups);
+    const shards = new ShardKeeper({
+      host,
+      membership,
+      groups,
+      record,
+      log,
+      wanted: parts.counts,
+      sharding: () => this.#record.sharding,
+    });
+    this.#shards = shards;
+    serveGroups(rpc, groups, () => shards.elsewhere());
     const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
     const discard = (group: string, error: unknown): Promise<void> =>
-      damagedLogs.discard(raft, group, error, record.inspect().members.all);
+      damagedLogs.discard(raft, group, error, record.inspect().members.all, {
+        isShard: shards.names.includes(group),
+      });
     const checkDocuments = (): Promise<void> => damagedLogs.checkDocuments(record.inspect().members.all);
-    this.#services = new Services({ host, raft, groups, quotas, options, peers, discard, checkDocuments });
+    this.#services = new Services({
+      host,
+      raft,
+      groups,
+      quotas,
+      shards,
+      options,
+      peers,
+      discard,
+      checkDocuments,
+    });
     reachClients(host, peers);
     this.#objects = new ClusterObjects((...args) => createObjects(host, ...args));
     const demandOpen = (): void => this.#demandOpen();
     this.#removal = new Removal({
-      ...{ cluster: this, groups, record, log, demandOpen },
+      ...{ cluster: this, groups, shards, record, log, demandOpen },
       leaving: () => this.#record.leaving,
       synchronizeDocuments: (deadline, leaves) => this.#synchronizeDocuments(deadline, leaves),
       removed: () => this.#events.emit("removed", undefined),
     });
     this.#keeper = new MemberKeeper({
-      ...{ host, membership, groups, version, log },
+      ...{ host, membership, groups, shards, version, log },
       settings: { votersMax, steadyMs, replaceAfterMs, forgetAfterMs: 10 * replaceAfterMs },
       leaving: () => this.#record.leaving,
       forget: (node) => record.propose({ type: "leave", node, epoch: -1 }),
@@ -163,7 +191,7 @@ export class ClusterNode implements ClusterHandle {
       left: (group) => this.#removal.onLeft(group),
     });
     const isLeaving = (id: NodeId): boolean => this.#keeper.isLeaving(id);
-    this.#readiness = new Readiness({ host, membership, rpc, groups, voting, isLeaving, demandOpen });
+    this.#readiness = new Readiness({ host, membership, rpc, groups, shards, voting, isLeaving, demandOpen });
     this.#problems = new ProblemWatch({
       ...{ host, membership, groups, damagedLogs },
       isLeaving: () => this.#removal.isRemoved || isLeaving(host.id),
@@ -271,7 +299,7 @@ export class ClusterNode implements ClusterHandle {
     while (!this.#used().includes(name) && record.status().voters.length === 0)
       await deadline.pause(`Node ${this.host.id} has not learned the cluster's voters in time.`);
     if (!this.#used().includes(name)) {
-      await record.propose({ type: "found", service: name, voters: record.status().voters }, deadline.rest());
+      await record.propose(founding(name, record.status().voters, this.#parts.counts), deadline.rest());
       await this.#update();
     }
     return this.#catchUp(name, deadline);
@@ -280,7 +308,8 @@ export class ClusterNode implements ClusterHandle {
   async #catchUp<Name extends ServiceName>(name: Name, deadline: Deadline): Promise<ClusterServices[Name]> {
     this.#demandOpen();
     const service = await deadline.race(this.#open(name), `The service ${name} is still reading its data.`);
-    await this.#groups.get(name)?.barrier(deadline.rest());
+    if (name === "store" && this.#shards.sharding) await this.#shards.catchUp(deadline.rest());
+    else await this.#groups.get(name)?.barrier(deadline.rest());
     if (!this.#caughtUp.has(name)) await this.#parts.quotas.prepare(name, deadline.rest());
     this.#caughtUp.set(name, service);
     return service;
@@ -378,7 +407,10 @@ export class ClusterNode implements ClusterHandle {
         ...(problems.length > 0 && { problems }),
       };
     });
-    const [groups, services] = [statusOfAll(this.#groups), this.#services.names];
+    const [groups, services] = [
+      { ...statusOfAll(this.#groups), ...this.#shards.elsewhere() },
+      this.#services.names,
+    ];
     const [zones, decisions] = [zonesOf(members, groups), this.#parts.log.lines];
     const quotas = this.#parts.quotas.status();
     const optional = { ...(zones.length > 0 && { zones }), ...(quotas.length > 0 && { quotas }) };
@@ -430,8 +462,12 @@ export class ClusterNode implements ClusterHandle {
   async transferLeadership({ group, to, ...wait }: TransferOptions = {}): Promise<void> {
     const deadline = this.#begin(wait, 10_000);
     let leader = to;
-    for (const name of group === undefined ? [...this.#groups.keys()] : [group])
-      leader = await moveLeader(this.#parts.rpc, this.#groups, name, leader, deadline);
+    const { names, shards } = this.#shards;
+    const all = new Map<string, { status(): Pick<GroupStatus, "leader" | "voters"> }>(this.#groups);
+    for (const shard of shards) all.set(shard.name, { status: () => shard });
+    // No node holds all shards, so they keep their leaders.
+    for (const name of group === undefined ? [...all.keys()].filter((one) => !names.includes(one)) : [group])
+      leader = await moveLeader(this.#parts.rpc, all, name, leader, deadline);
   }
 
   async *backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
@@ -513,6 +549,7 @@ export class ClusterNode implements ClusterHandle {
         },
         closeOthers: () => {
           this.#stopServing();
+          this.#shards[Symbol.dispose]();
           return this.#services[Symbol.asyncDispose]();
         },
       });

@@ -4,6 +4,7 @@ import { discardGroups } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
 import { awaitGoodCopy } from "@coterie/service-kit/node";
 import { isDamage, JournalCorruptError } from "@coterie/storage";
+import { noteLeftShard } from "@coterie/store/face";
 import type { Rpc } from "@coterie/transport";
 import { recordGroup } from "./groups.ts";
 import type { Origin } from "./origin.ts";
@@ -89,12 +90,13 @@ export class DamagedLogs implements Disposable {
     group: string,
     error: unknown,
     members: readonly NodeId[] | undefined,
-    signal?: AbortSignal,
+    { signal, isShard = false }: { readonly signal?: AbortSignal; readonly isShard?: boolean } = {},
   ): Promise<void> {
     const { host, origin } = this.#parts;
     if (!isDamage(error) || members?.every((id) => id === host.id)) throw error;
     await this.#awaitGoodCopy(error as Error, group, !members && origin.firstVoters.length === 1, signal);
-    await (group === recordGroup ? origin.update({ firstVoters: [] }) : origin.renounce(group));
+    if (isShard) await noteLeftShard(host, group);
+    else await (group === recordGroup ? origin.update({ firstVoters: [] }) : origin.renounce(group));
     await raft.destroy(group);
     this.#discarded.add(`the group ${group}`);
   }

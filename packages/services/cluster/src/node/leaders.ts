@@ -1,6 +1,6 @@
 import type { Deadline, NodeId } from "@coterie/host";
 import { errorText } from "@coterie/host";
-import { type OpenGroups, transfer } from "@coterie/service-kit/node";
+import { type GroupStatus, transfer } from "@coterie/service-kit/node";
 import { RemoteError, type Rpc } from "@coterie/transport";
 import { ClusterMemberError } from "../errors.ts";
 
@@ -9,7 +9,7 @@ const answerMs = 3_000;
 /** Makes `to` the leader of a group, or else any other voter. Returns the new leader. Throws `ClusterMemberError`, `TimeoutError`. */
 export async function moveLeader(
   rpc: Rpc,
-  groups: OpenGroups,
+  groups: ReadonlyMap<string, { status(): Pick<GroupStatus, "leader" | "voters"> }>,
   name: string,
   to: NodeId | undefined,
   deadline: Deadline,

@@ -8,6 +8,7 @@ import type { Decision } from "../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../core/next-change.ts";
 import { type DecisionLog, describeDecision } from "./decision-log.ts";
 import { recordGroup } from "./groups.ts";
+import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
 const changeMs = 30_000;
@@ -18,6 +19,7 @@ export interface MemberKeeperParts {
   readonly host: Host;
   readonly membership: Membership;
   readonly groups: OpenGroups;
+  readonly shards: Pick<ShardKeeper, "names" | "mayLeave" | "plan">;
   readonly settings: VoterSettings;
   readonly version: string;
   readonly log: DecisionLog;
@@ -101,13 +103,20 @@ export class MemberKeeper implements Disposable {
     return processOf(member) === leaving[id] ? leaving[id] !== 0 || !isUp(member) : member === undefined;
   }
 
+  /** The groups of which every node is a member. */
+  get #groups(): [string, Group][] {
+    const { groups, shards } = this.#parts;
+    const { names } = shards;
+    return [...groups].filter(([name]) => !names.includes(name));
+  }
+
   #check(): void {
-    const { host, groups } = this.#parts;
+    const { host } = this.#parts;
     this.#cancel = host.clock.wake(nextInstant(host.clock.now(), checkEveryMs), () => this.#check());
     this.#publish();
     this.#observe();
     if (this.#parts.isPaused?.()) return;
-    for (const [name, group] of groups) {
+    for (const [name, group] of this.#groups) {
       if (!this.#reconcilers.has(group)) this.#reconcilers.set(group, this.#reconcilerOf(name, group));
       void this.#reconcilers.get(group)!.step();
       this.#committed.set(name, group.status().commitIndex);
@@ -116,8 +125,8 @@ export class MemberKeeper implements Disposable {
 
   /** Publishes in which groups this node has lost its vote, because only their leaders can restore it. */
   #publish(): void {
-    const { membership, groups, version } = this.#parts;
-    const lost = [...groups].flatMap(([name, group]) => (hasLostVote(group) ? [name] : [])).join(" ");
+    const { membership, version } = this.#parts;
+    const lost = this.#groups.flatMap(([name, group]) => (hasLostVote(group) ? [name] : [])).join(" ");
     const epoch = String(this.#process);
     const { metadata } = membership.self;
     if (metadata.epoch !== epoch || metadata.lost !== lost)
@@ -190,17 +199,23 @@ export class MemberKeeper implements Disposable {
   }
 
   #next(name: string, group: Group): Change | undefined {
-    const { membership, groups, settings } = this.#parts;
+    const { membership, groups, shards, settings } = this.#parts;
     const { voters, learners } = group.status();
-    const nodes = this.#nodes(name, group);
+    const known = this.#nodes(name, group);
+    const isMember = ({ id }: KnownNode): boolean => voters.includes(id) || learners.includes(id);
+    if (name === recordGroup) shards.plan(known.filter(isMember), settings);
+    const nodes = known.map((node) => ({
+      ...node,
+      isLeaving: node.isLeaving && (!isMember(node) || shards.mayLeave(node.id, membership.member(node.id))),
+    }));
     // A node with an empty disk does not know the leader, and a quiet leader does not contact it. A read wakes the group.
     if (membership.alive().some((member) => reportsLoss(member, name))) void group.barrier().catch(() => {});
-    const removed = nodes.filter(({ id }) => !voters.includes(id) && !learners.includes(id));
+    const removed = nodes.filter((node) => !isMember(node));
     for (const { id, isAlive, isLeaving } of removed)
       if (isAlive && isLeaving) this.#left.send(id, `${name} ${this.#parts.leaving()[id]}`);
     const preferred = name === recordGroup ? undefined : groups.get(recordGroup)!.status().voters;
     const change = nextChange({ voters, learners }, nodes, settings, preferred);
-    if (change === undefined && name === recordGroup) void this.#review(nodes, voters);
+    if (change === undefined && name === recordGroup) void this.#review(known, voters);
     return change;
   }
 

@@ -19,7 +19,7 @@ import { withTokenVariable } from "../gateway/token-options.ts";
 import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
-import { settingsAtStart } from "../settings.ts";
+import { settingsAtStart, shardVariables } from "../settings.ts";
 import { measureMachine } from "./capacity.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { inStep } from "./in-step.ts";
@@ -121,7 +121,14 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     const node = (await startCluster(
       host,
       membership,
-      { ...options, ...more, ...machine, gateway, zone: settings.zone },
+      {
+        ...options,
+        ...more,
+        ...machine,
+        store: { ...shardVariables(), ...options.store },
+        gateway,
+        zone: settings.zone,
+      },
       close,
     )) as ClusterNode;
     locals.serve(node);

@@ -4,10 +4,10 @@ import { nextInstant } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
-import { setLimit as setStoreLimit } from "@coterie/store/face";
 import type { QuotaStatus } from "../cluster.ts";
 import {
   type Capacity,
+  initialBytesMax,
   isOutdated,
   isSetByProgram,
   type Limit,
@@ -21,7 +21,9 @@ import { ClusterOptionError } from "../errors.ts";
 import { capacityOf, capacityText } from "./capacity.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { boundHistory } from "./history-bound.ts";
+import { groupsOfQueues, groupsOfStore, type LimitedGroup, type LimitedGroups } from "./limited-groups.ts";
 import { isUp } from "./member-keeper.ts";
+import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
 const measureEveryMs = 10_000;
@@ -41,16 +43,6 @@ export interface QuotaKeeperParts {
   readonly quotaBytes: number | undefined;
 }
 
-/** A service that is open on this node. */
-interface Limited {
-  usage(): Pick<QuotaStatus, "usedBytes" | "bytesMax">;
-  setLimit(bytesMax: number, wait: Wait): Promise<unknown>;
-  setting?: Promise<void> | undefined;
-  failsSince?: number | undefined;
-  /** The share of the limit of which the log has warned last. */
-  warnedOf: number;
-}
-
 const sizeText = (bytes: number): string =>
   bytes < 2 ** 20
     ? `${Math.round(bytes / 2 ** 10)} KiB`
@@ -64,7 +56,12 @@ const sizeText = (bytes: number): string =>
  */
 export class QuotaKeeper implements Disposable {
   readonly #parts: QuotaKeeperParts;
-  readonly #services: Map<LimitedService, Limited> = new Map();
+  readonly #services: Map<LimitedService, LimitedGroups> = new Map();
+  /** The proposals of limits that are running, by group. */
+  readonly #setting: Map<string, Promise<void>> = new Map();
+  readonly #failsSince: Map<string, number> = new Map();
+  /** The share of its limit of which the log has warned last, by service. */
+  readonly #warnedOf: Map<LimitedService, number> = new Map();
   readonly #closed: AbortController = new AbortController();
   #measureAt = 0;
   #hasFailedToMeasure = false;
@@ -82,39 +79,29 @@ export class QuotaKeeper implements Disposable {
   }
 
   /** Begins to keep the limit of a service that has opened. Other services than the store and the queues have none. */
-  add(name: string, service: object): void {
-    if (name === "store") {
-      const store = service as Store;
-      const usage = (): ReturnType<Limited["usage"]> => {
-        const { store_bytes: usedBytes = 0, store_bytes_max: bytesMax = 0 } = store.metrics();
-        return { usedBytes, bytesMax };
-      };
-      const setLimit: Limited["setLimit"] = (bytesMax, wait) => setStoreLimit(store, bytesMax, wait);
-      this.#services.set(name, { usage, setLimit, warnedOf: 0 });
-      const { host, membership } = this.#parts;
-      const space = capacityOf(membership.self)?.store;
-      // It throws only when this node stops.
-      if (space?.kind === "heap")
-        boundHistory(store, space.bytes, host.clock, this.#closed.signal).catch(() => {});
-    } else if (name === "queues") {
-      const queues = service as Queues;
-      const usage = (): ReturnType<Limited["usage"]> => {
-        const { usedBytes = 0, bytesMax = 0 } = queues.metrics();
-        return { usedBytes, bytesMax };
-      };
-      this.#services.set(name, { usage, setLimit: queues.setLimit!.bind(queues), warnedOf: 0 });
-    }
+  add(name: string, service: object, shards: ShardKeeper): void {
+    const { host, membership, groups } = this.#parts;
+    if (name === "queues") this.#services.set(name, groupsOfQueues(service as Queues, groups));
+    if (name !== "store") return;
+    this.#services.set(name, groupsOfStore(service as Store, groups, shards));
+    const space = capacityOf(membership.self)?.store;
+    // It throws only when this node stops.
+    if (space?.kind === "heap" && shards.sharding === undefined)
+      boundHistory(service as Store, space.bytes, host.clock, this.#closed.signal).catch(() => {});
   }
 
   /** Sets the limit before the program gets the service, because the program could fill a small node before the next check. */
   async prepare(name: string, wait: Wait): Promise<void> {
     const service = this.#services.get(name as LimitedService);
     const limit = service && this.#wanted(name as LimitedService);
-    if (limit) await this.#set(name, service, limit, wait);
+    if (limit) await Promise.all(service.all.map((group) => this.#set(group, limit, wait)));
   }
 
+  /** How much data one node holds. */
   get sizes(): Sizes {
-    return Object.fromEntries([...this.#services].map(([name, { usage }]) => [name, usage().usedBytes]));
+    const sizeOf = (service: LimitedGroups): number =>
+      Math.round((usageOf(service).usedBytes * service.perNode()) / service.all.length);
+    return Object.fromEntries([...this.#services].map(([name, service]) => [name, sizeOf(service)]));
   }
 
   /** Throws `ClusterOptionError` if this node cannot hold data of these sizes. */
@@ -136,81 +123,89 @@ export class QuotaKeeper implements Disposable {
     return [...this.#services].map(([name, service]) => this.#statusOf(name, service));
   }
 
-  #statusOf(service: LimitedService, { usage }: Limited): QuotaStatus {
-    const { usedBytes, bytesMax } = usage();
+  #statusOf(service: LimitedService, groups: LimitedGroups): QuotaStatus {
+    const { usedBytes, ofGroup = this.#wanted(service)?.bytesMax ?? initialBytesMax } = usageOf(groups);
+    const bytesMax = ofGroup * groups.all.length;
     if (usedBytes < warningShare * bytesMax) return { service, usedBytes, bytesMax };
     const [subject, remedy] =
       service === "store"
         ? ["The store is", "Delete keys"]
         : ["The queues are", "Add consumers, purge queues"];
     const state = usedBytes < fullShare * bytesMax ? "almost full" : "full";
-    const limit = isSetByProgram(bytesMax) ? undefined : this.#wanted(service);
+    const limit = isSetByProgram(ofGroup) ? undefined : this.#wanted(service);
     const warning = `${subject} ${state}: ${sizeText(usedBytes)} of ${sizeText(bytesMax)} are in use. ${remedy}, or ${adviceFor(limit)}.`;
     return { service, usedBytes, bytesMax, warning };
   }
 
-  /** A limit does not rise while a member that is up has published no capacity, because that member may be of an earlier release. */
+  /**
+   * The limit for each group of a service. It does not rise while a member that is up has published no capacity, because that
+   * member may be of an earlier release.
+   */
   #wanted(name: LimitedService): Limit | undefined {
-    const { host, membership, groups } = this.#parts;
-    const { voters = [], learners = [] } = groups.get(name)?.status() ?? {};
+    const service = this.#services.get(name)!;
     const capacities = new Map<NodeId, Capacity>();
     let isComplete = true;
-    for (const id of [host.id, ...voters, ...learners]) {
-      const member = membership.member(id);
+    for (const id of service.nodes()) {
+      const member = this.#parts.membership.member(id);
       const capacity = capacityOf(member);
       if (capacity) capacities.set(id, capacity);
       else if (isUp(member)) isComplete = false;
     }
-    const limit = limitOf(name, capacities, this.sizes);
-    return isComplete || (limit && limit.bytesMax <= this.#services.get(name)!.usage().bytesMax)
-      ? limit
-      : undefined;
+    const limit = limitOf(name, capacities, this.sizes, service.perNode());
+    return isComplete || (limit && limit.bytesMax <= (usageOf(service).ofGroup ?? 0)) ? limit : undefined;
   }
 
   #check(): void {
-    const { id, clock } = this.#parts.host;
+    const { host, groups } = this.#parts;
+    const { id, clock } = host;
     if (this.#closed.signal.aborted) return;
     this.#cancel = clock.wake(nextInstant(clock.now(), checkEveryMs), () => this.#check());
     if (clock.now() >= this.#measureAt) void this.#measure();
     for (const [name, service] of this.#services) {
-      if (this.#parts.groups.get(name)?.inspect().leader !== id) continue;
-      this.#warn(name, service);
-      const limit = this.#wanted(name);
-      if (limit) void this.#set(name, service, limit, {});
+      const led = service.all.filter((group) => groups.get(group.name)?.inspect().leader === id);
+      if (led[0] === service.all[0]) this.#warn(name, service);
+      const limit = led.length > 0 && this.#wanted(name);
+      if (limit) for (const group of led) void this.#set(group, limit, {});
     }
   }
 
-  async #set(name: string, service: Limited, { bytesMax }: Limit, wait: Wait): Promise<void> {
+  async #set({ name, usage, setLimit }: LimitedGroup, { bytesMax }: Limit, wait: Wait): Promise<void> {
     const { host, log, groups } = this.#parts;
+    const isNeeded = (): boolean => isOutdated(usage().bytesMax ?? bytesMax, bytesMax);
     const set = async (): Promise<void> => {
       // This node may not have applied a limit that a program has set.
-      await groups.get(name)!.barrier(wait);
-      if (isOutdated(service.usage().bytesMax, bytesMax)) await service.setLimit(bytesMax, wait);
-      service.failsSince = undefined;
+      await groups.get(name)?.barrier(wait);
+      if (isNeeded()) await setLimit(bytesMax, wait);
+      this.#failsSince.delete(name);
     };
     const failed = (error: unknown): void => {
-      service.failsSince ??= host.clock.now();
-      if (this.#closed.signal.aborted || host.clock.now() < service.failsSince + patienceMs) return;
-      log.write(`Group ${name}: the limit cannot be set to ${sizeText(bytesMax)}. ${errorText(error)}`, true);
-      service.failsSince = Number.POSITIVE_INFINITY;
+      const since = this.#failsSince.get(name) ?? host.clock.now();
+      const isReported = !this.#closed.signal.aborted && host.clock.now() >= since + patienceMs;
+      this.#failsSince.set(name, isReported ? Number.POSITIVE_INFINITY : since);
+      if (isReported)
+        log.write(
+          `Group ${name}: the limit cannot be set to ${sizeText(bytesMax)}. ${errorText(error)}`,
+          true,
+        );
     };
-    if (!isOutdated(service.usage().bytesMax, bytesMax)) return;
-    service.setting ??= set()
-      .catch(failed)
-      .finally(() => {
-        service.setting = undefined;
-      });
-    await service.setting;
+    if (!this.#setting.has(name) && isNeeded())
+      this.#setting.set(
+        name,
+        set()
+          .catch(failed)
+          .finally(() => this.#setting.delete(name)),
+      );
+    await this.#setting.get(name);
   }
 
   /** Warns once when the service is almost full, and once when it is full. */
-  #warn(name: LimitedService, service: Limited): void {
+  #warn(name: LimitedService, service: LimitedGroups): void {
     const { usedBytes, bytesMax, warning } = this.#statusOf(name, service);
     const share = usedBytes / bytesMax;
-    if (share < warningShare - 0.1) service.warnedOf = 0;
+    if (share < warningShare - 0.1) this.#warnedOf.delete(name);
     const reached = share < fullShare ? warningShare : fullShare;
-    if (warning === undefined || reached <= service.warnedOf) return;
-    service.warnedOf = reached;
+    if (warning === undefined || reached <= (this.#warnedOf.get(name) ?? 0)) return;
+    this.#warnedOf.set(name, reached);
     this.#parts.log.write(warning);
   }
 
@@ -240,6 +235,18 @@ export class QuotaKeeper implements Disposable {
     this.#closed.abort();
     this.#cancel();
   }
+}
+
+/** The size of all groups, and the limit of one group that this node holds. */
+function usageOf({ all }: LimitedGroups): {
+  readonly usedBytes: number;
+  readonly ofGroup: number | undefined;
+} {
+  const usages = all.map(({ usage }) => usage());
+  return {
+    usedBytes: usages.reduce((sum, { usedBytes }) => sum + usedBytes, 0),
+    ofGroup: usages.find(({ bytesMax }) => bytesMax !== undefined)?.bytesMax,
+  };
 }
 
 function adviceFor(limit: Limit | undefined): string {

@@ -7,6 +7,7 @@ import type { VotingOptions } from "../options.ts";
 import { awaitsVote } from "./groups.ts";
 import { hasDisk, reportsLoss } from "./member-keeper.ts";
 import { problemsOf } from "./problems.ts";
+import type { ShardKeeper } from "./shard-keeper.ts";
 
 const answerMs = 1_000;
 /** Gossip declares a stopped node failed within this time. */
@@ -21,6 +22,7 @@ export interface ReadinessParts {
   readonly membership: Membership;
   readonly rpc: Rpc;
   readonly groups: OpenGroups;
+  readonly shards: Pick<ShardKeeper, "missing" | "elsewhere">;
   readonly voting: Chosen<VotingOptions>;
   readonly isLeaving: (id: NodeId) => boolean;
   readonly demandOpen: () => void;
@@ -54,11 +56,16 @@ export class Readiness {
 
   /** Why the next node must not be stopped; undefined if there is no reason. */
   async #obstacle(deadline: Deadline, allVoters: boolean): Promise<string | undefined> {
-    const { id } = this.#parts.host;
+    const { host, groups, shards } = this.#parts;
+    const { id } = host;
+    const missing = this.#wasReady ? undefined : shards.missing;
+    if (missing !== undefined) return `Node ${id} is still getting its replica of the shard ${missing}.`;
     const vacancy = this.#wasReady ? undefined : await this.#vacancy(deadline);
     if (vacancy !== undefined) return `Node ${id} has caught up, but ${vacancy}`;
     this.#wasReady = true;
-    const absent = allVoters ? await this.#absentVoters([...this.#parts.groups.keys()], deadline) : [];
+    const absent = allVoters
+      ? await this.#absentVoters([...groups.keys(), ...Object.keys(shards.elsewhere())], deadline)
+      : [];
     if (absent.length === 0) return undefined;
     return `Node ${id} is ready, but the vote of ${absent.join(", ")} does not count. Do not stop another node.`;
   }
@@ -91,8 +98,10 @@ export class Readiness {
 
   /** The other voters of these groups that do not answer, or do not take part. Gossip would notice that too late. */
   async #absentVoters(names: readonly string[], deadline: Deadline): Promise<NodeId[]> {
-    const { host, membership, rpc, groups } = this.#parts;
-    const votersOf = (name: string): readonly NodeId[] => groups.get(name)?.status().voters ?? [];
+    const { host, membership, rpc, groups, shards } = this.#parts;
+    const elsewhere = shards.elsewhere();
+    const votersOf = (name: string): readonly NodeId[] =>
+      (groups.get(name)?.status() ?? elsewhere[name])?.voters ?? [];
     const asked = [...new Set(names.flatMap(votersOf))].filter((id) => id !== host.id);
     const reports = await collectReports(rpc, asked, deadline.rest(answerMs));
     const takesPart = (id: NodeId, name: string): boolean => {

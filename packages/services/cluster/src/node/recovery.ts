@@ -2,11 +2,21 @@ import type { NodeId } from "@coterie/host";
 import { type GroupsRecoveryReport, recoverGroups } from "@coterie/raft";
 import { recovering, recoverNode } from "@coterie/service-kit/node";
 import type { Disk } from "@coterie/storage";
+import { hasLeftShard, shardNames } from "@coterie/store/face";
 import { ClusterOptionError } from "../errors.ts";
 
 /** Recovers all groups of a stopped node, or only reports what that would do. Throws the errors of `recoverGroups`. */
 export async function recoverOn(disk: Disk, id: NodeId, acceptLoss: boolean): Promise<GroupsRecoveryReport> {
   const plan = await recoverGroups(disk, { id });
+  // Every node opens all shards at first, and notes those that it gives up.
+  const shard = shardNames("store", 2)[1]!;
+  if (
+    [...plan.lost.keys(), ...plan.whole, ...plan.refused.keys()].includes(shard) ||
+    (await hasLeftShard({ disk }, shard))
+  )
+    throw new ClusterOptionError(
+      "This cluster's store has shards, so one node cannot continue it. Start the other nodes again, or restore a backup.",
+    );
   if (!acceptLoss) return plan;
   if (plan.lost.size > 0 || (await recovering.isSet(disk)))
     return recoverNode(disk, 1, () => recoverGroups(disk, { id, acceptLoss }));

@@ -5,12 +5,14 @@ import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { ClusterMemberError } from "../errors.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { hasDisk, processOf } from "./member-keeper.ts";
+import type { ShardKeeper } from "./shard-keeper.ts";
 
 const proposeMs = 3_000;
 
 export interface RemovalParts {
   readonly cluster: Pick<Cluster, "host" | "membership" | "status" | "reports">;
   readonly groups: ReadonlyMap<string, Group>;
+  readonly shards: Pick<ShardKeeper, "names" | "needs" | "sharding">;
   readonly record: RecordLog;
   readonly log: DecisionLog;
   readonly leaving: () => ClusterRecord["leaving"];
@@ -35,7 +37,7 @@ export class Removal {
 
   /** Resolves once other nodes have the node's votes and data. Throws like `Cluster.remove`. */
   async remove(id: NodeId, deadline: Deadline): Promise<void> {
-    const { cluster, synchronizeDocuments, demandOpen } = this.#parts;
+    const { cluster, shards, synchronizeDocuments, demandOpen } = this.#parts;
     const { membership } = cluster;
     const isAlive = (node: NodeId): boolean => membership.alive().some((one) => one.id === node);
     const isSelf = id === this.#id;
@@ -54,6 +56,10 @@ export class Removal {
       if (others.length === 0)
         throw new ClusterMemberError(
           `No other node could take the data of ${id}. Start another node${needsDisk ? " with a disk" : ""} first.`,
+        );
+      if (shards.needs(id, others.filter((one) => !inMemory(one.id) || inMemory(id)).length))
+        throw new ClusterMemberError(
+          `The store's shards need ${shards.sharding!.replicas} nodes besides ${id}. Start another node first.`,
         );
       // Right after a start, gossip may not have found the others yet.
       while (!others.some((one) => isAlive(one.id)))
@@ -89,7 +95,7 @@ export class Removal {
   /** Whether the leaders of all groups have committed members without this node. */
   async #isOut(id: NodeId, deadline: Deadline): Promise<boolean> {
     const reports = [...(await this.#parts.cluster.reports(deadline.rest(1_000))).values()];
-    return [...this.#parts.groups.keys()].every((name) =>
+    return [...this.#parts.groups.keys(), ...this.#parts.shards.names].every((name) =>
       reports.some(({ groups }) => {
         const { role, isChanging, voters = [], learners = [] } = groups[name] ?? {};
         return role === "leader" && !isChanging && ![...voters, ...learners].includes(id);

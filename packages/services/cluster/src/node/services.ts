@@ -13,11 +13,20 @@ import type { ClusterServices, ServiceName } from "../cluster.ts";
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
+import type { ShardKeeper } from "./shard-keeper.ts";
 
 /** Where a service keeps its state. */
 interface StateOptions {
   /** Keeps the state in the heap, with snapshots on disk. Default: false, which keeps the state in SQLite in the node's folder. */
   readonly inMemory?: boolean | undefined;
+}
+
+/** Divides the store, so that each node holds only a part. These options count only when the store is created or restored. */
+interface ShardOptions {
+  /** The number of shards, up to 64. `COTERIE_SHARDS`. Default: 1, and every node then holds the whole store. */
+  readonly shards?: number | undefined;
+  /** The number of nodes that hold each shard: 1, 3, 5 or 7. `COTERIE_REPLICAS`. Default: 3. */
+  readonly replicas?: number | undefined;
 }
 
 /** Options that are passed on to the services, for all nodes alike. */
@@ -27,7 +36,8 @@ export interface ServicesOptions {
     StoreOptions,
     "log" | "voters" | "votes" | "group" | "groups" | "members" | "replicas" | "servesCopies"
   > &
-    StateOptions;
+    StateOptions &
+    ShardOptions;
   readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group">;
   readonly tasks?: TasksOptions;
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
@@ -39,6 +49,7 @@ export interface ServicesParts {
   /** The services add their groups here. */
   readonly groups: Map<string, Group>;
   readonly quotas: QuotaKeeper;
+  readonly shards: ShardKeeper;
   /** Without `stateFolder`, the services keep their state in memory by default. */
   readonly options: ServicesOptions & { readonly stateFolder?: string | undefined };
   /** Returns the other nodes that are up. */
@@ -102,24 +113,26 @@ export class Services implements AsyncDisposable {
 
   /** The store's own metrics. The other services add theirs to the host's metrics. */
   metrics(): Record<string, number> {
-    const all = Object.entries(this.#store?.metrics() ?? {});
-    return Object.fromEntries(all.filter(([name]) => storeMetrics.has(name)));
+    const all = this.#store?.metrics() ?? {};
+    const own = Object.fromEntries(Object.entries(all).filter(([name]) => storeMetrics.has(name)));
+    if (this.#parts.shards.shards.length === 0) return own;
+    // The store's own names stand for the first shard.
+    const { usedBytes, bytesMax } = this.#parts.quotas.status().find(({ service }) => service === "store")!;
+    const sizes = { store_bytes: usedBytes, store_bytes_max: bytesMax, store_keys: all.store_keys_held! };
+    return { ...own, ...sizes, store_revision: this.#store!.revision };
   }
 
   /** Opens a service, unless it is open. After an error, the next call tries again. */
   open<Name extends ServiceName>(name: Name, voters: readonly NodeId[]): Promise<ClusterServices[Name]> {
     let opening = this.#opening.get(name);
     if (opening === undefined) {
-      opening = this.#create(name, voters).catch(async (error: unknown) => {
-        if (name === "documents") throw error;
-        await this.#parts.discard(name, error);
-        return this.#create(name, []);
-      });
+      opening = this.#createOrDiscard(name, voters, []);
       this.#opening.set(name, opening);
       opening.then(
         (service) => {
           this.#names.add(name);
-          this.#parts.quotas.add(name, service);
+          if (name === "store") this.#parts.shards.start(service as Store);
+          this.#parts.quotas.add(name, service, this.#parts.shards);
         },
         (error: unknown) => {
           this.#opening.delete(name);
@@ -133,14 +146,43 @@ export class Services implements AsyncDisposable {
     return opening as Promise<ClusterServices[Name]>;
   }
 
-  async #create(name: ServiceName, voters: readonly NodeId[]): Promise<AsyncDisposable> {
-    const { host, raft, groups, options, peers } = this.#parts;
+  /** Discards each damaged group of the service once, and then tries again. */
+  async #createOrDiscard(
+    name: ServiceName,
+    voters: readonly NodeId[],
+    discarded: readonly string[],
+  ): Promise<AsyncDisposable> {
+    const failed = new Map<unknown, string>();
+    try {
+      return await this.#create(name, voters, failed);
+    } catch (error) {
+      const group = failed.get(error) ?? name;
+      if (name === "documents" || discarded.includes(group)) throw error;
+      await this.#parts.discard(group, error);
+      // The store remembers itself which shards it must not begin again.
+      const isShard = this.#parts.shards.names.includes(group);
+      return this.#createOrDiscard(name, isShard ? voters : [], [...discarded, group]);
+    }
+  }
+
+  /** `failed` gets the group that each error is about. */
+  async #create(
+    name: ServiceName,
+    voters: readonly NodeId[],
+    failed: Map<unknown, string>,
+  ): Promise<AsyncDisposable> {
+    const { host, raft, groups, shards, options, peers } = this.#parts;
     const log = async <Command, Result, Query, Answer>(
       _: Host,
       { group, ...rest }: GroupOptions<Command, Result, Query, Answer>,
     ): Promise<Consensus<Command, Result, Query, Answer>> => {
-      const member = await raft.open(group, rest);
-      addGroup(groups, group, member);
+      const member = await raft.open(group, rest).catch((error: unknown) => {
+        failed.set(error, group);
+        throw error;
+      });
+      // A node opens shards that it does not hold. The `ShardKeeper` adds the others to `groups`.
+      addGroup(shards.names.includes(group) ? new Map() : groups, group, member);
+      this.#stops.get(group)?.();
       this.#stops.set(group, hastenFirstElection(host, member));
       return member;
     };
@@ -149,9 +191,12 @@ export class Services implements AsyncDisposable {
         case "coordination":
           return await createCoordination(host, { ...options.coordination, log, voters });
         case "store": {
-          const own = withFolder(name, options.store, options.stateFolder);
-          const servesCopies = options.store?.folder === undefined;
-          this.#store = await createStore(host, { ...own, servesCopies, log, voters });
+          const { shards: _, replicas: __, ...own } = withFolder(name, options.store, options.stateFolder);
+          const { sharding } = shards;
+          const layout = sharding
+            ? { groups: sharding.shards, replicas: sharding.replicas, members: () => shards.sharding!.nodes }
+            : { servesCopies: options.store?.folder === undefined };
+          this.#store = await createStore(host, { ...own, ...layout, log, voters });
           return this.#store;
         }
         case "queues": {

@@ -12,12 +12,13 @@ import { type BackupSource, type Restore, restoreBackup } from "../backup/restor
 import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Capacity } from "../core/quota.ts";
-import { clusterRecord } from "../core/record.ts";
+import { clusterRecord, founding } from "../core/record.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.ts";
 import {
   checkIds,
   checkQuota,
+  checkShards,
   checkZone,
   type ReportingOptions,
   reportingTable,
@@ -117,6 +118,7 @@ export async function startCluster(
   const founders = checkIds("founders", options.founders);
   const zone = checkZone(options.zone);
   const quotaBytes = checkQuota(options.quotaBytes);
+  const counts = checkShards(options.store);
   const gateway = gatewaySettings(options.gateway);
   const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
   if (options.inMemory) publishNoDisk(membership);
@@ -173,12 +175,12 @@ export async function startCluster(
         stateMachine: clusterRecord(() => node?.onRecord()),
       });
     const record = await openRecord().catch((error: unknown) =>
-      damagedLogs.discard(raft, recordGroup, error, undefined, signal).then(openRecord),
+      damagedLogs.discard(raft, recordGroup, error, undefined, { signal }).then(openRecord),
     );
     stopHastening = hastenFirstElection(host, record);
     // Before other nodes are added, because this node must be the only first voter of the restored groups.
     for (const service of origin.restored ?? [])
-      await record.propose({ type: "found", service, voters: [host.id] }, { signal, timeoutMs: 2 ** 30 });
+      await record.propose(founding(service, [host.id], counts), { signal, timeoutMs: 2 ** 30 });
     const table = origin.restoredTokens;
     if (table) await record.propose({ type: "restoreTokens", table }, { signal, timeoutMs: 2 ** 30 });
     if (origin.restored) await origin.update({ restored: undefined, restoredTokens: undefined });
@@ -188,6 +190,7 @@ export async function startCluster(
       backup,
       groups,
       quotas,
+      counts,
       gateway,
       release: () => release().finally(closed),
     });

@@ -7,7 +7,7 @@ import type { Host } from "@coterie/host";
 const folder = "left-shards";
 
 /** Whether this node has ever begun to delete its replica of the shard. */
-export async function hasLeftShard({ disk }: Host, name: string): Promise<boolean> {
+export async function hasLeftShard({ disk }: Pick<Host, "disk">, name: string): Promise<boolean> {
   return (await disk.list(folder)).includes(name);
 }
 

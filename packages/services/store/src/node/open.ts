@@ -12,6 +12,7 @@ import { ChangeFeed } from "./change-feed.ts";
 import { DiskMachine } from "./disk-machine.ts";
 import { Group, type GroupParts } from "./group.ts";
 import { hasLeftShard } from "./left-shards.ts";
+import { shardNames } from "./shard-views.ts";
 import { type OpenedShard, Shards } from "./shards.ts";
 import { StoreNode } from "./store-node.ts";
 
@@ -134,7 +135,7 @@ export async function openStore(
     return new StoreNode(host, new Group(host, parts, () => feed.onChange()), feed);
   }
   const { group, voters, timeoutMs = 10_000, commandBytesMax = 2 ** 20 } = options;
-  const names = Array.from({ length: groups }, (_, i) => (i === 0 ? group : `${group}-${i}`));
+  const names = shardNames(group, groups);
   const opening = names.map(async (name, i): Promise<OpenedShard> => {
     const first = firstVoters(voters, i, replicas);
     const replica = { host, name, voters: first, timeoutMs };

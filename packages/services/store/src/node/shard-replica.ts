@@ -82,6 +82,8 @@ export class ShardReplica implements AsyncDisposable {
     const isStaying = log !== undefined && this.#isMember && nextToLeave(log, planned ?? []) !== id;
     this.#isWanted = !planned || planned.includes(id) || isStaying;
     this.#updateMembers(planned ?? [], candidates);
+    // A call that went to a replica without a vote might never be answered.
+    if (!this.#isMember) this.#openRemote();
     this.#chooseSource();
     this.#reconciling ??= this.#reconcile()
       .catch((error: Error) => {
@@ -167,6 +169,15 @@ export class ShardReplica implements AsyncDisposable {
 
   get #group(): Group | RemoteShard {
     return this.#localGroup ?? this.#remote!;
+  }
+
+  get name(): string {
+    return this.#parts.name;
+  }
+
+  /** Empty until this node has heard of them. */
+  get voters(): readonly NodeId[] {
+    return (this.#localGroup ? votersOf(this.#localGroup) : this.#remote?.summary.voters) ?? [];
   }
 
   get summary(): ShardSummary {
