@@ -5,13 +5,19 @@ import type { Opened } from "../node/open.ts";
 
 interface Progress {
   readonly commitIndex: number;
-  readonly log: Pick<Log, "base" | "term">;
+  readonly log: Pick<Log, "base" | "term" | "entry" | "residentFrom">;
 }
+
+/** Roughly the memory that an entry takes. */
+const weightOf = ({ data }: Entry): number => data.length + 200;
 
 /** A member's committed entries, for a reader that copies them elsewhere, such as a backup. */
 export class CommittedLog {
   readonly #opened: Opened<unknown, never, unknown, never, unknown>;
   readonly #progress: () => Progress;
+  /** The latest entries that the reader needs. On a busy node, reads from the disk wait for many turns of the event loop. */
+  readonly #cached: Entry[] = [];
+  #cachedBytes = 0;
 
   constructor(opened: Opened<never, never, unknown, never, unknown>, progress: () => Progress) {
     this.#opened = opened as Opened<unknown, never, unknown, never, unknown>;
@@ -28,9 +34,29 @@ export class CommittedLog {
     return this.#progress().log.term(index);
   }
 
-  /** Keeps the entries after `index` when a snapshot covers them, but no more than the latest `bytesMax` bytes of them. */
-  keepAfter(index: number, bytesMax: number): void {
-    this.#opened.durable.snapshots.needed = { index, bytesMax };
+  /**
+   * Keeps the entries after `index` when a snapshot covers them, but no more than the latest `bytesMax` bytes of them. Up to
+   * `cacheBytesMax` of them also stay in memory.
+   */
+  keepAfter(index: number, bytesMax: number, cacheBytesMax = 0): void {
+    const onApplied = (): void => void (cacheBytesMax > 0 && this.#cache(index, cacheBytesMax));
+    this.#opened.durable.snapshots.needed = { index, bytesMax, onApplied };
+    this.#drop(cacheBytesMax > 0 ? index + 1 - (this.#cached[0]?.index ?? 0) : this.#cached.length);
+  }
+
+  #cache(after: number, bytesMax: number): void {
+    const { commitIndex, log } = this.#progress();
+    const next = (this.#cached.at(-1)?.index ?? after) + 1;
+    if (next < log.residentFrom) this.#drop(this.#cached.length);
+    for (let index = Math.max(next, log.residentFrom); index <= commitIndex; index++) {
+      this.#cached.push(log.entry(index)!);
+      this.#cachedBytes += weightOf(this.#cached.at(-1)!);
+    }
+    while (this.#cachedBytes > bytesMax) this.#drop(Math.ceil(this.#cached.length / 4));
+  }
+
+  #drop(count: number): void {
+    for (const entry of this.#cached.splice(0, count)) this.#cachedBytes -= weightOf(entry);
   }
 
   /**
@@ -38,7 +64,21 @@ export class CommittedLog {
    * durable on this member, or are no longer in the log. Throws the journal's errors.
    */
   async read(from: number, to: number, bytesMax: number): Promise<readonly Entry[]> {
-    const last = Math.min(to, this.#progress().commitIndex);
+    this.#opened.durable.snapshots.needed?.onApplied();
+    const first = this.#cached[0]?.index ?? Number.POSITIVE_INFINITY;
+    if (from >= first) {
+      const entries: Entry[] = [];
+      for (
+        let at = from - first, bytes = 0;
+        at <= to - first && at < this.#cached.length && bytes < bytesMax;
+        at++
+      ) {
+        entries.push(this.#cached[at]!);
+        bytes += weightOf(this.#cached[at]!);
+      }
+      return entries;
+    }
+    const last = Math.min(to, first - 1, this.#progress().commitIndex);
     const entries = await this.#opened.durable.journal.read(from, last, bytesMax);
     // The journal may still have an entry that a new leader has replaced.
     const end = entries.findIndex(({ index, term }) => term !== this.term(index));

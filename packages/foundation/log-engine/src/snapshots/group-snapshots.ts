@@ -12,7 +12,7 @@ import { RunningSum, sumOf } from "./sum.ts";
  */
 export class GroupSnapshots {
   /** A reader still needs the entries after this index, so a snapshot replaces only those beyond `bytesMax`. */
-  needed: { readonly index: number; readonly bytesMax: number } | undefined;
+  needed: { readonly index: number; readonly bytesMax: number; readonly onApplied: () => void } | undefined;
   readonly #host: Host;
   readonly #name: string;
   readonly #store: SnapshotStore;

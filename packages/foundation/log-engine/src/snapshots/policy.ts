@@ -54,6 +54,7 @@ export class SnapshotPolicy {
   applied(): void {
     const { replica, durable } = this.#opened;
     const { applier, snapshots, failed } = this.#parts;
+    durable.snapshots.needed?.onApplied();
     if (this.#closed || applier.isRestoring || !this.#logIsLong(applier.position.index)) return;
     if (replica.isOnDisk) return this.#beginMark();
     if (durable.snapshots.isWriting) return snapshots.abandonStale();

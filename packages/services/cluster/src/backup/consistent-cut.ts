@@ -74,7 +74,20 @@ export async function commitIndexes(
   names: readonly string[],
   deadline: Deadline,
 ): Promise<Map<string, number>> {
-  if (names.length === 0) return new Map();
+  const members = names.map((name) => parts.groups.get(name)!);
+  const own = members.map((member) => member.status());
+  // A leader asks itself without calls, because each call waits for turns of a busy event loop.
+  if (
+    own.every(
+      ({ role, term, commitIndex }, i) =>
+        role === "leader" && members[i]!.inspect().log.term(commitIndex) === term,
+    )
+  ) {
+    await Promise.all(members.map((member) => member.verifyLeader(deadline.rest(answerMs))));
+    if (members.some((member, i) => member.status().term !== own[i]!.term))
+      throw new Error("The leader has changed.");
+    return new Map(names.map((name, i) => [name, own[i]!.commitIndex]));
+  }
   const { leader, confirm } = await commonLeader(parts, names, deadline);
   const status = await parts.rpc.call(leader, report, null, deadline.rest(answerMs));
   await confirm();

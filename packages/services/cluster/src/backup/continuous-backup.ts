@@ -26,6 +26,7 @@ const askEveryMs = 5_000;
 const staleMs = 15_000;
 const takeOverEveryMs = 60_000;
 const refusedMs = 10_000;
+const cacheBytesMax = 48 * 2 ** 20;
 
 /** A node's part in the continuous backup. The leader of the cluster's record uploads. The others are ready to take over. */
 export class ContinuousBackup implements Disposable {
@@ -94,7 +95,7 @@ export class ContinuousBackup implements Disposable {
 
   /** Call this once the node has joined its cluster. */
   start(): void {
-    const { host, settings, groups, record } = this.#parts;
+    const { host, settings, record } = this.#parts;
     const now = host.clock.now();
     if (this.#stop.signal.aborted || host.failed.aborted) return;
     this.#cancel = host.clock.wake(nextInstant(now, Math.min(settings.intervalMs, 1_000)), () =>
@@ -106,11 +107,17 @@ export class ContinuousBackup implements Disposable {
       this.#uploader = leads ? new Uploader(this.#parts, this.#writer) : undefined;
       [this.#error, this.#leadersProblem, this.#stepAt] = [undefined, undefined, 0];
     }
-    for (const [name, group] of groups)
-      if (name !== recordGroup)
-        committedLogOf(group).keepAfter(this.#ends[name]?.index ?? 0, settings.backlogBytesMax);
+    this.#keepEntries();
     this.#tell();
     if (!this.#step && now >= this.#stepAt) void this.#run();
+  }
+
+  #keepEntries(): void {
+    const { groups, settings } = this.#parts;
+    const cached = this.#uploader ? Math.min(cacheBytesMax, settings.backlogBytesMax) : 0;
+    for (const [name, group] of groups)
+      if (name !== recordGroup)
+        committedLogOf(group).keepAfter(this.#ends[name]?.index ?? 0, settings.backlogBytesMax, cached);
   }
 
   #tell(): void {
@@ -151,6 +158,7 @@ export class ContinuousBackup implements Disposable {
     this.#isRestorable = await uploader.round();
     if (this.#isRestorable) this.#safeAt = began;
     this.#ends = uploader.ends;
+    this.#keepEntries();
   }
 
   /** Learns which entries this node must keep, and takes the leadership from a node that cannot upload. */

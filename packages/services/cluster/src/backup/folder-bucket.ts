@@ -1,6 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { fsync } from "node:fs";
-import { link, mkdir, open, readdir, readFile, rm, rmdir, stat, writeFile } from "node:fs/promises";
+import {
+  type FileHandle,
+  link,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rm,
+  rmdir,
+  stat,
+  unlink,
+} from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { systemClock } from "@coterie/host";
@@ -16,11 +27,10 @@ const unless =
     if (!codes.includes(error.code ?? "")) throw error;
   };
 
-async function syncFolder(path: string): Promise<void> {
-  if (process.platform === "win32") return;
-  const folder = await open(path);
-  await promisify(fsync)(folder.fd).finally(() => folder.close());
-}
+const canSyncFolders = process.platform !== "win32";
+
+/** Under Yarn's Plug'n'Play, file handles have no working `sync`. */
+const sync = ({ fd }: FileHandle): Promise<void> => promisify(fsync)(fd);
 
 /** A folder as a bucket. Its file system must have hard links. */
 export class FolderBucket implements Bucket {
@@ -48,32 +58,37 @@ export class FolderBucket implements Bucket {
         join(this.url, name),
         join(this.url, temporaryFolder, randomBytes(18).toString("hex")),
       ];
-      const inFolder = async (file: string, act: () => Promise<void>): Promise<void> =>
-        act().catch(async (error: NodeJS.ErrnoException) => {
-          unless("ENOENT")(error);
-          await this.#makeFolder(dirname(file));
-          await act();
-        });
       if (!this.#isTidy) await this.#tidy();
+      // Few steps wait for each other, because each waits for a turn of a busy event loop.
+      const opening = [
+        this.#open(temporary, "wx", dirname(temporary)),
+        this.#open(dirname(path), "r", dirname(path)),
+      ] as const;
       try {
-        await inFolder(temporary, () => writeFile(temporary, bytes, { mode: 0o600, flush: true }));
+        const [file, folder] = await Promise.all(opening);
+        for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
+        await sync(file);
         // Unlike a rename, a link fails if the name exists.
-        await inFolder(path, () => link(temporary, path));
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).syscall !== "link") throw error;
-        return unless("EEXIST")(error as Error) ?? false;
+        if (!(await link(temporary, path).then(() => true, unless("EEXIST")))) return false;
+        if (canSyncFolders) await sync(folder);
+        return true;
       } finally {
-        await rm(temporary, { force: true });
+        const closed = opening.map(async (handle) => (await handle).close());
+        await Promise.allSettled([...closed, opening[0].then(() => unlink(temporary))]);
       }
-      await syncFolder(dirname(path));
-      return true;
     });
   }
 
-  async #makeFolder(path: string): Promise<void> {
-    const first = await mkdir(path, { recursive: true, mode: 0o700 });
-    for (let made = path; first !== undefined && made.length >= first.length; made = dirname(made))
-      await syncFolder(dirname(made));
+  /** Creates `folder` if the path cannot be opened without it. */
+  async #open(path: string, flags: string, folder: string): Promise<FileHandle> {
+    const handle = await open(path, flags, 0o600).catch(unless("ENOENT"));
+    if (handle) return handle;
+    const first = await mkdir(folder, { recursive: true, mode: 0o700 });
+    for (let made = folder; canSyncFolders && first && made.length >= first.length; made = dirname(made)) {
+      const parent = await open(dirname(made));
+      await sync(parent).finally(() => parent.close());
+    }
+    return open(path, flags, 0o600);
   }
 
   async #tidy(): Promise<void> {

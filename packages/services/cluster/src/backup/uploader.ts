@@ -50,7 +50,7 @@ const trustMs = 30_000;
 const renewalsMs = 300_000;
 const renewalsMax = 256;
 /** Entries are read in steps of this size, so that the event loop stays free. */
-const readBytes = 2 ** 20;
+const readBytes = 4 * 2 ** 20;
 
 /** Appends the cluster's changes to its backup, uploads bases, and prunes. Only the leader of the cluster's record has one. */
 export class Uploader implements Disposable {
@@ -210,7 +210,7 @@ export class Uploader implements Disposable {
       const isOld = host.clock.now() >= this.#appendedAt + renewalsMs;
       if (isOld || commitIndex < from || commitIndex - from > renewalsMax) return true;
       const log = this.#logOf(name);
-      const entries = await log.read(from + 1, commitIndex, readBytes);
+      const entries = await log.read(from + 1, commitIndex, 65_536);
       if (entries.length < commitIndex - from) return true;
       if (!entries.every((entry) => isRenewal(log.commandOf(entry)))) return true;
       this.#renewedUpTo.set(name, commitIndex);
@@ -323,7 +323,7 @@ export class Uploader implements Disposable {
       const [log, slices] = [this.#logOf(name), [] as (readonly Entry[])[]];
       let { index, term } = this.ends[name] ?? { index: 0, term: 0 };
       while (index < to && bytes < objectBytes) {
-        const slice = await log.read(index + 1, to, readBytes);
+        const slice = await log.read(index + 1, to, Math.min(readBytes, objectBytes - bytes));
         if (index < log.baseIndex && slice.length === 0) throw new Error(`The log of ${name} has moved on.`);
         if (slice.length === 0) await deadline.pause(`This node's disk is behind in the log of ${name}.`);
         else ({ index, term } = slice.at(-1)!);
