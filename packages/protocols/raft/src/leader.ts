@@ -38,6 +38,6 @@ export {
 } from "./gen/leader.ts";
 export * from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
-export { committedLogOf, openConsensus } from "./node/member.ts";
+export { committedLogOf, holdProposals, openConsensus } from "./node/member.ts";
 export { type GroupsRecovery, type GroupsRecoveryReport, recoverGroups } from "./node/recover-groups.ts";
 export { type QuorumRecovery, type QuorumRecoveryReport, recoverQuorum } from "./node/recover-quorum.ts";

@@ -24,6 +24,7 @@ import "./readiness.cases.ts";
 import "./readiness-rules.cases.ts";
 import "./record.cases.ts";
 import "./restore-everywhere.cases.ts";
+import "./shard-backups.cases.ts";
 import "./shards.cases.ts";
 import "./zones.cases.ts";
 

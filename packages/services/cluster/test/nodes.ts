@@ -10,8 +10,6 @@ export class Nodes {
   settings = new Map();
   decisions: string[] = [];
   warnings: string[] = [];
-  /** Why nodes did not start. */
-  failures: Error[] = [];
   healths = new Map<string, NodeHealth>();
   /** The nodes whose syncs do not return. */
   hanging = new Set<string>();
@@ -35,10 +33,7 @@ export class Nodes {
         const settings = this.settings.get(host.id);
         settings.prepare?.(host);
         const membership = createMembership(host, { seeds: settings.seeds ?? [] });
-        const cluster = await startCluster(host, membership, settings).catch((error) => {
-          this.failures.push(error);
-          throw error;
-        });
+        const cluster = await startCluster(host, membership, settings);
         cluster.on("decision", ({ group, change, error }) =>
           this.decisions.push(error ? `${group} could not: ${error}` : `${group}: ${change.reason}`),
         );

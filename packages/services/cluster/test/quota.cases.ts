@@ -147,7 +147,7 @@ test("quota: an empty node that is too small for the data says so, and does not 
   await nodes.start("b");
   await nodes.world.runFor(30_000);
   t.deepEqual(
-    [...new Set(nodes.failures.map(({ message }) => message))].sort(),
+    [...new Set(nodes.world.failures.map(({ error }) => error.message))].sort(),
     ["b", "d"].map(
       (id) =>
         `Node ${id} is too small for the cluster's data. It needs 150 KiB of disk space, and has 100 KiB. Free some space, or give it a larger disk.`,

@@ -52,7 +52,7 @@ const keys = Array.from({ length: 60 }, (_, i) => `key/${String(i).padStart(2, "
 const value = "x".repeat(100_000);
 
 /** Three founders with a store of four shards, and the further nodes, which do not have the option. */
-export async function sharded(seed, more, options = {}) {
+async function sharded(seed, more, options = {}) {
   const ids = [...founders, ...more];
   const nodes = new Nodes(seed, [...ids, "z"]);
   for (const id of founders) await nodes.start(id, { ...together, store: { shards: 4 }, ...options });

@@ -27,7 +27,7 @@ import {
   reachOf,
   type WantedMembers,
 } from "./membership-changes.ts";
-import { flushProposals, onProposeRequest } from "./proposals.ts";
+import { flushProposals, holdProposals, onProposeRequest, releaseProposals } from "./proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
 import { flushReads, freshAt, leaseIndex, onQuorumRead, onReadRequest, onReadResponse } from "./reads.ts";
 import { isFromBeforeRecovery, recoveredIn } from "./recovered-group.ts";
@@ -261,6 +261,16 @@ export abstract class LeaderCore<
 
   forgetProposal(id: number): boolean {
     return this.s.proposals.forget(id);
+  }
+
+  /** As a leader, appends no command until `releaseProposals` has been called as often. */
+  holdProposals(): void {
+    holdProposals(this.s);
+  }
+
+  releaseProposals(now: number): void {
+    this.#wake(now);
+    releaseProposals(this.s);
   }
 
   read(now: number): number {

@@ -9,7 +9,7 @@ export function flushProposals(s: ReplicationState): void {
   if (!s.mayPropose) return;
   if (s.role === "leader")
     s.proposals.appendEach(s.term, ({ id, data }) => {
-      if (!s.mayAppend) return false;
+      if (!s.mayAppend || s.held) return false;
       appendOwn(s, EntryKind.COMMAND, s.id, id, data);
       return true;
     });
@@ -23,10 +23,12 @@ export function flushProposals(s: ReplicationState): void {
 export function onProposeRequest(
   s: ReplicationState,
   from: NodeId,
-  { epoch, sequence, proposals, request, process }: ProposeRequest,
+  message: ProposeRequest,
   isUnconfirmed: boolean,
 ): void {
   if (s.role !== "leader") return;
+  if (s.held) return void s.held.requests.push([s.term, from, message, isUnconfirmed]);
+  const { epoch, sequence, proposals, request, process } = message;
   const taken = s.proposals.takenFrom(from, epoch, isUnconfirmed, process);
   if (taken === undefined) return;
   for (const [i, { id, data }] of proposals.entries()) {
@@ -37,4 +39,17 @@ export function onProposeRequest(
   }
   const value = { epoch, next: taken.next, request, process };
   s.send(from, { $case: "proposeResponse", value });
+}
+
+/** A leader appends no command until `releaseProposals`. To followers, this looks like a slow network. */
+export function holdProposals(s: ReplicationState): void {
+  s.held ??= { count: 0, requests: [] };
+  s.held.count++;
+}
+
+export function releaseProposals(s: ReplicationState): void {
+  const { requests } = s.held!;
+  if (--s.held!.count > 0) return;
+  s.held = undefined;
+  for (const [term, ...request] of requests) if (term === s.term) onProposeRequest(s, ...request);
 }

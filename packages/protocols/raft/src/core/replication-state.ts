@@ -95,6 +95,8 @@ export type LeaderEffect =
  */
 export type HandoverFailure = "unreachable" | "refused" | "no-voter" | "superseded" | "timeout";
 
+type HeldRequest = readonly [term: number, from: NodeId, request: ProposeRequest, isUnconfirmed: boolean];
+
 /** A leadership transfer in progress. New proposals wait until it ends. */
 interface Handover {
   readonly to: NodeId;
@@ -198,6 +200,8 @@ export abstract class ReplicationState {
   transfer = false;
 
   // Leaders.
+  /** While a backup holds back new commands: the number of such backups, and the requests that wait, each with its term. */
+  held: { count: number; readonly requests: HeldRequest[] } | undefined;
   /** What this leader knows about each other member (`nextIndex[]`, `matchIndex[]`). */
   readonly progress: Map<NodeId, Progress> = new Map();
   /** The index of this leader's first entry. Once this entry is committed, so are all entries from earlier terms. */

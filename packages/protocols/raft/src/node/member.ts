@@ -70,6 +70,11 @@ const committedLogs: WeakMap<object, CommittedLog> = new WeakMap();
 /** The committed entries of a member that this package has opened. For backups. */
 export const committedLogOf = (member: object): CommittedLog => committedLogs.get(member)!;
 
+const holders: WeakMap<object, () => () => void> = new WeakMap();
+
+/** Keeps a member that this package has opened from appending commands, until the result is called once. For backups. */
+export const holdProposals = (member: object): (() => void) => holders.get(member)!();
+
 /** One member of a group: the log, which runs the protocol's core, and the features of protocols with a leader. */
 export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Answer>
   implements Consensus<Command, Result, Query, Answer>
@@ -126,6 +131,13 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     const random = host.random.fork(`${name}/${group}`);
     this.#core = protocol.createCore(coreOptions, random, durable.recovered, clock.now());
     committedLogs.set(this, new CommittedLog(opened as never, () => this.#core.inspection));
+    holders.set(this, () => {
+      this.#core.holdProposals();
+      return () => {
+        this.#core.releaseProposals(clock.now());
+        this.#log.touch();
+      };
+    });
     this.#transfers = new LeadershipTransfers(clock, this.#core, errors);
     this.#membership = new Membership({
       errors,

@@ -2,6 +2,7 @@ import { createHash, type Hash } from "node:crypto";
 import { canRead, type DataFormat } from "@coterie/host/clusters";
 import type { StateCopy } from "@coterie/log-engine";
 import { SnapshotFormatError, SnapshotReader } from "@coterie/state-machine";
+import type { ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
 
@@ -25,7 +26,11 @@ export interface BackupHeader {
   readonly services: readonly string[];
 }
 
-type FullHeader = BackupHeader & { readonly tokens?: TokenTable | undefined };
+type FullHeader = BackupHeader & {
+  readonly tokens?: TokenTable | undefined;
+  /** Set if the store has shards. Each is a part of its own. */
+  readonly counts?: ShardCounts | undefined;
+};
 
 /** The state of a replicated group, or one document. */
 export type BackupPart =

@@ -1,4 +1,4 @@
-import { type Deadline, errorText, type NodeId, StoppedError } from "@coterie/host";
+import type { Deadline, NodeId } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { confirmLeader, type OpenGroups, report } from "@coterie/service-kit/node";
@@ -14,13 +14,17 @@ export interface CutParts {
   readonly rpc: Rpc;
   readonly raft: RaftGroupsHandle;
   readonly groups: OpenGroups;
-  /** Throws `StoppedError` if the node has stopped. */
-  readonly demandOpen: () => void;
+}
+
+/** The states of groups at one moment. */
+export interface Copies {
+  readonly byGroup: ReadonlyMap<string, StateCopy>;
+  release(): Promise<void>;
 }
 
 /**
  * Copies the state that these groups had at one moment: the copies have every write that was acknowledged before it, and none
- * that began after it. Throws `TimeoutError`, `StoppedError`, or the signal's reason.
+ * that began after it. Makes one try, and throws if the leaders change.
  *
  * The groups have no common order. But if one node leads them all, its commit indexes at any instant are such a moment. So this
  * function moves the leaders to one node, asks it for its commit indexes, and applies this node's logs exactly up to there.
@@ -29,18 +33,15 @@ export async function copyGroups(
   parts: CutParts,
   names: readonly string[],
   deadline: Deadline,
-): Promise<Map<string, StateCopy>> {
-  for (;;) {
-    const copies = new Map<string, StateCopy>();
-    try {
-      if (names.length > 0) await tryToCopy(parts, names, deadline, copies);
-      return copies;
-    } catch (error) {
-      await discard(copies.values());
-      if (error instanceof StoppedError) throw error;
-      parts.demandOpen();
-      await deadline.pause(`The backup could not begin within ${deadline.timeoutMs} ms. ${errorText(error)}`);
-    }
+): Promise<Copies> {
+  const byGroup = new Map<string, StateCopy>();
+  const release = (): Promise<void> => discard(byGroup.values());
+  try {
+    if (names.length > 0) await tryToCopy(parts, names, deadline, byGroup);
+    return { byGroup, release };
+  } catch (error) {
+    await release();
+    throw error;
   }
 }
 

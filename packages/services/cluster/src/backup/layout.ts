@@ -1,3 +1,4 @@
+import type { ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
 
 /*
@@ -43,6 +44,8 @@ export interface SegmentHeader {
   readonly isPoint: boolean;
   readonly ends: Readonly<Record<string, GroupEnd>>;
   readonly services: readonly string[];
+  /** Set if the store has shards. */
+  readonly counts?: ShardCounts | undefined;
   /** The version of the state machine that each group needs. */
   readonly versions: Readonly<Record<string, number>>;
   /** The name of the run's latest complete base. */

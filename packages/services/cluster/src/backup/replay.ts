@@ -63,11 +63,9 @@ export async function finishReplay(
   const { record, groups, queues } = parts;
   const wait = { signal, timeoutMs: 2 ** 30 };
   // Both state machines have this command, but their services do not offer it.
-  for (const name of ["store", "coordination"])
-    await (groups.get(name) as RecordLog | undefined)?.propose(
-      { type: "advance", revision: firstRevision } as never,
-      wait,
-    );
+  for (const [name, group] of [...groups])
+    if (name.startsWith("store") || name === "coordination")
+      await (group as RecordLog).propose({ type: "advance", revision: firstRevision } as never, wait);
   if (pausesQueues && queues)
     for (const name of await queues.names(wait))
       if (!isReserved(name)) await queues.existing(name).pause(wait);

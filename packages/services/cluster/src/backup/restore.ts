@@ -1,6 +1,7 @@
 import { serveDocuments } from "@coterie/crdt-sync";
 import type { Host } from "@coterie/host";
 import type { RaftGroupsHandle } from "@coterie/raft";
+import { groupsOf } from "../core/shard-nodes.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Origin } from "../node/origin.ts";
 import { type ServicesOptions, unknownService, versionOfService } from "../node/services.ts";
@@ -45,27 +46,36 @@ export async function restoreBackup(
   const base = await readBackup(read(), async (part) => {
     if ("group" in part) versions.set(part.group, part.version);
   });
-  const { services, tokens } = point ? { ...point.header, tokens: point.tokens } : base;
+  const { services, tokens, counts } = point ? { ...point.header, tokens: point.tokens } : base;
   for (const [group, version] of Object.entries(point?.header.versions ?? {})) versions.set(group, version);
   const unknown = unknownService(services);
   if (unknown !== undefined)
     throw newerBackup(undefined, `The backup has the service ${unknown}, which this release does not have`);
-  for (const [service, version] of versions)
-    if (version > (await versionOfService(host, service)))
+  for (const service of services) {
+    const version = Math.max(0, ...groupsOf([service], counts).map((group) => versions.get(group) ?? 0));
+    if (version > (await versionOfService(host, service, counts !== undefined)))
       throw newerBackup(undefined, `The backup needs version ${version} of the service ${service}`);
+  }
   // An interrupted restore may have merged later documents, and may have begun to fill the logs.
   if (origin.afterReplay && origin.afterReplay.time > (point?.header.time ?? -1))
     throw new ClusterBackupError(
       "The restore of another backup, or of a later time, into this folder was interrupted. Empty the folder.",
     );
-  if (point) for (const name of origin.restored ?? []) if (name !== "documents") await raft.destroy(name);
+  if (point)
+    for (const name of groupsOf(origin.restored ?? [], origin.restoredCounts)) await raft.destroy(name);
   const afterReplay = point && {
     time: point.header.time,
     firstRevision: firstRevisionAt(Math.max(host.clock.wall(), point.header.time)),
     pausesQueues: settings.paused === true,
     restoredAfter: point.restoredAfter,
   };
-  await origin.update({ restored: services, restoredTokens: tokens, afterReplay, isFromBackup: true });
+  await origin.update({
+    restored: services,
+    restoredTokens: tokens,
+    restoredCounts: counts,
+    afterReplay,
+    isFromBackup: true,
+  });
   await using documents =
     services.includes("documents") && !settings?.skipsDocuments
       ? await serveDocuments(host, options.documents)

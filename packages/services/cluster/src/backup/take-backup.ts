@@ -1,13 +1,20 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
-import type { Clock, Deadline } from "@coterie/host";
-import { inTurns, type StateCopy } from "@coterie/log-engine";
+import { type Clock, type Deadline, errorText, StoppedError } from "@coterie/host";
+import { inTurns } from "@coterie/log-engine";
+import { countsOf, groupsOf, type ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
 import { type BackupPart, writeBackup } from "./backup-file.ts";
-import { type CutParts, copyGroups, discard } from "./consistent-cut.ts";
+import { type Copies, type CutParts, copyGroups } from "./consistent-cut.ts";
+import type { DistributedCut } from "./distributed-cut.ts";
 
 export interface BackupParts extends CutParts {
   readonly cluster: string;
   readonly clock: Clock;
+  readonly distributed: DistributedCut;
+  /** Undefined unless the store has shards. */
+  readonly sharding: () => ShardCounts | undefined;
+  /** Throws `StoppedError` if the node has stopped. */
+  readonly demandOpen: () => void;
   /** Catches up with all services that any node has used, and returns their names. */
   readonly catchUp: () => Promise<readonly string[]>;
   /** The tokens as of the last `catchUp`. */
@@ -22,31 +29,52 @@ export async function* takeBackup(
   deadline: Deadline,
   signal: AbortSignal | undefined,
 ): AsyncIterable<Uint8Array> {
-  const { cluster, clock, groups, catchUp } = parts;
-  let copies = new Map<string, StateCopy>();
+  const { cluster, clock, catchUp } = parts;
+  let copies: Copies | undefined;
   let takenAt = clock.wall();
   let services: readonly string[] = [];
   try {
     // A service that began during the copy may have writes from before it, so the copy is then repeated.
     for (let used = await catchUp(); used.length > services.length; used = await catchUp()) {
       services = used;
-      await discard(copies.values());
-      const replicated = services.filter((name) => groups.has(name));
-      copies = await copyGroups(parts, replicated, deadline);
+      await copies?.release();
+      copies = await copyAll(parts, services, deadline);
       takenAt = clock.wall();
     }
     const documents = services.includes("documents") ? await parts.documents() : undefined;
     const all = async function* (): AsyncIterable<BackupPart> {
-      for (const [group, copy] of copies) yield { group, ...copy };
+      for (const [group, copy] of copies?.byGroup ?? []) yield { group, ...copy };
       for await (const { name, bytes } of documents?.export({ signal }) ?? [])
         yield { document: name, chunks: [bytes] };
     };
-    const header = { cluster, takenAt, services, tokens: parts.tokens?.() };
+    const header = {
+      cluster,
+      takenAt,
+      services,
+      tokens: parts.tokens?.(),
+      counts: countsOf(parts.sharding()),
+    };
     for await (const chunk of inTurns(clock, writeBackup(header, all()))) {
       signal?.throwIfAborted();
       yield chunk;
     }
   } finally {
-    await discard(copies.values());
+    await copies?.release();
   }
+}
+
+/** Throws `TimeoutError`, `StoppedError`, or the signal's reason. */
+async function copyAll(parts: BackupParts, services: readonly string[], deadline: Deadline): Promise<Copies> {
+  const sharding = parts.sharding();
+  const names = groupsOf(services, sharding);
+  for (;;)
+    try {
+      return await (sharding
+        ? parts.distributed.copies(names, deadline)
+        : copyGroups(parts, names, deadline));
+    } catch (error) {
+      if (error instanceof StoppedError) throw error;
+      parts.demandOpen();
+      await deadline.pause(`The backup could not begin within ${deadline.timeoutMs} ms. ${errorText(error)}`);
+    }
 }

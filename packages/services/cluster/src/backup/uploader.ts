@@ -4,11 +4,13 @@ import type { CommittedLog, Entry } from "@coterie/log-engine";
 import { committedLogOf } from "@coterie/raft/leader";
 import { publicMarkOf } from "@coterie/service-kit/remote";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
+import { countsOf, groupsOf } from "../core/shard-nodes.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { Archive, BucketError, objectBytes } from "./archive.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
 import { type CutParts, commitIndexes } from "./consistent-cut.ts";
+import type { DistributedCut, RemoteLog } from "./distributed-cut.ts";
 import { type Base, baseName, type GroupEnd, type Run, type SegmentHeader, segmentName } from "./layout.ts";
 import { isBaseDue, isRenewal, oldestNeeded, roleIn } from "./policy.ts";
 import { type Segment, sizeOfEntries } from "./segment.ts";
@@ -16,6 +18,7 @@ import type { BackupSettings } from "./settings.ts";
 
 export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
   readonly host: Host;
+  readonly distributed: DistributedCut;
   readonly cluster: string;
   readonly settings: BackupSettings;
   readonly record: RecordLog;
@@ -66,6 +69,8 @@ export class Uploader implements Disposable {
   /** When the bucket last confirmed `#last`, by both clocks, because either may stand still. Undefined: it must be read again. */
   #confirmed: Moment | undefined;
   #hasProbed = false;
+  /** If the store has shards: the logs of all groups on their leaders, as of the last cut. */
+  #remote: ReadonlyMap<string, RemoteLog> | undefined;
   #tokens: string | undefined;
   /** For each group, the index up to which the entries that the backup lacks are known to be renewals. */
   readonly #renewedUpTo: Map<string, number> = new Map();
@@ -183,13 +188,14 @@ export class Uploader implements Disposable {
     if ((await this.#archive.lastNumber(known)) !== known) await this.#open();
   }
 
-  #logOf(group: string): CommittedLog {
-    return committedLogOf(this.#parts.groups.get(group)!);
+  #logOf(group: string): Pick<CommittedLog, "baseIndex" | "term" | "read"> {
+    return this.#remote?.get(group) ?? committedLogOf(this.#parts.groups.get(group)!);
   }
 
-  /** The services with a log. Throws if one of them is not open yet. */
-  #groupsOf({ services }: ClusterRecord): string[] {
-    const names = Object.keys(services).filter((name) => name !== "documents");
+  /** The groups of all services. Throws if this node needs one of them, and it is not open yet. */
+  #groupsOf({ services, sharding }: ClusterRecord): string[] {
+    const names = groupsOf(Object.keys(services), sharding);
+    if (sharding) return names;
     const closed = names.find((name) => !this.#parts.groups.get(name)?.status().leader);
     if (closed !== undefined) throw new Error(`The service ${closed} is not open, or has no leader.`);
     return names;
@@ -203,13 +209,17 @@ export class Uploader implements Disposable {
     const { isPoint, services, ends } = this.#last!.header;
     if (!isPoint || services.length !== Object.keys(record.services).length) return true;
     if (this.#tokens !== JSON.stringify(record.tokens ?? null)) return true;
+    if (record.sharding) {
+      const indexes = await this.#parts.distributed.lastIndexes(names, this.#deadline());
+      return [...indexes].some(([name, index]) => index !== ends[name]?.index);
+    }
     for (const name of names) {
       const [end, { commitIndex }] = [ends[name]?.index ?? 0, groups.get(name)!.status()];
       if (commitIndex === end) continue;
       const from = Math.max(end, this.#renewedUpTo.get(name) ?? 0);
       const isOld = host.clock.now() >= this.#appendedAt + renewalsMs;
       if (isOld || commitIndex < from || commitIndex - from > renewalsMax) return true;
-      const log = this.#logOf(name);
+      const log = committedLogOf(groups.get(name)!);
       const entries = await log.read(from + 1, commitIndex, 65_536);
       if (entries.length < commitIndex - from) return true;
       if (!entries.every((entry) => isRenewal(log.commandOf(entry)))) return true;
@@ -222,13 +232,20 @@ export class Uploader implements Disposable {
   async #cut(): Promise<{ record: ClusterRecord; indexes: Map<string, number>; time: number }> {
     const deadline = this.#deadline();
     for (let names = this.#groupsOf(this.#parts.knownRecord()); ; ) {
-      const indexes = await commitIndexes(this.#parts, names, deadline);
+      const indexes = await this.#indexesOf(names, deadline);
       const time = Math.ceil(this.#parts.host.clock.wall());
       const record = structuredClone(await this.#parts.record.read(null, deadline.rest()));
       // A service that began in the meantime may have writes from before the cut.
       names = this.#groupsOf(record);
       if (names.length === indexes.size) return { record, indexes, time };
     }
+  }
+
+  async #indexesOf(names: readonly string[], deadline: Deadline): Promise<Map<string, number>> {
+    if (!this.#parts.knownRecord().sharding) return commitIndexes(this.#parts, names, deadline);
+    const known = Object.fromEntries(Object.entries(this.ends).map(([name, { index }]) => [name, index]));
+    this.#remote = await this.#parts.distributed.logs(names, known, deadline);
+    return new Map([...this.#remote].map(([name, { index }]) => [name, index]));
   }
 
   /** Whether this node's logs continue the backup. Throws if the backup has entries that this cluster has never had. */
@@ -248,7 +265,7 @@ export class Uploader implements Disposable {
     const uploaded = this.#uploaded;
     const { record, indexes, time } = await this.#cut();
     for (const [name, index] of indexes)
-      if (groups.get(name)!.status().commitIndex < index)
+      if (!this.#remote && groups.get(name)!.status().commitIndex < index)
         await groups.get(name)!.barrier(this.#deadline().rest());
     if (!this.#beginning && !this.#continues(indexes))
       this.#beginning = { ...this.#last!.header.run, first: this.#last!.number + 1, followsGap: true };
@@ -259,8 +276,12 @@ export class Uploader implements Disposable {
     const common = {
       ...{ run, cluster, marks: this.#marks, writer: this.#writer.id, time },
       services: Object.keys(record.services),
+      counts: countsOf(record.sharding),
       versions: Object.fromEntries(
-        [...indexes.keys()].map((name) => [name, groups.get(name)!.status().requiredVersion ?? 0]),
+        [...indexes.keys()].map((name) => [
+          name,
+          this.#remote?.get(name)?.version ?? groups.get(name)!.status().requiredVersion ?? 0,
+        ]),
       ),
       base: beginning || !this.#base ? undefined : baseName(this.#base),
       tokens: completed || tokens !== this.#tokens ? record.tokens : undefined,

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { shardNames } from "@coterie/store/face";
 import type { KnownNode, VoterSettings } from "./next-change.ts";
 
 /** A node that holds replicas of the store's shards. */
@@ -17,6 +18,26 @@ export interface ShardCounts {
 export interface Sharding extends ShardCounts {
   /** In the order of their ids. */
   readonly nodes: readonly ShardNode[];
+}
+
+export const countsOf = (sharding: ShardCounts | undefined): ShardCounts | undefined =>
+  sharding && { shards: sharding.shards, replicas: sharding.replicas };
+
+/** The replicated groups of these services. */
+export function groupsOf(services: readonly string[], counts: ShardCounts | undefined): string[] {
+  return services.flatMap((name) =>
+    name === "documents" ? [] : name === "store" ? shardNames(name, counts?.shards ?? 1) : name,
+  );
+}
+
+/** How a restored store is divided. It may get more shards than its backup has, but not fewer. */
+export function restoredCounts(
+  stored: ShardCounts | undefined,
+  wanted: ShardCounts | undefined,
+): ShardCounts | undefined {
+  return stored && wanted
+    ? { ...wanted, shards: Math.max(stored.shards, wanted.shards) }
+    : (stored ?? wanted);
 }
 
 /**

@@ -23,6 +23,8 @@ import type { Tasks } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";
 import type { Rpc } from "@coterie/transport";
 import { ContinuousBackup } from "../backup/continuous-backup.ts";
+import { CutServer } from "../backup/cut-server.ts";
+import { DistributedCut } from "../backup/distributed-cut.ts";
 import { finishReplay } from "../backup/replay.ts";
 import type { BackupSettings } from "../backup/settings.ts";
 import { takeBackup } from "../backup/take-backup.ts";
@@ -108,6 +110,8 @@ export class ClusterNode implements ClusterHandle {
   readonly #readiness: Readiness;
   readonly #problems: ProblemWatch;
   readonly #removal: Removal;
+  readonly #cuts: CutServer;
+  readonly #distributed: DistributedCut;
   readonly #backup: ContinuousBackup | undefined;
   readonly #events: Events<ClusterEvents> = new Events();
   /** The services with which this node has caught up once. */
@@ -198,10 +202,21 @@ export class ClusterNode implements ClusterHandle {
       // Until the node has joined, it does not know which groups it may begin.
       catchUp: async () => parts.origin.earlierServices && this.#catchUpWithAll(this.#begin({})),
     });
+    this.#cuts = new CutServer(host, rpc, raft, groups);
+    const distributed = new DistributedCut({ host, membership, rpc });
+    this.#distributed = distributed;
     this.#backup =
       parts.backup &&
       new ContinuousBackup({
-        ...{ host, rpc, groups, record, settings: parts.backup, cluster: options.cluster ?? "coterie" },
+        ...{
+          host,
+          rpc,
+          groups,
+          distributed,
+          record,
+          settings: parts.backup,
+          cluster: options.cluster ?? "coterie",
+        },
         knownRecord: () => this.#record,
         documents: () => this.#documents,
         takeBase: (wait) => this.backup(wait),
@@ -478,6 +493,8 @@ export class ClusterNode implements ClusterHandle {
       cluster: options.cluster ?? "coterie",
       clock: this.host.clock,
       catchUp: () => this.#catchUpWithAll(deadline),
+      distributed: this.#distributed,
+      sharding: () => this.#record.sharding,
       tokens: () => this.#record.tokens,
       documents: () => this.#synchronizeDocuments(deadline),
     };
@@ -550,6 +567,7 @@ export class ClusterNode implements ClusterHandle {
         closeOthers: () => {
           this.#stopServing();
           this.#shards[Symbol.dispose]();
+          this.#cuts[Symbol.dispose]();
           return this.#services[Symbol.asyncDispose]();
         },
       });

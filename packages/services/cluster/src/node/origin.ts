@@ -2,6 +2,7 @@ import { type Health, type Host, type NodeId, reportRepair } from "@coterie/host
 import { type AtomicFile, type MirroredFile, openAtomicFile, openMirroredFile } from "@coterie/storage";
 import type { AfterReplay } from "../backup/replay.ts";
 import type { Charter } from "../core/founding.ts";
+import type { ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
 
 interface Stored {
@@ -10,6 +11,7 @@ interface Stored {
   readonly earlierServices?: readonly string[];
   readonly restored?: readonly string[];
   readonly restoredTokens?: TokenTable;
+  readonly restoredCounts?: ShardCounts;
   readonly afterReplay?: AfterReplay;
   readonly isFromBackup?: boolean;
   /** Missing until the node has decided how it starts. */
@@ -93,6 +95,11 @@ export class Origin {
   /** The services of a backup, from the start of its restore until they are in the cluster's record. */
   get restored(): readonly string[] | undefined {
     return this.#stored.restored;
+  }
+
+  /** The shards of that backup. */
+  get restoredCounts(): ShardCounts | undefined {
+    return this.#stored.restoredCounts;
   }
 
   /** The tokens of that backup. */

@@ -98,10 +98,17 @@ export class QuotaKeeper implements Disposable {
   }
 
   /** How much data one node holds. */
-  get sizes(): Sizes {
+  get #sizes(): Sizes {
     const sizeOf = (service: LimitedGroups): number =>
       Math.round((usageOf(service).usedBytes * service.perNode()) / service.all.length);
     return Object.fromEntries([...this.#services].map(([name, service]) => [name, sizeOf(service)]));
+  }
+
+  /** A new node gets all of a service without shards. Its share of the shards is not known yet. */
+  get sizesForNewNode(): Sizes {
+    const isWhole = ([name]: [string, number]): boolean =>
+      this.#services.get(name as LimitedService)!.all.length === 1;
+    return Object.fromEntries(Object.entries(this.#sizes).filter(isWhole));
   }
 
   /** Throws `ClusterOptionError` if this node cannot hold data of these sizes. */
@@ -151,7 +158,7 @@ export class QuotaKeeper implements Disposable {
       if (capacity) capacities.set(id, capacity);
       else if (isUp(member)) isComplete = false;
     }
-    const limit = limitOf(name, capacities, this.sizes, service.perNode());
+    const limit = limitOf(name, capacities, this.#sizes, service.perNode());
     return isComplete || (limit && limit.bytesMax <= (usageOf(service).ofGroup ?? 0)) ? limit : undefined;
   }
 

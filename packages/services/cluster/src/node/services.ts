@@ -255,7 +255,7 @@ export function addGroup(groups: Map<string, Group>, name: string, member: Group
 }
 
 /** The version of a replicated service's state machine in this release. Opens nothing. */
-export async function versionOfService(host: Host, name: string): Promise<number> {
+export async function versionOfService(host: Host, name: string, hasShards = false): Promise<number> {
   const create = { coordination: createCoordination, store: createStore, queues: createQueues }[name];
   let version = 0;
   // A service shows its state machine only to the function that opens its log.
@@ -266,6 +266,8 @@ export async function versionOfService(host: Host, name: string): Promise<number
     version = options.stateMachine.version ?? 0;
     throw new Error("Only the version is needed.");
   };
-  await create?.(host, { log, voters: [host.id] }).catch(() => {});
+  await create?.(host, { log, voters: [host.id], ...(hasShards && name === "store" && { groups: 2 }) }).catch(
+    () => {},
+  );
   return version;
 }

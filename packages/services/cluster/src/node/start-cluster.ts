@@ -13,6 +13,7 @@ import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Capacity } from "../core/quota.ts";
 import { clusterRecord, founding } from "../core/record.ts";
+import { restoredCounts } from "../core/shard-nodes.ts";
 import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { type GatewayOptions, gatewaySettings } from "../gateway/token-options.ts";
 import {
@@ -153,7 +154,7 @@ export async function startCluster(
     const restore = continuousRestore ?? options.restore;
     const intent: Intent = { founders, restores: restore !== undefined, inMemory };
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
-    rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizes }));
+    rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
     options.watchProblems?.((text) => log.write(text, true));
     const raft = await damagedLogs.openAll(() => createRaftGroups(host, timing), signal);
     opened = raft;
@@ -180,10 +181,14 @@ export async function startCluster(
     stopHastening = hastenFirstElection(host, record);
     // Before other nodes are added, because this node must be the only first voter of the restored groups.
     for (const service of origin.restored ?? [])
-      await record.propose(founding(service, [host.id], counts), { signal, timeoutMs: 2 ** 30 });
+      await record.propose(founding(service, [host.id], restoredCounts(origin.restoredCounts, counts)), {
+        signal,
+        timeoutMs: 2 ** 30,
+      });
     const table = origin.restoredTokens;
     if (table) await record.propose({ type: "restoreTokens", table }, { signal, timeoutMs: 2 ** 30 });
-    if (origin.restored) await origin.update({ restored: undefined, restoredTokens: undefined });
+    if (origin.restored)
+      await origin.update({ restored: undefined, restoredTokens: undefined, restoredCounts: undefined });
     const parts = { host, membership, raft, rpc, origin, damagedLogs, log, record, options, voting, version };
     node = new ClusterNode({
       ...parts,
