@@ -37,7 +37,7 @@ const entryBytes = 20;
 /** A node is split beyond this size, so that several nodes fit into one of SQLite's pages. */
 const nodeBytesMax = 1_300;
 const entriesMin = 8;
-const cachedBytesMax = 8 * 2 ** 20;
+const cachedBytesMax = 4 * 2 ** 20;
 const dirtyMax = 512;
 
 /**
@@ -275,15 +275,17 @@ function encode(node: Node): Buffer {
 
 function decode(id: number, record: Buffer): Node {
   const view = new DataView(record.buffer, record.byteOffset, record.length);
-  const node: Node = { id, isLeaf: view.getUint16(0, true) === 1, keys: [], numbers: [], tags: [] };
-  const end = headerBytes + view.getUint16(2, true) * entryBytes;
+  const count = view.getUint16(2, true);
+  // Arrays that grow by `push` would take up to twice the memory.
+  const [keys, numbers, tags] = [new Array<Bytes>(count), new Array<number>(count), new Array<number>(count)];
+  const end = headerBytes + count * entryBytes;
   const text = record.toString("latin1", end);
-  for (let at = headerBytes, from = 0; at < end; at += entryBytes) {
+  for (let i = 0, at = headerBytes, from = 0; i < count; i++, at += entryBytes) {
     const to = from + view.getUint32(at + 16, true);
-    node.numbers.push(view.getFloat64(at, true));
-    node.tags.push(view.getFloat64(at + 8, true));
-    node.keys.push(text.slice(from, to));
+    numbers[i] = view.getFloat64(at, true);
+    tags[i] = view.getFloat64(at + 8, true);
+    keys[i] = text.slice(from, to);
     from = to;
   }
-  return node;
+  return { id, isLeaf: view.getUint16(0, true) === 1, keys, numbers, tags };
 }

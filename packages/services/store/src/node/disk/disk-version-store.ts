@@ -32,7 +32,7 @@ const latestMin = 1_024;
 const pieceWork = 256;
 /** The rows of discarded revisions are removed together, at least this often. */
 const discardedMax = 1_024;
-/** To change a row costs about as much as to write this many bytes. */
+/** To handle a row costs about as much as to read or write this many bytes. */
 const rowBytes = 1_024;
 /** The approximate number of bytes that one step of `verify` reads. */
 const stepBytes = 65_536;
@@ -337,7 +337,7 @@ export class DiskVersionStore implements VersionStore {
     for (let from: Bytes | null = ""; from !== null; ) {
       const { keys, numbers, next } = this.#index.page(from, true);
       let count = 0;
-      while (count < keys.length && bytes < stepBytes) bytes += sizeOf(this.#rows.version(numbers[count++]!));
+      while (count < keys.length && bytes < stepBytes) bytes += this.#rows.check(numbers[count++]!);
       from = count < keys.length ? keys[count]! : next;
       if (bytes < stepBytes) continue;
       yield bytes;
@@ -354,8 +354,7 @@ export class DiskVersionStore implements VersionStore {
       const { first, last } = this.#rows.revision(row.revision);
       for (let number = first; number <= last && row.revision >= (this.oldest ?? end + 1); number++) {
         const version = this.#rows.version(number);
-        bytes +=
-          sizeOf(version) + (version.previous === 0 ? 0 : sizeOf(this.#rows.version(version.previous)));
+        bytes += rowBytes + sizeOf(version) + (version.previous === 0 ? 0 : this.#rows.check(version.previous));
         if (bytes < stepBytes) continue;
         yield bytes;
         bytes = 0;

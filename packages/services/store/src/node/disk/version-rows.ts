@@ -45,6 +45,7 @@ export interface RevisionRow {
 // each), and whether the revision is quiet (u8).
 const versionHeadBytes = 41;
 const revisionBytes = 29;
+const filePageBytes = 4_096;
 /** Rows that are read in order are fetched in pages of at most this many rows, and about this many bytes. */
 const rowsInPageMax = 32;
 const pageBytes = 262_144;
@@ -85,6 +86,12 @@ export class VersionRows {
 
   version(number: number): VersionRow {
     return this.#versionOf(number, this.#file.get("SELECT record FROM changes WHERE number = ?", number));
+  }
+
+  /** Verifies a version. Returns about how many bytes SQLite has read, which includes a whole page even for a small row. */
+  check(number: number): number {
+    const row = this.#file.get("SELECT record FROM changes WHERE number = ?", number);
+    return filePageBytes + this.#verified("version", number, row).length;
   }
 
   #versionOf(number: number, row: Row | undefined): VersionRow {
