@@ -6,6 +6,8 @@ import type { LogErrors } from "../protocol.ts";
 import type { Part } from "./part.ts";
 
 const readBytes = 262_144;
+/** Each step costs several turns of the event loop. So a caller that asks for much gets steps up to this size. */
+const readBytesMax = 4 * 2 ** 20;
 /** The overhead of a record. */
 const overheadBytes = 8;
 
@@ -97,7 +99,8 @@ export class JournalShare implements Journal {
     const read: Uint8Array[] = [];
     let bytes = 0;
     let next = position;
-    for await (const { sequence, records } of this.#records(position)) {
+    const stepBytes = Math.max(readBytes, Math.min(bytesMax, readBytesMax));
+    for await (const { sequence, records } of this.#records(position, stepBytes)) {
       const size = records.reduce((sum, record) => sum + record.length, 0);
       if (read.length > 0 && bytes + size > bytesMax) break;
       read.push(...records);
@@ -109,12 +112,15 @@ export class JournalShare implements Journal {
   }
 
   /** The group's records from a number on. The journal has records of other groups in between. */
-  async *#records(from: number): AsyncIterable<{ sequence: number; records: readonly Uint8Array[] }> {
+  async *#records(
+    from: number,
+    stepBytes: number = readBytes,
+  ): AsyncIterable<{ sequence: number; records: readonly Uint8Array[] }> {
     let next = from;
     while (next < this.#part.durable) {
       const position = this.#part.position(next);
       if (position === undefined) return;
-      const excerpt = await this.#journal.read(position, readBytes);
+      const excerpt = await this.#journal.read(position, stepBytes);
       const from = next;
       for (const bytes of excerpt?.records ?? []) {
         const { group, sequence, records } = SharedRecord.decode(bytes);

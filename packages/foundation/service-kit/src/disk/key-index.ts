@@ -53,11 +53,13 @@ export class KeyIndex {
   /** Nodes that have changed since the last `flush`. The parent of such a node is here too. */
   readonly #dirty: Map<number, Node> = new Map();
   /** Verified nodes. */
-  readonly #cache: RowCache<Node> = new RowCache(cachedBytesMax, sizeOf);
+  readonly #cache: RowCache<Node>;
   /** The highest `-tag` below each node that has only negative tags, as far as known. Undefined until `pageIn` is used. */
   #ceilings: Map<number, number> | undefined;
 
-  constructor(file: SqliteFile, root: KeyIndexRoot | undefined) {
+  /** `cacheBytes` counts the stored size of the cached nodes. They take two to three times as much of the heap. */
+  constructor(file: SqliteFile, root: KeyIndexRoot | undefined, cacheBytes: number = cachedBytesMax) {
+    this.#cache = new RowCache(cacheBytes, sizeOf);
     this.#file = file;
     this.#rootChecksum = root?.checksum ?? 0;
     this.#nextId = root?.nextId ?? 1;

@@ -354,7 +354,8 @@ export class DiskVersionStore implements VersionStore {
       const { first, last } = this.#rows.revision(row.revision);
       for (let number = first; number <= last && row.revision >= (this.oldest ?? end + 1); number++) {
         const version = this.#rows.version(number);
-        bytes += rowBytes + sizeOf(version) + (version.previous === 0 ? 0 : this.#rows.check(version.previous));
+        bytes +=
+          rowBytes + sizeOf(version) + (version.previous === 0 ? 0 : this.#rows.check(version.previous));
         if (bytes < stepBytes) continue;
         yield bytes;
         bytes = 0;
