@@ -57,6 +57,16 @@ const orders = {
   load,
   "last tenth": load,
   "catch-up": open,
+  usage() {},
+  /** Waits until neither replicas nor keys have moved for a while. */
+  async settle() {
+    const stateOf = () =>
+      JSON.stringify([
+        cluster.metrics().store_keys,
+        Object.values(cluster.status().groups).map(({ voters }) => voters),
+      ]);
+    for (let last; last !== stateOf(); await setTimeout(20_000)) last = stateOf();
+  },
   close: () => cluster.close(),
   leave: () => cluster.leave(patient),
   "sending a copy": () => untilNodes(2).then(() => untilNodes(1)),
@@ -98,7 +108,8 @@ function onTurn() {
   const now = msOf(process.threadCpuUsage());
   [turnedAt, stallMs] = [now, Math.max(stallMs, now - turnedAt)];
 }
-setInterval(onTurn, 2);
+// Nine such timers would cost more than the writes.
+if (!process.env.COTERIE_FOUNDERS) setInterval(onTurn, 2);
 
 process.on("message", async ([order, ...args]) => {
   onTurn();
@@ -109,6 +120,8 @@ process.on("message", async ([order, ...args]) => {
   process.send({
     wallMs: performance.now() - wall,
     processorMs: msOf(process.cpuUsage(processor)),
+    totalMs: msOf(process.cpuUsage()),
+    keys: cluster.metrics().store_keys,
     stallMs,
     residentBytes: process.resourceUsage().maxRSS * 1_024,
   });

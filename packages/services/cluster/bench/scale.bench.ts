@@ -1,5 +1,6 @@
 // How the costs of one node of `openCluster` grow with its data: each case runs at a tenth of its size, and at its full size.
-// npm run bench -- scale [--only store,jobs,delayed,schedules] [--share 0.1]
+// The case `shards` compares nine nodes that each hold a third of the store with nine that each hold all of it.
+// npm run bench -- scale [--only store,jobs,delayed,schedules,shards] [--share 0.1]
 // At the full size, it takes about an hour and 25 GB of disk space in the temporary folder.
 import { type ChildProcess, execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
@@ -11,7 +12,13 @@ import { type Bench, freePorts } from "@coterie/bench";
 
 export const peers = {};
 
-const sizes = { store: 5_000_000, jobs: 10_000_000, delayed: 1_000_000, schedules: 100_000 } as const;
+const sizes = {
+  store: 5_000_000,
+  jobs: 10_000_000,
+  delayed: 1_000_000,
+  schedules: 100_000,
+  shards: 300_000,
+} as const;
 type Case = keyof typeof sizes;
 
 /** What one order has cost a node. Times are CPU time, except for `wallMs`. */
@@ -22,6 +29,10 @@ interface Cost {
   readonly stallMs: number;
   /** The highest since the process started. */
   readonly residentBytes: number;
+  /** The CPU time since the process started. */
+  readonly totalMs: number;
+  /** The keys that the node holds. */
+  readonly keys: number;
 }
 
 /** A process that runs scale-node.mjs. */
@@ -68,6 +79,10 @@ export async function run(bench: Bench): Promise<void> {
   );
   for (const name of cases) {
     const size = Math.round(sizes[name] * Number(values.share));
+    if (name === "shards") {
+      await compareShards(bench, size);
+      continue;
+    }
     const [small, large] = [
       await measure(bench, name, Math.round(size / 10)),
       await measure(bench, name, size),
@@ -130,5 +145,54 @@ async function measure(bench: Bench, name: Case, size: number): Promise<number> 
     return perWrite;
   } finally {
     await rm(root, { recursive: true });
+  }
+}
+
+async function compareShards(bench: Bench, size: number): Promise<void> {
+  for (const [layout, variables] of [
+    ["no shards", {}],
+    ["9 shards, 3 replicas", { COTERIE_SHARDS: "9" }],
+  ] as const) {
+    const report = (what: string, unit: string, ours: number): void =>
+      bench.report({ case: `9 nodes, ${layout}: ${what}`, unit, better: "lower", ours });
+    await using stack = new AsyncDisposableStack();
+    const root = stack.adopt(await mkdtemp(join(tmpdir(), "coterie-scale-")), (path) =>
+      rm(path, { recursive: true }),
+    );
+    const addresses = (await freePorts(9)).map((port) => `tcp://127.0.0.1:${port}`);
+    const shared = {
+      ...variables,
+      COTERIE_SEEDS: addresses.slice(0, 3).join(),
+      COTERIE_FOUNDERS: "n0,n1,n2",
+    };
+    const nodes = addresses.map((address, i) =>
+      stack.use(
+        new NodeProcess({
+          ...shared,
+          COTERIE_ID: `n${i}`,
+          COTERIE_DATA: join(root, `n${i}`),
+          COTERIE_LISTEN: address,
+        }),
+      ),
+    );
+    const onAll = (order: string, argsOf: (i: number) => readonly unknown[] = () => []): Promise<Cost[]> =>
+      Promise.all(nodes.map((node, i) => node.ask(order, "store", ...argsOf(i))));
+    // Every node has callers, as if the application ran on all of them.
+    const part = Math.ceil(size / 9);
+    const load = (): Promise<Cost[]> => onAll("load", (i) => [i * part, (i + 1) * part]);
+    await onAll("open");
+    await onAll("settle");
+    await load();
+    const before = await onAll("settle");
+    // The same keys again, so that none have to migrate.
+    await load();
+    const after = await onAll("usage");
+    const shares = after.map(({ keys }) => (100 * keys) / (9 * part));
+    const times = after.map(({ totalMs }, i) => (1_000 * (totalMs - before[i]!.totalMs)) / (9 * part));
+    const mean = (all: readonly number[]): number => all.reduce((sum, one) => sum + one) / all.length;
+    report("keys on a node, mean", "%", mean(shares));
+    report("keys on a node, most", "%", Math.max(...shares));
+    report("CPU time of a node per write, mean", "µs", mean(times));
+    report("CPU time of a node per write, most", "µs", Math.max(...times));
   }
 }

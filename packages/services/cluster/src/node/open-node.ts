@@ -114,7 +114,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     const stateFolder = scratch ? undefined : resolve(directory, "state");
     const folders = {
       store: withFolder("store", options.store, stateFolder).folder,
-      queues: options.queues?.folder ?? undefined,
+      queues: withFolder("queues", options.queues, stateFolder).folder,
     };
     const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
     const more = { ...backups, cluster, founders, seedAddresses, log, hasFixedAddress, watchProblems };

@@ -38,7 +38,7 @@ export interface ServicesOptions {
   > &
     StateOptions &
     ShardOptions;
-  readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group">;
+  readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group" | "folder"> & StateOptions;
   readonly tasks?: TasksOptions;
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter">;
 }
@@ -200,7 +200,11 @@ export class Services implements AsyncDisposable {
           return this.#store;
         }
         case "queues": {
-          const queues = await createQueues(host, { ...options.queues, log, voters });
+          const queues = await createQueues(host, {
+            ...withFolder(name, options.queues, options.stateFolder),
+            log,
+            voters,
+          });
           this.scheduler = new Scheduler(host, queues);
           return queues;
         }
@@ -234,11 +238,11 @@ export class Services implements AsyncDisposable {
 }
 
 /** Replaces a service's option `inMemory` with the folder for its state. Throws `ClusterOptionError`. */
-export function withFolder<Options extends StateOptions & { readonly folder?: string }>(
+export function withFolder<Options extends StateOptions>(
   service: ServiceName,
-  options: Options | undefined,
+  options: (Options & { readonly folder?: string }) | undefined,
   stateFolder: string | undefined,
-): Omit<Options, "inMemory"> {
+): Omit<Options, "inMemory"> & { readonly folder?: string } {
   const { inMemory = false, ...rest } = options ?? ({} as Options);
   if (typeof inMemory !== "boolean")
     throw new ClusterOptionError(`${service}.inMemory must be true or false, not ${String(inMemory)}.`);
