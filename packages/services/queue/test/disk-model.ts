@@ -41,7 +41,7 @@ export async function checkDisk(folder, seeds) {
   await checkModel({ seeds, situations, onStep }).catch((error) => {
     if (!error.message.startsWith("no sequence reached")) throw error;
   });
-  const counts = { lostCommands: 0, restores: 0, copies: 0 };
+  const counts = { lostCommands: 0, restores: 0, copies: 0, pauses: 0 };
   for (const [i, [settings, steps]] of [...sequences].entries()) {
     Object.assign(limits, settings.limits);
     // Version 0 of these commands leaves stale records in the indexes, which the model does not have.
@@ -57,7 +57,12 @@ export async function checkDisk(folder, seeds) {
 }
 
 async function play(path, steps, random, isOld, counts) {
-  const sizes = { unwrittenMax: random.between(0, 12), unwrittenBytesMax: 2_000, cachedBytesMax: 1_000 };
+  const sizes = {
+    unwrittenMax: random.between(0, 12),
+    unwrittenBytesMax: 2_000,
+    cachedBytesMax: 1_000,
+    stepMs: 0,
+  };
   const events = { memory: [], disk: [] };
   const memory = emitting(new Machine(), (event) => events.memory.push(event));
   const create = () => emitting(new DiskMachine(path, sizes), (event) => events.disk.push(event));
@@ -66,6 +71,11 @@ async function play(path, steps, random, isOld, counts) {
   await disk.open();
   for (const [i, { command, at }] of steps.entries()) {
     [events.memory, events.disk] = [[], []];
+    if (random.float() < 0.5)
+      while (!disk.prepareApply(command, at)) {
+        if (random.float() < 0.05) observeAll(disk);
+        counts.pauses++;
+      }
     deepStrictEqual(disk.apply(command, at), memory.apply(command, at), `the result of command ${i}`);
     deepStrictEqual(events.disk, events.memory, `the events of command ${i}`);
     const drawn = random.float();

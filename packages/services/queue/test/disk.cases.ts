@@ -8,6 +8,7 @@ import test from "ava";
 import { byText } from "../src/core/collections.ts";
 import { limits } from "../src/core/limits.ts";
 import { createQueues } from "../src/index.ts";
+import { cacheSizes } from "../src/node/disk/disk-collections.ts";
 import { sortKeyOf, textAt } from "../src/node/disk/sort-keys.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { checkDisk, chunksOf, snapshotOf } from "./disk-model.ts";
@@ -20,11 +21,11 @@ async function folderFor(t) {
 }
 
 /** A scene on disk, whose `restart` commits and opens the file again. */
-async function diskScene(t) {
+async function diskScene(t, sizes = cacheSizes) {
   const path = join(await folderFor(t), "queues.sqlite");
   const scene = new Scene();
   const open = async () => {
-    scene.machine = new DiskMachine(path);
+    scene.machine = new DiskMachine(path, sizes);
     await scene.machine.open();
     scene.listen();
   };
@@ -58,7 +59,7 @@ test.serial(
     const usual = { ...limits };
     t.teardown(() => Object.assign(limits, usual));
     const counts = await checkDisk(await folderFor(t), 20);
-    t.true(counts.lostCommands > 0 && counts.restores > 0 && counts.copies > 0);
+    t.true(Object.values(counts).every((count) => count > 0));
   },
 );
 
@@ -102,6 +103,24 @@ test("purged messages and outdated ids leave the file", async (t) => {
   await scene.restart(count);
   t.true(rows[0][0] === 1_000 && rows[0][1] > 100);
   t.deepEqual(rows[1], [0, 1]);
+});
+
+test("a purge and a new ageingMs let the event loop turn", async (t) => {
+  const scene = await diskScene(t, { ...cacheSizes, unwrittenMax: 16, stepMs: 0 });
+  for (let i = 0; i < 500; i++) scene.put(`${i}`, { priority: i % 2 });
+  await scene.commit();
+  const stepsOf = (command) => {
+    const at = { index: 1_000, time: 0 };
+    let count = 1;
+    while (!scene.machine.prepareApply(command, at)) count++;
+    scene.machine.apply(command, at);
+    return count;
+  };
+  const ageing = { type: "open-queue", queue: "q", settings: { ageingMs: 5 }, defaults: {}, version: 3 };
+  t.true(stepsOf(ageing) > 500);
+  t.is(scene.machine.state.queues.get("q").next.id, 2);
+  t.true(stepsOf({ type: "purge", queue: "q", version: 1 }) > 500);
+  t.is(scene.machine.state.messages.size, 0);
 });
 
 test("the stale records that version 0 of move leaves are delivered as in memory, also after a restart", async (t) => {

@@ -2,6 +2,9 @@ import { limits } from "./limits.ts";
 import { byKey, type Keyed, type Message, type Order } from "./message.ts";
 import { type Tree, tree } from "./tree.ts";
 
+/** Work that may pause after each message, because a message on disk takes long to read. No other command comes in between. */
+export type Steps<Result = void> = Generator<void, Result>;
+
 /** A sorted map. It must not change while a loop reads it. */
 export interface Sorted<Key, Value = undefined> {
   readonly size: number;

@@ -1,4 +1,5 @@
 import { type Body, bodyOf } from "./body.ts";
+import type { Steps } from "./collections.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
 import { addConsumer, dispatch, removeConsumer, settled } from "./dispatch.ts";
 import { limits } from "./limits.ts";
@@ -7,18 +8,18 @@ import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
 
 /** Adds a consumer. Repeating the command has no effect. Returns the ids of the messages that were delivered immediately. */
-export function consume(
+export function* consume(
   state: State,
   session: Session,
   { consumer: number, queue, prefetch, wants, mayWait }: CommandOf<"consume">,
-): Result {
+): Steps<Result> {
   if (session.consumers.has(number)) return { values: [] };
   if (session.consumers.size >= limits.consumersMax)
     return { refused: "full", what: "consumers", limit: limits.consumersMax };
   const turn = ++state.turn;
   const consumer = { session: session.id, number, queue, prefetch, wants, holds: 0, turn };
   addConsumer(state, session, consumer);
-  dispatch(state);
+  yield* dispatch(state);
   if (!mayWait && session.consumers.has(number)) removeConsumer(state, session, consumer);
   const held = state.delivered.filter((one) => one.session === session.id && one.consumer === number);
   return { values: held.map(({ id }) => id) };
@@ -68,7 +69,7 @@ function refuse(
 }
 
 /** Handles ended delays, expired messages and overdue deliveries, up to a limit per command. Later commands handle the rest. */
-export function endTimers(state: State): void {
+export function* endTimers(state: State): Steps {
   for (let i = 0; i < limits.stepMax; i++) {
     const message = state.due;
     if (message === undefined) return;
@@ -79,6 +80,7 @@ export function endTimers(state: State): void {
       settled(state, state.sessions.get(message.session)!, message);
     } else if (isExpired(message, state.time)) state.expire(message);
     else endDelay(state, message);
+    yield;
   }
 }
 

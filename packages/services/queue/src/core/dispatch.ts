@@ -1,3 +1,4 @@
+import type { Steps } from "./collections.ts";
 import { tellParents } from "./flows.ts";
 import { chooseJudges } from "./judges.ts";
 import { limits } from "./limits.ts";
@@ -45,29 +46,29 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
 }
 
 /** Delivers messages as long as consumers are available. This is the last step of every command. */
-export function dispatch(state: State): void {
+export function* dispatch(state: State): Steps {
   tellParents(state);
   for (const queue of state.limited.openAt(state.time)) state.touched.add(queue);
   for (const queue of state.touched) {
     state.touched.delete(queue);
     if (queue.isPaused) continue;
     trySuspects(state, queue);
-    deliverReady(state, queue);
+    while (deliverReady(state, queue)) yield;
     // Children may have expired.
     tellParents(state);
   }
 }
 
-function deliverReady(state: State, queue: Queue): void {
-  for (;;) {
-    const message = queue.next;
-    const consumer = queue.takers.minKey();
-    if (message === undefined || consumer === undefined || queue.opensAt > state.time) return;
-    if (!isExpired(message, state.time)) deliver(state, message, consumer);
-    // If very many messages have expired, later commands delete the rest.
-    else if (state.hasManyJudges && state.passedOver++ >= limits.stepMax) return;
-    else state.expire(message);
-  }
+/** Delivers the next message, or deletes it if it has expired. Returns false if neither is possible. */
+function deliverReady(state: State, queue: Queue): boolean {
+  const consumer = queue.takers.minKey();
+  const message = consumer && queue.next;
+  if (message === undefined || consumer === undefined || queue.opensAt > state.time) return false;
+  if (!isExpired(message, state.time)) deliver(state, message, consumer);
+  // If very many messages have expired, later commands delete the rest.
+  else if (state.hasManyJudges && state.passedOver++ >= limits.stepMax) return false;
+  else state.expire(message);
+  return true;
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { Steps } from "./collections.ts";
 import type { CommandOf, Passed, Result } from "./commands.ts";
 import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
@@ -46,9 +47,12 @@ function complete(state: State, message: Message, { hops, death }: Pick<Passed, 
 }
 
 /** Removes messages that the other cluster has received. */
-export function endForwarded(state: State, queue: Queue, upTo: number): Result {
-  const done = queue.waitingIds(limits.stepMax).filter((id) => id <= upTo);
-  for (const id of done) state.change(state.messages.get(id), undefined);
+export function* endForwarded(state: State, queue: Queue, upTo: number): Steps<Result> {
+  const done = (yield* queue.waitingIds(limits.stepMax)).filter((id) => id <= upTo);
+  for (const id of done) {
+    state.change(state.messages.get(id), undefined);
+    yield;
+  }
   queue.totals.acknowledged += done.length;
   return { values: [done.length] };
 }

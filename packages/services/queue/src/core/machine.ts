@@ -1,5 +1,6 @@
 import { type ByteCodec, type LogPosition, type StateMachine, values } from "@coterie/state-machine";
 import { bytesOf } from "./body.ts";
+import type { Steps } from "./collections.ts";
 import type { Answer, Command, CommandOf, Peeked, Query, Result } from "./commands.ts";
 import { consume, endTimers, settle } from "./deliveries.ts";
 import { dispatch, removeConsumer } from "./dispatch.ts";
@@ -47,7 +48,16 @@ export class QueuesMachine {
     return "version" in command ? command.version! : 0;
   }
 
-  apply(command: Command | Operation | Addition, { index, time }: LogPosition): Result {
+  apply(command: Command | Operation | Addition, at: LogPosition): Result {
+    const steps = this.stepsOf(command, at);
+    for (;;) {
+      const step = steps.next();
+      if (step.done) return step.value;
+    }
+  }
+
+  /** Applies a command. It pauses only between the messages of timers, deliveries and bulk changes, never within a put. */
+  protected *stepsOf(command: Command | Operation | Addition, { index, time }: LogPosition): Steps<Result> {
     const state = this.state;
     state.time = time;
     state.wall = ("at" in command && command.at) || 0;
@@ -58,9 +68,9 @@ export class QueuesMachine {
     state.passedOver = 0;
     if (state.changedOutgoing.size > 0) state.changedOutgoing.clear();
     endSessions(state);
-    endTimers(state);
-    const result = performAny(state, command, index);
-    dispatch(state);
+    yield* endTimers(state);
+    const result = yield* performAny(state, command, index);
+    yield* dispatch(state);
     for (const message of state.overdue) this.onOverdue(message);
     for (const { message, reason } of state.died) this.onDied(message, reason);
     this.#report(state.delivered);
@@ -109,13 +119,17 @@ export class Machine extends QueuesMachine implements StateMachine<Command, Resu
   }
 }
 
-function performAny(state: State, command: Command | Operation | Addition, index: number): Result {
-  if (isAddition(command)) return performAddition(state, command);
-  return isOperation(command) ? operate(state, command) : perform(state, command, index);
+function* performAny(state: State, command: Command | Operation | Addition, index: number): Steps<Result> {
+  if (isAddition(command)) return yield* performAddition(state, command);
+  return isOperation(command) ? yield* operate(state, command) : yield* perform(state, command, index);
 }
 
-function perform(state: State, command: Command, index: number): Result {
-  if (command.type === "open-queue") return openQueue(state, command);
+function* perform(state: State, command: Command, index: number): Steps<Result> {
+  if (command.type === "open-queue") {
+    const result = openQueue(state, command);
+    if (result.refused === undefined) yield* state.queues.get(command.queue)!.sortByAge();
+    return result;
+  }
   if (command.type === "receive") return receive(state, command);
   if (command.type === "open") {
     // The log index serves as a unique session id.
@@ -129,31 +143,36 @@ function perform(state: State, command: Command, index: number): Result {
   if (command.type === "tick") return { values: [] };
   const queue = "queue" in command ? state.queues.get(command.queue) : undefined;
   if ("queue" in command && queue === undefined) return { refused: "no-queue", queue: command.queue };
-  return "session" in command ? performInSession(state, command) : performOnQueue(state, command, queue!);
+  return "session" in command
+    ? yield* performInSession(state, command)
+    : yield* performOnQueue(state, command, queue!);
 }
 
-function performOnQueue(
+function* performOnQueue(
   state: State,
   command: CommandOf<"put" | "remove-queue" | "purge" | "move" | "forwarded">,
   queue: Queue,
-): Result {
+): Steps<Result> {
   switch (command.type) {
     case "put":
       return put(state, queue, command);
     case "remove-queue":
       return removeQueue(state, queue);
     case "purge":
-      return purge(state, queue, command.version);
+      return yield* purge(state, queue, command.version);
     case "forwarded":
-      return endForwarded(state, queue, command.upTo);
+      return yield* endForwarded(state, queue, command.upTo);
     case "move": {
       const to = state.queues.get(command.to);
-      return to ? move(state, queue, to, command.version) : { refused: "no-queue", queue: command.to };
+      return to ? yield* move(state, queue, to, command.version) : { refused: "no-queue", queue: command.to };
     }
   }
 }
 
-function performInSession(state: State, command: Extract<Command, { readonly session: number }>): Result {
+function* performInSession(
+  state: State,
+  command: Extract<Command, { readonly session: number }>,
+): Steps<Result> {
   const session = state.sessions.get(command.session);
   if (session === undefined) return { refused: "session" };
   switch (command.type) {
@@ -168,7 +187,7 @@ function performInSession(state: State, command: Extract<Command, { readonly ses
     case "consume": {
       const { queue } = command;
       const isElsewhere = state.queues.get(queue)!.settings.forwards !== undefined;
-      return isElsewhere ? { refused: "elsewhere", queue } : consume(state, session, command);
+      return isElsewhere ? { refused: "elsewhere", queue } : yield* consume(state, session, command);
     }
     case "cancel": {
       const consumer = session.consumers.get(command.consumer);

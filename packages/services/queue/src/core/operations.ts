@@ -1,3 +1,4 @@
+import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
 import type { Message } from "./message.ts";
@@ -71,7 +72,7 @@ export function isAddition(command: { readonly type: string }): command is Addit
   return additions.has(command.type);
 }
 
-export function performAddition(state: State, command: Addition): Result {
+export function* performAddition(state: State, command: Addition): Steps<Result> {
   switch (command.type) {
     case "upgrade":
       if (command.version === 5) allowManyJudges(state);
@@ -95,6 +96,8 @@ export function performAddition(state: State, command: Addition): Result {
         if (message?.session !== 0 || message.availableAt !== availableAt) continue;
         const delay = state.until(leftMs > 0 ? Math.min(availableAt, state.time + leftMs) : 0);
         state.update(message, state.hasManyJudges ? { ...delay, dueWall } : delay);
+        state.collections.makeRoom();
+        yield;
       }
       return { values: [] };
     case "set-aside": {
@@ -102,7 +105,7 @@ export function performAddition(state: State, command: Addition): Result {
       if (queue === undefined) return { refused: "no-queue", queue: command.queue };
       if (queue.settings.forwards !== undefined) return { refused: "elsewhere", queue: queue.name };
       const delay = state.after(command.delayMs);
-      return changeWaiting(state, queue, [command.id], (message) => {
+      return yield* changeWaiting(state, queue, [command.id], (message) => {
         if (delay.availableAt === 0) state.update(message, delay);
         else state.add(message, { ...message, ...delay, isAside: true });
       });
@@ -124,7 +127,7 @@ export function isOperation(command: object): command is Operation {
 }
 
 /** Returns the ids of the messages that were changed. */
-export function operate(state: State, operation: Operation): Result {
+export function* operate(state: State, operation: Operation): Steps<Result> {
   const queue = state.queues.get(operation.queue);
   if (queue === undefined) return { refused: "no-queue", queue: operation.queue };
   // Messages for another cluster must leave in the order of their numbers, so none of them may be held back.
@@ -137,34 +140,36 @@ export function operate(state: State, operation: Operation): Result {
       state.touched.add(queue);
       return { values: [] };
     case "delete-messages":
-      return changeWaiting(state, queue, operation.ids, (message) => state.delete(message));
+      return yield* changeWaiting(state, queue, operation.ids, (message) => state.delete(message));
     case "move-messages": {
       const { to, ids } = operation;
       if (!state.queues.has(to)) return { refused: "no-queue", queue: to };
-      return changeWaiting(state, queue, to === queue.name ? [] : ids, (message) =>
+      return yield* changeWaiting(state, queue, to === queue.name ? [] : ids, (message) =>
         state.add(message, { ...message, ...fresh, queue: to, death: null }),
       );
     }
     case "reschedule": {
       const delay = state.after(operation.delayMs);
-      return changeWaiting(state, queue, operation.ids, (message) => state.update(message, delay));
+      return yield* changeWaiting(state, queue, operation.ids, (message) => state.update(message, delay));
     }
   }
 }
 
 /** Skips messages that are held or not in this queue. Begins with the oldest, so that messages with a key stay in order. */
-function changeWaiting(
+function* changeWaiting(
   state: State,
   queue: Queue,
   ids: readonly number[],
   change: (message: Message) => void,
-): Result {
+): Steps<Result> {
   const values: number[] = [];
   for (const id of [...new Set(ids)].sort((a, b) => a - b)) {
     const message = state.messages.get(id);
     if (message?.queue !== queue.name || message.session !== 0) continue;
     change(message);
     values.push(id);
+    state.collections.makeRoom();
+    yield;
   }
   return { values };
 }

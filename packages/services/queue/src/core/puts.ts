@@ -1,4 +1,5 @@
 import { bodyOf } from "./body.ts";
+import type { Steps } from "./collections.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, unrelated } from "./message.ts";
@@ -126,35 +127,42 @@ export function removeQueue(state: State, queue: Queue): Result {
 }
 
 /** Deletes waiting messages, up to the limit for one command. Returns their number. */
-export function purge(state: State, queue: Queue, version = 0): Result {
-  return { values: [forWaiting(state, queue, version, (message) => state.delete(message))] };
+export function* purge(state: State, queue: Queue, version = 0): Steps<Result> {
+  return { values: [yield* forWaiting(state, queue, version, (message) => state.delete(message))] };
 }
 
 /** Moves waiting messages, up to the limit for one command. Each message keeps its number, and so its position in the order. */
-export function move(state: State, queue: Queue, to: Queue, version = 0): Result {
+export function* move(state: State, queue: Queue, to: Queue, version = 0): Steps<Result> {
   const moveOne = (message: Message): void =>
     state.add(message, { ...message, ...fresh, queue: to.name, death: null });
-  return { values: [queue === to ? 0 : forWaiting(state, queue, version, moveOne)] };
+  return { values: [queue === to ? 0 : yield* forWaiting(state, queue, version, moveOne)] };
 }
 
 /**
  * Removing a message replaces the record of the next message with its key. Version 0 of the commands uses the old record, so the
  * new one stays in its index. Returns the number of messages.
  */
-function forWaiting(state: State, queue: Queue, version: number, remove: (message: Message) => void): number {
+function* forWaiting(
+  state: State,
+  queue: Queue,
+  version: number,
+  remove: (message: Message) => void,
+): Steps<number> {
   const { messages, collections } = state;
   if (version === 0) {
     const records = queue.waiting(limits.stepMax);
     for (const message of records) {
       if (messages.get(message.id)?.isBehind !== message.isBehind) collections.keepStale(message.id);
       remove(message);
+      yield;
     }
     return records.length;
   }
-  const ids = queue.waitingIds(limits.stepMax);
+  const ids = yield* queue.waitingIds(limits.stepMax);
   for (const id of ids) {
     collections.makeRoom();
     remove(messages.get(id)!);
+    yield;
   }
   return ids.length;
 }

@@ -1,4 +1,4 @@
-import { type Collections, pagesOf, type Sorted } from "./collections.ts";
+import { type Collections, pagesOf, type Sorted, type Steps } from "./collections.ts";
 import {
   byTurn,
   holdsKey,
@@ -101,15 +101,20 @@ export class Queue {
     this.#settings = settings;
     if (isSame) return;
     this.#aged?.clear();
-    this.#aged = undefined;
-    if (!Number.isFinite(ageingMs)) return;
-    this.#aged = this.#collections.index(`aged ${this.name}`, agedOrder(ageingMs, ageingSince));
-    // A queue that is opened on disk has this index already.
-    if (this.#aged.size > 0) return;
-    for (const batch of pagesOf(this.places.ready)) {
-      for (const message of batch) this.#aged.set(message, undefined);
-      this.#collections.makeRoom();
-    }
+    this.#aged = Number.isFinite(ageingMs)
+      ? this.#collections.index(`aged ${this.name}`, agedOrder(ageingMs, ageingSince))
+      : undefined;
+  }
+
+  /** Must be called after a change of the settings, before any message changes. */
+  *sortByAge(): Steps {
+    if (this.#aged === undefined || this.#aged.size > 0) return;
+    for (const page of pagesOf(this.places.ready))
+      for (const message of page) {
+        this.#aged.set(message, undefined);
+        this.#collections.makeRoom();
+        yield;
+      }
   }
 
   get ages(): boolean {
@@ -185,8 +190,13 @@ export class Queue {
   }
 
   /** Like `waiting`, but the bodies need not fit into memory together. */
-  waitingIds(count: number): number[] {
-    return Array.from(this.#waiting(count), ({ id }) => id);
+  *waitingIds(count: number): Steps<number[]> {
+    const ids: number[] = [];
+    for (const { id } of this.#waiting(count)) {
+      ids.push(id);
+      yield;
+    }
+    return ids;
   }
 
   *#waiting(count: number): Iterable<Message> {

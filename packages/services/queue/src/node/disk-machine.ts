@@ -7,9 +7,9 @@ import type {
   ReplicaChanges,
   ReplicaRecords,
 } from "@coterie/state-machine";
+import type { Steps } from "../core/collections.ts";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import { QueuesMachine } from "../core/machine.ts";
-import type { Addition, Operation } from "../core/operations.ts";
 import { readSnapshot } from "../core/snapshot.ts";
 import { type CacheSizes, cacheSizes } from "./disk/disk-collections.ts";
 import { fileErrors, format, StateFile } from "./disk/state-file.ts";
@@ -20,10 +20,14 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   readonly path: string;
   readonly fileTransfer: FileTransfer;
   readonly #files: StateFiles<StateFile>;
+  readonly #sizes: CacheSizes;
+  /** The command that `prepareApply` has begun. */
+  #begun: { readonly steps: Steps<Result>; result?: Result } | undefined;
 
   constructor(path: string, sizes: CacheSizes = cacheSizes) {
     super();
     this.path = path;
+    this.#sizes = sizes;
     this.#files = new StateFiles(path, {
       errors: fileErrors,
       open: (file, isNew) => new StateFile(file, isNew, sizes),
@@ -36,6 +40,7 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
   }
 
   #use(opened: StateFile): ReplicaRecords {
+    this.#begun = undefined;
     this.replace(opened.state);
     return opened.takeRecords();
   }
@@ -44,9 +49,34 @@ export class DiskMachine extends QueuesMachine implements OnDiskStateMachine<Com
     return this.#use(await this.#files.open(damaged));
   }
 
-  override apply(command: Command | Operation | Addition, at: LogPosition): Result {
-    this.#files.applying().collections.makeRoom();
-    return super.apply(command, at);
+  prepareApply(command: Command, at: LogPosition): boolean {
+    return this.#advance(command, at, this.#sizes.stepMs);
+  }
+
+  override apply(command: Command, at: LogPosition): Result {
+    if (!this.#begun?.result) this.#advance(command, at, Number.POSITIVE_INFINITY);
+    const { result } = this.#begun!;
+    this.#begun = undefined;
+    return result!;
+  }
+
+  /** Returns whether the command has ended within this time. */
+  #advance(command: Command, at: LogPosition, ms: number): boolean {
+    this.#begun ??= { steps: this.#stepsWithRoom(this.#files.applying(), command, at) };
+    const begun = this.#begun;
+    // biome-ignore lint/plugin: SQLite uses real files, so this code never runs in virtual time.
+    const now = (): number => performance.now();
+    for (const end = now() + ms; ; ) {
+      const step = begun.steps.next();
+      if (step.done) begun.result = step.value;
+      if (step.done || now() >= end) return step.done === true;
+    }
+  }
+
+  /** A member that catches up applies many commands before each `store`. */
+  *#stepsWithRoom({ collections }: StateFile, command: Command, at: LogPosition): Steps<Result> {
+    if (collections.isCrowded) yield* collections.tidy();
+    return yield* this.stepsOf(command, at);
   }
 
   store(changes: ReplicaChanges): void | Promise<void> {

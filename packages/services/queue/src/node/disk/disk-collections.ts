@@ -1,5 +1,12 @@
 import { type Bytes, KeyIndex, type SqliteFile } from "@coterie/service-kit/disk";
-import { byNumber, byText, type Collections, type Sorted, type View } from "../../core/collections.ts";
+import {
+  byNumber,
+  byText,
+  type Collections,
+  type Sorted,
+  type Steps,
+  type View,
+} from "../../core/collections.ts";
 import { byKey, type Keyed, type Message, type Order } from "../../core/message.ts";
 import { DiskMessages } from "./disk-messages.ts";
 import { DiskSorted, type Layout, type Shelf } from "./disk-sorted.ts";
@@ -7,7 +14,7 @@ import { readRecord } from "./message-rows.ts";
 import { Ranges, type RangesRoot } from "./ranges.ts";
 import { lastNumberOf, textAt } from "./sort-keys.ts";
 
-/** How much a member keeps in memory. Members may differ in this. */
+/** How much a member keeps in memory, and does at a time. Members may differ in this. */
 export interface CacheSizes {
   /** Entries that are not on disk yet. A message has three or more. A commit writes them without a pause. */
   readonly unwrittenMax: number;
@@ -15,12 +22,15 @@ export interface CacheSizes {
   readonly unwrittenBytesMax: number;
   /** The memory of the messages that were read from the disk. */
   readonly cachedBytesMax: number;
+  /** A long command lets the event loop turn after this time. */
+  readonly stepMs: number;
 }
 
 export const cacheSizes: CacheSizes = {
   unwrittenMax: 4_096,
   unwrittenBytesMax: 4 * 2 ** 20,
   cachedBytesMax: 4 * 2 ** 20,
+  stepMs: 5,
 };
 
 /** What the collections need to continue after a restart. The field names are part of the file format. */
@@ -34,7 +44,7 @@ export interface CollectionsRoot {
 const stepEntries = 128;
 const stepBytes = 2 ** 20;
 const largeFileEntries = 50_000;
-/** A command may exceed the sizes by this factor. */
+/** A command may exceed `unwrittenMax` by this factor. */
 const commandFactor = 8;
 /** A parent is rewritten for each child, so a few large messages stay in memory. */
 const largeMessagesMax = 4;
@@ -163,26 +173,30 @@ export class DiskCollections implements Collections {
     this.#readers.clear();
   }
 
-  #exceeds(factor: number): boolean {
-    const { unwrittenMax, unwrittenBytesMax } = this.#sizes;
-    const { unwrittenBytes, inMemory } = this.#messages;
+  #hasMoreEntries(factor: number): boolean {
     // Each stale message has a few entries that cannot be written.
-    if (this.#shelf.count > factor * unwrittenMax + 4 * this.#staleIds.size) return true;
-    return unwrittenBytes > factor * unwrittenBytesMax && inMemory.size > largeMessagesMax;
+    return this.#shelf.count > factor * this.#sizes.unwrittenMax + 4 * this.#staleIds.size;
+  }
+
+  get #hasMoreBytes(): boolean {
+    const { unwrittenBytes, inMemory } = this.#messages;
+    return unwrittenBytes > this.#sizes.unwrittenBytesMax && inMemory.size > largeMessagesMax;
   }
 
   /** Whether `tidy` should be called. */
   get isCrowded(): boolean {
     // In a large file, each entry may be on a page of its own, so a commit has time for fewer.
-    return this.#exceeds(this.#shelf.ranges.size > largeFileEntries ? 1 / 8 : 1);
+    return this.#hasMoreBytes || this.#hasMoreEntries(this.#shelf.ranges.size > largeFileEntries ? 1 / 8 : 1);
   }
 
   makeRoom(): void {
-    if (this.#exceeds(commandFactor)) for (const _ of this.tidy());
+    // The indexes refer to the bodies too, so only writing everything frees them.
+    if (this.#hasMoreBytes) for (const _ of this.tidy());
+    else if (this.#hasMoreEntries(commandFactor)) this.tidy().next();
   }
 
   /** Moves all entries to the disk, in short steps. Queries may come between the steps, but commands must not. */
-  *tidy(): Iterable<void> {
+  *tidy(): Steps {
     const messages = this.#messages;
     let done = 0;
     for (const collection of this.#shelf.unwritten)
