@@ -11,7 +11,7 @@ import { byKey, type Keyed, type Message, type Order } from "../../core/message.
 import { DiskMessages } from "./disk-messages.ts";
 import { DiskSorted, type Layout, type Shelf } from "./disk-sorted.ts";
 import { readRecord } from "./message-rows.ts";
-import { Ranges, type RangesRoot } from "./ranges.ts";
+import { indexCacheBytes, Ranges, type RangesRoot } from "./ranges.ts";
 import { lastNumberOf, textAt } from "./sort-keys.ts";
 
 /** How much a member keeps in memory, and does at a time. Members may differ in this. */
@@ -155,7 +155,7 @@ export class DiskCollections implements Collections {
   view(): View {
     const { ranges } = this.#shelf;
     const file = ranges.file.reader();
-    const connection = { file, index: new KeyIndex(file, ranges.index.flush()) };
+    const connection = { file, index: new KeyIndex(file, ranges.index.flush(), indexCacheBytes) };
     const onDisk = <Key, Value>(collection: Sorted<Key, Value>) => collection as DiskSorted<Key, Value>;
     this.#readers.add(file);
     return {

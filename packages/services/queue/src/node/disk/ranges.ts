@@ -14,6 +14,9 @@ export interface RangesRoot {
   readonly discarded: readonly Bytes[];
 }
 
+/** Most nodes are written once and read once. In a larger cache, they would only make the heap grow. */
+export const indexCacheBytes: number = 2 ** 20;
+
 /** Divides one `KeyIndex` among all collections. A collection has a range only while it has entries on disk. */
 export class Ranges {
   readonly file: SqliteFile;
@@ -29,7 +32,7 @@ export class Ranges {
 
   constructor(file: SqliteFile, root: RangesRoot | undefined) {
     this.file = file;
-    this.index = new KeyIndex(file, root?.index);
+    this.index = new KeyIndex(file, root?.index, indexCacheBytes);
     this.#byName = new Map(root?.byName);
     this.#discarded = [...(root?.discarded ?? [])];
     this.#count = root?.count ?? 0;
