@@ -3,6 +3,7 @@ import "./backup.cases.ts";
 import "./completion.cases.ts";
 import "./deploy.cases.ts";
 import "./examples.cases.ts";
+import "./continuous-backup.cases.ts";
 import "./gateway.cases.ts";
 import "./http.cases.ts";
 import "./keyring.cases.ts";

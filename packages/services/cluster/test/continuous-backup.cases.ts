@@ -252,6 +252,8 @@ test("a crash after any request leaves every point within the retention restorab
     const { bucket, nodes, written, restart } = await run("after", at);
     if (bucket.names("bases/").length > 0) {
       t.deepEqual(await problemsOf(bucket), [], step);
+      const first = Number(bucket.changes.find((change) => change.startsWith("create bases")).split("-")[1]);
+      t.true((await rangesOf(bucket))[0].from <= Math.max(first, written.at(-1) - retentionMs), step);
       if (written.length > 1)
         t.is(await greetingIn(bucket, { at: written.at(-2) }), String(written.length - 1), step);
     }
@@ -362,6 +364,41 @@ test("a cluster that has paused does not write into the place of a pruned segmen
   await put(nodes, "too late");
   await nodes.world.runFor(2_000);
   t.is(bucket.changes.length, changes);
+});
+
+test("of two copies of a whole machine, the one that is behind the backup stops writing", async (t) => {
+  // With the same seed, the two worlds have the same disks and the same process.
+  const [original, clone] = [await backedUp("clone"), await backedUp("clone")];
+  for (const value of ["second", "third"]) await put(original.nodes, value);
+  await original.nodes.world.runFor(1_000);
+  await clone.nodes.world.runFor(1_000);
+  clone.bucket.objects = original.bucket.objects;
+  await put(clone.nodes, "cloned");
+  await clone.nodes.world.runFor(2_000);
+  t.regex(problemOf(clone.nodes), /or of a copy of this one/);
+  for (const value of ["cloned again", "and again"]) await put(clone.nodes, value);
+  await clone.nodes.world.runFor(30_000);
+  t.is(await greetingIn(original.bucket), "third");
+});
+
+test("a point that fills several segments counts only once all are stored", async (t) => {
+  const { bucket, nodes } = await backedUp("large point", { backlogBytesMax: 2 ** 26 });
+  bucket.before = fail;
+  await nodes.ask("a", async (cluster) =>
+    (await cluster.documents()).use("notes", (text) => text.insert(0, "milk")),
+  );
+  for (let i = 0; i < 12; i++) await put(nodes, String(i).padEnd(900_000));
+  await nodes.world.runFor(2_000);
+  let count = 0;
+  bucket.before = (step) => step.startsWith("create log") && count++ > 0 && hang();
+  await nodes.world.until(() => count === 2, 10_000);
+  t.is(await greetingIn(bucket), "first");
+  nodes.world.crash("a");
+  await nodes.start("a", { founders: ["a"], ...backupTo(bucket.view()) });
+  await nodes.world.runFor(3_000);
+  const latest = await restored(bucket);
+  t.is((await latest.ask("a", greeting)).trim(), "11");
+  t.is(await latest.ask("a", async (cluster) => (await cluster.documents()).use("notes", String)), "milk");
 });
 
 test("a bucket that overwrites objects is refused", async (t) => {

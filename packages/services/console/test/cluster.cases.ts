@@ -57,6 +57,20 @@ test("the overview lists each node's problems with advice, and then the repair",
   t.notRegex(text, /All is well|c is stuck|Long ago/);
 });
 
+test("the overview shows a failing backup, and the node stays ready", async (t) => {
+  const { cluster } = await visited(t);
+  const status = {
+    ...cluster.status(),
+    backup: { url: "s3://b", ageMs: 1, problem: "The backup is failing." },
+  };
+  const panel = createConsole({ host: cluster.host, status: () => status } as unknown as Cluster, {
+    authorize: () => "read",
+  });
+  const { text } = await new Visitor(panel).open();
+  t.regex(text, /needs attention.*The backup is failing/);
+  t.notRegex(text, /not ready/);
+});
+
 test("the overview says when the loss of a zone would stop the cluster, and the members show their zones", async (t) => {
   await using cluster = await openCluster({ id: "a", zone: "north", inMemory: true });
   const visitor = (subject) => new Visitor(createConsole(subject, { authorize: () => "read" }));

@@ -34,6 +34,11 @@ export class CommittedLog {
     return this.#progress().log.term(index);
   }
 
+  /** Like `term`, for the entry's log time. */
+  time(index: number): number | undefined {
+    return this.term(index) === undefined ? undefined : (this.#progress().log as Log).position(index).time;
+  }
+
   /**
    * Keeps the entries after `index` when a snapshot covers them, but no more than the latest `bytesMax` bytes of them. Up to
    * `cacheBytesMax` of them also stay in memory.

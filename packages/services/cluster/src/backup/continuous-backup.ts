@@ -194,11 +194,16 @@ export class ContinuousBackup implements Disposable {
     );
   }
 
-  /** Uploads the changes so far, if this node uploads. Logs a failure. */
+  /** Whether this node uploads, and the backup cannot restore anything recent yet. */
+  get lacksBase(): boolean {
+    return this.#uploader?.hasBase === false;
+  }
+
+  /** Uploads the changes so far, if this node uploads. After a failure, it logs this and stops the backup. */
   async flush(wait: Wait): Promise<void> {
     const { host, tell, settings } = this.#parts;
     const uploader = this.#uploader;
-    if (!uploader || host.failed.aborted) return;
+    if (!uploader || host.failed.aborted || this.#stop.signal.aborted) return;
     let isComplete = false;
     const finish = async (): Promise<void> => {
       await this.#step;
@@ -212,11 +217,12 @@ export class ContinuousBackup implements Disposable {
       }
     };
     await endsWithin(host.clock, finish(), wait);
-    if (!isComplete)
-      tell(
-        `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. The next leader uploads them.`,
-        true,
-      );
+    if (isComplete) return;
+    this[Symbol.dispose]();
+    tell(
+      `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. The next leader uploads them.`,
+      true,
+    );
   }
 
   [Symbol.dispose](): void {

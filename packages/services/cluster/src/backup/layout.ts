@@ -16,6 +16,8 @@ import type { TokenTable } from "../core/token-table.ts";
 export interface GroupEnd {
   readonly index: number;
   readonly term: number;
+  /** Log time. It tells apart two copies of a leader. Missing if it was not known. */
+  readonly time?: number | undefined;
 }
 
 /** Segments without a gap between them. A run is restorable from its first base on. */

@@ -97,6 +97,10 @@ export class Uploader implements Disposable {
     return this.#last?.header.ends ?? {};
   }
 
+  get hasBase(): boolean {
+    return this.#base !== undefined;
+  }
+
   get documentProblem(): string | undefined {
     return this.#documents.problem;
   }
@@ -123,7 +127,7 @@ export class Uploader implements Disposable {
       throw error;
     }
     this.#startTask();
-    return this.#base !== undefined;
+    return this.hasBase;
   }
 
   get #isFree(): boolean {
@@ -188,7 +192,9 @@ export class Uploader implements Disposable {
     if ((await this.#archive.lastNumber(known)) !== known) await this.#open();
   }
 
-  #logOf(group: string): Pick<CommittedLog, "baseIndex" | "term" | "read"> {
+  #logOf(
+    group: string,
+  ): Pick<CommittedLog, "baseIndex" | "term" | "read"> & Partial<Pick<CommittedLog, "time">> {
     return this.#remote?.get(group) ?? committedLogOf(this.#parts.groups.get(group)!);
   }
 
@@ -251,9 +257,11 @@ export class Uploader implements Disposable {
   /** Whether this node's logs continue the backup. Throws if the backup has entries that this cluster has never had. */
   #continues(indexes: ReadonlyMap<string, number>): boolean {
     const { ends } = this;
-    for (const [name, { index, term }] of Object.entries(ends)) {
+    for (const [name, { index, term, time }] of Object.entries(ends)) {
       if (index > (indexes.get(name) ?? -1)) throw this.#refusal();
-      if ((this.#logOf(name).term(index) ?? term) !== term) throw this.#refusal();
+      const log = this.#logOf(name);
+      const isOtherTime = time !== undefined && (log.time?.(index) ?? time) !== time;
+      if ((log.term(index) ?? term) !== term || isOtherTime) throw this.#refusal();
     }
     return [...indexes.keys()].every((name) => (ends[name]?.index ?? 0) >= this.#logOf(name).baseIndex);
   }
@@ -291,7 +299,7 @@ export class Uploader implements Disposable {
       this.#documents.skip();
       const ends = [...indexes].map(([name, index]) => [
         name,
-        { index, term: this.#logOf(name).term(index)! },
+        { index, term: this.#logOf(name).term(index)!, time: this.#logOf(name).time?.(index) },
       ]);
       const header = { ...common, isPoint: true, ends: Object.fromEntries(ends), bytes: 0 };
       await this.#append({ number: run.first, header, entries: {}, documents: [] });
@@ -342,17 +350,17 @@ export class Uploader implements Disposable {
     let bytes = 0;
     for (const [name, to] of indexes) {
       const [log, slices] = [this.#logOf(name), [] as (readonly Entry[])[]];
-      let { index, term } = this.ends[name] ?? { index: 0, term: 0 };
+      let { index, term, time } = this.ends[name] ?? { index: 0, term: 0, time: 0 };
       while (index < to && bytes < objectBytes) {
         const slice = await log.read(index + 1, to, Math.min(readBytes, objectBytes - bytes));
         if (index < log.baseIndex && slice.length === 0) throw new Error(`The log of ${name} has moved on.`);
         if (slice.length === 0) await deadline.pause(`This node's disk is behind in the log of ${name}.`);
-        else ({ index, term } = slice.at(-1)!);
+        else ({ index, term, time } = slice.at(-1)!);
         slices.push(slice);
         bytes += sizeOfEntries(slice);
       }
       entries[name] = slices.flat();
-      ends[name] = { index, term };
+      ends[name] = { index, term, time };
     }
     return { entries, ends, bytes };
   }

@@ -5,7 +5,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import {
   type Chosen,
-  type Deadline,
+  Deadline,
   Events,
   type Host,
   type NodeId,
@@ -66,8 +66,6 @@ import { Removal } from "./removal.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
 import { ShardKeeper } from "./shard-keeper.ts";
 import { zonesOf } from "./zone-status.ts";
-
-const lastUploadMs = 5_000;
 
 const closedError = (): Error => new StoppedError("The cluster node was closed.");
 
@@ -547,6 +545,10 @@ export class ClusterNode implements ClusterHandle {
   /** `signal` ends the time for running jobs. */
   async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
     this.gateway.refuseRemote();
+    const flush = (): Promise<void> =>
+      this.#backup!.flush({ ...deadline.rest(deadline.timeoutMs / 3), signal });
+    // A base needs a node that still serves.
+    if (this.#backup?.lacksBase) await flush();
     if (!this.gateway.isShared) this.#stopServing();
     this.tokenKeeper[Symbol.dispose]();
     this.#keeper[Symbol.dispose]();
@@ -559,9 +561,9 @@ export class ClusterNode implements ClusterHandle {
         objects: this.#objects,
         closeQueues: async (wait) => {
           // The queues close their log.
-          if (this.#backup)
-            await this.#backup.flush({ signal, timeoutMs: Math.min(lastUploadMs, wait.timeoutMs!) });
-          await this.#services.closeQueues(wait);
+          const rest = new Deadline(this.host.clock, wait);
+          if (this.#backup) await flush();
+          await this.#services.closeQueues(rest.left);
           this.#backup?.[Symbol.dispose]();
         },
         closeOthers: () => {
