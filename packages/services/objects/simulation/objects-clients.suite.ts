@@ -7,7 +7,7 @@ import { observerOf } from "./observer.ts";
 import { clientPlace, nodePlace, serveClients, votersMax } from "./places.ts";
 
 /** Calls `act` at random times while faults occur. */
-function nowAndThen({ clock, random: own }: Host, gapMsMax: number, act: () => void): void {
+export function nowAndThen({ clock, random: own }: Host, gapMsMax: number, act: () => void): void {
   const random = own.fork("now and then");
   for (let ms = random.between(0, gapMsMax); ms < durationMs; ms += random.between(1, gapMsMax))
     clock.wake(clock.now() + ms, act);

@@ -6,6 +6,7 @@ import type { Link } from "@coterie/service-kit/remote";
 import { serveSimulated, simulatedLink } from "@coterie/service-kit/testing";
 import { createStore, type Store } from "@coterie/store";
 import { remoteStore, storeMethods } from "@coterie/store/remote";
+import type { KeyRange } from "../src/core/keys.ts";
 import { createObjects, type Definitions, type Objects, type ObjectsOptions } from "../src/index.ts";
 import { objectKeysOf, objectsMethods, reachClients, remoteObjects } from "../src/remote/index.ts";
 
@@ -33,6 +34,29 @@ export async function nodePlace(host: Host, nodes: readonly NodeId[], runs = tru
     votes: voters.includes(host.id),
   });
   return { host, store, open: (types, options) => createObjects(host, store, types, { ...options, runs }) };
+}
+
+/** Three shards, each with three replicas among these nodes. */
+export async function shardedPlace(host: Host, nodes: readonly NodeId[], runs = true): Promise<Place> {
+  const store = await createStore(host, {
+    log: (on, options) => createRaft(on, { ...options, ...small }),
+    voters: nodes,
+    groups: 3,
+    replicas: Math.min(3, nodes.length),
+  });
+  return { host, store, open: (types, options) => createObjects(host, store, types, { ...options, runs }) };
+}
+
+interface Shards {
+  readonly all: readonly { readonly owned: { has(keys: KeyRange): boolean } }[];
+  migrate(from: number, keys: KeyRange, to: number): Promise<unknown>;
+}
+
+/** Starts a migration, as the store's balancer would. Does nothing unless one shard owns the keys. */
+export async function migrate(store: Store, keys: KeyRange, to: number): Promise<void> {
+  const shards = (store as Store & { readonly base: Shards }).base;
+  const from = shards.all.findIndex(({ owned }) => owned.has(keys));
+  if (from >= 0) await shards.migrate(from, keys, to);
 }
 
 export function openGateway(host: Host, store: Store): Gateway {

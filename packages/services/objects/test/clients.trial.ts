@@ -2,6 +2,7 @@ import { simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/objects-clients.suite.ts";
 import { suite as deployments } from "../simulation/objects-clients-deployments.suite.ts";
+import { suite as shards } from "../simulation/objects-shards.suite.ts";
 import { box, owners, withClients } from "./support/clients.ts";
 import { upTo } from "./support/store.ts";
 
@@ -10,6 +11,7 @@ test("clients: the simulation suites pass while gateways are killed and connecti
     { ...suite, seed: 2, twice: true },
     { ...suite, seed: 3 },
     { ...deployments, seed: 1 },
+    { ...shards, seed: 1 },
   ]) {
     const report = await simulate(each);
     t.true(report.ok, report.story);

@@ -37,7 +37,7 @@ export interface Commit {
 }
 
 /** The entries of one list that a commit removes from the store. The store limits the changes of a transaction. */
-const sweepMax = 10_000;
+export const sweepMax = 10_000;
 
 /** A stored record, and the changes of the calls that the next commit contains. */
 export class Draft {
@@ -107,13 +107,13 @@ export class Draft {
    * The transaction that stores the draft, if the stored record is still the one that the calls have seen. Without changes, it
    * only checks this condition. Revisions never repeat, so a record that was deleted and created again does not pass.
    */
-  commit(now: number, isRun: boolean): Commit {
+  commit(now: number, isRun: boolean, sweeps: number = sweepMax): Commit {
     const { keys, stored } = this;
     const conditions: Condition[] = [[keys.record, "revision", "=", this.revision], ...this.conditions];
     if (this.record === stored) return { txn: { if: conditions, do: [] }, record: stored, makesRoom: false };
     const steps: Step[] = [];
     const record = { ...this.record };
-    for (const list of lists) record[list] = this.#write(list, steps);
+    for (const list of lists) record[list] = this.#write(list, steps, sweeps);
     if (record.state !== null) record.purgeAt = null;
     else if (
       stored.state !== null ||
@@ -131,14 +131,14 @@ export class Draft {
     return { txn: { if: conditions, do: steps }, record: isRemoved ? null : record, makesRoom };
   }
 
-  #write(list: List, steps: Step[]): Span {
+  #write(list: List, steps: Step[], sweeps: number): Span {
     const [swept, first, last] = this.record[list];
     const storedLast = this.stored[list][2];
     for (const [index, value] of this.added[list].entries())
       if (storedLast + 1 + index >= first)
         steps.push({ put: this.keys.entry(list, storedLast + 1 + index), value });
     const deletedLast = Math.min(first - 1, storedLast);
-    const sweptLast = Math.min(deletedLast, swept + sweepMax - 1);
+    const sweptLast = Math.min(deletedLast, swept + sweeps - 1);
     if (sweptLast === swept) steps.push({ delete: this.keys.entry(list, swept) });
     else if (sweptLast > swept) steps.push({ delete: this.keys.entries(list, swept, sweptLast) });
     return [sweptLast === deletedLast ? first : sweptLast + 1, first, last];

@@ -10,7 +10,7 @@ import {
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
 import { StoreLimitError } from "@coterie/store";
-import type { Changes } from "../core/draft.ts";
+import { type Changes, type Commit, sweepMax } from "../core/draft.ts";
 import { encode } from "../core/json.ts";
 import type { ObjectKeys } from "../core/keys.ts";
 import { messageBytesMax, valueBytesMax } from "../core/limits.ts";
@@ -89,6 +89,8 @@ export class Activation {
   #stored: StoredObject | undefined;
   #memory: Map<unknown, unknown> | undefined;
   #version = 0;
+  /** How many entries of a list the next commit may remove. */
+  #sweeps: number = sweepMax;
 
   constructor(parts: ActivationParts, keys: ObjectKeys) {
     this.#parts = parts;
@@ -359,7 +361,11 @@ export class Activation {
     if (finished.length === 0) return true;
     this.#finished = [];
     const stored = this.#stored!;
-    const { txn, record, makesRoom } = stored.draft.commit(this.#now, this.#type.workflow !== undefined);
+    const { txn, record, makesRoom } = stored.draft.commit(
+      this.#now,
+      this.#type.workflow !== undefined,
+      this.#sweeps,
+    );
     const again: Job[] = [];
     try {
       if (txn.do.length > 0) host.reach("objects:before-commit");
@@ -369,6 +375,7 @@ export class Activation {
         const revision = txn.do.length > 0 ? committed : stored.draft.revision;
         if (record) stored.onCommitted(record, revision);
         else this.#stored = undefined;
+        this.#sweeps = Math.min(sweepMax, 2 * this.#sweeps);
         const due = record && dueAt(record);
         for (const { job, outcome, turn } of finished) {
           if (turn) this.#afterCommit(turn);
@@ -380,11 +387,20 @@ export class Activation {
       counters.conflicts++;
       again.push(...finished.map(({ job }) => job));
     } catch (error) {
-      for (const { job } of finished) job.respond(verdictOf(error, job, txn.do.length > 0));
+      if (this.#sweepsFewer(error, txn)) again.push(...finished.map(({ job }) => job));
+      else for (const { job } of finished) job.respond(verdictOf(error, job, txn.do.length > 0));
     }
     this.#stored = undefined;
     this.#queue = [...again, ...(running ? [running] : []), ...this.#queue];
     return false;
+  }
+
+  /** Entries in several shards must migrate before one transaction deletes them, and a migration has a size limit. */
+  #sweepsFewer(error: unknown, txn: Commit["txn"]): boolean {
+    const deletesRange = txn.do.some((step) => "delete" in step && typeof step.delete !== "string");
+    if (!this.#parts.isSharded || !(error instanceof StoreLimitError) || !deletesRange) return false;
+    this.#sweeps = Math.ceil(this.#sweeps / 8);
+    return true;
   }
 
   #afterCommit({ isDeleted, afterCommit, works }: Turn): void {

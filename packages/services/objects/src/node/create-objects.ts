@@ -5,7 +5,7 @@ import type { ObjectsOptions } from "../options.ts";
 import { ObjectsNode } from "./objects-node.ts";
 import { Relay, reachesClients } from "./relay.ts";
 import { StoredRoster } from "./stored-roster.ts";
-import { readDue, type Wiring } from "./wiring.ts";
+import { isSharded, readDue, type Wiring } from "./wiring.ts";
 
 const pageSize = 64;
 
@@ -37,7 +37,7 @@ export function nodeWiring(host: Host, store: Store, prefix: string): Wiring {
   return {
     address: host.id,
     reachesClients: reachesClients(host),
-    isSharded: "store_groups_held" in store.metrics(),
+    isSharded: isSharded(store),
     revision: 0,
     roster: new StoredRoster(store, prefix),
     openPort: (endpoint) => Relay.of(host, prefix).attach(endpoint),

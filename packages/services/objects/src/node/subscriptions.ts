@@ -3,7 +3,7 @@ import { ChangeWaiter } from "@coterie/service-kit";
 import type { Entry, Keys } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { decode } from "../core/json.ts";
-import { dataPrefix, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
+import { dataPrefix, type KeyRange, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
 import { decodeRecord, hasState, noRecord } from "../core/record.ts";
 import type { Broadcast, SubscribeOptions, Subscription } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
@@ -154,7 +154,7 @@ class Subscriber implements Subscription {
 
   /** Fills the buffer from the store, and waits while the store has no majority. Ends the subscription after any other error. */
   async #read(): Promise<void> {
-    const { store, host } = this.#parts;
+    const { host } = this.#parts;
     const { signal } = this.#ended;
     this.#isReading = true;
     while (!signal.aborted) {
@@ -166,17 +166,13 @@ class Subscriber implements Subscription {
           (from ?? 0) + 1,
           from === undefined ? 1 : Number.MAX_SAFE_INTEGER - 1,
         );
-        const steps = [{ get: this.#keys.record }, { range, limit: bufferMax }];
-        const [entry, entries] = (await store.txn({ do: steps }, { signal })).results as [
-          Entry | null,
-          Entry[],
-        ];
+        const [entry, entries] = await this.#recordWith(range, signal);
         const { base, b } = entry ? decodeRecord(entry.value) : noRecord;
         const [, first, last] = b;
         // Position 0 is before the object's first broadcast, whatever number that has.
         const after = from === undefined ? last : from || base;
-        if (after > last || after + 1 < first || (after < last && entries.length === 0))
-          throw new BroadcastsLostError(from!);
+        const lacksNext = after < last && numberOf(entries[0]?.key ?? "") !== after + 1;
+        if (after > last || after + 1 < first || lacksNext) throw new BroadcastsLostError(from!);
         const unread = from === undefined ? [] : entries;
         for (const { key, value } of unread) this.#buffer.push([numberOf(key), value]);
         this.#position = last === base ? 0 : after + unread.length;
@@ -190,6 +186,20 @@ class Subscriber implements Subscription {
       }
     }
     this.#isReading = false;
+  }
+
+  /** Reads the record, and the first of its broadcasts in a range. With shards, some may have been deleted in between. */
+  async #recordWith(range: KeyRange, signal: AbortSignal): Promise<[Entry | null, Entry[]]> {
+    const { store, isSharded } = this.#parts;
+    const { record } = this.#keys;
+    if (!isSharded) {
+      const { results } = await store.txn({ do: [{ get: record }, { range, limit: bufferMax }] }, { signal });
+      return results as [Entry | null, Entry[]];
+    }
+    // A transaction would migrate the whole range to one shard, and the range may be too large for that.
+    const entry = await store.get(record, { signal });
+    const { entries } = await store.range(range, { limit: bufferMax, signal });
+    return [entry, entries.filter(({ revision }) => revision <= (entry?.revision ?? 0))];
   }
 
   next(): Promise<IteratorResult<Broadcast, undefined>> {

@@ -62,6 +62,9 @@ export interface DuePage {
   readonly rest: KeyRange | null;
 }
 
+/** Whether a node's store may have several shards, or lack a replica. */
+export const isSharded = (store: Store): boolean => "store_groups_held" in store.metrics();
+
 /** The index is only a hint, because the object checks its own record. So this node's copy is good enough. */
 export async function readDue(
   store: Store,

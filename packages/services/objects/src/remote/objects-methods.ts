@@ -18,7 +18,7 @@ import { Relay } from "../node/relay.ts";
 import { isReading } from "../node/stand-in.ts";
 import { StoredRoster } from "../node/stored-roster.ts";
 import { checkEveryMs, StrandedAlarms } from "../node/stranded.ts";
-import type { Listing } from "../node/wiring.ts";
+import { isSharded, type Listing } from "../node/wiring.ts";
 import { defaultPrefix, isPrefix } from "../options.ts";
 import { Directory } from "./directory.ts";
 import { DueReader } from "./due-reader.ts";
@@ -78,7 +78,11 @@ export function objectsMethods(gateway: Gateway, store: Store): Methods {
       async run(argument, { caller }): Promise<Opened> {
         await servedFor(argument, caller);
         const { access } = caller;
-        return { read: access.prefixes("objects", "read"), write: access.prefixes("objects", "write") };
+        return {
+          read: access.prefixes("objects", "read"),
+          write: access.prefixes("objects", "write"),
+          isSharded: isSharded(store),
+        };
       },
     },
     members: method(({ directory }, argument) => directory.after(knownOf(argument))),

@@ -43,8 +43,7 @@ type Ask = <Value>(method: string, argument: object, options: CallOptions) => Pr
 class ClientWiring implements Wiring, Roster {
   readonly address: string;
   readonly reachesClients = true;
-  /** Gateways serve only a store with one group. */
-  readonly isSharded = false;
+  readonly isSharded: boolean;
   readonly roster: Roster = this;
   revision = 0;
   readonly #link: Link;
@@ -56,6 +55,7 @@ class ClientWiring implements Wiring, Roster {
     this.#link = link;
     this.#prefix = prefix;
     this.#opened = opened;
+    this.isSharded = opened.isSharded === true;
   }
 
   /** These calls let the process exit. A caller that waits for their effect holds the link. */

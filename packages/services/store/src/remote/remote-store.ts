@@ -32,9 +32,6 @@ export function remoteStore(host: Host, link: Link, options: RemoteStoreOptions 
   return new StoreNode(host, new RemoteBase(link, options), new ChangeFeed(host.clock));
 }
 
-/** The link sends a call again that a gateway has given up after a minute. */
-const onceMsMax = 50_000;
-
 const isRepeatable = ({ type }: Command | Put): boolean =>
   type === "renew" || type === "revoke" || type === "compact";
 
@@ -102,7 +99,7 @@ class RemoteBase implements Base {
     const log = this.#log;
     const proposal = { command: encodePooled(command), seen: log.seen };
     const isOnce = command.type !== "grant";
-    const options = { signal, timeoutMs: Math.min(timeoutMs, onceMsMax), isChange: true, isOnce };
+    const options = { signal, timeoutMs, isChange: true, isOnce };
     try {
       return this.#seen(await log.call<Result>("propose", proposal, options));
     } catch (error) {
