@@ -3,10 +3,10 @@ import type { Wait } from "@coterie/host";
 import type { ChangeWaiter } from "@coterie/service-kit";
 import type { Command, Result, ServerCommand } from "./core/commands.ts";
 import type { KeyRange } from "./core/key-range.ts";
-import type { KeyspaceSnapshot } from "./core/keyspace.ts";
 import type { LeaseId } from "./core/lease-id.ts";
 import type { Lease } from "./core/leases.ts";
 import type { Kept } from "./core/state.ts";
+import type { KeyspaceSnapshot } from "./core/versions.ts";
 import type { Base, Position } from "./node/base.ts";
 import type { StoreLog } from "./node/group.ts";
 import { onlyGroupOf } from "./node/only-group.ts";
@@ -29,12 +29,13 @@ export type {
   Transaction,
 } from "./core/commands.ts";
 export { contains, type KeyRange, keysWithPrefix, oneKey } from "./core/key-range.ts";
-export type { KeyspaceSnapshot, KeyValue, Page, Version } from "./core/keyspace.ts";
+export type { Page } from "./core/keyspace.ts";
 export { type Leased, type LeaseId, leaseFields, leaseIdOf, leaseOf } from "./core/lease-id.ts";
 /** The state machine of each group, for tools that inspect the groups, or fill a store with existing data. */
 export { Machine } from "./core/machine.ts";
 export { placeReplicas } from "./core/placement.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
+export type { KeyspaceSnapshot, KeyValue, Version } from "./core/versions.ts";
 export type { Base, Position } from "./node/base.ts";
 export { hasLeftShard, noteLeftShard } from "./node/left-shards.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";

@@ -2,8 +2,9 @@ import test from "ava";
 import fc from "fast-check";
 import type { Answer, Comparison, Done, Operation } from "../src/core/commands.ts";
 import { allKeys, type KeyRange } from "../src/core/key-range.ts";
-import type { KeyValue, Page } from "../src/core/keyspace.ts";
+import type { Page } from "../src/core/keyspace.ts";
 import { State, stateLimits } from "../src/core/state.ts";
+import type { KeyValue } from "../src/core/versions.ts";
 import { comparison, operations, range } from "./support/draws.ts";
 import { Etcd, hasEtcd } from "./support/etcd.ts";
 

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { checkStateMachine } from "@coterie/log-engine/testing";
 import test from "ava";
 import { allKeys, contains, keysWithPrefix, oneKey } from "../src/core/key-range.ts";
-import { plain, sizeOf } from "../src/core/keyspace.ts";
 import { leaseFields, leaseOf } from "../src/core/lease-id.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
+import { plain, sizeOf } from "../src/core/versions.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { Shards, StoreModel, situations } from "./model.ts";
 

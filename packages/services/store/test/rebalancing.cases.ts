@@ -2,12 +2,13 @@ import { seededRandom } from "@coterie/host";
 import test from "ava";
 import { extentOf, moveOffHotShard, nextMove } from "../src/core/balance.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
-import { Keyspace, sizeOf } from "../src/core/keyspace.ts";
+import { Keyspace } from "../src/core/keyspace.ts";
 import { Machine } from "../src/core/machine.ts";
 import { partsOf } from "../src/core/owned-ranges.ts";
 import { historyOf, sendable } from "../src/core/shard-summary.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { MemoryVersionStore } from "../src/core/version-store.ts";
+import { sizeOf } from "../src/core/versions.ts";
 
 const limits = { ...stateLimits, givenKeysMax: 80, givenBytesMax: 40_000, rangesMax: 1_000, hotWrites: 10 };
 const pieceBytes = 5_000;

@@ -5,7 +5,7 @@ import { Situations } from "../../../../tools/ci/situations.ts";
 import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
 import { sleep } from "../../../testing/simulation/test/services.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
-import { sizeOf } from "../src/core/keyspace.ts";
+import { sizeOf } from "../src/core/versions.ts";
 import { CompactedError } from "../src/index.ts";
 import { laggingStores } from "./support/lagging-stores.ts";
 

@@ -72,6 +72,18 @@ export async function openDurable<Command, Result, Query, Answer>(
   }
 }
 
+/** The metrics of a member's own journal. The owner of a shared journal reports that journal's metrics. */
+export function syncMetrics({ journal }: Durable): Record<string, number> {
+  const { syncs, syncMsTotal, syncMsMax, syncMsNow } = journal.metrics();
+  if (syncMsMax === undefined) return {};
+  return {
+    disk_syncs_total: syncs!,
+    disk_sync_ms_total: syncMsTotal!,
+    disk_sync_ms_max: syncMsMax,
+    disk_sync_ms_now: syncMsNow!,
+  };
+}
+
 /** The warning for a list of voters that matches neither the group's initial voters nor its current voters. */
 function otherVoters(
   { group, configuration: given }: Bootstrap,

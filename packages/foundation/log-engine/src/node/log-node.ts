@@ -5,6 +5,7 @@ import { isDiskFull } from "@coterie/storage/errors";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";
 import type { Entry } from "../gen/log.ts";
+import { syncMetrics } from "../journal/durable.ts";
 import { tooOld } from "../journal/required-version.ts";
 import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog } from "../replicated-log.ts";
@@ -13,12 +14,13 @@ import { SnapshotPolicy } from "../snapshots/policy.ts";
 import { Agreement } from "./agreement.ts";
 import { Applier } from "./applier.ts";
 import { ApplyPause, type Pause } from "./apply-pause.ts";
+import { Commands } from "./commands.ts";
 import type { Opened } from "./open.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
 import { Repair } from "./repair.ts";
 import { Rewriter } from "./rewriter.ts";
-import { Session } from "./session.ts";
+import type { Session } from "./session.ts";
 import { StateChecks } from "./state-checks.ts";
 
 /** The parts that a protocol adds to the log. */
@@ -44,7 +46,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #opened: Opened<Message, Command, Result, Query, Answer>;
   readonly #ordering: Ordering<Message, Own>;
   readonly #checks: Checks;
-  #isEndingSessions = false;
+  readonly #commands: Commands<Command, Result>;
   readonly #applier: Applier;
   readonly #pausing: ApplyPause;
   readonly #proposer: Proposer<Result>;
@@ -140,6 +142,11 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         if (isHere) this.#stateChecks.diverged(index, members);
       },
       split: (index) => this.#stateChecks.split(index),
+    });
+    this.#commands = new Commands<Command, Result>(opened, {
+      agreement: this.#agreement,
+      submit: (command, given) => this.#submit(command, given),
+      timedOut: (timeoutMs) => this.#proposer.timedOut(timeoutMs, false),
     });
     this.#policy = new SnapshotPolicy(opened, {
       core,
@@ -362,41 +369,11 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   }
 
   propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
-    try {
-      return this.#propose(this.#opened.options.stateMachine.commands.encode(command), options);
-    } catch (error) {
-      return Promise.reject(error);
-    }
+    return this.#commands.propose(command, options);
   }
 
-  async #propose(command: Uint8Array, given: ProposeOptions): Promise<Result> {
-    let options = given;
-    const { once } = options;
-    if (once) this.#checks.once(once);
-    const version = this.#opened.replica.versionOf(command);
-    if (version > this.#opened.replica.level) {
-      const { timeoutMs = this.#opened.limits.timeoutMs } = options;
-      options = { ...options, timeoutMs: await this.#agreement.allCan(version, options, timeoutMs) };
-    }
-    const logged: LoggedCommand = once ? { kind: "once", ...once, command } : { kind: "plain", command };
-    this.#limitAnswers(options);
-    const outcome = await this.#submit(logged, options);
-    this.#limitAnswers(options);
-    if (outcome.type === "refused") throw outcome.error;
-    if (outcome.type !== "result") throw new TypeError(`a command was answered by ${outcome.type}`);
-    return outcome.result;
-  }
-
-  /** The sessions end through the log, so members need not agree on the limit. After an error, the next command tries again. */
-  #limitAnswers({ answerBytesMax }: ProposeOptions): void {
-    if (answerBytesMax === undefined || this.#isEndingSessions) return;
-    const sessions = this.#opened.replica.sessionsBeyond(answerBytesMax);
-    if (sessions === undefined) return;
-    this.#isEndingSessions = true;
-    const endings = sessions.map(async (session) => this.#submit({ kind: "close", session }, {}));
-    void Promise.allSettled(endings).then(() => {
-      this.#isEndingSessions = false;
-    });
+  openSession(options: ProposeOptions = {}): Promise<Session<Command, Result>> {
+    return this.#commands.openSession(options);
   }
 
   #submit(command: LoggedCommand, options: ProposeOptions): Promise<Outcome<Result>> {
@@ -443,23 +420,6 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     await this.#readers.barrier(wait);
   }
 
-  async openSession(options: ProposeOptions = {}): Promise<Session<Command, Result>> {
-    const outcome = await this.#submit({ kind: "open" }, options);
-    if (outcome.type !== "session") throw new TypeError(`opening a session was answered by ${outcome.type}`);
-    const { host, limits, protocol, replica } = this.#opened;
-    const { BusyError } = protocol.errors;
-    return new Session(outcome.session, {
-      encode: (command) => this.#opened.options.stateMachine.commands.encode(command),
-      propose: (command, proposeOptions) => this.#propose(command, proposeOptions),
-      close: async (session) => void (await this.#submit({ kind: "close", session }, {})),
-      clock: host.clock,
-      limits,
-      answersMax: replica.answersMax,
-      busy: (what) => new BusyError(what),
-      timedOut: (timeoutMs) => this.#proposer.timedOut(timeoutMs, false),
-    });
-  }
-
   /** Stops applying entries, so that the caller can copy the state at an index of its choice. Throws `StoppedError`. */
   pause(): Pause {
     this.#demandState("copy its state");
@@ -485,7 +445,6 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   metrics(): Readonly<Record<string, number>> {
     const { commitIndex, appliedIndex, lastIndex, snapshotIndex } = this.status();
     const { waiting, bytes, total } = this.#proposer.metrics;
-    const { syncs, syncMsTotal, syncMsMax, syncMsNow } = this.#opened.durable.journal.metrics();
     return {
       commit_index: commitIndex,
       applied_index: appliedIndex,
@@ -498,13 +457,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       proposals_total: total,
       reads_total: this.#counters.reads,
       restored_total: this.#counters.restored,
-      // The owner of a shared journal reports its metrics.
-      ...(syncMsMax !== undefined && {
-        disk_syncs_total: syncs!,
-        disk_sync_ms_total: syncMsTotal!,
-        disk_sync_ms_max: syncMsMax,
-        disk_sync_ms_now: syncMsNow!,
-      }),
+      ...syncMetrics(this.#opened.durable),
     };
   }
 

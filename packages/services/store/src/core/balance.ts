@@ -1,8 +1,8 @@
 import { type Bytes, contains, isOneKey, type KeyRange, oneKey } from "./key-range.ts";
-import { sizeOf } from "./keyspace.ts";
 import type { OwnedRange } from "./owned-ranges.ts";
 import type { ShardSummary } from "./shard-summary.ts";
 import { mayLeave, type State } from "./state.ts";
+import { sizeOf } from "./versions.ts";
 
 export interface Move {
   readonly keys: KeyRange;

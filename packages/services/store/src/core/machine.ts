@@ -1,10 +1,10 @@
 import type { ByteCodec, LogPosition, StateMachine } from "@coterie/state-machine";
 import { type Command, isOfVersion2, type Query, type Result } from "./commands.ts";
-import type { KeyValue } from "./keyspace.ts";
 import { commands, results } from "./put-codec.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 import { State, type StateLimits, stateLimits } from "./state.ts";
 import { finish, type Pause, type Steps } from "./steps.ts";
+import type { KeyValue } from "./versions.ts";
 
 /**
  * The versions of members. An odd version means that the member was opened with shards, and an even version that it was not.

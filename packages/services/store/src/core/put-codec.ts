@@ -2,8 +2,8 @@ import { type ByteCodec, values } from "@coterie/state-machine";
 import { compact } from "./codec.ts";
 import type { Command, Done, Result } from "./commands.ts";
 import type { Bytes } from "./key-range.ts";
-import type { KeyValue } from "./keyspace.ts";
 import { Template } from "./template.ts";
+import type { KeyValue } from "./versions.ts";
 
 // Most commands put one key. These commands and their results are encoded by templates, which is faster.
 

@@ -1,6 +1,7 @@
 import { contains, type KeyRange } from "./key-range.ts";
-import { type Keyspace, plain, type RevisionChanges, type Version } from "./keyspace.ts";
+import type { Keyspace } from "./keyspace.ts";
 import type { OwnedRanges } from "./owned-ranges.ts";
+import { plain, type RevisionChanges, type Version } from "./versions.ts";
 
 /** What every node knows about each shard, even without a replica of the shard. */
 export interface ShardSummary {

@@ -1,12 +1,12 @@
 import { batches, snapshotRecords } from "@coterie/state-machine";
 import { compact } from "./codec.ts";
-import type { KeyValue, Piece } from "./keyspace.ts";
 import { type LeaseId, leaseFields, leaseOf } from "./lease-id.ts";
 import type { Lease } from "./leases.ts";
 import { type OwnedRange, OwnedRanges } from "./owned-ranges.ts";
 import type { Kept, RangeMigration, ReceivedPiece, State } from "./state.ts";
 import { finishWithPauses, type Pause, type Steps } from "./steps.ts";
 import { listHead, readKeysInSteps, type StoredKey, writeKeys } from "./stored-keys.ts";
+import type { KeyValue, Piece } from "./versions.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a head, the leases, the keys at the oldest readable
 // revision, and the changes of each later revision, which the reader applies again. Field names are part of the format.

@@ -11,7 +11,7 @@ import {
   type Transaction,
 } from "./commands.ts";
 import { allKeys, type Bytes, type KeyRange, oneKey, overlaps } from "./key-range.ts";
-import { Keyspace, type KeyValue, sizeOf, type VersionStore } from "./keyspace.ts";
+import { Keyspace } from "./keyspace.ts";
 import { type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Lease, Leases } from "./leases.ts";
 import { OwnedRanges } from "./owned-ranges.ts";
@@ -21,6 +21,7 @@ import { finish, StepCounter, type Steps, workOf } from "./steps.ts";
 import { changesMoreThan, deleteRange, execute, type OnChange, operationsOf, planOf } from "./transaction.ts";
 import { Tree } from "./tree.ts";
 import { MemoryVersionStore } from "./version-store.ts";
+import { type KeyValue, sizeOf, type VersionStore } from "./versions.ts";
 
 export { type StateLimits, stateLimits } from "./state-limits.ts";
 

@@ -1,5 +1,7 @@
 import { firstWhere } from "@coterie/state-machine";
 import { type Bytes, contains, isOneKey, type KeyRange } from "./key-range.ts";
+import { withExactLease } from "./lease-id.ts";
+import { Tree } from "./tree.ts";
 import {
   existedAt,
   type KeyValue,
@@ -9,9 +11,7 @@ import {
   type RevisionChanges,
   type Version,
   type VersionStore,
-} from "./keyspace.ts";
-import { withExactLease } from "./lease-id.ts";
-import { Tree } from "./tree.ts";
+} from "./versions.ts";
 
 type Keys = Tree<Bytes, undefined>;
 

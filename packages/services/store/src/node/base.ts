@@ -2,7 +2,7 @@ import type { Cancel, Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
 import type { Command, Done, Operation, Query, Refusal, Result } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
-import type { Version } from "../core/keyspace.ts";
+import type { Version } from "../core/versions.ts";
 
 /** The backend of a store: a single group, several shards, or a gateway. */
 export interface Base extends AsyncDisposable {

@@ -2,7 +2,7 @@ import type { Clock } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-kit";
 import { textOf } from "../bytes.ts";
 import { fromLatin1 } from "../core/codec.ts";
-import type { KeyValue, Version } from "../core/keyspace.ts";
+import type { KeyValue, Version } from "../core/versions.ts";
 import { Entry } from "../entry.ts";
 import type { Change } from "../store.ts";
 import type { Position } from "./base.ts";

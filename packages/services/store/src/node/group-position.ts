@@ -1,9 +1,10 @@
 import type { Cancel } from "@coterie/host";
 import { ifAvailable } from "@coterie/service-kit/disk";
 import type { KeyRange } from "../core/key-range.ts";
-import type { Keyspace, Piece, RevisionChanges } from "../core/keyspace.ts";
+import type { Keyspace } from "../core/keyspace.ts";
 import { changesIn } from "../core/shard-summary.ts";
 import { workOf } from "../core/steps.ts";
+import type { Piece, RevisionChanges } from "../core/versions.ts";
 import { CompactedError } from "../errors.ts";
 import type { Position, Step } from "./base.ts";
 import type { SleepingWatches } from "./sleeping-watches.ts";

@@ -1,8 +1,8 @@
 import type { Host } from "@coterie/host";
 import { LeaderDuty } from "@coterie/service-kit";
 import { type Bytes, oneKey } from "../core/key-range.ts";
-import { type KeyValue, plain, sizeOf } from "../core/keyspace.ts";
 import type { RangeMigration, State } from "../core/state.ts";
+import { type KeyValue, plain, sizeOf } from "../core/versions.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 
 const patienceMs = 1_000;

@@ -1,7 +1,8 @@
 import { ifAvailable } from "@coterie/service-kit/disk";
 import type { KeyRange } from "../core/key-range.ts";
-import type { Keyspace, RevisionChanges } from "../core/keyspace.ts";
+import type { Keyspace } from "../core/keyspace.ts";
 import { type History, historyOf } from "../core/shard-summary.ts";
+import type { RevisionChanges } from "../core/versions.ts";
 import { CompactedError } from "../errors.ts";
 import type { ShardMap } from "./shard-map.ts";
 import type { ShardReplica } from "./shard-replica.ts";

@@ -9,9 +9,10 @@ import {
   type Transaction,
 } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
-import { groupsMax, type KeyValue, type Page, sizeOf } from "../core/keyspace.ts";
+import { groupsMax, type Page } from "../core/keyspace.ts";
 import { type Part, partsOf } from "../core/owned-ranges.ts";
 import { rangesOf, type StateLimits, stateLimits } from "../core/state.ts";
+import { type KeyValue, sizeOf } from "../core/versions.ts";
 import { StoreOptionError } from "../errors.ts";
 import type { Cost } from "../remote/costs.ts";
 import type { Samples } from "../remote/messages.ts";

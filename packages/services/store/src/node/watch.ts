@@ -1,4 +1,4 @@
-import { linked, sizeOf, type Version } from "../core/keyspace.ts";
+import { linked, sizeOf, type Version } from "../core/versions.ts";
 import type { Change, Watch } from "../store.ts";
 import type { Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";

@@ -1,6 +1,6 @@
 import { errorText, StoppedError } from "@coterie/host";
 import { type Call, logReply } from "@coterie/service-kit/gateway";
-import { detached, sizeOf, type Version } from "../core/keyspace.ts";
+import { detached, sizeOf, type Version } from "../core/versions.ts";
 import { CompactedError } from "../errors.ts";
 import type { ChangeFeed } from "../node/change-feed.ts";
 import type { Backend, ClientPosition } from "./backend.ts";

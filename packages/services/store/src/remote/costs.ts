@@ -2,7 +2,8 @@
 import type { Caller } from "@coterie/service-kit/gateway";
 import { isListing, type Operation, type Query, type Transaction } from "../core/commands.ts";
 import { isOneKey, type KeyRange, oneKey } from "../core/key-range.ts";
-import { type Keyspace, sizeOf } from "../core/keyspace.ts";
+import type { Keyspace } from "../core/keyspace.ts";
+import { sizeOf } from "../core/versions.ts";
 import { StoreLimitError } from "../errors.ts";
 
 /** A batch of changes, or a page, ends with the entry that exceeds this size. */

@@ -1,5 +1,5 @@
 import type { SqliteFile } from "@coterie/service-kit/disk";
-import { type KeyValue, linked, type Piece, type Version } from "../../core/keyspace.ts";
+import { type KeyValue, linked, type Piece, type Version } from "../../core/versions.ts";
 import { hashOf, VersionRows, type VersionsRoot } from "./version-rows.ts";
 
 const changesInPiece = 256;

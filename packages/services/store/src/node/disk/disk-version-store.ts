@@ -2,6 +2,8 @@ import type { SqliteFile } from "@coterie/service-kit/disk";
 import { type IndexPage, KeyIndex, RowCache } from "@coterie/service-kit/disk";
 import { firstWhere } from "@coterie/state-machine";
 import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
+import { withExactLease } from "../../core/lease-id.ts";
+import { workOf } from "../../core/steps.ts";
 import {
   detached,
   existedAt,
@@ -12,9 +14,7 @@ import {
   sizeOf,
   type Version,
   type VersionStore,
-} from "../../core/keyspace.ts";
-import { withExactLease } from "../../core/lease-id.ts";
-import { workOf } from "../../core/steps.ts";
+} from "../../core/versions.ts";
 import { readVersions } from "./disk-snapshot.ts";
 import { hashOf, type RevisionRow, type VersionRow, VersionRows, type VersionsRoot } from "./version-rows.ts";
 

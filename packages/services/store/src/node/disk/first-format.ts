@@ -1,10 +1,11 @@
 import type { Row, SqliteFile } from "@coterie/service-kit/disk";
 import type { ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/codec.ts";
-import type { Counts, KeyValue } from "../../core/keyspace.ts";
+import type { Counts } from "../../core/keyspace.ts";
 import { leaseFields, leaseIdOf, leaseOf } from "../../core/lease-id.ts";
 import { begin, keyValue } from "../../core/snapshot.ts";
 import type { State } from "../../core/state.ts";
+import type { KeyValue } from "../../core/versions.ts";
 import { heads, lastChanges } from "./state-file.ts";
 
 // The first format has no checksums. `versions` contains all versions, numbered in the order of the changes. Each revision is a row

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { bufferOf, type KeyIndexRoot, type Row, type SqliteFile } from "@coterie/service-kit/disk";
-import { type KeyValue, sizeOf } from "../../core/keyspace.ts";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
+import { type KeyValue, sizeOf } from "../../core/versions.ts";
 
 export const versionRowsSchema: string = `
   CREATE TABLE changes (number INTEGER PRIMARY KEY, record BLOB);

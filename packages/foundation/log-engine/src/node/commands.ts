@@ -1,0 +1,84 @@
+import type { LoggedCommand, Outcome } from "@coterie/state-machine";
+import { Checks, type ProposeOptions } from "../options.ts";
+import type { Agreement } from "./agreement.ts";
+import type { Opened } from "./open.ts";
+import { Session } from "./session.ts";
+
+type OpenedMember<Command, Result> = Omit<Opened<unknown, Command, Result, never, unknown>, "channel">;
+
+export interface CommandsParts<Result> {
+  readonly agreement: Pick<Agreement, "allCan">;
+  /** Adds an entry to the log, and resolves once this member has applied it. */
+  readonly submit: (command: LoggedCommand, options: ProposeOptions) => Promise<Outcome<Result>>;
+  /** The error for a command that has timed out before it was submitted. */
+  readonly timedOut: (timeoutMs: number) => Error;
+}
+
+/** Turns the commands and sessions of a member's callers into entries, and the outcomes of these entries into results. */
+export class Commands<Command, Result> {
+  readonly #opened: OpenedMember<Command, Result>;
+  readonly #parts: CommandsParts<Result>;
+  readonly #checks: Checks;
+  #isEndingSessions = false;
+
+  constructor(opened: OpenedMember<Command, Result>, parts: CommandsParts<Result>) {
+    this.#opened = opened;
+    this.#parts = parts;
+    this.#checks = new Checks(opened.protocol.errors);
+  }
+
+  propose(command: Command, options: ProposeOptions): Promise<Result> {
+    try {
+      return this.#propose(this.#opened.options.stateMachine.commands.encode(command), options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async #propose(command: Uint8Array, given: ProposeOptions): Promise<Result> {
+    let options = given;
+    const { once } = options;
+    if (once) this.#checks.once(once);
+    const version = this.#opened.replica.versionOf(command);
+    if (version > this.#opened.replica.level) {
+      const { timeoutMs = this.#opened.limits.timeoutMs } = options;
+      options = { ...options, timeoutMs: await this.#parts.agreement.allCan(version, options, timeoutMs) };
+    }
+    const logged: LoggedCommand = once ? { kind: "once", ...once, command } : { kind: "plain", command };
+    this.#limitAnswers(options);
+    const outcome = await this.#parts.submit(logged, options);
+    this.#limitAnswers(options);
+    if (outcome.type === "refused") throw outcome.error;
+    if (outcome.type !== "result") throw new TypeError(`a command was answered by ${outcome.type}`);
+    return outcome.result;
+  }
+
+  /** The sessions end through the log, so members need not agree on the limit. After an error, the next command tries again. */
+  #limitAnswers({ answerBytesMax }: ProposeOptions): void {
+    if (answerBytesMax === undefined || this.#isEndingSessions) return;
+    const sessions = this.#opened.replica.sessionsBeyond(answerBytesMax);
+    if (sessions === undefined) return;
+    this.#isEndingSessions = true;
+    const endings = sessions.map(async (session) => this.#parts.submit({ kind: "close", session }, {}));
+    void Promise.allSettled(endings).then(() => {
+      this.#isEndingSessions = false;
+    });
+  }
+
+  async openSession(options: ProposeOptions): Promise<Session<Command, Result>> {
+    const outcome = await this.#parts.submit({ kind: "open" }, options);
+    if (outcome.type !== "session") throw new TypeError(`opening a session was answered by ${outcome.type}`);
+    const { host, limits, protocol, replica } = this.#opened;
+    const { BusyError } = protocol.errors;
+    return new Session(outcome.session, {
+      encode: (command) => this.#opened.options.stateMachine.commands.encode(command),
+      propose: (command, proposeOptions) => this.#propose(command, proposeOptions),
+      close: async (session) => void (await this.#parts.submit({ kind: "close", session }, {})),
+      clock: host.clock,
+      limits,
+      answersMax: replica.answersMax,
+      busy: (what) => new BusyError(what),
+      timedOut: this.#parts.timedOut,
+    });
+  }
+}
