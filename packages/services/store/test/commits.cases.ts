@@ -58,7 +58,13 @@ test("a crash loses only the last few batches, and closing loses only a transact
   }
 });
 
-test("the write-ahead log grows while a snapshot is being read, and is short otherwise", async (t) => {
+test.serial("a thread keeps the write-ahead log short, except while a snapshot is being read", async (t) => {
+  const { get } = SqliteFile.prototype;
+  SqliteFile.prototype.get = function (sql, ...values) {
+    if (sql.includes("wal_checkpoint")) t.fail("The main thread has done a checkpoint.");
+    return get.call(this, sql, ...values);
+  };
+  t.teardown(() => Object.assign(SqliteFile.prototype, { get }));
   const machine = await opened(t);
   const megabytes = () => statSync(`${machine.path}-wal`).size / 2 ** 20;
   await fill(machine, 0, 42);

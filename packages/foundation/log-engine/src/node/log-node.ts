@@ -72,7 +72,6 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     const { core, events } = ordering;
     const { clock } = host;
     const { errors } = protocol;
-    const { journal } = durable;
     const touch = (): void => this.touch();
     const failed = (error: Error): void => {
       if (!this.#stateChecks.repairs(error)) this.fail(error);
@@ -160,13 +159,16 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     });
     this.#rewriter = new Rewriter(opened, { core, applier: this.#applier, policy: this.#policy, touch });
     replica.raise(this.#policy.latest?.version ?? 0);
-    this.#driver = drive<Message, Parameters<typeof journal.persist>[0][number], LogEffect | Own>(host, {
-      name: protocol.name,
-      core,
-      channel,
-      persist: (records) => journal.persist(records),
-      perform: (effect) => this.#perform(effect as LogEffect),
-    });
+    this.#driver = drive<Message, Parameters<typeof durable.journal.persist>[0][number], LogEffect | Own>(
+      host,
+      {
+        name: protocol.name,
+        core,
+        channel,
+        persist: (records) => durable.journal.persist(records),
+        perform: (effect) => this.#perform(effect as LogEffect),
+      },
+    );
     replica.onDamage = (error) => this.#beginRepair(error);
     this.#stateChecks = new StateChecks(opened, {
       applier: this.#applier,
