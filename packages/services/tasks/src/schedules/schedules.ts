@@ -126,7 +126,9 @@ export class Schedules {
       withLocalZone(declaration),
       declared.bytes,
     );
-    return { ...(isStored && stored && { stored }), [Symbol.dispose]: () => this.#release(declared) };
+    // A literal with a spread, and a closure, would take more memory.
+    const dispose = this.#release.bind(this, declared);
+    return isStored && stored ? { stored, [Symbol.dispose]: dispose } : { [Symbol.dispose]: dispose };
   }
 
   #enter(declared: Declared): void {
