@@ -17,10 +17,15 @@ async function inParallel(from, to, callers, act) {
   await Promise.all(Array.from({ length: callers }, caller));
 }
 
+/** A put to a shard on another node has an unknown outcome if the shard's leader changes. */
+function put(store, i) {
+  return store.put(keyOf(i), value, patient).catch((error) => (error.mayCommit ? put(store, i) : Promise.reject(error)));
+}
+
 async function load(name, from, to) {
   if (name === "store") {
     const store = await cluster.store();
-    return inParallel(from, to, 64, (i) => store.put(keyOf(i), value, patient));
+    return inParallel(from, to, 64, (i) => put(store, i));
   }
   const tasks = await cluster.tasks();
   for (let first = from; first < to; first += 200) {
