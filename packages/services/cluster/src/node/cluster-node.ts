@@ -22,16 +22,12 @@ import type { Store } from "@coterie/store";
 import type { Tasks } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";
 import type { Rpc } from "@coterie/transport";
-import { ContinuousBackup } from "../backup/continuous-backup.ts";
-import { CutServer } from "../backup/cut-server.ts";
-import { DistributedCut } from "../backup/distributed-cut.ts";
+import { NodeBackups } from "../backup/node-backups.ts";
 import { finishReplay } from "../backup/replay.ts";
 import type { BackupSettings } from "../backup/settings.ts";
-import { takeBackup } from "../backup/take-backup.ts";
 import type {
   ClusterEvents,
   ClusterHandle,
-  ClusterMember,
   ClusterObjectsOptions,
   ClusterServices,
   ClusterStatus,
@@ -57,6 +53,7 @@ import { patienceMs, warnOfNoLeader } from "./first-start.ts";
 import { awaitsVote, recordGroup } from "./groups.ts";
 import { moveLeader } from "./leaders.ts";
 import { MemberKeeper } from "./member-keeper.ts";
+import { memberMetrics, membersOf, zonesOf } from "./member-status.ts";
 import type { Origin } from "./origin.ts";
 import { ProblemWatch, problemsOf } from "./problems.ts";
 import { prometheusText } from "./prometheus.ts";
@@ -65,7 +62,6 @@ import { Readiness } from "./readiness.ts";
 import { Removal } from "./removal.ts";
 import { addGroup, demandKnownServices, Services, type ServicesOptions } from "./services.ts";
 import { ShardKeeper } from "./shard-keeper.ts";
-import { zonesOf } from "./zone-status.ts";
 
 const closedError = (): Error => new StoppedError("The cluster node was closed.");
 
@@ -108,9 +104,7 @@ export class ClusterNode implements ClusterHandle {
   readonly #readiness: Readiness;
   readonly #problems: ProblemWatch;
   readonly #removal: Removal;
-  readonly #cuts: CutServer;
-  readonly #distributed: DistributedCut;
-  readonly #backup: ContinuousBackup | undefined;
+  readonly #backups: NodeBackups;
   readonly #events: Events<ClusterEvents> = new Events();
   /** The services with which this node has caught up once. */
   readonly #caughtUp: Map<ServiceName, AsyncDisposable> = new Map();
@@ -125,7 +119,7 @@ export class ClusterNode implements ClusterHandle {
   constructor(parts: ClusterNodeParts) {
     const { host, membership, raft, rpc, record, options, voting, version, log, damagedLogs } = parts;
     const { voters: votersMax, steadyMs, replaceAfterMs } = voting;
-    const { groups, quotas } = parts;
+    const { groups } = parts;
     this.#groups = groups;
     this.host = host;
     this.membership = membership;
@@ -146,15 +140,8 @@ export class ClusterNode implements ClusterHandle {
     this.tokens = this.gateway.tokens;
     this.handle = this.gateway.handle;
     addGroup(groups, recordGroup, record);
-    const shards = new ShardKeeper({
-      host,
-      membership,
-      groups,
-      record,
-      log,
-      wanted: parts.counts,
-      sharding: () => this.#record.sharding,
-    });
+    const sharding = (): ClusterRecord["sharding"] => this.#record.sharding;
+    const shards = new ShardKeeper({ ...parts, wanted: parts.counts, sharding });
     this.#shards = shards;
     serveGroups(rpc, groups, () => shards.elsewhere());
     const peers = (): NodeId[] => this.#alive().filter((id) => id !== host.id);
@@ -163,17 +150,7 @@ export class ClusterNode implements ClusterHandle {
         isShard: shards.names.includes(group),
       });
     const checkDocuments = (): Promise<void> => damagedLogs.checkDocuments(record.inspect().members.all);
-    this.#services = new Services({
-      host,
-      raft,
-      groups,
-      quotas,
-      shards,
-      options,
-      peers,
-      discard,
-      checkDocuments,
-    });
+    this.#services = new Services({ ...parts, shards, peers, discard, checkDocuments });
     reachClients(host, peers);
     this.#objects = new ClusterObjects((...args) => createObjects(host, ...args));
     const demandOpen = (): void => this.#demandOpen();
@@ -200,26 +177,16 @@ export class ClusterNode implements ClusterHandle {
       // Until the node has joined, it does not know which groups it may begin.
       catchUp: async () => parts.origin.earlierServices && this.#catchUpWithAll(this.#begin({})),
     });
-    this.#cuts = new CutServer(host, rpc, raft, groups);
-    const distributed = new DistributedCut({ host, membership, rpc });
-    this.#distributed = distributed;
-    this.#backup =
-      parts.backup &&
-      new ContinuousBackup({
-        ...{
-          host,
-          rpc,
-          groups,
-          distributed,
-          record,
-          settings: parts.backup,
-          cluster: options.cluster ?? "coterie",
-        },
-        knownRecord: () => this.#record,
-        documents: () => this.#documents,
-        takeBase: (wait) => this.backup(wait),
-        tell: (text, isProblem) => log.write(text, isProblem),
-      });
+    this.#backups = new NodeBackups({
+      ...{ host, membership, rpc, raft, groups, record, settings: parts.backup },
+      cluster: options.cluster ?? "coterie",
+      knownRecord: () => this.#record,
+      documents: () => this.#documents,
+      begin: (wait) => this.#begin(wait),
+      catchUp: (deadline) => this.#catchUpWithAll(deadline),
+      allDocuments: (deadline) => this.#synchronizeDocuments(deadline),
+      tell: (text, isProblem) => log.write(text, isProblem),
+    });
   }
 
   /** Waits until this node is a member of the cluster and has its record. */
@@ -246,7 +213,7 @@ export class ClusterNode implements ClusterHandle {
       await finishReplay(origin.afterReplay, { record, groups: this.#groups, queues }, signal);
       await origin.update({ afterReplay: undefined });
     }
-    this.#backup?.start();
+    this.#backups.continuous?.start();
   }
 
   /** Called when the cluster's record has changed. */
@@ -403,38 +370,26 @@ export class ClusterNode implements ClusterHandle {
   }
 
   status(): ClusterStatus {
-    const { voters, learners } = this.#parts.record.status();
-    const ids = new Set([this.host.id, ...this.#alive(), ...voters, ...learners]);
-    const members = [...ids].map((id): ClusterMember => {
-      const { address = "", state = "failed", metadata = {} } = this.membership.member(id) ?? {};
-      const [votes, isLeaving] = [voters.includes(id), this.#keeper.isLeaving(id)];
-      const problems = id === this.host.id ? (this.host.health?.problems ?? []) : problemsOf(metadata);
-      return {
-        id,
-        address,
-        state,
-        votes,
-        version: metadata.version ?? "",
-        ...(metadata.zone && { zone: metadata.zone }),
-        isLeaving,
-        ...(problems.length > 0 && { problems }),
-      };
-    });
-    const [groups, services] = [
-      { ...statusOfAll(this.#groups), ...this.#shards.elsewhere() },
-      this.#services.names,
+    const { host, membership, record, quotas: keeper, log } = this.#parts;
+    const members = membersOf(host, membership, record.status(), (id) => this.#keeper.isLeaving(id));
+    const groups = { ...statusOfAll(this.#groups), ...this.#shards.elsewhere() };
+    const [zones, quotas, backup] = [
+      zonesOf(members, groups),
+      keeper.status(),
+      this.#backups.continuous?.status(),
     ];
-    const [zones, decisions] = [zonesOf(members, groups), this.#parts.log.lines];
-    const quotas = this.#parts.quotas.status();
-    const optional = { ...(zones.length > 0 && { zones }), ...(quotas.length > 0 && { quotas }) };
+    const optional = {
+      ...(zones.length > 0 && { zones }),
+      ...(quotas.length > 0 && { quotas }),
+      ...(backup && { backup }),
+    };
     return {
-      id: this.host.id,
+      id: host.id,
       members,
       ...optional,
       groups,
-      services,
-      decisions,
-      ...(this.#backup && { backup: this.#backup.status() }),
+      services: this.#services.names,
+      decisions: log.lines,
     };
   }
 
@@ -483,26 +438,11 @@ export class ClusterNode implements ClusterHandle {
       leader = await moveLeader(this.#parts.rpc, all, name, leader, deadline);
   }
 
-  async *backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
-    const deadline = this.#begin(wait);
-    const { rpc, raft, options } = this.#parts;
-    const parts = { rpc, raft, groups: this.#groups, demandOpen: () => this.#demandOpen() };
-    const source = {
-      cluster: options.cluster ?? "coterie",
-      clock: this.host.clock,
-      catchUp: () => this.#catchUpWithAll(deadline),
-      distributed: this.#distributed,
-      sharding: () => this.#record.sharding,
-      tokens: () => this.#record.tokens,
-      documents: () => this.#synchronizeDocuments(deadline),
-    };
-    yield* takeBackup({ ...parts, ...source }, deadline, wait.signal);
+  backup(wait: Wait = {}): AsyncIterable<Uint8Array> {
+    return this.#backups.take(wait);
   }
 
   metrics(): Readonly<Record<string, number>> {
-    const { members, zones = [] } = this.status();
-    const up = members.filter(({ state }) => state === "alive" || state === "suspect");
-    const votersOf = (some: readonly ClusterMember[]): number => some.filter(({ votes }) => votes).length;
     const ofGroups = [...this.#groups].flatMap(([name, group]) =>
       Object.entries(group.metrics()).map(([metric, value]) => [`raft_${name}_${metric}`, value] as const),
     );
@@ -510,14 +450,9 @@ export class ClusterNode implements ClusterHandle {
       ...this.host.metrics?.(),
       ...Object.fromEntries(ofGroups),
       ...this.#services.metrics(),
-      ...this.#backup?.metrics(),
+      ...this.#backups.continuous?.metrics(),
       cluster_ready: Number(!this.#closed && !this.#removal.isRemoved && this.#readiness.isWorking()),
-      cluster_nodes_with_problems: up.filter(({ problems }) => problems !== undefined).length,
-      cluster_voters: votersOf(members),
-      cluster_voters_up: votersOf(up),
-      cluster_spares_up: up.filter(({ votes, isLeaving }) => !votes && !isLeaving).length,
-      cluster_zones: zones.length,
-      cluster_zones_critical: zones.filter(({ isCritical }) => isCritical).length,
+      ...memberMetrics(this.status()),
     };
   }
 
@@ -544,11 +479,11 @@ export class ClusterNode implements ClusterHandle {
 
   /** `signal` ends the time for running jobs. */
   async #close(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
+    const backup = this.#backups.continuous;
     this.gateway.refuseRemote();
-    const flush = (): Promise<void> =>
-      this.#backup!.flush({ ...deadline.rest(deadline.timeoutMs / 3), signal });
+    const flush = (): Promise<void> => backup!.flush({ ...deadline.rest(deadline.timeoutMs / 3), signal });
     // A base needs a node that still serves.
-    if (this.#backup?.lacksBase) await flush();
+    if (backup?.lacksBase) await flush();
     if (!this.gateway.isShared) this.#stopServing();
     this.tokenKeeper[Symbol.dispose]();
     this.#keeper[Symbol.dispose]();
@@ -562,20 +497,19 @@ export class ClusterNode implements ClusterHandle {
         closeQueues: async (wait) => {
           // The queues close their log.
           const rest = new Deadline(this.host.clock, wait);
-          if (this.#backup) await flush();
+          if (backup) await flush();
           await this.#services.closeQueues(rest.left);
-          this.#backup?.[Symbol.dispose]();
+          this.#backups[Symbol.dispose]();
         },
         closeOthers: () => {
           this.#stopServing();
           this.#shards[Symbol.dispose]();
-          this.#cuts[Symbol.dispose]();
           return this.#services[Symbol.asyncDispose]();
         },
       });
     } finally {
       this.#stopServing();
-      this.#backup?.[Symbol.dispose]();
+      this.#backups[Symbol.dispose]();
       await this.#parts.release();
     }
   }

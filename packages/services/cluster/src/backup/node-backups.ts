@@ -1,0 +1,62 @@
+import type { DocumentServer } from "@coterie/crdt-sync";
+import type { Membership } from "@coterie/gossip";
+import type { Deadline, Wait } from "@coterie/host";
+import type { RaftGroupsHandle } from "@coterie/raft";
+import { ContinuousBackup } from "./continuous-backup.ts";
+import { CutServer } from "./cut-server.ts";
+import { DistributedCut } from "./distributed-cut.ts";
+import type { BackupSettings } from "./settings.ts";
+import { takeBackup } from "./take-backup.ts";
+import type { UploaderParts } from "./uploader.ts";
+
+export interface NodeBackupsParts extends Omit<UploaderParts, "distributed" | "settings" | "takeBase"> {
+  readonly membership: Membership;
+  readonly raft: RaftGroupsHandle;
+  /** Undefined without a continuous backup. */
+  readonly settings: BackupSettings | undefined;
+  /** Throws `StoppedError` if the node has stopped. */
+  readonly begin: (wait: Wait) => Deadline;
+  /** Catches up with all services that any node has used, and returns their names. */
+  readonly catchUp: (deadline: Deadline) => Promise<readonly string[]>;
+  /** Gets all documents from the other nodes. Undefined if the cluster has no documents. */
+  readonly allDocuments: (deadline: Deadline) => Promise<DocumentServer | undefined>;
+}
+
+/** A node's part in all backups: its own, those of other nodes, and the continuous one. */
+export class NodeBackups implements Disposable {
+  readonly continuous: ContinuousBackup | undefined;
+  readonly #parts: NodeBackupsParts;
+  readonly #server: CutServer;
+  readonly #distributed: DistributedCut;
+
+  constructor(parts: NodeBackupsParts) {
+    const { host, rpc, raft, groups, settings } = parts;
+    const distributed = new DistributedCut(parts);
+    this.#parts = parts;
+    this.#server = new CutServer(host, rpc, raft, groups);
+    this.#distributed = distributed;
+    this.continuous =
+      settings &&
+      new ContinuousBackup({ ...parts, settings, distributed, takeBase: (wait) => this.take(wait) });
+  }
+
+  async *take(wait: Wait): AsyncIterable<Uint8Array> {
+    const { host, knownRecord, begin, catchUp, allDocuments } = this.#parts;
+    const deadline = begin(wait);
+    const source = {
+      clock: host.clock,
+      distributed: this.#distributed,
+      demandOpen: () => void begin({}),
+      catchUp: () => catchUp(deadline),
+      sharding: () => knownRecord().sharding,
+      tokens: () => knownRecord().tokens,
+      documents: () => allDocuments(deadline),
+    };
+    yield* takeBackup({ ...this.#parts, ...source }, deadline, wait.signal);
+  }
+
+  [Symbol.dispose](): void {
+    this.continuous?.[Symbol.dispose]();
+    this.#server[Symbol.dispose]();
+  }
+}
