@@ -26,7 +26,8 @@ const askEveryMs = 5_000;
 const staleMs = 15_000;
 const takeOverEveryMs = 60_000;
 const refusedMs = 10_000;
-const cacheBytesMax = 48 * 2 ** 20;
+const tellEveryMs = 30_000;
+const cacheBytesMax = 32 * 2 ** 20;
 
 /** A node's part in the continuous backup. The leader of the cluster's record uploads. The others are ready to take over. */
 export class ContinuousBackup implements Disposable {
@@ -43,6 +44,7 @@ export class ContinuousBackup implements Disposable {
   #error: unknown;
   #leadersProblem: string | undefined;
   #told: string | undefined;
+  #toldAt = 0;
   #step: Promise<void> | undefined;
   #stepAt = 0;
   #takeOverAt = 0;
@@ -95,11 +97,16 @@ export class ContinuousBackup implements Disposable {
 
   /** Call this once the node has joined its cluster. */
   start(): void {
+    this.#safeAt = this.#parts.host.clock.now();
+    this.#tick();
+  }
+
+  #tick(): void {
     const { host, settings, record } = this.#parts;
     const now = host.clock.now();
     if (this.#stop.signal.aborted || host.failed.aborted) return;
     this.#cancel = host.clock.wake(nextInstant(now, Math.min(settings.intervalMs, 1_000)), () =>
-      this.start(),
+      this.#tick(),
     );
     const leads = record.status().leader === host.id;
     if (leads !== (this.#uploader !== undefined)) {
@@ -122,7 +129,11 @@ export class ContinuousBackup implements Disposable {
 
   #tell(): void {
     const problem = this.#leadersProblem === undefined ? this.#problem : undefined;
+    const now = this.#parts.host.clock.now();
     if (problem === this.#told) return;
+    // The text of one failure may change with each try.
+    if (problem !== undefined && this.#told !== undefined && now < this.#toldAt + tellEveryMs) return;
+    this.#toldAt = now;
     if (problem !== undefined) this.#parts.tell(problem, true);
     else if (this.#leadersProblem === undefined) this.#parts.tell("The backup works again.");
     this.#told = problem;
