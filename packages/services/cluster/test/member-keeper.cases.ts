@@ -2,6 +2,7 @@
 import test from "ava";
 import { MemberKeeper } from "../src/node/member-keeper.ts";
 import { FakeGroup, surroundings } from "./fakes.ts";
+import { began } from "./nodes.ts";
 
 const settings = { votersMax: 3, steadyMs: 3_000, replaceAfterMs: 6_000, forgetAfterMs: 20_000 };
 const wait = { timeoutMs: 30_000 };
@@ -327,4 +328,12 @@ test("keeper: the record forgets a leaving node that has restarted or is long go
   forgotten.pop().resolve();
   membership.set("e", "failed");
   t.deepEqual([await asked(20_000), await asked(1_000)], [[], ["e"]]);
+});
+
+test("keeper: a problem that begins after the node has left throws in no timer", async (t) => {
+  const nodes = await began("problem after leaving");
+  await nodes.ask("a", (cluster) => cluster.leave());
+  nodes.healths.get("a").impair("The disk hangs.");
+  await nodes.world.runFor(3_000);
+  t.deepEqual(nodes.world.failures, []);
 });

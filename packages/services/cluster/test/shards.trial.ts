@@ -50,9 +50,9 @@ test("five nodes share four shards, repair a damaged one, serve a client, and ar
   await until(() => nodes.get("e").metrics().health_repairs > 0);
 
   const revision = await (async () => {
-    await using client = await openCluster({ directory: join(root, "d"), log() {} });
+    await using client = await openCluster({ directory: join(root, "d"), backup, log() {} });
     t.is(await count(client), keys.length);
-    return (await client.store(wait)).put("key/last", "written by a client", wait);
+    return await (await client.store(wait)).put("key/last", "written by a client", wait);
   })();
   const written = Date.now();
   await until(() => Date.now() - nodes.get("a").status().backup.ageMs > written);
@@ -62,5 +62,6 @@ test("five nodes share four shards, repair a damaged one, serve a client, and ar
   await using restored = await openCluster({ directory: join(root, "new"), restore: backup, log() {} });
   t.is(await count(restored), keys.length + 1);
   const again = await restored.store(wait);
-  for (const key of keys.filter((_, i) => i % 50 === 0)) t.true((await again.put(key, "", wait)) > 1e6 * revision);
+  for (const key of keys.filter((_, i) => i % 50 === 0))
+    t.true((await again.put(key, "", wait)) > 1e6 * revision);
 });

@@ -1,5 +1,5 @@
 import type { Member, Membership } from "@coterie/gossip";
-import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
+import { type Cancel, type Channel, errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { hasLostVote, Reconciler } from "@coterie/service-kit";
 import type { Group, OpenGroups } from "@coterie/service-kit/node";
@@ -41,6 +41,15 @@ export const processOf = (member: Member | undefined): number => Number(member?.
 export function hasDisk(member: Member | undefined): boolean | undefined {
   if (member?.metadata.disk === "none") return false;
   return member?.metadata.epoch === undefined ? undefined : true;
+}
+
+/** Replaces this node's metadata. Timers call this, and may do so after the node has left or failed. */
+export function publish(membership: Membership, metadata: Member["metadata"]): void {
+  try {
+    membership.update(metadata);
+  } catch (error) {
+    if (!(error instanceof StoppedError)) throw error;
+  }
 }
 
 /** Tells the other nodes that this node has no disk. */
@@ -130,7 +139,7 @@ export class MemberKeeper implements Disposable {
     const epoch = String(this.#process);
     const { metadata } = membership.self;
     if (metadata.epoch !== epoch || metadata.lost !== lost)
-      membership.update({ ...metadata, epoch, lost, version });
+      publish(membership, { ...metadata, epoch, lost, version });
   }
 
   /** A member that gossip does not know has failed before this node's start, or long ago. */

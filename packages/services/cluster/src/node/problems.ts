@@ -4,6 +4,7 @@ import { nextInstant } from "@coterie/log-engine";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import { awaitsVote } from "./groups.ts";
+import { publish } from "./member-keeper.ts";
 
 const checkEveryMs = 1_000;
 /** An election takes a few seconds. A node that hears no leader for this long is cut off, or the majority is lost. */
@@ -94,7 +95,7 @@ export class ProblemWatch implements Disposable {
     const room = metadataBytesMax - Buffer.byteLength(JSON.stringify(others));
     const length = Math.max(3, Math.min(publishedMax, room));
     const problem = text.length > length ? `${text.slice(0, length - 3)}...` : text;
-    if (problem !== published) membership.update(problem === "" ? others : { ...others, problem });
+    if (problem !== published) publish(membership, problem === "" ? others : { ...others, problem });
   }
 
   [Symbol.dispose](): void {

@@ -22,7 +22,7 @@ import { capacityOf, capacityText } from "./capacity.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { boundHistory } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup, type LimitedGroups } from "./limited-groups.ts";
-import { isUp } from "./member-keeper.ts";
+import { isUp, publish } from "./member-keeper.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
@@ -225,8 +225,8 @@ export class QuotaKeeper implements Disposable {
       const published = capacityOf(membership.self);
       const hasChanged = (name: LimitedService): boolean =>
         !published || Math.abs(capacity[name].bytes - published[name].bytes) > published[name].bytes / 50;
-      if (!this.#closed.signal.aborted && limitedServices.some(hasChanged))
-        membership.update({ ...membership.self.metadata, capacity: capacityText(capacity) });
+      if (limitedServices.some(hasChanged))
+        publish(membership, { ...membership.self.metadata, capacity: capacityText(capacity) });
     } catch (error) {
       if (!this.#hasFailedToMeasure)
         log.write(

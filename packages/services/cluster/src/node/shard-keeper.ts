@@ -8,7 +8,7 @@ import type { KnownNode, VoterSettings } from "../core/next-change.ts";
 import type { RecordLog } from "../core/record.ts";
 import { nextShardNodes, type ShardCounts, type Sharding } from "../core/shard-nodes.ts";
 import type { DecisionLog } from "./decision-log.ts";
-import { isUp } from "./member-keeper.ts";
+import { isUp, publish } from "./member-keeper.ts";
 
 const checkEveryMs = 250;
 const noIndexes = { term: 0, commitIndex: 0, appliedIndex: 0, lastIndex: 0, snapshotIndex: 0 };
@@ -87,7 +87,7 @@ export class ShardKeeper implements Disposable {
     const isEmpty = !this.#isPlanned(host.id) && !this.shards.some(({ isHeld }) => isHeld);
     const { metadata } = membership.self;
     const shards = isEmpty ? "none" : "some";
-    if (metadata.shards !== shards) membership.update({ ...metadata, shards });
+    if (metadata.shards !== shards) publish(membership, { ...metadata, shards });
   }
 
   #isPlanned(id: NodeId): boolean {
