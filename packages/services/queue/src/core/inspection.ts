@@ -133,13 +133,17 @@ function* idsWithKey(queue: Queue, key: string, from = 0): Iterable<number> {
   }
 }
 
+/** Bodies from the disk take memory for as long as they are sorted. */
+const sortedBytesMax = 16 * 2 ** 20;
+
 /** If few messages have the key, sorts them into places of their own. */
 function placesFor(state: State, queue: Queue, key = ""): Queue["places"] {
   if (key === "") return queue.places;
   const own = newPlaces(inMemory, queue.name);
-  let count = 0;
+  let [count, bytes] = [0, 0];
   for (const message of byId(state, queue, undefined, key)) {
-    if (++count > limits.stepMax) return queue.places;
+    bytes += message.body.length;
+    if (++count > limits.stepMax || bytes > sortedBytesMax) return queue.places;
     own[placeOf(message)].set(message, undefined);
   }
   return own;

@@ -186,20 +186,21 @@ export class Queue {
 
   /** Messages that no consumer holds, at most `count`, in the order of delivery. */
   waiting(count: number): Message[] {
-    return [...this.#waiting(count)];
+    return [...this.eachWaiting(count)];
   }
 
   /** Like `waiting`, but the bodies need not fit into memory together. */
   *waitingIds(count: number): Steps<number[]> {
     const ids: number[] = [];
-    for (const { id } of this.#waiting(count)) {
+    for (const { id } of this.eachWaiting(count)) {
       ids.push(id);
       yield;
     }
     return ids;
   }
 
-  *#waiting(count: number): Iterable<Message> {
+  /** Like `waiting`, but reads each message only when it is needed. */
+  *eachWaiting(count: number): Iterable<Message> {
     let left = count;
     for (const place of ["suspect", "ready", "delayed", "behind", "parent"] as const)
       for (const message of this.places[place].keys()) {

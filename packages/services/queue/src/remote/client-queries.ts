@@ -57,7 +57,8 @@ export class ClientQueries {
     const { machine } = this.#node;
     const isShown = (queue: string): boolean => this.#permissions.allows(caller, queue, "read");
     if (query.type === "list-queues") return listQueues(machine.state, query, isShown) as unknown as Answer;
-    if (query.type === "peek") demandSmall(machine.state.queues.get(query.queue)?.waiting(query.limit) ?? []);
+    if (query.type === "peek")
+      demandSmall(machine.state.queues.get(query.queue)?.eachWaiting(query.limit) ?? []);
     const answer = machine.query(query);
     if (query.type === "queues") return (answer as readonly string[]).filter(isShown);
     if ("id" in query && answer !== null) {
@@ -70,10 +71,13 @@ export class ClientQueries {
   }
 }
 
-function demandSmall(messages: readonly Message[]): void {
-  const bytes = messages.reduce((sum, { body }) => sum + body.length, 0);
-  if (bytes > peekBytesMax && messages.length > 1)
-    throw new OptionError(
-      `A client can peek at ${peekBytesMax} bytes, but these messages have ${bytes}. Pass a lower limit, or use list.`,
-    );
+function demandSmall(messages: Iterable<Message>): void {
+  let [count, bytes] = [0, 0];
+  for (const { body } of messages) {
+    bytes += body.length;
+    if (++count > 1 && bytes > peekBytesMax)
+      throw new OptionError(
+        `A client can peek at ${peekBytesMax} bytes, but the first ${count} messages have ${bytes}. Pass a lower limit, or use list.`,
+      );
+  }
 }
