@@ -126,8 +126,8 @@ export class Schedules {
       withLocalZone(declaration),
       declared.bytes,
     );
-    // A literal with a spread, and a closure, would take more memory.
-    const dispose = this.#release.bind(this, declared);
+    // An object from a literal with a spread would take more memory.
+    const dispose = (): void => this.#release(declared);
     return isStored && stored ? { stored, [Symbol.dispose]: dispose } : { [Symbol.dispose]: dispose };
   }
 
