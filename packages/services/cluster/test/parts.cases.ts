@@ -90,7 +90,15 @@ test("parts: a backup is of one term and has all services, whatever happens at a
         isLate = term > before && copies > 0;
         return [...services];
       };
-      const parts = { clock, groups, catchUp, rpc: { call }, raft: { pause }, demandOpen() {} };
+      const parts = {
+        clock,
+        groups,
+        sharding() {},
+        catchUp,
+        rpc: { call },
+        raft: { pause },
+        demandOpen() {},
+      };
       const taken = partsOf(takeBackup(parts, new Deadline(clock, {}, 10_000)));
       await clock.pass(1_000);
       const found = (await taken).map(([, bytes]) => String(bytes));
@@ -137,7 +145,15 @@ test("parts: a backup that is aborted, abandoned or stopped ends at once, and re
       if (ending === "close") throw new StoppedError();
     };
     const raft = { pause: () => ({ copyAt, [Symbol.dispose]() {} }) };
-    const parts = { clock, groups, raft, demandOpen, rpc: { call }, catchUp: async () => [...groups.keys()] };
+    const parts = {
+      clock,
+      groups,
+      sharding() {},
+      raft,
+      demandOpen,
+      rpc: { call },
+      catchUp: async () => [...groups.keys()],
+    };
     const read = async () => {
       for await (const chunk of takeBackup(parts, new Deadline(clock, {}, 10_000), stop.signal)) {
         if (!chunk.includes("first")) continue;
