@@ -19,7 +19,9 @@ async function inParallel(from, to, callers, act) {
 
 /** A put to a shard on another node has an unknown outcome if the shard's leader changes. */
 function put(store, i) {
-  return store.put(keyOf(i), value, patient).catch((error) => (error.mayCommit ? put(store, i) : Promise.reject(error)));
+  return store
+    .put(keyOf(i), value, patient)
+    .catch((error) => (error.mayCommit ? put(store, i) : Promise.reject(error)));
 }
 
 async function load(name, from, to) {

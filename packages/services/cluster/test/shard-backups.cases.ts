@@ -27,7 +27,8 @@ async function counting(seed, options = {}) {
       const [store, queue] = [await cluster.store(), await (await cluster.queues()).open(`counts-${id}`)];
       for (;;) {
         // A put through a node that fails has an unknown outcome.
-        for (const key of counters) while ((await codeOf(store.put(`${key}/${id}`, String(done[id] + 1)))) !== "done");
+        for (const key of counters)
+          while ((await codeOf(store.put(`${key}/${id}`, String(done[id] + 1)))) !== "done");
         await queue.put(null);
         done[id]++;
         await sleep(cluster, 20);
@@ -43,10 +44,15 @@ async function roundsIn(t, nodes) {
   return nodes.ask("a", async (cluster) => {
     const [store, rounds] = [await cluster.store(), {}];
     for (const id of ["a", "e"]) {
-      const steps = await Promise.all(counters.map(async (key) => Number((await store.get(`${key}/${id}`))?.value ?? 0)));
+      const steps = await Promise.all(
+        counters.map(async (key) => Number((await store.get(`${key}/${id}`))?.value ?? 0)),
+      );
       rounds[id] = (await (await (await cluster.queues()).open(`counts-${id}`)).counts()).ready;
       steps.push(rounds[id]);
-      t.true(steps.every((step, i) => step <= (steps[i - 1] ?? step) && step >= steps[0] - 1), `${steps}`);
+      t.true(
+        steps.every((step, i) => step <= (steps[i - 1] ?? step) && step >= steps[0] - 1),
+        `${steps}`,
+      );
     }
     const all = await Array.fromAsync(store.entries({ prefix: "key/" }));
     t.is(all.filter(({ value }) => value.length === 100_000).length, 48);
@@ -54,12 +60,16 @@ async function roundsIn(t, nodes) {
   });
 }
 
-const shardsIn = (nodes) => Object.keys(nodes.world.node("a").status().groups).filter((name) => name.startsWith("store"));
+const shardsIn = (nodes) =>
+  Object.keys(nodes.world.node("a").status().groups).filter((name) => name.startsWith("store"));
 
 test("shards: a backup has all shards and the queues at one moment, and may be restored into more shards", async (t) => {
   const { nodes, done, leaders } = await counting("backup");
   t.true(leaders > 1);
-  for (const [store, shards] of [[undefined, 3], [{ shards: 4 }, 4]]) {
+  for (const [store, shards] of [
+    [undefined, 3],
+    [{ shards: 4 }, 4],
+  ]) {
     const before = { ...done };
     const chunks = await nodes.ask("c", (cluster) => Array.fromAsync(cluster.backup()));
     const restore = async function* () {
@@ -75,7 +85,10 @@ test("shards: a backup has all shards and the queues at one moment, and may be r
 
 test("shards: every point of a continuous backup is of one moment, also after a leader has failed", async (t) => {
   const bucket = new TestBucket();
-  const { nodes, done, leaders } = await counting("continuous", backupTo(bucket, { backlogBytesMax: 2 ** 26 }));
+  const { nodes, done, leaders } = await counting(
+    "continuous",
+    backupTo(bucket, { backlogBytesMax: 2 ** 26 }),
+  );
   t.true(leaders > 1);
   const moments = [];
   const note = async () => {
