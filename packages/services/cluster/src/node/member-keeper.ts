@@ -1,5 +1,5 @@
-import type { Member, Membership } from "@coterie/gossip";
-import { type Cancel, type Channel, errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
+import type { Membership } from "@coterie/gossip";
+import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { hasLostVote, Reconciler } from "@coterie/service-kit";
 import type { Group, OpenGroups } from "@coterie/service-kit/node";
@@ -8,6 +8,7 @@ import type { Decision } from "../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../core/next-change.ts";
 import { type DecisionLog, describeDecision } from "./decision-log.ts";
 import { recordGroup } from "./groups.ts";
+import { hasDisk, isUp, processOf, publish, reportsLoss } from "./metadata.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;
@@ -33,40 +34,6 @@ export interface MemberKeeperParts {
   /** Called when the leader of a group reports that this node is no longer a member. */
   readonly left: (group: string) => void;
 }
-
-/** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
-export const processOf = (member: Member | undefined): number => Number(member?.metadata.epoch ?? 0);
-
-/** Whether a member keeps its data when it stops. Undefined until the member has published its metadata. */
-export function hasDisk(member: Member | undefined): boolean | undefined {
-  if (member?.metadata.disk === "none") return false;
-  return member?.metadata.epoch === undefined ? undefined : true;
-}
-
-/** Replaces this node's metadata. Timers call this, and may do so after the node has left or failed. */
-export function publish(membership: Membership, metadata: Member["metadata"]): void {
-  try {
-    membership.update(metadata);
-  } catch (error) {
-    if (!(error instanceof StoppedError)) throw error;
-  }
-}
-
-/** Tells the other nodes that this node has no disk. */
-export function publishNoDisk(membership: Membership): void {
-  membership.update({ ...membership.self.metadata, disk: "none" });
-}
-
-/** Tells the other nodes in which zone this node runs. */
-export function publishZone(membership: Membership, zone: string): void {
-  membership.update({ ...membership.self.metadata, zone });
-}
-
-export const reportsLoss = (member: Member | undefined, group: string): boolean =>
-  (member?.metadata.lost ?? "").split(" ").includes(group);
-
-export const isUp = (member: Member | undefined): boolean =>
-  member?.state === "alive" || member?.state === "suspect";
 
 /** Since when a node has been up or down. */
 interface Period extends Pick<KnownNode, "isAlive" | "wasAway"> {

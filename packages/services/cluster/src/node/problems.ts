@@ -4,7 +4,7 @@ import { nextInstant } from "@coterie/log-engine";
 import type { OpenGroups } from "@coterie/service-kit/node";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import { awaitsVote } from "./groups.ts";
-import { publish } from "./member-keeper.ts";
+import { publish } from "./metadata.ts";
 
 const checkEveryMs = 1_000;
 /** An election takes a few seconds. A node that hears no leader for this long is cut off, or the majority is lost. */

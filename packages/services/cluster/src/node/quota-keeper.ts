@@ -22,7 +22,7 @@ import { capacityOf, capacityText } from "./capacity.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import { boundHistory } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup, type LimitedGroups } from "./limited-groups.ts";
-import { isUp, publish } from "./member-keeper.ts";
+import { isUp, publish } from "./metadata.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;

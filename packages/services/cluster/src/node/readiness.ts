@@ -5,7 +5,7 @@ import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../core/next-change.ts";
 import type { VotingOptions } from "../options.ts";
 import { awaitsVote } from "./groups.ts";
-import { hasDisk, reportsLoss } from "./member-keeper.ts";
+import { hasDisk, reportsLoss } from "./metadata.ts";
 import { problemsOf } from "./problems.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 

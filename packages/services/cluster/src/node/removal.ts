@@ -4,7 +4,7 @@ import type { Cluster } from "../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { ClusterMemberError } from "../errors.ts";
 import type { DecisionLog } from "./decision-log.ts";
-import { hasDisk, processOf } from "./member-keeper.ts";
+import { hasDisk, processOf } from "./metadata.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const proposeMs = 3_000;

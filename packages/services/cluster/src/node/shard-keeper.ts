@@ -8,7 +8,7 @@ import type { KnownNode, VoterSettings } from "../core/next-change.ts";
 import type { RecordLog } from "../core/record.ts";
 import { nextShardNodes, type ShardCounts, type Sharding } from "../core/shard-nodes.ts";
 import type { DecisionLog } from "./decision-log.ts";
-import { isUp, publish } from "./member-keeper.ts";
+import { isUp, publish } from "./metadata.ts";
 
 const checkEveryMs = 250;
 const noIndexes = { term: 0, commitIndex: 0, appliedIndex: 0, lastIndex: 0, snapshotIndex: 0 };

@@ -31,7 +31,7 @@ import { DamagedLogs } from "./damaged-logs.ts";
 import { DecisionLog } from "./decision-log.ts";
 import { type FirstStartParts, type Intent, introduce, introduction, meetOthers } from "./first-start.ts";
 import { recordGroup } from "./groups.ts";
-import { publishNoDisk, publishZone } from "./member-keeper.ts";
+import { publishNoDisk, publishZone } from "./metadata.ts";
 import { Origin } from "./origin.ts";
 import { QuotaKeeper } from "./quota-keeper.ts";
 import { demandCompleteRecovery } from "./recovery.ts";

@@ -1,0 +1,37 @@
+// What nodes tell each other about themselves through gossip.
+import type { Member, Membership } from "@coterie/gossip";
+import { StoppedError } from "@coterie/host";
+
+/** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
+export const processOf = (member: Member | undefined): number => Number(member?.metadata.epoch ?? 0);
+
+/** Whether a member keeps its data when it stops. Undefined until the member has published its metadata. */
+export function hasDisk(member: Member | undefined): boolean | undefined {
+  if (member?.metadata.disk === "none") return false;
+  return member?.metadata.epoch === undefined ? undefined : true;
+}
+
+/** Replaces this node's metadata. Timers call this, and may do so after the node has left or failed. */
+export function publish(membership: Membership, metadata: Member["metadata"]): void {
+  try {
+    membership.update(metadata);
+  } catch (error) {
+    if (!(error instanceof StoppedError)) throw error;
+  }
+}
+
+/** Tells the other nodes that this node has no disk. */
+export function publishNoDisk(membership: Membership): void {
+  membership.update({ ...membership.self.metadata, disk: "none" });
+}
+
+/** Tells the other nodes in which zone this node runs. */
+export function publishZone(membership: Membership, zone: string): void {
+  membership.update({ ...membership.self.metadata, zone });
+}
+
+export const reportsLoss = (member: Member | undefined, group: string): boolean =>
+  (member?.metadata.lost ?? "").split(" ").includes(group);
+
+export const isUp = (member: Member | undefined): boolean =>
+  member?.state === "alive" || member?.state === "suspect";
