@@ -72,6 +72,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     const { core, events } = ordering;
     const { clock } = host;
     const { errors } = protocol;
+    const { journal } = durable;
     const touch = (): void => this.touch();
     const failed = (error: Error): void => {
       if (!this.#stateChecks.repairs(error)) this.fail(error);
@@ -86,12 +87,10 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         replica,
         applied: this.#onApplied,
         done: this.#onDone,
-        failed: (error, entry) =>
-          failed(
-            entry && !isDiskFull(error)
-              ? new errors.StateMachineError(options.group, "applied", entry, error)
-              : error,
-          ),
+        failed: (error, entry) => {
+          if (!entry || isDiskFull(error)) failed(error);
+          else failed(new errors.StateMachineError(options.group, "applied", entry, error));
+        },
       },
       durable.recovered.applied,
     );
@@ -159,16 +158,13 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     });
     this.#rewriter = new Rewriter(opened, { core, applier: this.#applier, policy: this.#policy, touch });
     replica.raise(this.#policy.latest?.version ?? 0);
-    this.#driver = drive<Message, Parameters<typeof durable.journal.persist>[0][number], LogEffect | Own>(
-      host,
-      {
-        name: protocol.name,
-        core,
-        channel,
-        persist: (records) => durable.journal.persist(records),
-        perform: (effect) => this.#perform(effect as LogEffect),
-      },
-    );
+    this.#driver = drive<Message, Parameters<typeof journal.persist>[0][number], LogEffect | Own>(host, {
+      name: protocol.name,
+      core,
+      channel,
+      persist: (records) => journal.persist(records),
+      perform: (effect) => this.#perform(effect as LogEffect),
+    });
     replica.onDamage = (error) => this.#beginRepair(error);
     this.#stateChecks = new StateChecks(opened, {
       applier: this.#applier,
