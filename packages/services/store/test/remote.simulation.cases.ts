@@ -8,6 +8,7 @@ import { historyOf } from "../src/core/shard-summary.ts";
 import { createStore } from "../src/index.ts";
 import { RangeHistory } from "../src/node/range-history.ts";
 import { ShardMap } from "../src/node/shard-map.ts";
+import { SharedHistory } from "../src/node/shared-history.ts";
 
 const upTo = (count, first = 0) => Array.from({ length: count }, (_, i) => first + i);
 
@@ -156,4 +157,24 @@ test("remote: a shard is advanced to the highest revision that was wanted meanwh
     await new Promise(setImmediate);
   }
   t.deepEqual(proposed, [3, 7, 7, 8]);
+});
+
+test("remote: watches share their questions, and one that is compacted or far behind holds up no other", async (t) => {
+  const asked = [];
+  const history = new SharedHistory(async ({ from, to }, after) => {
+    asked.push([from, to, after]);
+    if (after < 2) return { done: [], upTo: after, compacted: 2 };
+    return { done: [{ revision: after + 2, changes: [{ key: "a" }, { key: "c" }] }], upTo: after + 2 };
+  });
+  const readers = Object.entries({ d: 1, a: 2, b: 2, c: 3, e: 4, f: 10_000 });
+  const results = await Promise.all(
+    readers.map(([key, after]) => history.read({ from: key, to: `${key}!` }, after)),
+  );
+  t.deepEqual(
+    results.map(({ done, upTo, compacted }) =>
+      [done.flatMap(({ changes }) => changes.map(({ key }) => key)).join(), upTo, compacted].join(),
+    ),
+    [",1,2", "a,4,", ",4,", "c,4,", ",6,", ",10002,"],
+  );
+  t.deepEqual(asked.map(String), ["a,e!,1", "f,f!,10000", "a,e!,2", "e,e!,4"]);
 });

@@ -22,6 +22,7 @@ import type { State } from "../core/state.ts";
 import { sizeOf } from "../core/versions.ts";
 import { batchBytes, type Cost, costOf, tooCostly } from "../remote/costs.ts";
 import type { Group } from "./group.ts";
+import { SharedHistory } from "./shared-history.ts";
 import { type Changeable, isChangeable, type ReportedMembers, settledAt, votersOf } from "./voters.ts";
 
 // Nodes without a replica of a shard follow a summary of the shard, which each command updates. They send requests for keys to
@@ -256,6 +257,9 @@ export class RemoteShard implements AsyncDisposable {
   /** `voters` is empty until a member has responded. */
   readonly summary: ShardSummary & ReportedMembers;
   readonly #log: FollowedLog<Message, Reply, never, never>;
+  readonly #history: SharedHistory = new SharedHistory(
+    (keys, after) => this.#ask({ type: "history", keys, after }) as Promise<History>,
+  );
 
   /** The caller may modify the array `members` later. */
   constructor(
@@ -281,7 +285,7 @@ export class RemoteShard implements AsyncDisposable {
   }
 
   history(keys: KeyRange, after: number): Promise<History> {
-    return this.#ask({ type: "history", keys, after }) as Promise<History>;
+    return this.#history.read(keys, after);
   }
 
   extent(keys: KeyRange, held: KeyRange, pieceBytes: number): Promise<Extent> {
