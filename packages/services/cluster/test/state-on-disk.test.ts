@@ -46,8 +46,9 @@ test("a store in memory is converted, also after an interrupted attempt, and doe
   const directory = await folderFor(t);
   await withCluster(open(directory, true), (cluster) => write(cluster, "memory"));
   t.false(existsSync(join(directory, "state")));
-  t.is(await withCluster(open(directory, false), count), 25);
-  // The snapshot is still there, so the way back is open. The file then falls behind the log.
+  t.is(await withCluster(open(directory, false, { store: {} }), count), 25);
+  t.true(existsSync(fileOf(directory)));
+  // That start has not compacted the log, so the way back is open. The file then falls behind the log.
   await withCluster(open(directory, true), (cluster) => write(cluster, "memory again"));
   writeFileSync(`${fileOf(directory)}.new`, "the beginning of a conversion");
   await withCluster(open(directory, false), async (cluster) => {
