@@ -8,6 +8,7 @@ import { inStep } from "../src/node/in-step.ts";
 import { moveLeader } from "../src/node/leaders.ts";
 import { QuotaKeeper } from "../src/node/quota-keeper.ts";
 import { FakeGroup, never, outcomeOf, silent, surroundings } from "./fakes.ts";
+import { began, greeting, sleep, together } from "./nodes.ts";
 
 /** The node a, which follows b. The record has no service. Each command of the node is committed at once. */
 function node(up = "abcd", voters = "abc", learners = "d") {
@@ -285,4 +286,22 @@ test("in step: hosts that started at different times count from the same minute,
     await clock.pass(200);
     t.true(late.length === 1 && late[0] >= 0 && late[0] < 1, `${late}`);
   }
+});
+
+test("node: the start waits for a store that reads its files for longer than a call would wait", async (t) => {
+  const nodes = await began("slow files");
+  nodes.world.crash("a");
+  let hasRead = false;
+  const prepare = ({ disk, clock }) => {
+    const list = disk.list.bind(disk);
+    disk.list = async (folder) => {
+      if (folder.includes("store") && !hasRead) await sleep({ host: { clock } }, 40_000);
+      hasRead ||= folder.includes("store");
+      return list(folder);
+    };
+  };
+  await nodes.start("a", { ...together, prepare });
+  t.true((await nodes.up("a")) && hasRead);
+  t.is(await nodes.ask("a", greeting), "hello");
+  t.regex(nodes.warnings.join(), /a is still reading its data/);
 });

@@ -93,6 +93,38 @@ const namesOf = (definitions: Definitions): Handler["names"] =>
     Object.entries(definitions).map(([type, definition]) => [`the objects of type ${type}`, definition]),
   );
 
+/** A class, because a process may have 100,000 schedules, and closures would double their memory. */
+class ScheduleHandler implements Handler {
+  schedule: Schedule;
+  readonly #every: Tasks["every"];
+  readonly #args: Parameters<Tasks["every"]>;
+
+  constructor(every: Tasks["every"], args: Parameters<Tasks["every"]>) {
+    this.schedule = every(...args);
+    this.#every = every;
+    this.#args = args;
+  }
+
+  get names(): Handler["names"] {
+    const [name, , , options] = this.#args;
+    const id = options?.id === undefined ? "" : ` with the id ${options.id}`;
+    return new Map([[`the schedule of ${name}${id}`, this.#args]]);
+  }
+
+  get started(): Promise<void> | undefined {
+    return this.schedule.stored;
+  }
+
+  async suspend(): Promise<void> {
+    this.schedule[Symbol.dispose]();
+  }
+
+  async resume(): Promise<void> {
+    // The stored schedule of the later handle outlives that handle.
+    if (this.schedule.stored === undefined) this.schedule = this.#every(...this.#args);
+  }
+}
+
 function adaptTasks(tasks: Tasks, { handlers, taskNames }: Own): void {
   const [work, every] = [tasks.work.bind(tasks), tasks.every.bind(tasks)];
   Object.assign(tasks, {
@@ -102,24 +134,13 @@ function adaptTasks(tasks: Tasks, { handlers, taskNames }: Own): void {
       return replaceableConsumer(`the worker of ${args[0]}`, await start(), start, handlers);
     },
     every(...args: Parameters<Tasks["every"]>): Schedule {
-      const [name, , , options] = args;
-      let schedule = every(...args);
-      const remove = handlers.add({
-        names: new Map([
-          [`the schedule of ${name}${options?.id === undefined ? "" : ` with the id ${options.id}`}`, args],
-        ]),
-        started: schedule.stored,
-        suspend: async () => schedule[Symbol.dispose](),
-        async resume() {
-          // The stored schedule of the later handle outlives that handle.
-          if (schedule.stored === undefined) schedule = every(...args);
-        },
-      });
+      const handler = new ScheduleHandler(every, args);
+      const remove = handlers.add(handler);
       return {
-        ...schedule,
+        ...handler.schedule,
         [Symbol.dispose]() {
           remove();
-          schedule[Symbol.dispose]();
+          handler.schedule[Symbol.dispose]();
         },
       };
     },

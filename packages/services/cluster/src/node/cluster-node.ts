@@ -207,6 +207,7 @@ export class ClusterNode implements ClusterHandle {
       await origin.update({ earlierServices: Object.keys(this.#record.services) });
       await this.#update();
     }
+    await this.#services.whenRead(signal);
     if (origin.afterReplay) {
       await this.#catchUpWithAll(this.#begin({ signal, timeoutMs: 2 ** 30 }));
       const queues = this.#caughtUp.get("queues") as Queues | undefined;

@@ -1,6 +1,6 @@
 import { type CoordinationOptions, createCoordination } from "@coterie/coordination";
 import { type ServeOptions, serveDocuments } from "@coterie/crdt-sync";
-import { errorText, type Host, NewerDataError, type NodeId, type Wait } from "@coterie/host";
+import { endsWithin, errorText, type Host, NewerDataError, type NodeId, type Wait } from "@coterie/host";
 import { type Consensus, hastenFirstElection } from "@coterie/log-engine";
 import { createQueues, type Queues, type QueuesOptions } from "@coterie/queue";
 import type { RaftGroups } from "@coterie/raft";
@@ -10,6 +10,7 @@ import { createStore, type Store, type StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
 import { Scheduler } from "@coterie/tasks/remote";
 import type { ClusterServices, ServiceName } from "../cluster.ts";
+import { limitedServices } from "../core/quota.ts";
 import type { ClusterRecord } from "../core/record.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { QuotaKeeper } from "./quota-keeper.ts";
@@ -144,6 +145,24 @@ export class Services implements AsyncDisposable {
       );
     }
     return opening as Promise<ClusterServices[Name]>;
+  }
+
+  /**
+   * Waits while the store and the queues read their files. A conversion may take longer than the timeout of a call, and would
+   * begin again if the program then gave up. Does not wait for the repair of a file. Throws the signal's reason.
+   */
+  async whenRead(signal: AbortSignal): Promise<void> {
+    const { host } = this.#parts;
+    const { id, clock, health } = host;
+    const opened = Promise.allSettled(limitedServices.map((name) => this.#opening.get(name)));
+    for (let seconds = 1; !(await endsWithin(clock, opened, { signal, timeoutMs: 1_000 })); seconds++) {
+      signal.throwIfAborted();
+      if (health?.problems.length) return;
+      if (seconds === 10)
+        host.warn?.(
+          `Node ${id} is still reading its data. After an upgrade or a restore, this can take minutes.`,
+        );
+    }
   }
 
   /** Discards each damaged group of the service once, and then tries again. */
