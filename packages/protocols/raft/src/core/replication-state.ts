@@ -201,7 +201,7 @@ export abstract class ReplicationState {
 
   // Leaders.
   /** While a backup holds back new commands: the number of such backups, and the requests that wait, each with its term. */
-  held: { count: number; readonly requests: HeldRequest[] } | undefined;
+  held?: { count: number; readonly requests: HeldRequest[] } | undefined;
   /** What this leader knows about each other member (`nextIndex[]`, `matchIndex[]`). */
   readonly progress: Map<NodeId, Progress> = new Map();
   /** The index of this leader's first entry. Once this entry is committed, so are all entries from earlier terms. */
