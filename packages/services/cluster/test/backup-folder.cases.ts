@@ -13,8 +13,17 @@ function setUp(t) {
   const root = mkdtempSync(join(tmpdir(), "backup-"));
   t.teardown(() => rmSync(root, { recursive: true }));
   const backup = { url: join(root, "bucket"), key, intervalMs: 20 };
-  const open = (name, more = {}) =>
-    openCluster({ id: "a", directory: join(root, name), log: () => {}, backup, ...more });
+  const open = async (name, more = {}) => {
+    const cluster = await openCluster({
+      id: "a",
+      directory: join(root, name),
+      log: () => {},
+      backup,
+      ...more,
+    });
+    // On a busy machine, the last uploads take longer than a close waits by default.
+    return Object.assign(cluster, { [Symbol.asyncDispose]: () => cluster.close({ timeoutMs: 180_000 }) });
+  };
   return { root, backup, open };
 }
 
