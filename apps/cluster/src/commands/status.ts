@@ -31,6 +31,9 @@ function describe(nodes: readonly string[], answers: readonly (Answer | undefine
     if (answer === undefined) return [[nodes[i]!, "", "", "no answer", "", "", "", ""]];
     return Object.entries<GroupStatus>(answer.groups ?? { store: answer }).map(([name, group]) => {
       const keys = name === "store" ? (answer.keys ?? "") : "";
+      // A node that holds no replica of a group knows only its leader.
+      if (group.term === 0 && group.leader)
+        return [nodes[i]!, answer.id, name, "no replica", "", group.leader, "", keys];
       return [
         nodes[i]!,
         answer.id,

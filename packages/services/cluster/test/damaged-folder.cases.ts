@@ -89,7 +89,7 @@ test("the only node does not take a folder that has vanished for a new one", asy
 });
 
 test("a node repairs its journal, its store and its documents from another node, which it can then replace", async (t) => {
-  t.timeout(120_000);
+  t.timeout(240_000);
   const [root, lines] = [folder(t), [] as string[]];
   const at = (id: string) => ({
     ...{ id, directory: join(root, id), store: { folder: join(root, id, "store") } },

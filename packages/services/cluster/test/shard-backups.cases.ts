@@ -1,6 +1,6 @@
 import test from "ava";
 import { backupTo, problemsOf, restored, single, TestBucket, wallOf } from "./backups.ts";
-import { addressOf, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
+import { addressOf, began, codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
 
 const ids = [...founders, "d", "e"];
 /** Counters that are far apart, between values that make the shards migrate. */
@@ -122,4 +122,16 @@ test("shards: a store without shards is divided by a restore", async (t) => {
   await nodes.world.runFor(30_000);
   const held = ["a", "b"].map((id) => nodes.world.node(id).metrics().store_keys);
   t.true(held[0] + held[1] === 40 && Math.min(...held) > 5, `${held}`);
+});
+
+test("a node that has left reports no problem of the backup", async (t) => {
+  const nodes = await began("left", founders, backupTo(new TestBucket()));
+  await nodes.ask("a", (cluster) => cluster.leave());
+  await nodes.world.runFor(30_000);
+  const lines = nodes.world
+    .node("b")
+    .status()
+    .decisions.map(({ text }) => text);
+  t.notRegex(lines.join(), /lacks the latest/);
+  t.is(nodes.world.node("b").status().backup.problem, undefined);
 });

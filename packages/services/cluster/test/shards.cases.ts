@@ -88,6 +88,10 @@ test("shards: each of six nodes holds a part of the store, and every node serves
   for (const id of ids) {
     t.deepEqual(places(id), places("a"));
     t.is(await count(id), keys.length);
+    t.is(
+      await nodes.ask(id, async (cluster) => (await cluster.store()).metrics().store_keys_total),
+      keys.length,
+    );
     await nodes.ask(id, (cluster) => cluster.ready({ allVoters: true }));
     const { store_keys, store_bytes, store_bytes_max } = nodes.world.node(id).metrics();
     t.true(Math.abs(store_keys / held[ids.indexOf(id)] - 15) < 13, `${store_keys}`);

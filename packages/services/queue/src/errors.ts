@@ -17,7 +17,8 @@ export class NoQueueError extends Error {
 /**
  * The message was not added because the queue, its dead-letter queue or the replicated group that stores all queues is full.
  * - May have happened: no
- * - What to do: Add consumers, retry or purge dead letters, or raise the queue's `bytesMax`. Then retry the `put` call.
+ * - What to do: Add consumers, retry or purge dead letters, or raise the queue's `bytesMax` or the cluster's quota, as the
+ *   message suggests. Then retry the `put` call.
  */
 export class QueueFullError extends Error {
   readonly code = "QUEUE_FULL";
@@ -29,7 +30,7 @@ export class QueueFullError extends Error {
         ? "raise its bytesMax, or add consumers"
         : what === "dead-letters"
           ? "retry or purge them, or raise the bytesMax of their queue"
-          : "the messages and remembered ids of all its queues share this limit: add consumers, purge queues, or raise the limit";
+          : "the messages and remembered ids of all its queues share this limit: add consumers, purge queues, or raise the limit (with openCluster: COTERIE_QUOTA)";
     const full = {
       queue: `The queue ${queue} is`,
       group: "The group is",

@@ -64,8 +64,8 @@ export class LeaseLostError extends Error {
 /**
  * The store has reached a limit: its total size, the number of leases, or the number of keys in one transaction or lease.
  * - May have happened: no
- * - What to do: If the store is full, delete some keys. Otherwise, split the transaction or share one lease between several
- *   keys, as the message suggests.
+ * - What to do: If the store is full, delete some keys, or raise the cluster's quota. Otherwise, split the transaction or share
+ *   one lease between several keys, as the message suggests.
  */
 export class StoreLimitError extends Error {
   readonly code = "STORE_LIMIT";
@@ -106,7 +106,7 @@ function errorOf(refusal: Refusal): Error {
       return new FutureRevisionError(refusal.revision, refusal.current);
     case "full":
       return new StoreLimitError(
-        `The store is full: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. Delete some keys.`,
+        `The store is full: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. Delete some keys, or raise the limit (with openCluster: COTERIE_QUOTA).`,
       );
     case "changes":
       return new StoreLimitError(

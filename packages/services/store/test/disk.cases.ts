@@ -98,7 +98,7 @@ test("synced data survives a power failure, whatever else was written", async (t
   machine.commitEachBatch();
   const apply = (i: number): void => {
     machine.apply(put(`${i}`, "x".repeat(500)), { index: i, time: i });
-    machine.store(new Map([["applied", Uint8Array.of(i)]]));
+    void machine.store(new Map([["applied", Uint8Array.of(i)]]));
   };
   for (let i = 1; i <= 20; i++) apply(i);
   await machine.sync();
@@ -136,7 +136,7 @@ test.runIf(existsSync("/proc/self/fd"))(
     const disk = open(join(folder, "state"));
     await disk.open();
     for (let i = 1; i <= 200; i++) disk.apply(put(`${i}`, "x".repeat(1_000)), { index: i, time: i });
-    disk.store(new Map());
+    await disk.store(new Map());
     const before = openFiles(folder).length;
     for (let i = 0; i < 20; i++) for (const _ of disk.snapshot()) break;
     // SQLite keeps a file descriptor for the next connection.
@@ -155,7 +155,7 @@ test("snapshots can be restored from memory to disk and back, and an interrupted
   const disk = open(join(folder, "state"));
   await disk.open();
   disk.apply(put("old"), { index: 1, time: 1 });
-  disk.store(new Map([["applied", Uint8Array.of(1)]]));
+  await disk.store(new Map([["applied", Uint8Array.of(1)]]));
   const broken = async function* () {
     yield* memory.snapshot();
     throw new Error("the sender is gone");
@@ -209,7 +209,7 @@ test("a lease whose client has chosen a negative id still ends after a restart",
   await first.open();
   first.apply({ type: "grant", ttlMs: 100, lease: -5 }, { index: 1, time: 0 });
   first.apply({ type: "transaction", if: [], do: [put], else: [] }, { index: 2, time: 0 });
-  first.store(new Map());
+  await first.store(new Map());
   await first.close();
   const second = open(path);
   await second.open();
@@ -290,7 +290,7 @@ test.serial(
     try {
       const machine = open(join(await folderFor(t), "state"));
       await machine.open();
-      machine.store(new Map());
+      await machine.store(new Map());
       await machine.sync();
       await machine.close();
       t.is(synced, 1);

@@ -272,7 +272,7 @@ test("while a damaged state is rebuilt, its revision does not go back, and its r
   t.deepEqual([await read, position.next().revision, revisions], ["3", 3, [4]]);
   // A snapshot replaces the file under a reader.
   const { state } = machine;
-  machine.store(new Map());
+  await machine.store(new Map());
   await machine.restore([...machine.snapshot()], new Map());
   t.deepEqual(revisions, [4, 4]);
   t.throws(() => state.keyspace.get("a"), { name: "StoppedError" });

@@ -192,7 +192,12 @@ for (const isOnDisk of [false, true])
     ]) {
       let polls = 0;
       const call = async (_, cursor, { signal }) => {
-        let reply = pollChanges(groupBackend(group, feed), feed, ++polls % 2 ? cursor : { ...cursor, offset: 0 }, { signal });
+        let reply = pollChanges(
+          groupBackend(group, feed),
+          feed,
+          ++polls % 2 ? cursor : { ...cursor, offset: 0 },
+          { signal },
+        );
         while (reply instanceof Promise) reply = (await reply)();
         return reply.value;
       };

@@ -231,7 +231,7 @@ export class ContinuousBackup implements Disposable {
     if (isComplete) return;
     this[Symbol.dispose]();
     tell(
-      `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. The next leader uploads them.`,
+      `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. ${this.#problem ?? "The next leader uploads them."}`,
       true,
     );
   }

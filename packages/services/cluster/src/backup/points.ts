@@ -34,7 +34,9 @@ export const isDamage = (error: unknown): error is ClusterBackupError =>
   error instanceof ClusterBackupError && !(error instanceof BucketError);
 
 export const noBase = ({ url }: Archive): Error =>
-  new ClusterBackupError(`${url} has no complete backup. Check the URL.`);
+  new ClusterBackupError(
+    `${url} has no complete backup. Either the URL is wrong, or the cluster has not finished its first upload.`,
+  );
 
 /** Throws unless a segment continues the run of the segment before it, or begins a run. */
 export function demandLink(archive: Archive, runId: string, { number, header }: Segment): void {

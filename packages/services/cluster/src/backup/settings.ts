@@ -133,10 +133,11 @@ export function restoreSettings(
   };
 }
 
-/** Warns of the variables that the restore of a file ignores. */
-export function warnOfTimeForFile(path: string, env: Environment = process.env): void {
+/** Warns of the variables that only the restore of a continuous backup uses. `path` is the file to restore, if there is one. */
+export function warnOfUnusedTime(path: string | undefined, env: Environment = process.env): void {
   const name = ["COTERIE_RESTORE_AT", "COTERIE_RESTORE_PAUSED"].find((one) => variable(env, one));
-  if (name !== undefined) warnOfSetting(`${name} is ignored, because ${path} is not a continuous backup.`);
+  const reason = path === undefined ? "COTERIE_RESTORE is not set" : `${path} is not a continuous backup`;
+  if (name !== undefined) warnOfSetting(`${name} is ignored, because ${reason}.`);
 }
 
 /** Milliseconds since 1970. Throws `ClusterOptionError`. */

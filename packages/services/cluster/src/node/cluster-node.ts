@@ -158,7 +158,10 @@ export class ClusterNode implements ClusterHandle {
       ...{ cluster: this, groups, shards, record, log, demandOpen },
       leaving: () => this.#record.leaving,
       synchronizeDocuments: (deadline, leaves) => this.#synchronizeDocuments(deadline, leaves),
-      removed: () => this.#events.emit("removed", undefined),
+      removed: () => {
+        this.#backups.continuous?.[Symbol.dispose]();
+        this.#events.emit("removed", undefined);
+      },
     });
     this.#keeper = new MemberKeeper({
       ...{ host, membership, groups, shards, version, log },

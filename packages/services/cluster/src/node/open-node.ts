@@ -11,7 +11,7 @@ import {
   isContinuous,
   type RestoreSettings,
   restoreSettings,
-  warnOfTimeForFile,
+  warnOfUnusedTime,
 } from "../backup/settings.ts";
 import { type ClusterOptions, logOf } from "../cluster-options.ts";
 import { ClusterBackupError } from "../errors.ts";
@@ -149,11 +149,10 @@ function restoreOf(
   { trial }: NodeMode,
 ): Pick<NodeStartOptions, "restore" | "continuousRestore" | "onRestored"> {
   if (trial) return { continuousRestore: { settings: () => trial.restore }, onRestored: trial.onRestored };
-  if (backup === undefined) return {};
-  if (isContinuous(backup))
+  if (backup !== undefined && isContinuous(backup))
     return { continuousRestore: { settings: () => restoreSettings(backup, options.backup) } };
-  warnOfTimeForFile(backup as string);
-  return { restore: () => readFile(backup as string) };
+  warnOfUnusedTime(backup as string | undefined);
+  return backup === undefined ? {} : { restore: () => readFile(backup as string) };
 }
 
 async function* readFile(path: string): AsyncIterable<Uint8Array> {

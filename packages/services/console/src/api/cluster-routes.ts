@@ -20,7 +20,8 @@ async function status(cluster: ConsoleCluster, { wait }: ApiRequest): Promise<Ap
   // A status must not open the store, and must also be possible while the store cannot answer.
   const opening = services.includes("store") ? cluster.store({ ...wait, timeoutMs: 1_000 }) : undefined;
   const store = await opening?.catch(() => undefined);
-  return json({ id, ...groups[mainGroup], keys: store?.metrics().store_keys, groups });
+  const { store_keys, store_keys_total: keys = store_keys } = store?.metrics() ?? {};
+  return json({ id, ...groups[mainGroup], keys, groups });
 }
 
 /** `removed`: a node whose removal is committed, although this node may not have applied it yet. */

@@ -110,10 +110,11 @@ export function keysPanel(cluster: ConsoleCluster): Panel {
     async figures(signal) {
       if (!isOpen(cluster, "store")) return [];
       const store = await open(signal);
-      return [
-        { label: "Keys", value: store.metrics().store_keys ?? null },
-        { label: "Changes of keys", value: store.revision, isTotal: true },
-      ];
+      const metrics = store.metrics();
+      const keys = { label: "Keys", value: metrics.store_keys_total ?? metrics.store_keys ?? null };
+      // With several shards, revisions are not consecutive.
+      if ("store_revision_1" in metrics) return [keys];
+      return [keys, { label: "Changes of keys", value: store.revision, isTotal: true }];
     },
   };
 }

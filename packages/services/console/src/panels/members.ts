@@ -203,9 +203,8 @@ export function groupsPanel(cluster: ConsoleCluster): Panel {
             { text: leader ?? "none", as: "badge", tone: leader === null ? "bad" : "lead" },
             voters.join(", "),
             learners.join(", "),
-            { text: term },
-            { text: commitIndex },
-            { text: lastIndex - snapshotIndex },
+            // This node has no log of a shard that only other nodes hold.
+            ...[term, commitIndex, lastIndex - snapshotIndex].map((text) => (term === 0 ? "" : { text })),
           ],
           isProblem: leader === null,
           actions: leader !== null && voters.length > 1 ? ["Hand over"] : [],

@@ -34,6 +34,8 @@ interface News extends ReportedMembers {
   readonly revision: number;
   readonly reach: number;
   readonly bytes: number;
+  /** Earlier releases leave it out. */
+  readonly keys?: number;
   readonly written: number;
   /** Null if the owned ranges have not changed. */
   readonly holdings: { readonly now: readonly OwnedRange[]; readonly past: readonly OwnedRange[] } | null;
@@ -101,6 +103,7 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
   revision = 0;
   reach = 0;
   bytes = 0;
+  keys = 0;
   written = 0;
   voters: readonly NodeId[] = [];
   learners: readonly NodeId[] | undefined;
@@ -115,8 +118,8 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
 
   apply(message: Message): null {
     if (message.type !== "news") return null;
-    const { revision, reach, bytes, written, voters, learners, settled, holdings } = message;
-    Object.assign(this, { revision, reach, bytes, written, voters, learners, settled });
+    const { revision, reach, bytes, keys = 0, written, voters, learners, settled, holdings } = message;
+    Object.assign(this, { revision, reach, bytes, keys, written, voters, learners, settled });
     if (holdings) this.owned = new OwnedRanges(holdings.now, holdings.past);
     this.#onChange();
     return null;
@@ -152,7 +155,10 @@ export async function serveRemoteShards(
   const { log } = member;
   const isMember = (): boolean => votersOf(log)?.includes(host.id) ?? true;
   let known: OwnedRanges | undefined;
-  const read = (before?: OwnedRanges): News => newsOf(member.state, membersOf(log), before);
+  const read = (before?: OwnedRanges): News => ({
+    ...newsOf(member.state, membersOf(log), before),
+    keys: member.state.keyspace.size,
+  });
   const stateMachine = new SummaryMachine({ read });
   const { encode, decode } = stateMachine.commands;
   stateMachine.commands = {
@@ -255,7 +261,7 @@ export class RemoteShard implements AsyncDisposable {
   readonly #host: Host;
   readonly #timeoutMs: number;
   /** `voters` is empty until a member has responded. */
-  readonly summary: ShardSummary & ReportedMembers;
+  readonly summary: ShardSummary & ReportedMembers & { readonly keys: number };
   readonly #log: FollowedLog<Message, Reply, never, never>;
   readonly #history: SharedHistory = new SharedHistory(
     (keys, after) => this.#ask({ type: "history", keys, after }) as Promise<History>,
@@ -330,8 +336,8 @@ export class RemoteShard implements AsyncDisposable {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    const { revision, bytes } = this.summary;
-    return { ...this.#log.metrics(), store_revision: revision, store_bytes: bytes };
+    const { revision, bytes, keys } = this.summary;
+    return { ...this.#log.metrics(), store_revision: revision, store_bytes: bytes, store_keys: keys };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

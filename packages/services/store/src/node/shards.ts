@@ -352,14 +352,16 @@ export class Shards implements Base {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    const named = this.all.map((shard, i) =>
-      Object.entries(shard.metrics()).map(([name, value]) => [i === 0 ? name : `${name}_${i}`, value]),
+    const metrics = this.all.map((shard) => shard.metrics());
+    const named = metrics.map((ofShard, i) =>
+      Object.entries(ofShard).map(([name, value]) => [i === 0 ? name : `${name}_${i}`, value]),
     );
     const ranges = this.#map.owned.reduce((sum, { now }) => sum + now.length, 0);
     const held = this.all.flatMap((shard) => shard.held ?? []);
     return {
       ...Object.fromEntries(named.flat()),
       store_ranges: ranges,
+      store_keys_total: metrics.reduce((sum, { store_keys = 0 }) => sum + store_keys, 0),
       store_groups_held: held.length,
       store_keys_held: held.reduce((sum, { keyspace }) => sum + keyspace.size, 0),
     };
