@@ -3,6 +3,14 @@ export { Admission, type AdmissionOptions } from "./admission.ts";
 export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
 export { ChangeWaiter } from "./change-waiter.ts";
 export { ClockJumps } from "./clock-jumps.ts";
+export {
+  type InputIssue,
+  InvalidInputError,
+  isStandardSchema,
+  parseInput,
+  type StandardSchema,
+  validateInput,
+} from "./input-schema.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
 export { LeaseDeadline } from "./lease-deadline.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";
@@ -31,4 +39,6 @@ export {
   type SessionKeeperOptions,
 } from "./session-keeper.ts";
 export { SessionRequests } from "./session-requests.ts";
+export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
+export { abortableStream, eventStream, type StreamEvent } from "./streams/event-stream.ts";
 export { waitForGroup } from "./wait-for-group.ts";

@@ -9,3 +9,4 @@ import "./overlaps.cases.ts";
 import "./remote-log.cases.ts";
 import "./row-cache.cases.ts";
 import "./sessions.cases.ts";
+import "./streams.cases.ts";
