@@ -234,6 +234,9 @@ catalogs:
     uplot:
       specifier: ^1.6.32
       version: 1.6.32
+    valibot:
+      specifier: 1.6.0
+      version: 1.6.0
     verdaccio:
       specifier: 6.10.4
       version: 6.10.4
@@ -2024,6 +2027,12 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      valibot:
+        specifier: 'catalog:'
+        version: 1.6.0(typescript@7.0.2)
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/teaching/bft:
     dependencies:

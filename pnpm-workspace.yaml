@@ -95,6 +95,7 @@ catalog:
   ts-proto: 2.18.0
   typescript: 7.0.2
   uplot: ^1.6.32
+  valibot: 1.6.0
   verdaccio: 6.10.4
   "@types/ws": 8.18.1
   ws: ^8.18.0

@@ -3,6 +3,7 @@ import {
   AccessDeniedError,
   type Client,
   defineObject,
+  defineTask,
   defineWorkflow,
   LockTimeoutError,
   openCluster,
@@ -26,6 +27,11 @@ export async function main(): Promise<void> {
   const { tasks, store }: { tasks: Tasks; store: Store } = await client.services(["tasks", "store"]);
   await tasks.work("email", ({ input }: Task<{ to: string }>) => input.to);
   (await store.get("key"))?.revision satisfies number | undefined;
+
+  const length = defineTask<string, number>("length");
+  (await (await client.tasks()).run(length, "a")) satisfies number;
+  // @ts-expect-error The task takes a string.
+  await (await client.services(["tasks"])).tasks.add(length, 1);
 
   const objects = await client.objects({ counter, order });
   (await objects.get("counter", "a").add(1)) satisfies number;

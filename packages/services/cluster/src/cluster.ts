@@ -8,7 +8,7 @@ import type { Definitions, Objects, ObjectsOptions } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { GroupStatus, NodeReport } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
-import type { Tasks } from "@coterie/tasks";
+import type { Tasks, TasksHandle } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
 import type { Tokens } from "./tokens.ts";
 
@@ -23,6 +23,11 @@ export interface ClusterServices {
   readonly queues: Queues;
   readonly tasks: Tasks;
   readonly documents: DocumentServer;
+}
+
+/** The services of a `ClusterHandle`. */
+export interface HandleServices extends ClusterServices {
+  readonly tasks: TasksHandle;
 }
 
 /** One node, as this node sees it. */

@@ -1,7 +1,7 @@
 // What the handles of a node and of a client have in common.
 import { type Clock, Deadline, type Host, TimeoutError, type Wait } from "@coterie/host";
 import type { Tasks } from "@coterie/tasks";
-import type { Cluster, ClusterServices } from "./cluster.ts";
+import type { Cluster, ClusterServices, HandleServices } from "./cluster.ts";
 import type { ClusterObjects } from "./cluster-objects.ts";
 import { ClusterOptionError } from "./errors.ts";
 
@@ -25,7 +25,7 @@ export async function openServices<Name extends keyof ClusterServices>(
   cluster: Pick<Cluster, keyof ClusterServices>,
   names: readonly Name[],
   wait: Wait,
-): Promise<Pick<ClusterServices, Name>> {
+): Promise<Pick<HandleServices, Name>> {
   const known = ["coordination", "store", "queues", "tasks", "documents"];
   if (!Array.isArray(names) || !names.every((name) => known.includes(name)))
     throw new ClusterOptionError(

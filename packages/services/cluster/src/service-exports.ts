@@ -76,6 +76,7 @@ export {
   type QueueOptions,
   type Queues,
 } from "@coterie/queue";
+export { eventStream, InvalidInputError, type StandardSchema, type StreamEvent } from "@coterie/service-kit";
 export { AccessDeniedError } from "@coterie/service-kit/remote";
 export {
   type Change as StoreChange,
@@ -94,16 +95,26 @@ export {
   type Watch,
 } from "@coterie/store";
 export {
+  type AnyTaskDefinition,
+  type DefinedTask,
+  type DefineTaskOptions,
+  defineTask,
+  type HandlerOf,
   type NewTask,
   type RunOptions,
   type ScheduleInfo,
   type ScheduleOptions,
   type Task,
   TaskCancelledError,
+  type TaskContext,
   type TaskCounts,
+  type TaskDefinition,
   TaskFailedError,
   type TaskInfo,
+  type TaskInput,
+  type TaskOutput,
   type TaskState,
   type Tasks,
+  type TasksHandle,
   type WorkOptions,
 } from "@coterie/tasks";

@@ -1,5 +1,7 @@
 import { StoppedError, withoutContext } from "@coterie/host";
-import type { Delivery } from "@coterie/queue";
+import { type Delivery, reasonOf } from "@coterie/queue";
+import { InvalidInputError, type StandardSchema, validateInput } from "@coterie/service-kit";
+import { type AnyTaskDefinition, isDefinition, nameOf } from "./definition.ts";
 import { type ChildResult, childResultOf } from "./flows.ts";
 import type { Replies } from "./replies.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
@@ -25,6 +27,12 @@ export interface Task<Input = unknown> {
   readonly children: readonly ChildResult[];
   /** For a task of a schedule with `catchUp`: the time of the pattern that the task was added for. */
   readonly scheduledAt?: Date;
+}
+
+/** A task, as the library passes it to a handler. A release may add members. */
+export interface TaskContext<Input = unknown> extends Task<Input> {
+  /** The option `key` of the task. */
+  readonly key: string | undefined;
 }
 
 export type TaskHandler<Input, Output = unknown> = (task: Task<Input>) => Output | Promise<Output>;
@@ -60,11 +68,13 @@ class AttemptSignal {
 export class Attempts {
   /** The name of the tasks. */
   readonly name: string;
+  readonly #schemas: Pick<AnyTaskDefinition, "input" | "output">;
   readonly #replies: Replies;
   readonly #running: Set<AttemptSignal> = new Set();
 
-  constructor(name: string, replies: Replies) {
-    this.name = name;
+  constructor(task: string | AnyTaskDefinition, replies: Replies) {
+    this.name = nameOf(task);
+    this.#schemas = isDefinition(task) ? task : {};
     this.#replies = replies;
   }
 
@@ -73,9 +83,12 @@ export class Attempts {
   }
 
   /** Returns the handler's output, or throws its error. The caller acknowledges or rejects the message, unless this method has settled it. */
-  async run<Input>(handler: TaskHandler<Input>, message: Delivery<TaskMessage<Input>>): Promise<unknown> {
-    const { id, attempt, body } = message;
-    const { input, replyTo, scheduledAt, onChildFailure } = body;
+  async run<Input>(
+    handler: (task: TaskContext<Input>) => unknown,
+    message: Delivery<TaskMessage<Input>>,
+  ): Promise<unknown> {
+    const { id, attempt, body, key } = message;
+    const { replyTo, scheduledAt, onChildFailure } = body;
     const children = message.children.map(childResultOf);
     const failed = onChildFailure === "continue" ? undefined : children.find(({ isDone }) => !isDone);
     if (failed !== undefined) {
@@ -84,11 +97,16 @@ export class Attempts {
         .reject({ reason, cause: failed.cause, retryAfterMs: Number.POSITIVE_INFINITY })
         .catch(() => {});
     }
+    const schemas = this.#schemas;
+    const input = schemas.input
+      ? ((await parsed(schemas.input, body.input, `The input of ${this.name}`, message)) as Input)
+      : body.input;
     const own = new AttemptSignal(message);
     const reports = replyTo && this.#replies.reportsTo(replyTo, this.name);
-    const task: Task<Input> = {
+    const task: TaskContext<Input> = {
       input,
       id,
+      key,
       attempt,
       children,
       get signal() {
@@ -109,6 +127,7 @@ export class Attempts {
     }
     // The handler may have returned early, so the task is not done.
     if (own.signal?.aborted) return void message.requeue().catch(() => {});
+    if (schemas.output) output = await parsed(schemas.output, output, `The output of ${this.name}`, message);
     if (replyTo === undefined || message.signal.reason instanceof StoppedError) return output;
     // The output is sent before the task is acknowledged. Otherwise, it would be lost if the process died in between.
     await this.#replies.sendOutput(replyTo, output, { task: this.name, id, attempts: attempt });
@@ -118,5 +137,23 @@ export class Attempts {
   /** Aborts the signals of the running tasks. Each task stays with this process until its handler has ended. */
   abortSignals(): void {
     for (const own of this.#running) own.stop();
+  }
+}
+
+/** A value that its schema refuses fails the task at once, because another attempt would not change it. */
+async function parsed(
+  schema: StandardSchema,
+  value: unknown,
+  what: string,
+  message: Delivery,
+): Promise<unknown> {
+  try {
+    return await validateInput(schema, value, what);
+  } catch (cause) {
+    if (cause instanceof InvalidInputError)
+      message
+        .reject({ reason: reasonOf(cause), cause, retryAfterMs: Number.POSITIVE_INFINITY })
+        .catch(() => {});
+    throw cause;
   }
 }

@@ -1,5 +1,6 @@
 import { OptionError, type Wait } from "@coterie/host";
 import type { ChildOutcome, ErrorInfo, Flow, PutOptions } from "@coterie/queue";
+import { checkInput, type DefinedTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 
@@ -33,8 +34,13 @@ export interface ChildResult {
 const tasksMax = 10_000;
 const depthMax = 1_000;
 
-/** Converts tasks to messages, and lists their queues. Throws `OptionError`. */
-export function flowsOf(tasks: readonly NewTask[]): { flows: Flow[]; names: Set<string> } {
+/** Converts tasks to messages, and lists their queues and asynchronous checks. Throws `OptionError` and `InvalidInputError`. */
+export function flowsOf(tasks: readonly NewTask[]): {
+  flows: Flow[];
+  names: Set<string>;
+  checks: Promise<unknown>[];
+} {
+  const checks: Promise<unknown>[] = [];
   const names = new Set<string>();
   let count = 0;
   const convert = (list: readonly NewTask[], depth: number): Flow[] => {
@@ -42,19 +48,33 @@ export function flowsOf(tasks: readonly NewTask[]): { flows: Flow[]; names: Set<
     count += list.length;
     if (count > tasksMax || (depth > depthMax && list.length > 0))
       throw new OptionError(`One call takes at most ${tasksMax} tasks, in at most ${depthMax} levels.`);
-    return Array.from(list, (task: NewTask) => {
+    return Array.from(list, (task: NewTask & Partial<DefinedTask>) => {
       if (typeof task?.name !== "string")
-        throw new OptionError('Each task must have a name: { name: "resize", input }.');
+        throw new OptionError(
+          'Each task must have a name: { name: "resize", input }. For a definition, write resize.with(input).',
+        );
       const known = knownOptions("A task of a batch or flow", task);
-      const { name, input, children = [], onChildFailure = "fail", keyOrder = "due", ...options } = known;
+      const {
+        name,
+        definition,
+        input,
+        children = [],
+        onChildFailure = "fail",
+        keyOrder = "due",
+        ...options
+      } = known;
       if (onChildFailure !== "fail" && onChildFailure !== "continue")
         throw new OptionError(`onChildFailure must be "fail" or "continue", not ${String(onChildFailure)}.`);
       names.add(name);
+      const check = definition && checkInput(definition, input);
+      // A later task may throw before the caller waits for this check.
+      check?.catch(() => {});
+      if (check) checks.push(check);
       const body: TaskMessage<unknown> = onChildFailure === "fail" ? { input } : { input, onChildFailure };
       return { ...options, keyOrder, queue: name, body, children: convert(children, depth + 1) };
     });
   };
-  return { flows: convert(tasks, 1), names };
+  return { flows: convert(tasks, 1), names, checks };
 }
 
 /** `ids` has each parent before its children. */

@@ -1,7 +1,17 @@
 export { type ErrorInfo, FlowConflictError } from "@coterie/queue";
+export { InvalidInputError, type StandardSchema } from "@coterie/service-kit";
 export * from "./assignment/policies.ts";
-export type { Task } from "./attempts.ts";
+export type { Task, TaskContext } from "./attempts.ts";
 export { type Act, type Balancer, createBalancer } from "./balancer.ts";
+export {
+  type AnyTaskDefinition,
+  type DefinedTask,
+  type DefineTaskOptions,
+  defineTask,
+  type TaskDefinition,
+  type TaskInput,
+  type TaskOutput,
+} from "./definition.ts";
 export { TaskCancelledError, TaskFailedError } from "./errors.ts";
 export type { AddedTask, ChildResult, NewTask } from "./flows.ts";
 export { createTasks } from "./node-tasks.ts";
@@ -27,3 +37,4 @@ export type {
   StoredSchedulesOptions,
   Tasks,
 } from "./tasks.ts";
+export type { HandlerOf, TasksHandle } from "./tasks-handle.ts";

@@ -1,4 +1,4 @@
-import { type Wait, warnOfUnknown } from "@coterie/host";
+import { warnOfUnknown } from "@coterie/host";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import type { WorkOptions } from "./options.ts";
 
@@ -13,6 +13,7 @@ const add: Names<PutOptions> = { id: true, ...message, ...addAll };
 
 const task = {
   name: true,
+  definition: true,
   input: true,
   children: true,
   onChildFailure: true,
@@ -29,7 +30,7 @@ const work: Names<WorkOptions> = {
   startTimeoutMs: true,
 };
 
-const configure: Names<QueueOptions & Wait> = {
+const queue: Names<QueueOptions> = {
   attemptsMax: true,
   lostAttemptsMax: true,
   backoffMs: true,
@@ -44,11 +45,16 @@ const configure: Names<QueueOptions & Wait> = {
   rateMax: true,
   rateWindowMs: true,
   ageingMs: true,
-  ...wait,
 };
 
 export type AddingCall = "add" | "addAll" | "addFlow" | "run" | "runFlow";
-type Call = AddingCall | "work" | "configure" | "storedSchedules" | "A task of a batch or flow";
+type Call =
+  | AddingCall
+  | "defineTask"
+  | "work"
+  | "configure"
+  | "storedSchedules"
+  | "A task of a batch or flow";
 
 const namesOf: Readonly<Record<Call, object>> = {
   add,
@@ -57,7 +63,8 @@ const namesOf: Readonly<Record<Call, object>> = {
   run: { ...message, ...addAll, onProgress: true },
   runFlow: { ...addAll, onProgress: true },
   work,
-  configure,
+  configure: { ...queue, ...wait },
+  defineTask: { ...queue, input: true, output: true, key: true, priority: true },
   storedSchedules: { name: true, ...wait },
   "A task of a batch or flow": task,
 };
@@ -68,6 +75,9 @@ const timeLimit = "To limit the duration of each attempt, call configure(name, {
 const hintsOf: Partial<Record<Call, ReadonlyMap<string, string>>> = {
   work: new Map(["timeout", "timeoutMs", "holdMsMax"].map((name) => [name, timeLimit])),
   configure: new Map([["timeout", timeLimit]]),
+  defineTask: new Map(
+    ["timeout", "timeoutMs"].map((name) => [name, "To limit the duration of each attempt, set holdMsMax."]),
+  ),
 };
 
 /** Warns about unknown options, and removes them. Otherwise, the queue would warn under the names of its own calls. */

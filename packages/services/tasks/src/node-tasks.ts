@@ -5,10 +5,10 @@ import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
 import { QueuedTasks } from "./queued-tasks.ts";
 import { ReplyQueue } from "./reply-queues.ts";
 import type { Scheduler } from "./schedules/scheduler.ts";
-import type { Tasks } from "./tasks.ts";
+import type { TasksHandle } from "./tasks-handle.ts";
 
 /** Creates tasks on the queues of this host. Tasks with the same name share a queue with that name. Throws `OptionError`. */
-export function createTasks(host: Host, queues: Queues, options: TasksOptions = {}): Tasks {
+export function createTasks(host: Host, queues: Queues, options: TasksOptions = {}): TasksHandle {
   return nodeTasks(host, queues, options);
 }
 
@@ -18,7 +18,7 @@ export function nodeTasks(
   queues: Queues,
   options: TasksOptions = {},
   scheduler?: Scheduler,
-): Tasks {
+): TasksHandle {
   const { assign } = chooseOptions("createTasks", options, tasksTable);
   checkParts(host, queues);
   return new QueuedTasks(host, queues, {

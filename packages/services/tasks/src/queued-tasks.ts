@@ -1,7 +1,8 @@
-import { Deadline, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
+import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import type { Consumer, Delivery, PutOptions, QueueOptions, Queues } from "@coterie/queue";
 import type { Assigner } from "./assigner.ts";
-import { Attempts, type TaskHandler } from "./attempts.ts";
+import { Attempts, type TaskContext } from "./attempts.ts";
+import { type AnyTaskDefinition, checkInput, isDefinition, nameOf, withDefaults } from "./definition.ts";
 import type { AddedTask, NewTask } from "./flows.ts";
 import { type AddingCall, knownOptions } from "./known-options.ts";
 import {
@@ -30,11 +31,14 @@ import {
 } from "./stored-tasks.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
 import { TaskWorker } from "./task-worker.ts";
-import type { RunOptions, StoredSchedulesOptions, Tasks } from "./tasks.ts";
+import type { RunOptions, StoredSchedulesOptions } from "./tasks.ts";
+import type { TasksHandle } from "./tasks-handle.ts";
 import { UnservedTasks } from "./unserved.ts";
 
 /** A delay of 31 years, or a timestamp of 2001. */
 const timestampMin = 1e12;
+
+type Named = string | AnyTaskDefinition;
 
 /** What differs between a node and a client. */
 export interface TasksParts {
@@ -44,7 +48,7 @@ export interface TasksParts {
 }
 
 /** The tasks of one process. */
-export class QueuedTasks implements Tasks {
+export class QueuedTasks implements TasksHandle {
   readonly #host: Host;
   readonly #queues: Queues;
   readonly #replies: Replies;
@@ -76,18 +80,22 @@ export class QueuedTasks implements Tasks {
     else process.emitWarning(text, "CoterieWarning");
   }
 
-  async work<Input, Output>(
-    name: string,
-    handler: TaskHandler<Input, Output>,
+  async work(
+    task: Named,
+    handler: (task: TaskContext<never>) => unknown,
     options: WorkOptions = {},
   ): Promise<Consumer> {
+    const name = nameOf(task);
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
     const { startTimeoutMs, ...own } = knownOptions("work", options);
-    const queue = await this.#queues.open<TaskMessage<Input>>(name, { timeoutMs: startTimeoutMs });
+    const queue = await this.#queues.open<TaskMessage<never>>(name, {
+      ...queueOptionsOf(task),
+      timeoutMs: startTimeoutMs,
+    });
     if (this.#isClosing) throw stopped();
-    const attempts = new Attempts(name, this.#replies);
-    const handle = (message: Delivery<TaskMessage<Input>>): Promise<unknown> =>
+    const attempts = new Attempts(task, this.#replies);
+    const handle = (message: Delivery<TaskMessage<never>>): Promise<unknown> =>
       attempts.run(handler, message);
     const { weight: _, ...others } = own;
     const consumer = this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others);
@@ -98,8 +106,8 @@ export class QueuedTasks implements Tasks {
     return worker;
   }
 
-  async add(name: string, input: unknown, options: PutOptions = {}): Promise<number> {
-    return this.#producer.add(name, input, this.#checkAdding("add", options, "{ delayMs: 1_000 }"));
+  async add(task: Named, input: unknown, options: PutOptions = {}): Promise<number> {
+    return this.#producer.add(task, input, this.#checkAdding("add", options, "{ delayMs: 1_000 }"));
   }
 
   async addAll(tasks: readonly NewTask[], options: AddAllOptions = {}): Promise<readonly AddedTask[]> {
@@ -111,12 +119,12 @@ export class QueuedTasks implements Tasks {
   }
 
   async run<Output, Progress>(
-    name: string,
+    task: Named,
     input: unknown,
     given: RunOptions<Progress> = {},
   ): Promise<Output> {
     const { onProgress, ...options } = this.#checkAdding("run", given);
-    return (await this.#producer.run(name, input, options, checkedListener(onProgress))) as Output;
+    return (await this.#producer.run(task, input, options, checkedListener(onProgress))) as Output;
   }
 
   async runFlow<Output, Progress>(task: NewTask, given: RunOptions<Progress> = {}): Promise<Output> {
@@ -137,15 +145,25 @@ export class QueuedTasks implements Tasks {
     return knownOptions(call, options);
   }
 
-  async configure(name: string, options: QueueOptions & Wait): Promise<void> {
+  async configure(task: Named, options: QueueOptions & Wait = {}): Promise<void> {
     checkOptions("configure", options, "{ concurrencyMax: 5 }");
-    await this.#queues.open(name, knownOptions("configure", options));
+    await this.#queues.open(nameOf(task), { ...queueOptionsOf(task), ...knownOptions("configure", options) });
   }
 
-  every(name: string, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
+  every(task: Named, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
     if (options !== undefined) checkOptions("every", options, '{ timeZone: "Europe/Vienna" }');
     if (this.#isClosing) throw stopped();
-    return this.#schedules.declare(name, pattern, input, options);
+    const name = nameOf(task);
+    checkInput(task, input)?.catch((error) =>
+      this.#warn(`The tasks of the schedule ${JSON.stringify(pattern)} will fail. ${errorText(error)}`),
+    );
+    const hasDefaults = isDefinition(task) && Object.keys(task.defaults).length > 0;
+    return this.#schedules.declare(
+      name,
+      pattern,
+      input,
+      hasDefaults ? withDefaults(task, options ?? {}) : options,
+    );
   }
 
   schedules(): readonly ScheduleInfo[] {
@@ -158,17 +176,17 @@ export class QueuedTasks implements Tasks {
     return this.#schedules.listStored(name, wait);
   }
 
-  async removeSchedule(name: string, id: string, wait: Wait = {}): Promise<boolean> {
+  async removeSchedule(task: Named, id: string, wait: Wait = {}): Promise<boolean> {
     checkOptions("removeSchedule", wait, "{ timeoutMs: 10_000 }");
-    return this.#schedules.remove(name, id, wait);
+    return this.#schedules.remove(nameOf(task), id, wait);
   }
 
-  list<Input>(name: string, options: ListTasksOptions): Promise<TasksPage<Input>> {
-    return this.#stored.list(name, options) as Promise<TasksPage<Input>>;
+  list<Input>(task: Named, options: ListTasksOptions): Promise<TasksPage<Input>> {
+    return this.#stored.list(nameOf(task), options) as Promise<TasksPage<Input>>;
   }
 
-  counts(name: string, options: TaskReadOptions = {}): Promise<TaskCounts> {
-    return this.#stored.counts(name, options);
+  counts(task: Named, options: TaskReadOptions = {}): Promise<TaskCounts> {
+    return this.#stored.counts(nameOf(task), options);
   }
 
   inspect(id: number, options: TaskReadOptions = {}): Promise<TaskInfo | null> {
@@ -193,16 +211,16 @@ export class QueuedTasks implements Tasks {
     return this.#stored.retry(id, wait);
   }
 
-  retryAll(name: string, wait: Wait = {}): Promise<number> {
-    return this.#stored.retryAll(name, wait);
+  retryAll(task: Named, wait: Wait = {}): Promise<number> {
+    return this.#stored.retryAll(nameOf(task), wait);
   }
 
-  pause(name: string, wait: Wait = {}): Promise<void> {
-    return this.#stored.pause(name, wait);
+  pause(task: Named, wait: Wait = {}): Promise<void> {
+    return this.#stored.pause(nameOf(task), wait);
   }
 
-  resume(name: string, wait: Wait = {}): Promise<void> {
-    return this.#stored.resume(name, wait);
+  resume(task: Named, wait: Wait = {}): Promise<void> {
+    return this.#stored.resume(nameOf(task), wait);
   }
 
   async drain(wait: Wait = {}): Promise<void> {
@@ -227,6 +245,10 @@ export class QueuedTasks implements Tasks {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function queueOptionsOf(task: Named): QueueOptions {
+  return isDefinition(task) ? task.queueOptions : {};
 }
 
 function stopped(): StoppedError {

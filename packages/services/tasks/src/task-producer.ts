@@ -1,5 +1,6 @@
 import { type Clock, Deadline, type Wait } from "@coterie/host";
 import type { Flow, PutOptions, Queue, Queues } from "@coterie/queue";
+import { type AnyTaskDefinition, checkInput, nameOf, withDefaults } from "./definition.ts";
 import { type AddedTask, addedTasksOf, flowsOf, type NewTask } from "./flows.ts";
 import { openQueue } from "./open-queue.ts";
 import type { Replies, ReplyTo } from "./replies.ts";
@@ -22,20 +23,32 @@ export class TaskProducer {
     this.#replies = replies;
   }
 
-  async add(name: string, input: unknown, options: PutOptions): Promise<number> {
+  async add(task: string | AnyTaskDefinition, input: unknown, options: PutOptions): Promise<number> {
     const time = new Deadline(this.#clock, options);
-    return put(await openQueue(time, this.#queues, name), { input }, options, time);
+    return put(await this.#open(task, input, time), { input }, withDefaults(task, options), time);
   }
 
-  async run(name: string, input: unknown, options: PutOptions, onProgress: Listener): Promise<unknown> {
+  async run(
+    task: string | AnyTaskDefinition,
+    input: unknown,
+    options: PutOptions,
+    onProgress: Listener,
+  ): Promise<unknown> {
     const time = new Deadline(this.#clock, options);
-    const queue = await openQueue(time, this.#queues, name);
+    const queue = await this.#open(task, input, time);
     return this.#replies.ask(
-      name,
-      (replyTo) => put(queue, { input, replyTo }, options, time),
+      nameOf(task),
+      (replyTo) => put(queue, { input, replyTo }, withDefaults(task, options), time),
       onProgress,
       time,
     );
+  }
+
+  /** Checks the input, and opens the task's queue. */
+  #open(task: string | AnyTaskDefinition, input: unknown, time: Deadline): Promise<Queue> {
+    const open = (): Promise<Queue> => openQueue(time, this.#queues, nameOf(task));
+    const check = checkInput(task, input);
+    return check ? awaitSchema(time, check).then(open) : open();
   }
 
   async addAll(tasks: readonly NewTask[], options: AddAllOptions): Promise<AddedTask[]> {
@@ -56,10 +69,18 @@ export class TaskProducer {
   }
 
   async #prepare(tasks: readonly NewTask[], time: Deadline): Promise<Flow[]> {
-    const { flows, names } = flowsOf(tasks);
+    const { flows, names, checks } = flowsOf(tasks);
+    if (checks.length > 0) await awaitSchema(time, Promise.all(checks));
     await Promise.all([...names].map((name) => openQueue(time, this.#queues, name)));
     return flows;
   }
+}
+
+function awaitSchema(time: Deadline, check: Promise<unknown>): Promise<unknown> {
+  return time.race(
+    check,
+    `The schema has not checked the input within ${time.timeoutMs} ms. No task was added.`,
+  );
 }
 
 function put(queue: Queue, body: TaskMessage<unknown>, options: PutOptions, time: Deadline): Promise<number> {

@@ -6,6 +6,7 @@ import "./attempts.cases.ts";
 import "./balancer.cases.ts";
 import "./batches.cases.ts";
 import "./controller.cases.ts";
+import "./definitions.cases.ts";
 import "./every.cases.ts";
 import "./failures.cases.ts";
 import "./flows.cases.ts";

@@ -12,7 +12,7 @@ import { remoteQueues } from "@coterie/queue/remote";
 import type { Link } from "@coterie/service-kit/remote";
 import type { Store } from "@coterie/store";
 import { remoteStore } from "@coterie/store/remote";
-import type { Tasks } from "@coterie/tasks";
+import type { TasksHandle } from "@coterie/tasks";
 import { remoteTasks } from "@coterie/tasks/remote";
 import type {
   ClusterEvents,
@@ -20,6 +20,7 @@ import type {
   ClusterObjectsOptions,
   ClusterServices,
   ClusterStatus,
+  HandleServices,
   NodeReport,
   ReadyOptions,
   TransferOptions,
@@ -52,7 +53,7 @@ export class ClusterClient implements ClusterHandle {
   readonly #objects: ClusterObjects;
   readonly #view: NodeView;
   readonly #local: LocalNode | undefined;
-  #tasks: Tasks | undefined;
+  #tasks: TasksHandle | undefined;
   #closed: Promise<void> | undefined;
 
   /** The link must have connected, so that the host has its id. */
@@ -107,7 +108,7 @@ export class ClusterClient implements ClusterHandle {
     return this.#service("queues", wait, () => remoteQueues(this.host, this.#link, this.#options.queues));
   }
 
-  async tasks(wait: Wait = {}): Promise<Tasks> {
+  async tasks(wait: Wait = {}): Promise<TasksHandle> {
     const queues = await this.queues(wait);
     this.#begin({});
     // A process that shares a folder behaves the same whether or not it runs the node.
@@ -138,7 +139,7 @@ export class ClusterClient implements ClusterHandle {
   services<Name extends keyof ClusterServices>(
     names: readonly Name[],
     wait: Wait = {},
-  ): Promise<Pick<ClusterServices, Name>> {
+  ): Promise<Pick<HandleServices, Name>> {
     return openServices(this, names, wait);
   }
 

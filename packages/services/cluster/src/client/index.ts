@@ -4,8 +4,8 @@ import { type Host, type Wait, warnOfUnknown } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
-import type { Tasks } from "@coterie/tasks";
-import type { ClusterObjectsOptions } from "../cluster.ts";
+import type { Tasks, TasksHandle } from "@coterie/tasks";
+import type { ClusterObjectsOptions, HandleServices } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { ServicesOptions } from "../node/services.ts";
 import type { Tokens } from "../tokens.ts";
@@ -41,7 +41,7 @@ export interface Client extends AsyncDisposable {
   store(wait?: Wait): Promise<Store>;
   queues(wait?: Wait): Promise<Queues>;
   /** Background jobs and schedules. */
-  tasks(wait?: Wait): Promise<Tasks>;
+  tasks(wait?: Wait): Promise<TasksHandle>;
   /** Durable objects and workflows. Pass all definitions in one call. */
   objects<Types extends Definitions>(
     definitions: Types,
@@ -51,7 +51,7 @@ export interface Client extends AsyncDisposable {
   services<Name extends keyof ClientServices>(
     names: readonly Name[],
     wait?: Wait,
-  ): Promise<Pick<ClientServices, Name>>;
+  ): Promise<Pick<HandleServices, Name>>;
   /** Resolves once this process has reached a majority of the cluster. Throws `TimeoutError` and `StoppedError`. */
   ready(wait?: Wait): Promise<void>;
   metrics(): Readonly<Record<string, number>>;

@@ -88,6 +88,9 @@ export function replaceOnReload(handle: ClusterHandle, parts: ReloadParts): void
   });
 }
 
+const nameOf = (task: string | { readonly name: string }): string =>
+  typeof task === "string" ? task : task?.name;
+
 const namesOf = (definitions: Definitions): Handler["names"] =>
   new Map(
     Object.entries(definitions).map(([type, definition]) => [`the objects of type ${type}`, definition]),
@@ -106,9 +109,9 @@ class ScheduleHandler implements Handler {
   }
 
   get names(): Handler["names"] {
-    const [name, , , options] = this.#args;
+    const [task, , , options] = this.#args;
     const id = options?.id === undefined ? "" : ` with the id ${options.id}`;
-    return new Map([[`the schedule of ${name}${id}`, this.#args]]);
+    return new Map([[`the schedule of ${nameOf(task)}${id}`, this.#args]]);
   }
 
   get started(): Promise<void> | undefined {
@@ -130,8 +133,9 @@ function adaptTasks(tasks: Tasks, { handlers, taskNames }: Own): void {
   Object.assign(tasks, {
     async work(...args: Parameters<Tasks["work"]>) {
       const start = (): ReturnType<Tasks["work"]> => work(...args);
-      taskNames.add(args[0]);
-      return replaceableConsumer(`the worker of ${args[0]}`, await start(), start, handlers);
+      const name = nameOf(args[0]);
+      taskNames.add(name);
+      return replaceableConsumer(`the worker of ${name}`, await start(), start, handlers);
     },
     every(...args: Parameters<Tasks["every"]>): Schedule {
       const handler = new ScheduleHandler(every, args);

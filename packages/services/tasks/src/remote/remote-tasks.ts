@@ -4,7 +4,7 @@ import type { Link } from "@coterie/service-kit/remote";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";
-import type { Tasks } from "../tasks.ts";
+import type { TasksHandle } from "../tasks-handle.ts";
 import { RemoteReplies } from "./remote-replies.ts";
 
 export interface RemoteTasksParts {
@@ -22,7 +22,7 @@ export function remoteTasks(
   queues: Queues,
   options: TasksOptions = {},
   { storesSchedules = true }: RemoteTasksParts = {},
-): Tasks {
+): TasksHandle {
   const { assign } = chooseOptions("createTasks", options, tasksTable);
   checkParts(host, queues);
   if (assign)

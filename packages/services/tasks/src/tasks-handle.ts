@@ -1,0 +1,97 @@
+import type { NoFaults, Storable, Wait } from "@coterie/host";
+import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
+import type { TaskContext } from "./attempts.ts";
+import type { AnyTaskDefinition, DefinedTask, ParsedInput, TaskInput, TaskOutput } from "./definition.ts";
+import type { NewTask } from "./flows.ts";
+import type { ScheduleOptions, WorkOptions } from "./options.ts";
+import type { Schedule, StoredScheduleInfo } from "./schedules/schedules.ts";
+import type { ListTasksOptions, TaskCounts, TaskReadOptions, TasksPage } from "./stored-tasks.ts";
+import type { AddAllOptions } from "./task-producer.ts";
+import type { RunOptions, StoredSchedulesOptions, Tasks } from "./tasks.ts";
+
+/**
+ * `Defined` for a call with a definition, and `Named` for a call with a name, for which the compiler infers the constraint.
+ * With overloads, the compiler would explain a wrong input as a wrong first argument.
+ */
+type Either<Definition, Defined, Named> = AnyTaskDefinition extends Definition ? Named : Defined;
+
+/** The handler of a defined task, for a function in another file: `const handler: HandlerOf<typeof email> = …`. */
+export type HandlerOf<Definition extends AnyTaskDefinition> = (
+  task: TaskContext<ParsedInput<Definition>>,
+) => TaskOutput<Definition> | Promise<TaskOutput<Definition>>;
+
+/**
+ * The tasks of a node or a client. Each call takes a definition in place of a name, and infers its types from it. Only the
+ * library creates a handle, and a release may add members. For a fake, name the members that you use: `Pick<TasksHandle, "add">`.
+ */
+export interface TasksHandle extends Tasks {
+  /**
+   * Starts a worker. If the handler throws, the task is retried according to its queue's options. A task may run twice if a
+   * process crashes while working on it. With a definition, the call also sets the definition's options of the queue.
+   */
+  work<Input, Output, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
+    task: string | Definition,
+    handler: Either<
+      Definition,
+      HandlerOf<Definition>,
+      (task: TaskContext<Input>) => Output | Promise<Output>
+    >,
+    options?: WorkOptions,
+  ): Promise<Consumer>;
+  /** Adds a task, and resolves with its id once it is stored. Throws `InvalidInputError`, and like a queue's `put`. */
+  add<Input, Check = NoFaults, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
+    task: string | Definition,
+    input: Storable<Either<Definition, TaskInput<Definition>, Input>, Check>,
+    options?: PutOptions,
+  ): Promise<number>;
+  /** Adds a task, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
+  run<
+    Output,
+    Progress = unknown,
+    Input = unknown,
+    Check = NoFaults,
+    Definition extends AnyTaskDefinition = AnyTaskDefinition,
+  >(
+    task: string | Definition,
+    input: Storable<Either<Definition, TaskInput<Definition>, Input>, Check>,
+    options?: RunOptions<Progress>,
+  ): Promise<Either<Definition, TaskOutput<Definition>, Output>>;
+  /** Like `addFlow`, but resolves with the task's output. Throws like `run`. */
+  runFlow<Output, Progress = unknown>(
+    task: Omit<NewTask, "id"> & Partial<Pick<DefinedTask<Output>, "definition">>,
+    options?: AddAllOptions & Pick<RunOptions<Progress>, "onProgress">,
+  ): Promise<Output>;
+  /**
+   * Adds a task at the times of a cron pattern. If several processes call this method with the same arguments, each run starts
+   * once. On a node, the schedule ends with its process. A client stores it: see the option `stored`. Throws `OptionError`,
+   * `InvalidInputError`, and `NotKeptError` if the input cannot be encoded.
+   */
+  every<Input, Check = NoFaults, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
+    task: string | Definition,
+    pattern: string,
+    input: Storable<Either<Definition, TaskInput<Definition>, Input>, Check>,
+    options?: ScheduleOptions,
+  ): Schedule;
+  /**
+   * Sets options of the task's queue for all processes: those of the definition, and the given ones. Other options are kept.
+   * `holdMsMax` limits the duration of each attempt; `timeoutMs` only limits how long this call waits.
+   */
+  configure(task: string | AnyTaskDefinition, options?: QueueOptions & Wait): Promise<void>;
+  /** The stored schedules of all processes, sorted by name and id. */
+  storedSchedules(options?: StoredSchedulesOptions): Promise<readonly StoredScheduleInfo[]>;
+  /** Removes a stored schedule, and stops it in this process. Returns whether there was such a schedule. */
+  removeSchedule(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<boolean>;
+  /** Lists the queued or failed tasks with this name and state, in pages. Throws `OptionError`, and the log's errors. */
+  list<Input = unknown, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
+    task: string | Definition,
+    options: ListTasksOptions,
+  ): Promise<TasksPage<Either<Definition, TaskInput<Definition>, Input>>>;
+  counts(task: string | AnyTaskDefinition, options?: TaskReadOptions): Promise<TaskCounts>;
+  /** Retries all failed tasks with this name, and returns their number. */
+  retryAll(task: string | AnyTaskDefinition, wait?: Wait): Promise<number>;
+  /** Pauses delivery of tasks with this name until `resume`. Running tasks continue, and you can still add tasks. */
+  pause(task: string | AnyTaskDefinition, wait?: Wait): Promise<void>;
+  resume(task: string | AnyTaskDefinition, wait?: Wait): Promise<void>;
+  /** The first half of `close`: stops schedules and workers, and waits for the running tasks. `add` and `run` still work. */
+  drain(wait?: Wait): Promise<void>;
+}

@@ -1,0 +1,94 @@
+import test from "ava";
+import * as v from "valibot";
+import { z } from "zod";
+import { defineTask, InvalidInputError } from "../src/index.ts";
+import { start } from "./small-world.ts";
+
+const email = defineTask("email", { input: z.object({ to: z.array(z.string()) }) });
+const invalid = { instanceOf: InvalidInputError, code: "COTERIE_INVALID_INPUT" };
+
+test("each way to add a defined task refuses an invalid input, and adds nothing", async (t) => {
+  const { ask } = await start();
+  const resize = defineTask("resize", { input: v.object({ size: v.object({ width: v.number() }) }) });
+  const isTaken = v.checkAsync(async (name) => name !== "taken", "is taken");
+  const signUp = defineTask("sign-up", { input: v.pipeAsync(v.string(), isTaken) });
+  const wrong = { to: ["ada", 5] };
+  const error = await t.throwsAsync(
+    ask(({ tasks }) => tasks.add(email, wrong)),
+    invalid,
+  );
+  t.regex(error.message, /^The input of email does not match its schema: to\.1: .*string/);
+  t.deepEqual(error.issues[0].path, ["to", 1]);
+  for (const [message, act] of [
+    [/to\.1/, (tasks) => tasks.run(email, wrong)],
+    [/to\.1/, (tasks) => tasks.every(email, "* * * * * *", wrong)],
+    [/to\.1/, (tasks) => tasks.addAll([email.with({ to: [] }), signUp.with("taken"), email.with(wrong)])],
+    [
+      /size\.width/,
+      (tasks) => tasks.addFlow(email.with({ to: [] }, { children: [resize.with({ size: {} })] })),
+    ],
+    [/is taken/, (tasks) => tasks.add(signUp, "taken")],
+    [/is taken/, (tasks) => tasks.runFlow(email.with({ to: [] }, { children: [signUp.with("taken")] }))],
+  ])
+    await t.throwsAsync(
+      ask(({ tasks }) => act(tasks)),
+      { ...invalid, message },
+    );
+  await ask(({ tasks }) => tasks.add(signUp, "free"));
+  const waiting = (task) => ask(async ({ tasks }) => (await tasks.counts(task)).waiting);
+  t.deepEqual([await waiting(email), await waiting(resize), await waiting(signUp)], [0, 0, 1]);
+});
+
+test("a schema that transforms runs once between the caller's value and the handler", async (t) => {
+  const { ask } = await start();
+  const input = z.object({
+    link: z.string().transform((text) => new URL(text)),
+    times: z.number().default(2),
+  });
+  const visit = defineTask("visit", { input, output: z.object({ text: z.string() }) });
+  await ask(({ tasks }) =>
+    tasks.work(visit, ({ input }) => ({ text: input.link.host.repeat(input.times), secret: 1 })),
+  );
+  t.deepEqual(await ask(({ tasks }) => tasks.run(visit, { link: "http://a/" })), { text: "aa" });
+  t.deepEqual(await ask(({ tasks }) => tasks.run("visit", { link: "http://b/", times: 1 })), { text: "b" });
+});
+
+test("an invalid input that was added by name fails at once, and so does an invalid output", async (t) => {
+  const { ask } = await start();
+  const count = defineTask("count", { input: z.string(), output: z.number() });
+  const [seen, errors] = [[], []];
+  const onError = (error) => errors.push(error.code);
+  await ask(({ tasks }) => tasks.work(count, ({ input }) => void seen.push(input), { onError }));
+  const run = (input) => ask(({ tasks }) => tasks.run("count", input));
+  await t.throwsAsync(run(5), { code: "TASK_FAILED", message: /after 1 attempts.*input of count/ });
+  await t.throwsAsync(run("a"), { code: "TASK_FAILED", message: /after 1 attempts.*output of count/ });
+  t.deepEqual(seen, ["a"]);
+  t.deepEqual(errors, [invalid.code, invalid.code]);
+});
+
+test("a definition gives defaults to its tasks, and its worker sets the options of the queue", async (t) => {
+  const { ask, world } = await start();
+  const report = defineTask("report", { attemptsMax: 2, priority: 7, key: "a" });
+  await ask(async ({ tasks }) => {
+    await tasks.add(report, 1, { key: undefined });
+    await tasks.add(report, 2, { priority: 6 });
+    await tasks.addAll([report.with(3, { key: "b" })]);
+    tasks.every(report, "* * * * * *", 4);
+  });
+  await world.runFor(1_200);
+  const page = await ask(({ tasks }) => tasks.list(report, { state: "waiting" }));
+  t.deepEqual(
+    [...new Set(page.tasks.map(({ input, priority, key }) => `${input}${key}${priority}`))].sort(),
+    ["1a7", "2a6", "3b7", "4a7"],
+  );
+  await ask(({ tasks }) => tasks.work(report, () => Promise.reject(new Error("no")), { onError() {} }));
+  await t.throwsAsync(
+    ask(({ tasks }) => tasks.run(report, 5, { key: "c" })),
+    { message: /after 2 attempts/ },
+  );
+});
+
+test("defineTask explains a missing name, and an input that is no schema", (t) => {
+  t.throws(() => defineTask({ name: "email" }), { message: /needs a name/ });
+  t.throws(() => defineTask("email", { input: { to: "string" } }), { message: /must be a Standard Schema/ });
+});
