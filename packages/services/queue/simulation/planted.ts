@@ -77,7 +77,7 @@ export const planted: readonly PlantedBug[] = [
     "keys-overtake",
     "The next message of a key comes while an earlier one is under way.",
     "core/state.ts",
-    { find: "!isAside && keys.has(here.key);", replace: "!isAside && keys.size < 0;" },
+    { find: "!isAside && queue.isBusy(here.key);", replace: "false;" },
     5,
   ),
   bug(
@@ -85,8 +85,8 @@ export const planted: readonly PlantedBug[] = [
     "The next message of a key stays behind when the one before it has ended.",
     "core/state.ts",
     {
-      find: "if (next !== undefined) this.change(next, { ...next, isBehind: false });",
-      replace: "void next;",
+      find: "this.change(next, { ...next, isBehind: false, ...endOfLine });",
+      replace: "void endOfLine;",
     },
     20,
   ),

@@ -142,6 +142,20 @@ export class DeliveryLostError extends Error {
   }
 }
 
+/**
+ * The message was cancelled while this process held it. This error is the reason of the message's `signal`.
+ *
+ * - May have happened: not applicable
+ * - What to do: Stop working on the message. The queue deletes it, however you settle it.
+ */
+export class DeliveryCancelledError extends Error {
+  readonly code = "QUEUE_DELIVERY_CANCELLED";
+  override readonly name = "DeliveryCancelledError";
+  constructor(queue: string, id: number) {
+    super(`Message ${id} of ${queue} was cancelled.`);
+  }
+}
+
 /** The error for a command on this queue that the group refused. */
 export function errorOf(refusal: Refusal, queue: string): Error {
   switch (refusal.refused) {

@@ -3,6 +3,7 @@ export type { Found } from "./core/commands.ts";
 export type { MessageState } from "./core/inspection.ts";
 export type { Death } from "./core/message.ts";
 export {
+  DeliveryCancelledError,
   DeliveryLostError,
   FlowConflictError,
   GroupLimitError,
@@ -33,4 +34,5 @@ export type {
   QueuesOptions,
   RefuseOptions,
   RejectOptions,
+  RequeueOptions,
 } from "./options.ts";

@@ -13,7 +13,7 @@ import type * as kit from "@coterie/service-kit";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import type { MessageState } from "./core/inspection.ts";
 import { limits } from "./core/limits.ts";
-import { type QueueSettings, unlimited } from "./core/settings.ts";
+import { type QueueSettings, unlimited, version7Settings } from "./core/settings.ts";
 import { lostAttemptsMaxDefault } from "./node/lost-attempts.ts";
 
 /** The replicated log of the queues. */
@@ -149,6 +149,14 @@ export interface QueueOptions {
   readonly rateWindowMs?: number;
   /** Raises a waiting message's priority by one each time this interval passes. Default: no ageing. */
   readonly ageingMs?: number;
+  /** The maximum number of messages with one key that are held at one time. With this option, the keys take turns. Default: 1. */
+  readonly keyConcurrencyMax?: number;
+  /** The maximum number of deliveries for one key within any `keyRateWindowMs`. With this option, the keys take turns. Default: no limit. */
+  readonly keyRateMax?: number;
+  /** The time window for `keyRateMax`. Default: 1,000. */
+  readonly keyRateWindowMs?: number;
+  /** The queue that gets a copy of each message that has failed permanently. Default: none. */
+  readonly failureQueue?: string | null;
 }
 
 const isName = (value: unknown): boolean =>
@@ -174,6 +182,16 @@ export const queueTable: OptionTable<QueueOptions> = {
   rateMax: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   rateWindowMs: { default: 1_000, min: 1, max: 86_400_000 },
   ageingMs: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY },
+  keyConcurrencyMax: { default: 1, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
+  keyRateMax: { default: Number.POSITIVE_INFINITY, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
+  keyRateWindowMs: { default: 1_000, min: 1, max: 86_400_000 },
+  failureQueue: {
+    default: null,
+    is: [
+      (value) => value === null || (isName(value) && !String(value).includes("@")),
+      `be ${name} without @, or null`,
+    ],
+  },
 };
 
 /** The given options, and the complete options of a new queue. Throws `OptionError`. */
@@ -186,8 +204,12 @@ export function chooseQueueOptions(
   const settings = Object.fromEntries(
     chosen.filter(([name]) => given[name as keyof QueueOptions] !== undefined),
   );
-  // Without the settings of version 3, members of earlier releases can apply the command.
-  const defaults = Object.fromEntries(chosen.filter(([name]) => !(name in unlimited)));
+  if (given.failureQueue === queue)
+    throw new OptionError(`The failureQueue of ${queue} must be another queue.`);
+  // Without the settings of versions 3 and 7, members of earlier releases can apply the command.
+  const defaults = Object.fromEntries(
+    chosen.filter(([name]) => !(name in unlimited || name in version7Settings)),
+  );
   return { settings, defaults: defaults as unknown as QueueSettings };
 }
 
@@ -207,6 +229,10 @@ export interface PutOptions extends Wait {
   readonly ttlMs?: number | undefined;
   /** Makes the put idempotent: a message with the same id is added only once. Default: none. */
   readonly id?: string | undefined;
+  /** Replaces the waiting message with the same `id`. If that message is held or has ended, adds a new one. Default: false. */
+  readonly replace?: boolean | undefined;
+  /** The number of failures after which this message is dead-lettered. Default: the queue's `attemptsMax`. */
+  readonly attemptsMax?: number | undefined;
   /**
    * What to do if the queue is full: `wait` up to `timeoutMs` for space, or `refuse` the message immediately. Default:
    * `wait`.
@@ -233,6 +259,8 @@ const putNames = [
   "keyOrder",
   "ttlMs",
   "id",
+  "replace",
+  "attemptsMax",
   "whenFull",
   "signal",
   "timeoutMs",
@@ -260,6 +288,13 @@ export function checkPut(options: PutOptions): void {
     throw new OptionError(`priority must be a whole number, not ${shown(priority)}.`);
   checkDelay(delayMs);
   checkKeyOrder(options.keyOrder);
+  const { replace = false, attemptsMax = 1 } = options;
+  if (typeof replace !== "boolean")
+    throw new OptionError(`replace must be true or false, not ${shown(replace)}.`);
+  if (replace && id === undefined)
+    throw new OptionError("replace needs an id, which names the message to replace.");
+  if (!isAttemptsMax(attemptsMax))
+    throw new OptionError(`attemptsMax must be a whole number from 1, not ${shown(attemptsMax)}.`);
   if (options.at !== undefined) {
     if (!(isDate(options.at) && Number.isFinite(options.at.getTime())))
       throw new OptionError(`at must be a valid Date, not ${String(options.at)}.`);
@@ -269,6 +304,10 @@ export function checkPut(options: PutOptions): void {
     throw new OptionError(`ttlMs must be a number above 0, not ${shown(ttlMs)}.`);
   if (!["wait", "refuse"].includes(whenFull))
     throw new OptionError(`whenFull must be "wait" or "refuse", not ${String(whenFull)}.`);
+}
+
+export function isAttemptsMax(value: number): boolean {
+  return value === Number.POSITIVE_INFINITY || (Number.isSafeInteger(value) && value >= 1);
 }
 
 export function checkKeyOrder(keyOrder: unknown = "put"): void {
@@ -314,6 +353,11 @@ export interface RejectOptions {
   readonly reason?: string | undefined;
   /** The error behind the rejection. Its name, message, code, stack and causes are stored with the message. Default: none. */
   readonly cause?: unknown;
+}
+
+export interface RequeueOptions extends Wait {
+  /** How long the message waits before it is redelivered. Default: 0. */
+  readonly delayMs?: number | undefined;
 }
 
 /** @deprecated Use `RejectOptions`. */

@@ -106,7 +106,8 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     accepted.add(type);
     if (type in queryFields) return void queries.answerOf(request);
     const { version = 0, supports = machine.version, at = clock.wall(), client = caller.id } = request;
-    if (version > 3 || supports !== machine.version || at !== clock.wall() || client !== caller.id)
+    const versionMax = type === "cancel-message" ? 7 : 3;
+    if (version > versionMax || supports !== machine.version || at !== clock.wall() || client !== caller.id)
       throw new Error(`The gateway has passed on a field of ${type}.`);
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });
     for (const message of machine.state.delivered) causeOf(message.error);

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./batches.simulation.cases.ts";
 import "./clients.simulation.cases.ts";
+import "./control.simulation.cases.ts";
 import "./delays.simulation.cases.ts";
 import "./ended.simulation.cases.ts";
 import "./failures.simulation.cases.ts";

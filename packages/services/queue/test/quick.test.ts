@@ -3,6 +3,7 @@ import "./batchers.cases.ts";
 import "./calls.cases.ts";
 import "./clusters.cases.ts";
 import "./consumers.cases.ts";
+import "./control.cases.ts";
 import "./disk.cases.ts";
 import "./gateway.cases.ts";
 import "./inbox.cases.ts";

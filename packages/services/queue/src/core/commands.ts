@@ -14,6 +14,10 @@ export interface Put {
   readonly subject?: string;
   /** In version 3: a delayed message takes its place among the messages of its key only when it is due. */
   readonly isAside?: true;
+  /** In version 7: the message's own limit for failures. */
+  readonly attemptsMax?: number;
+  /** In version 7: takes the place of the waiting message with the same `id`, and is added if there is none. */
+  readonly replace?: true;
 }
 
 /** A message that is forwarded to another cluster. */
@@ -47,6 +51,8 @@ export interface Ending {
   readonly retryAfterMs?: number | null;
   /** Why the message was rejected, or why an acknowledgement lacks its result. */
   readonly reason?: string;
+  /** For a rejected message: it only waits, without a failure. Before the upgrade to version 7, it counts as a failure. */
+  readonly isPostponed?: true;
   /** For a rejected message: the record of the error. Earlier releases ignore it. */
   readonly error?: string;
   /** For the parent of an acknowledged message. Only commands of version 3 add messages that have a parent. */

@@ -3,9 +3,12 @@ import type { Steps } from "./collections.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
 import { addConsumer, dispatch, removeConsumer, settled } from "./dispatch.ts";
 import { limits } from "./limits.ts";
-import { isExpired, type Message, unheld } from "./message.ts";
+import { attemptsMaxOf, isExpired, type Message } from "./message.ts";
 import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
+
+/** A consumer that was able to reject or postpone a message did not crash because of it. */
+const cleared = { isSuspect: false, wasLost: false } as const;
 
 /** Adds a consumer. Repeating the command has no effect. Returns the ids of the messages that were delivered immediately. */
 export function* consume(
@@ -41,9 +44,13 @@ export function settle(state: State, session: Session, { endings, tellsLate }: C
   return { values: late };
 }
 
-function end(state: State, message: Message, { how, retryAfterMs, reason, error, result }: Ending): void {
+function end(state: State, message: Message, ending: Ending): void {
+  const { how, retryAfterMs, reason, error, result, isPostponed } = ending;
+  if (message.isCancelled) return state.requeue(message);
+  if (how === "refused" && isPostponed && state.isVersion7 && Number.isFinite(retryAfterMs))
+    return state.requeue(message, { ...cleared, ...state.after(retryAfterMs!) });
   if (how === "refused") return refuse(state, message, reason ?? "refused", retryAfterMs ?? null, error);
-  if (how === "released") return state.change(message, { ...message, ...unheld });
+  if (how === "released") return state.requeue(message);
   state.acknowledge(message, result ? bodyOf(result) : ("" as Body), reason ?? "");
 }
 
@@ -60,12 +67,10 @@ function refuse(
   const failures = message.failures + 1;
   // The back-off doubles with each failure.
   const delayMs = retryAfterMs ?? Math.min(settings.backoffMs * 2 ** (failures - 1), settings.backoffMsMax);
-  if (failures >= settings.attemptsMax || delayMs === Number.POSITIVE_INFINITY)
+  if (failures >= attemptsMaxOf(message, settings) || delayMs === Number.POSITIVE_INFINITY)
     return state.bury(message, reason, error);
-  // The consumer was able to reject the message, so the message did not crash the consumer.
-  const cleared = { isSuspect: false, wasLost: false };
-  const failed = { ...message, ...unheld, ...cleared, failures, error, ...state.after(delayMs) };
-  state.change(message, { ...failed, reason: reason.slice(0, limits.reasonLengthMax) });
+  const failed = { ...cleared, failures, error, ...state.after(delayMs) };
+  state.requeue(message, { ...failed, reason: reason.slice(0, limits.reasonLengthMax) });
 }
 
 /** Handles ended delays, expired messages and overdue deliveries, up to a limit per command. Later commands handle the rest. */

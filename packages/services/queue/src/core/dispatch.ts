@@ -1,6 +1,7 @@
 import type { Steps } from "./collections.ts";
 import { tellParents } from "./flows.ts";
 import { chooseJudges } from "./judges.ts";
+import { hasKeyLimits, sharesKeys } from "./key-limits.ts";
 import { limits } from "./limits.ts";
 import { isExpired, type Message } from "./message.ts";
 import type { Queue } from "./queue.ts";
@@ -32,10 +33,12 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
     turn,
     attempt: message.attempt + 1,
     availableAt: holdMsMax === Number.POSITIVE_INFINITY ? 0 : state.time + holdMsMax,
+    isAside: message.isAside || (message.key !== "" && sharesKeys(queue.settings)),
   };
   state.change(message, delivered);
   state.delivered.push(delivered);
   queue.rate.add(state.time, queue.settings);
+  queue.keyLimits.onDelivered(delivered, state.time, queue.settings);
   session.held.add(message.id);
   // The takers are sorted by turn, so the consumer is removed before its turn changes.
   queue.takers.delete(consumer);
@@ -59,11 +62,33 @@ export function* dispatch(state: State): Steps {
   }
 }
 
-/** Delivers the next message, or deletes it if it has expired. Returns false if neither is possible. */
+/** Lets a message wait if its key is at a limit, and returns whether it did. */
+function holdBack(state: State, { settings, keyLimits }: Queue, message: Message): boolean {
+  if (message.key === "" || !hasKeyLimits(settings)) return false;
+  const opensAt = keyLimits.opensAt(message.key, settings);
+  if (!keyLimits.hasRoom(message.key, settings))
+    state.change(message, { ...message, isAside: false, isBehind: true });
+  else if (opensAt > state.time) state.change(message, { ...message, ...state.until(opensAt), dueWall: 0 });
+  else return false;
+  state.collections.makeRoom();
+  return true;
+}
+
+/** Must be called after a change of the limits for keys. Held messages may now leave room for others. */
+export function* applyKeyLimits(state: State, queue: Queue): Steps {
+  for (const message of [...queue.places.held.keys()]) {
+    if (message.key === "") continue;
+    state.change(message, { ...message, isAside: message.isAside || sharesKeys(queue.settings) });
+    yield;
+  }
+}
+
+/** Delivers the next message, holds it back, or deletes it if it has expired. Returns false if there is nothing to do. */
 function deliverReady(state: State, queue: Queue): boolean {
   const consumer = queue.takers.minKey();
   const message = consumer && queue.next;
   if (message === undefined || consumer === undefined || queue.opensAt > state.time) return false;
+  if (holdBack(state, queue, message)) return true;
   if (!isExpired(message, state.time)) deliver(state, message, consumer);
   // If very many messages have expired, later commands delete the rest.
   else if (state.hasManyJudges && state.passedOver++ >= limits.stepMax) return false;
@@ -93,9 +118,9 @@ function trySuspects(state: State, queue: Queue): void {
 /** The suspect that can be delivered now. Deletes the expired suspects before it. */
 function nextSuspect(state: State, queue: Queue): Message | undefined {
   let suspect = queue.places.suspect.minKey();
-  while (suspect !== undefined && isExpired(suspect, state.time)) {
-    state.expire(suspect);
-    suspect = queue.places.suspect.minKey();
+  for (; suspect !== undefined; suspect = queue.places.suspect.minKey()) {
+    if (isExpired(suspect, state.time)) state.expire(suspect);
+    else if (!holdBack(state, queue, suspect)) break;
   }
   return suspect === undefined || queue.opensAt > state.time ? undefined : suspect;
 }

@@ -1,7 +1,7 @@
 import type { Body } from "./body.ts";
 import type { Put, Result } from "./commands.ts";
 import { limits } from "./limits.ts";
-import type { Outcome } from "./message.ts";
+import { type Outcome, sizeOfOutcome } from "./message.ts";
 import { add, refusalOf } from "./puts.ts";
 import type { Queue } from "./queue.ts";
 import { shapeOf } from "./shapes.ts";
@@ -14,14 +14,12 @@ export interface FlowPut extends Put {
   readonly parent?: number;
 }
 
-/** The overhead of an outcome in addition to its result and reason. */
-const outcomeBytes = 50;
-
 /** Puts all flows or none. Skips a flow if its queue knows the id of its root. Returns the numbers of all messages. */
 export function putFlows(state: State, flows: readonly (readonly FlowPut[])[], at: number): Result {
   const added = new Map<Queue, FlowPut[]>();
   for (const flow of flows) {
-    const isKnown = state.queues.get(flow[0]!.queue)?.numberOf(flow[0]!.id) !== undefined;
+    const isKnown =
+      !flow[0]!.replace && state.queues.get(flow[0]!.queue)?.numberOf(flow[0]!.id) !== undefined;
     for (const put of flow) {
       const queue = state.queues.get(put.queue);
       if (queue === undefined) return { refused: "no-queue", queue: put.queue };
@@ -37,7 +35,7 @@ export function putFlows(state: State, flows: readonly (readonly FlowPut[])[], a
 /** The messages of a flow have consecutive numbers. */
 function addFlow(state: State, flow: readonly FlowPut[], at: number): number[] {
   const known = state.queues.get(flow[0]!.queue)!.numberOf(flow[0]!.id);
-  if (known !== undefined) return flow.map((_, i) => known + i);
+  if (known !== undefined && !flow[0]!.replace) return flow.map((_, i) => known + i);
   const first = state.lastId + 1;
   const counts = flow.map(() => 0);
   for (const { parent } of flow) if (parent !== undefined) counts[parent]!++;
@@ -64,17 +62,15 @@ export function tellParents(state: State): void {
     let { bytes } = parent.children;
     const outcomes = parent.children.outcomes.concat(
       ended.map(({ outcome }) => {
-        const kept = bytes + sizeOf(outcome) <= limits.outcomesBytesMax ? outcome : withoutDetails(outcome);
-        bytes += sizeOf(kept);
+        const kept =
+          bytes + sizeOfOutcome(outcome) <= limits.outcomesBytesMax ? outcome : withoutDetails(outcome);
+        bytes += sizeOfOutcome(kept);
         return kept;
       }),
     );
-    state.update(parent, { children: { left: parent.children.left - ended.length, outcomes, bytes } });
+    const left = parent.children.left - ended.length;
+    state.update(parent, { children: { ...parent.children, left, outcomes, bytes } });
   }
-}
-
-function sizeOf({ result, reason }: Outcome): number {
-  return outcomeBytes + result.length + reason.length;
 }
 
 function withoutDetails(outcome: Outcome): Outcome {

@@ -1,7 +1,7 @@
 import type { CommandOf } from "./commands.ts";
 import { endJudging, offerAsJudge, removeConsumer } from "./dispatch.ts";
 import { limits } from "./limits.ts";
-import { type Message, storedLostReason, unheld } from "./message.ts";
+import { attemptsMaxOf, type Message, storedLostReason } from "./message.ts";
 import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
 
@@ -36,7 +36,7 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
   for (const id of session.held) {
     const message = state.messages.get(id)!;
     if (isLost) suspect(state, message, isToBlame, isCrowd);
-    else state.change(message, { ...message, ...unheld });
+    else state.requeue(message);
   }
   session.held.clear();
   if (session.judges !== null) endJudging(state, session);
@@ -48,13 +48,13 @@ function suspect(state: State, message: Message, isToBlame: boolean, isCrowd: bo
   const failures = message.failures + (isToBlame ? 1 : 0);
   const { settings, places } = state.queues.get(message.queue)!;
   state.lost++;
-  if (failures >= settings.attemptsMax) return state.bury(message, storedLostReason);
+  if (failures >= attemptsMaxOf(message, settings)) return state.bury(message, storedLostReason);
   // Most processes die for other reasons, and each suspect occupies a whole session. So many suspects cost more than another crash.
   const areMany = isCrowd || places.suspect.size >= limits.suspectsMax;
   if (state.hasManyJudges && areMany && !isToBlame && !message.wasLost)
-    return state.change(message, { ...message, ...unheld, wasLost: true });
+    return state.requeue(message, { wasLost: true });
   const blame = isToBlame && { lost: message.lost + 1, reason: storedLostReason, error: "" };
-  state.change(message, { ...message, ...unheld, failures, isSuspect: true, ...blame });
+  state.requeue(message, { failures, isSuspect: true, ...blame });
 }
 
 /** Ends the sessions whose leases have expired. Skips the search if no lease can have expired yet. */

@@ -3,7 +3,7 @@ import { bytesOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { Answer, Command, CommandOf, Peeked, Query, Result } from "./commands.ts";
 import { consume, endTimers, settle } from "./deliveries.ts";
-import { dispatch, removeConsumer } from "./dispatch.ts";
+import { applyKeyLimits, dispatch, removeConsumer } from "./dispatch.ts";
 import { endForwarded, receive } from "./forwarding.ts";
 import { countsOf, type Inspection, inspect, isInspection } from "./inspection.ts";
 import { closeSession, endSessions, openSession, renew } from "./leases.ts";
@@ -27,8 +27,8 @@ import { State } from "./state.ts";
 export class QueuesMachine {
   readonly commands: ByteCodec<Command> = values<Command>();
   readonly results: ByteCodec<Result> = values<Result>();
-  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 6: `Addition`. */
-  readonly version = 6;
+  /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 7: `Addition`. */
+  readonly version = 7;
   readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
@@ -37,6 +37,8 @@ export class QueuesMachine {
   onDelivered: (message: Message) => void = () => {};
   /** Called when a delivery has ended because it took longer than `holdMsMax`. */
   onOverdue: (message: Message) => void = () => {};
+  /** Called when a held message was cancelled, perhaps more than once. */
+  onCancelled: (message: Message) => void = () => {};
   /** Called when a message has become a dead letter, or was deleted in place of that. */
   onDied: (message: Message, reason: string) => void = () => {};
   /** Called when the state was replaced. Deliveries may have ended without a call of `onOverdue`. */
@@ -62,9 +64,11 @@ export class QueuesMachine {
     state.time = time;
     state.wall = ("at" in command && command.at) || 0;
     state.isUpgraded ||= this.versionOf(command) >= 3;
+    state.isVersion7 ||= this.versionOf(command) >= 7;
     state.delivered = [];
     state.overdue = [];
     state.died = [];
+    state.cancelled = [];
     state.passedOver = 0;
     if (state.changedOutgoing.size > 0) state.changedOutgoing.clear();
     endSessions(state);
@@ -74,6 +78,7 @@ export class QueuesMachine {
     for (const message of state.overdue) this.onOverdue(message);
     for (const { message, reason } of state.died) this.onDied(message, reason);
     this.#report(state.delivered);
+    for (const message of state.cancelled) this.onCancelled(message);
     this.onChange();
     return result;
   }
@@ -95,7 +100,9 @@ export class QueuesMachine {
   protected replace(state: State): void {
     this.state = state;
     this.onRestored();
-    this.#report(state.held);
+    const { held } = state;
+    this.#report(held);
+    for (const message of held) if (message.isCancelled) this.onCancelled(message);
     this.onChange();
   }
 
@@ -127,7 +134,10 @@ function* performAny(state: State, command: Command | Operation | Addition, inde
 function* perform(state: State, command: Command, index: number): Steps<Result> {
   if (command.type === "open-queue") {
     const result = openQueue(state, command);
-    if (result.refused === undefined) yield* state.queues.get(command.queue)!.sortByAge();
+    if (result.refused !== undefined) return result;
+    const queue = state.queues.get(command.queue)!;
+    yield* queue.sortLine();
+    if ("keyConcurrencyMax" in command.settings) yield* applyKeyLimits(state, queue);
     return result;
   }
   if (command.type === "receive") return receive(state, command);

@@ -7,6 +7,13 @@ export interface Death {
   readonly reason: string;
   /** How often the message had been delivered. */
   readonly attempts: number;
+  /** For a copy in a `failureQueue`: the id of the message that has failed. */
+  readonly id?: number;
+}
+
+export interface StoredDeath extends Death {
+  /** Since version 7: the message that waited for the dead letter, and waits again if the dead letter is retried. */
+  readonly parent?: number;
 }
 
 /** Fields that an outgoing message will have in the other cluster. In this cluster, outgoing messages are ordered by number. */
@@ -34,6 +41,8 @@ export interface Children {
   readonly outcomes: readonly Outcome[];
   /** The size of the outcomes. */
   readonly bytes: number;
+  /** Whether a child was retried while a consumer held the parent. That attempt has seen outdated outcomes. */
+  readonly isOutdated?: true;
 }
 
 /** A message. Each change creates a new record, because snapshots need the old one. Snapshots contain these field names. */
@@ -64,7 +73,7 @@ export interface Message {
   readonly consumer: number;
   /** The number of the current delivery, counted across the group; 0: no consumer holds the message. */
   readonly turn: number;
-  readonly death: Death | null;
+  readonly death: StoredDeath | null;
   /** The subject under which the message was published; "": the message was put. */
   readonly subject: string;
   /** The fields for the other cluster; null if the message is in a queue of this cluster. */
@@ -72,7 +81,7 @@ export interface Message {
   // Only commands of version 3, and queues with settings of version 3, set the following fields.
   /** The id of the put, which the queue remembers as long as it has the message; "": none. */
   readonly putId: string;
-  /** Whether the message takes no place among the messages of its key, until its delay and its children have ended. */
+  /** Whether the message takes no place among the messages of its key, until its delay and its children have ended. In a queue that shares keys, held messages are aside too. */
   readonly isAside: boolean;
   /** In a queue with ageing, the log time from which the message ages; 0: since the queue has ageing. */
   readonly agesFrom: number;
@@ -81,6 +90,13 @@ export interface Message {
   readonly children: Children | null;
   /** For a delay that began since version 5: its end in shifted time, as `Timers` defines it; otherwise 0. */
   readonly shiftedAt: number;
+  // Only commands of version 7, and queues with settings of version 7, set the following fields.
+  /** The message's own limit for failures; 0: that of its queue. */
+  readonly attemptsMax: number;
+  /** Whether the message is deleted when its delivery ends. */
+  readonly isCancelled: boolean;
+  /** In a queue with limits for keys: the number of deliveries that the group had made when the message was next for its key. */
+  readonly keyTurn: number;
   // Earlier releases do not record the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
@@ -98,6 +114,9 @@ export interface Message {
 
 /** The reason after a lost attempt. This text is part of the replicated state, so all releases must write the same text. */
 export const storedLostReason = "whoever had it was lost";
+
+/** The reason of a message that `cancel` has deleted. */
+export const cancelledReason = "cancelled";
 
 /** Fields of a message that no consumer holds. */
 export const unheld = { session: 0, consumer: 0, turn: 0, availableAt: 0 } as const;
@@ -131,6 +150,9 @@ export const usual: Omit<Message, "id" | "queue" | "body"> = {
   parent: 0,
   children: null,
   shape: "",
+  attemptsMax: 0,
+  isCancelled: false,
+  keyTurn: 0,
 };
 
 export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];
@@ -147,6 +169,21 @@ export function placeOf({ session, isBehind, availableAt, isSuspect, children }:
 
 export function isExpired({ expiresAt }: Message, time: number): boolean {
   return expiresAt !== 0 && expiresAt <= time;
+}
+
+/** The number of failures after which a message becomes a dead letter. A dead letter has the limit of its new queue. */
+export function attemptsMaxOf(
+  { attemptsMax, death }: Message,
+  queue: { readonly attemptsMax: number },
+): number {
+  return (death === null && attemptsMax) || queue.attemptsMax;
+}
+
+/** The overhead of an outcome in addition to its result and reason. */
+const outcomeBytes = 50;
+
+export function sizeOfOutcome({ result, reason }: Outcome): number {
+  return outcomeBytes + result.length + reason.length;
 }
 
 export function sizeOf({ body, children }: Pick<Message, "body" | "children">): number {
@@ -183,7 +220,7 @@ type Placed = Omit<Message, "isBehind">;
 
 const plain: Pick<Message, "priority" | "key" | "availableAt"> = { priority: 0, key: "", availableAt: 0 };
 
-/** Flows and ids do not reach into other clusters. */
+/** Flows, ids and limits do not reach into other clusters. */
 export const unrelated = {
   putId: "",
   isAside: false,
@@ -191,6 +228,9 @@ export const unrelated = {
   parent: 0,
   children: null,
   shape: "",
+  attemptsMax: 0,
+  isCancelled: false,
+  keyTurn: 0,
 } as const;
 
 /** Prepares a message for another cluster. Fields that apply only there, such as the priority, move to `onward`. */

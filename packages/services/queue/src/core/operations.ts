@@ -1,9 +1,10 @@
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
-import type { Message } from "./message.ts";
+import { cancelledReason, type Message } from "./message.ts";
+import { moveMessage } from "./moves.ts";
 import type { Queue } from "./queue.ts";
-import { fresh, type State } from "./state.ts";
+import type { State } from "./state.ts";
 
 /**
  * Commands of operators. They are not part of `Command`, because that type is public: programs may pass logs with the types of
@@ -47,6 +48,8 @@ type Version3 = { readonly version: 3 } & (
 
 export type Addition =
   | Version3
+  /** Deletes a message. A held message stays until its delivery ends, and its consumer is told. */
+  | { readonly type: "cancel-message"; readonly version: 7; readonly queue: string; readonly id: number }
   /** Discards the outdated ids of queues that get no more puts. */
   | { readonly type: "forget-ids"; readonly version: 4 }
   /** Changes how all later commands treat delays, expired messages and the messages of lost sessions. */
@@ -56,13 +59,16 @@ export type Addition =
   /** Sets the group's limit for messages and remembered ids together. */
   | { readonly type: "limit"; readonly version: 5; readonly bytesMax: number }
   /** Lets the limits of queues and of their ids follow the group's limit, and keeps room for replies. */
-  | { readonly type: "upgrade"; readonly version: 6 };
+  | { readonly type: "upgrade"; readonly version: 6 }
+  /** Only records that all members support this version. `put`, `publish`, `put-flows` and `open-queue` may also have it. */
+  | { readonly type: "upgrade"; readonly version: 7 };
 
 const additions = new Set<string>([
   "upgrade",
   "put-flows",
   "shorten-delays",
   "set-aside",
+  "cancel-message",
   "forget-ids",
   "skip-downtime",
   "limit",
@@ -79,9 +85,12 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       if (command.version === 6) state.followsQuota = true;
       return { values: [] };
     case "forget-ids":
-      for (const { ids, settings } of state.queues.values())
-        if (ids.areOutdated(state.time, settings.rememberMs)) ids.rotate(state.time, settings.rememberMs);
+      for (const { memories } of state.queues.values())
+        for (const [ids, forMs] of Object.values(memories))
+          if (ids.areOutdated(state.time, forMs)) ids.rotate(state.time, forMs);
       return { values: [] };
+    case "cancel-message":
+      return cancel(state, command.queue, command.id);
     case "skip-downtime":
       state.timers.skip(state.time, command.at, command.lostMs);
       return { values: [] };
@@ -111,6 +120,18 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       });
     }
   }
+}
+
+function cancel(state: State, queue: string, id: number): Result {
+  if (!state.queues.has(queue)) return { refused: "no-queue", queue };
+  const message = state.messages.get(id);
+  if (message?.queue !== queue) return { values: [] };
+  if (message.session === 0) state.delete(message, cancelledReason);
+  else if (!message.isCancelled) {
+    state.change(message, { ...message, isCancelled: true });
+    state.cancelled.push(message);
+  }
+  return { values: [id] };
 }
 
 function allowManyJudges(state: State): void {
@@ -145,7 +166,7 @@ export function* operate(state: State, operation: Operation): Steps<Result> {
       const { to, ids } = operation;
       if (!state.queues.has(to)) return { refused: "no-queue", queue: to };
       return yield* changeWaiting(state, queue, to === queue.name ? [] : ids, (message) =>
-        state.add(message, { ...message, ...fresh, queue: to, death: null }),
+        moveMessage(state, message, to),
       );
     }
     case "reschedule": {

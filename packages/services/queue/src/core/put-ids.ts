@@ -31,10 +31,11 @@ export class PutIds {
   since = 0;
   readonly #group: IdsGroup;
 
-  constructor(queue: string, group: IdsGroup) {
+  /** `kind` distinguishes several instances of one queue. */
+  constructor(queue: string, group: IdsGroup, kind = "") {
     const generation = (at: number): Generation => ({
-      ids: group.collections.names(`ids${at} ${queue}`),
-      shapes: group.collections.shapes(`shapes${at} ${queue}`),
+      ids: group.collections.names(`${kind}ids${at} ${queue}`),
+      shapes: group.collections.shapes(`${kind}shapes${at} ${queue}`),
       bytes: 0,
     });
     this.generations = [generation(0), generation(1)];

@@ -3,6 +3,7 @@ import type { Steps } from "./collections.ts";
 import type { CommandOf, Put, Refusal, Result } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, unrelated } from "./message.ts";
+import { moveMessage } from "./moves.ts";
 import { idBytes } from "./put-ids.ts";
 import type { Queue } from "./queue.ts";
 import { bytesMaxOf, reserveOf } from "./quota.ts";
@@ -44,8 +45,11 @@ export function refusalOf(
   let areReplies = true;
   for (const [queue, messages] of puts) {
     let bytes = 0;
-    for (const { id, body } of messages) {
-      if (queue.numberOf(id) !== undefined) continue;
+    for (const { id, body, replace, attemptsMax } of messages) {
+      // Other clusters would not learn of these options.
+      if ((replace || attemptsMax) && queue.settings.forwards !== undefined)
+        return { refused: "elsewhere", queue: queue.name };
+      if (!replace && queue.numberOf(id) !== undefined) continue;
       bytes += body.length + limits.messageBytes;
       if (id !== undefined && state.quota !== undefined) sum += idBytes(id);
     }
@@ -71,12 +75,13 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
   const { body, priority, key, delayMs, ttlMs, id, subject = "" } = put;
   // Two messages of one command may have the same id.
   const known = queue.numberOf(id);
-  if (known !== undefined) return known;
-  const number = ++state.lastId;
+  if (known !== undefined && !put.replace) return known;
+  const replaced = known === undefined ? undefined : toReplace(state, queue, known);
+  const number = replaced?.id ?? ++state.lastId;
   if (id !== undefined) queue.ids.add(id, number, state.time, queue.settings.rememberMs, fields?.shape);
-  queue.totals.put++;
+  if (replaced === undefined) queue.totals.put++;
   const lifeMs = ttlMs ?? queue.settings.ttlMs;
-  state.add(undefined, {
+  state.add(replaced, {
     ...fresh,
     ...unrelated,
     id: number,
@@ -87,7 +92,9 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     expiresAt: lifeMs === Number.POSITIVE_INFINITY ? 0 : state.time + lifeMs,
     ...state.until(delayMs ? state.time + delayMs : 0),
     dueWall: state.after(delayMs ?? 0).dueWall,
-    attempt: 0,
+    // A consumer may still send the ending of an earlier attempt.
+    attempt: replaced?.attempt ?? 0,
+    attemptsMax: put.attemptsMax ?? 0,
     death: null,
     subject,
     onward: null,
@@ -95,6 +102,15 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     ...fields,
   });
   return number;
+}
+
+/** Returns the message if a put may take its place. Otherwise, the message leaves its id to the new one. */
+function toReplace(state: State, queue: Queue, number: number): Message | undefined {
+  const message = state.messages.get(number);
+  if (message?.queue !== queue.name) return undefined;
+  if (message.session === 0 && message.children === null) return message;
+  state.change(message, { ...message, putId: "" });
+  return undefined;
 }
 
 export function openQueue(
@@ -133,8 +149,9 @@ export function* purge(state: State, queue: Queue, version = 0): Steps<Result> {
 
 /** Moves waiting messages, up to the limit for one command. Each message keeps its number, and so its position in the order. */
 export function* move(state: State, queue: Queue, to: Queue, version = 0): Steps<Result> {
+  // Version 0 works on records that it has read before, so it must change no parents.
   const moveOne = (message: Message): void =>
-    state.add(message, { ...message, ...fresh, queue: to.name, death: null });
+    moveMessage(state, version === 0 ? { ...message, death: null } : message, to.name);
   return { values: [queue === to ? 0 : yield* forWaiting(state, queue, version, moveOne)] };
 }
 
@@ -161,7 +178,9 @@ function* forWaiting(
   const ids = yield* queue.waitingIds(limits.stepMax);
   for (const id of ids) {
     collections.makeRoom();
-    remove(messages.get(id)!);
+    const message = messages.get(id)!;
+    // A parent moves with its child.
+    if (!state.isVersion7 || message.queue === queue.name) remove(message);
     yield;
   }
   return ids.length;

@@ -1,4 +1,5 @@
 import { type Collections, pagesOf, type Sorted, type Steps } from "./collections.ts";
+import { hasKeyLimits, KeyLimits, keyRateWindowOf, keyTurnOrder } from "./key-limits.ts";
 import {
   byTurn,
   holdsKey,
@@ -54,8 +55,8 @@ export class Queue {
   readonly #collections: Collections;
   #settings!: QueueSettings;
   readonly places: Readonly<Record<Place, Sorted<Message>>>;
-  /** In a queue with ageing, the ready messages in the order of delivery. */
-  #aged: Sorted<Message> | undefined;
+  /** In a queue with ageing or with limits for keys, the ready messages in the order of delivery. */
+  #line: Sorted<Message> | undefined;
   readonly rate: Rate = new Rate();
   /** The number of the message with each `putId`. */
   readonly #putIds: Sorted<string, number>;
@@ -68,6 +69,7 @@ export class Queue {
   /** Keys with a message that is ready, delayed or held. Later messages with the same key wait for that message. */
   readonly keys: Sorted<string, number>;
   readonly ids: PutIds;
+  readonly keyLimits: KeyLimits;
   /** Before version 5: the only session that tries the suspects; 0: none. */
   judge = 0;
   /** Whether deliveries are suspended. */
@@ -88,6 +90,7 @@ export class Queue {
     this.keyed = collections.keyed(`keyed ${name}`);
     this.keys = collections.names(`keys ${name}`);
     this.ids = new PutIds(name, group);
+    this.keyLimits = new KeyLimits(name, group);
     this.settings = settings;
   }
 
@@ -97,33 +100,56 @@ export class Queue {
 
   set settings(settings: QueueSettings) {
     const { ageingMs = unlimited.ageingMs, ageingSince = 0 } = settings;
-    const isSame = settings.ageingMs === this.#settings?.ageingMs;
+    const before: QueueSettings | undefined = this.#settings;
     this.#settings = settings;
+    const isSame =
+      settings.ageingMs === before?.ageingMs &&
+      hasKeyLimits(settings) === (before !== undefined && hasKeyLimits(before));
     if (isSame) return;
-    this.#aged?.clear();
-    this.#aged = Number.isFinite(ageingMs)
-      ? this.#collections.index(`aged ${this.name}`, agedOrder(ageingMs, ageingSince))
-      : undefined;
+    this.#line?.clear();
+    const order = this.ages
+      ? agedOrder(ageingMs, ageingSince)
+      : hasKeyLimits(settings)
+        ? keyTurnOrder
+        : undefined;
+    this.#line = order && this.#collections.index(`aged ${this.name}`, order);
+  }
+
+  /** What the queue remembers, each with the time for which it does. */
+  get memories(): Readonly<Record<"ids" | "deliveries", readonly [PutIds, forMs: number]>> {
+    return {
+      ids: [this.ids, this.#settings.rememberMs],
+      deliveries: [this.keyLimits.deliveries, keyRateWindowOf(this.#settings)],
+    };
   }
 
   /** Must be called after a change of the settings, before any message changes. */
-  *sortByAge(): Steps {
-    if (this.#aged === undefined || this.#aged.size > 0) return;
+  *sortLine(): Steps {
+    if (this.#line === undefined || this.#line.size > 0) return;
     for (const page of pagesOf(this.places.ready))
       for (const message of page) {
-        this.#aged.set(message, undefined);
+        this.#line.set(message, undefined);
         this.#collections.makeRoom();
         yield;
       }
   }
 
   get ages(): boolean {
-    return this.#aged !== undefined;
+    return Number.isFinite(this.#settings.ageingMs);
   }
 
   /** The ready message that is delivered next. */
   get next(): Message | undefined {
-    return (this.#aged ?? this.places.ready).minKey();
+    const first = (this.#line ?? this.places.ready).minKey();
+    if (first?.key !== "" || this.#line === undefined || this.ages) return first;
+    // The messages without a key get one turn together.
+    const [keyed] = this.#line.keys({ ...first, key: "first", keyTurn: 0, id: 0 });
+    return keyed?.priority === first.priority && keyed.keyTurn < this.keyLimits.keylessTurn ? keyed : first;
+  }
+
+  /** Whether another message with this key must wait. */
+  isBusy(key: string): boolean {
+    return this.keys.has(key) || !this.keyLimits.hasRoom(key, this.#settings);
   }
 
   /** The log time from which the limits allow a delivery. Infinite while consumers hold `concurrencyMax` messages. */
@@ -163,7 +189,8 @@ export class Queue {
   enter(message: Message): void {
     const place = placeOf(message);
     this.places[place].set(message, undefined);
-    if (place === "ready") this.#aged?.set(message, undefined);
+    if (place === "ready") this.#line?.set(message, undefined);
+    if (place === "held") this.keyLimits.countHeld(message, 1);
     if (message.putId !== "") this.#putIds.set(message.putId, message.id);
     this.bytes += sizeOf(message);
     if (holdsKey(message)) this.keys.set(message.key, message.id);
@@ -172,7 +199,8 @@ export class Queue {
   leave(message: Message): void {
     const place = placeOf(message);
     this.places[place].delete(message);
-    if (place === "ready") this.#aged?.delete(message);
+    if (place === "ready") this.#line?.delete(message);
+    if (place === "held") this.keyLimits.countHeld(message, -1);
     if (message.putId !== "") this.#putIds.delete(message.putId);
     this.bytes -= sizeOf(message);
     if (holdsKey(message)) this.keys.delete(message.key);
@@ -211,9 +239,10 @@ export class Queue {
 
   /** Must be called when the queue is removed. */
   clear(): void {
-    for (const generation of this.ids.generations) this.ids.discard(generation);
+    for (const [ids] of Object.values(this.memories))
+      for (const generation of ids.generations) ids.discard(generation);
     // Version 0 of `purge` and `move` can leave entries behind.
-    for (const left of [...Object.values(this.places), this.#aged, this.#putIds, this.keys]) left?.clear();
+    for (const left of [...Object.values(this.places), this.#line, this.#putIds, this.keys]) left?.clear();
     for (const left of [this.numbers, this.keyed]) left.clear();
   }
 }

@@ -23,7 +23,20 @@ export interface QueueSettings {
   readonly ageingMs?: number | undefined;
   /** The log time at which the queue got its ageing. */
   readonly ageingSince?: number | undefined;
+  // Only commands of version 7 have the following settings.
+  readonly keyConcurrencyMax?: number | undefined;
+  readonly keyRateMax?: number | undefined;
+  readonly keyRateWindowMs?: number | undefined;
+  readonly failureQueue?: string | null | undefined;
 }
+
+/** The settings of version 7, with the values that apply if a queue does not have them. */
+export const version7Settings = {
+  keyConcurrencyMax: 1,
+  keyRateMax: Number.POSITIVE_INFINITY as number,
+  keyRateWindowMs: 1_000,
+  failureQueue: null,
+} as const;
 
 /** The settings of version 3, with the values that apply if a queue does not have them. */
 export const unlimited: Readonly<Record<"concurrencyMax" | "rateMax" | "rateWindowMs" | "ageingMs", number>> =

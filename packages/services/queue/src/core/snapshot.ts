@@ -1,6 +1,7 @@
 import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
 import { addConsumer } from "./dispatch.ts";
+import { hasKeyLimits } from "./key-limits.ts";
 import { type Message, optionalFields, sizeOf, usual } from "./message.ts";
 import type { Totals } from "./queue.ts";
 import type { RateEntry } from "./rate.ts";
@@ -21,6 +22,7 @@ interface Head {
   readonly isUpgraded?: true;
   readonly hasManyJudges?: true;
   readonly followsQuota?: true;
+  readonly isVersion7?: true;
   readonly lost?: number;
   readonly shapesAfter?: number;
   readonly quota?: number;
@@ -35,6 +37,7 @@ interface StoredQueue {
   readonly idsSince: number;
   readonly isPaused?: true;
   readonly rate?: readonly RateEntry[];
+  readonly keyLimits?: { readonly since: number; readonly keylessTurn: number };
 }
 
 interface StoredSession extends Omit<Session, "consumers" | "held"> {
@@ -43,6 +46,8 @@ interface StoredSession extends Omit<Session, "consumers" | "held"> {
 
 interface StoredIds {
   readonly idsOf: string;
+  /** Absent for the ids of puts. */
+  readonly kind?: "deliveries";
   readonly generation: "recent" | "older";
   readonly ids: readonly (readonly [id: string, message: number, shape?: string])[];
 }
@@ -79,12 +84,22 @@ export function headsOf(state: State): StoredRecord[] {
     ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
     ...(quota !== undefined && { quota }),
     ...(state.followsQuota && { followsQuota: state.followsQuota }),
+    ...(state.isVersion7 && { isVersion7: state.isVersion7 }),
   };
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
   ];
-  for (const { name, settings, totals, judge, ids, isPaused, rate } of state.queues.values()) {
-    const stored = { queue: name, settings, totals: { ...totals }, judge, idsSince: ids.since };
+  for (const { name, settings, totals, judge, ids, isPaused, rate, keyLimits } of state.queues.values()) {
+    const stored = {
+      queue: name,
+      settings,
+      totals: { ...totals },
+      judge,
+      idsSince: ids.since,
+      ...(hasKeyLimits(settings) && {
+        keyLimits: { since: keyLimits.deliveries.since, keylessTurn: keyLimits.keylessTurn },
+      }),
+    };
     const { entries } = rate;
     heads.push({ ...stored, ...(isPaused && { isPaused }), ...(entries.length > 0 && { rate: entries }) });
   }
@@ -99,13 +114,12 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
   const view = state.collections.view();
   const ids: Iterable<StoredIds>[] = [];
   for (const queue of state.queues.values())
-    for (const generation of ["older", "recent"] as const) {
-      const { ids: numbers, shapes } = queue.ids[generation];
-      if (numbers.size > 0)
-        ids.push(
-          storedIds({ idsOf: queue.name, generation }, view.entriesOf(numbers), view.lookupOf(shapes)),
-        );
-    }
+    for (const kind of ["ids", "deliveries"] as const)
+      for (const generation of ["older", "recent"] as const) {
+        const { ids: numbers, shapes } = queue.memories[kind][0][generation];
+        const owner = { idsOf: queue.name, generation, ...(kind !== "ids" && { kind }) };
+        if (numbers.size > 0) ids.push(storedIds(owner, view.entriesOf(numbers), view.lookupOf(shapes)));
+      }
   const messages = view.entriesOf(state.messages);
   return (function* () {
     try {
@@ -168,6 +182,7 @@ export async function readSnapshot(
 export function resume(state: State): void {
   // When a session ends, its messages are requeued in the order of their deliveries.
   for (const { id, session } of state.held) state.sessions.get(session)!.held.add(id);
+  for (const { keyLimits, places } of state.queues.values()) keyLimits.recount(places.held.keys());
   // The records were written after all possible deliveries, so no queue has messages to deliver now.
   state.touched.clear();
 }
@@ -178,7 +193,7 @@ export function take(state: State, record: StoredRecord): void {
   else if ("received" in record)
     for (const [origin, upTo] of record.received) state.received.set(origin, upTo);
   else if ("idsOf" in record) {
-    const { ids } = state.queues.get(record.idsOf)!;
+    const [ids] = state.queues.get(record.idsOf)!.memories[record.kind ?? "ids"];
     for (const [id, message, shape] of record.ids) ids.set(ids[record.generation], id, message, shape);
   } else if ("session" in record) takeSession(state, record.session);
   else if ("messages" in record)
@@ -190,6 +205,8 @@ export function take(state: State, record: StoredRecord): void {
     queue.isPaused = record.isPaused ?? false;
     queue.rate.entries = record.rate ?? [];
     queue.ids.since = record.idsSince;
+    queue.keyLimits.deliveries.since = record.keyLimits?.since ?? 0;
+    queue.keyLimits.keylessTurn = record.keyLimits?.keylessTurn ?? 0;
     Object.assign(queue.totals, record.totals);
   }
 }
@@ -200,6 +217,7 @@ function takeHead(state: State, head: Head): void {
   Object.assign(state, { time, lastId, turn, nextExpiry, isUpgraded, lost, shapesAfter });
   state.hasManyJudges = head.hasManyJudges ?? false;
   state.followsQuota = head.followsQuota ?? false;
+  state.isVersion7 = head.isVersion7 ?? false;
   state.quota = head.quota;
   state.timers.shift = head.shift ?? noShift;
 }

@@ -2,23 +2,26 @@ import { Topics } from "@coterie/state-machine";
 import type { Body } from "./body.ts";
 import { type Collections, inMemory, type Sorted } from "./collections.ts";
 import { chooseJudges } from "./judges.ts";
+import { hasKeyLimits } from "./key-limits.ts";
 import { LimitedQueues } from "./limited-queues.ts";
 import { limits } from "./limits.ts";
 import {
   asIncoming,
   asOutgoing,
-  type Death,
+  cancelledReason,
   isExpired,
   type Message,
   type Outcome,
   placeOf,
+  type StoredDeath,
   sizeOf,
   unheld,
+  usual,
 } from "./message.ts";
 import { Queue } from "./queue.ts";
 import { isForReplies } from "./quota.ts";
 import type { Session } from "./sessions.ts";
-import { hasLimits, type QueueSettings, unlimited } from "./settings.ts";
+import { hasLimits, type QueueSettings, unlimited, version7Settings } from "./settings.ts";
 import { Timers } from "./timers.ts";
 
 /** The replicated state. Queues, sessions, consumers and messages are records. Everything else is an index of these records. */
@@ -33,6 +36,8 @@ export class State {
   hasManyJudges = false;
   /** Whether the `upgrade` to version 6 was applied. It changes how the queues share the group's limit. */
   followsQuota = false;
+  /** Whether a command of version 7 was applied. Since then, dead letters remember their parents, and postponing is no failure. */
+  isVersion7 = false;
   lastId = 0;
   /** Counts all deliveries. */
   turn = 0;
@@ -74,6 +79,8 @@ export class State {
   delivered: Message[] = [];
   /** Deliveries that the current command has ended, because they took too long. */
   overdue: Message[] = [];
+  /** Held messages that the current command has cancelled. */
+  cancelled: Message[] = [];
   /** Messages that have failed permanently during the current command. */
   died: { readonly message: Message; readonly reason: string }[] = [];
   /** Children whose parents have not been told of their end. Empty between commands. */
@@ -188,26 +195,42 @@ export class State {
 
   /** Makes the next message with this key available, unless an earlier message with the key is not settled yet. */
   #advance(queue: Queue, key: string): void {
-    if (queue.keys.has(key)) return;
+    if (queue.isBusy(key)) return;
     const next = queue.nextOf(key);
-    if (next !== undefined) this.change(next, { ...next, isBehind: false });
+    if (next === undefined) return;
+    const endOfLine = hasKeyLimits(queue.settings) && {
+      keyTurn: this.turn,
+      agesFrom: queue.ages ? Math.max(this.time, next.availableAt) : 0,
+    };
+    this.change(next, { ...next, isBehind: false, ...endOfLine });
   }
 
   /** Adds a message to a queue, or moves it there. The message waits behind earlier messages with the same key. */
   add(before: Message | undefined, message: Omit<Message, "isBehind">): void {
-    const { settings, keys, ages } = this.queues.get(message.queue)!;
+    const queue = this.queues.get(message.queue)!;
+    const { settings, ages } = queue;
     if (settings.forwards !== undefined) return this.#addOutgoing(before, message);
     const here = asIncoming(message);
     const isAside = here.isAside && (here.availableAt !== 0 || Boolean(here.children?.left));
-    const isBehind = here.key !== "" && !isAside && keys.has(here.key);
+    const isBehind = here.key !== "" && !isAside && queue.isBusy(here.key);
     const agesFrom = ages ? Math.max(this.time, here.availableAt) : 0;
-    this.change(before, { ...here, isAside, isBehind, agesFrom });
+    const keyTurn = here.key !== "" && hasKeyLimits(settings) ? this.turn : 0;
+    this.change(before, { ...here, isAside, isBehind, agesFrom, keyTurn });
   }
 
   /** Changes what a message waits for. A message that was aside takes its place among those of its key once it waits no more. */
   update(before: Message, changes: Partial<Message>): void {
-    if (before.isAside) this.add(before, { ...before, ...changes });
+    if (before.isAside && before.session === 0) this.add(before, { ...before, ...changes });
     else this.change(before, { ...before, ...changes });
+  }
+
+  /** Takes a message back from its consumer. */
+  requeue(message: Message, changes?: Partial<Message>): void {
+    if (message.isCancelled) return this.delete(message, cancelledReason);
+    const after = { ...message, ...unheld, ...changes };
+    if (!message.children?.isOutdated) return this.change(message, after);
+    const { isOutdated: _, ...children } = message.children;
+    this.add(message, { ...after, children, isAside: true });
   }
 
   /** Deletes a message. */
@@ -218,6 +241,7 @@ export class State {
 
   /** Removes a message that was processed. */
   acknowledge(message: Message, result: Body, reason: string): void {
+    if (message.isCancelled) return this.delete(message, cancelledReason);
     this.queues.get(message.queue)!.totals.acknowledged++;
     this.#tellParent(message, { isDone: true, result, reason });
     this.change(message, undefined);
@@ -280,12 +304,14 @@ export class State {
 
   /** Turns the message into a dead letter, or deletes it if its queue keeps no dead letters. */
   bury(message: Message, reason: string, error = ""): void {
+    if (message.isCancelled || message.children?.isOutdated) return this.requeue(message);
     const { name, settings, totals } = this.queues.get(message.queue)!;
     totals.died++;
-    const death: Death = {
+    const death: StoredDeath = {
       queue: name,
       reason: reason.slice(0, limits.reasonLengthMax),
       attempts: message.attempt,
+      ...(this.isVersion7 && message.parent !== 0 && { parent: message.parent }),
     };
     this.died.push({ message, reason: death.reason });
     this.#tellParent(message, {
@@ -294,9 +320,23 @@ export class State {
       reason: death.reason,
       ...(error && { error }),
     });
+    if (settings.failureQueue) this.#copyFailed(message, death, error, settings);
     if (settings.deadLetters === null) return this.change(message, undefined);
     this.queue(settings.deadLetters, forDeadLetters(settings));
     this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death, error, parent: 0 });
+  }
+
+  #copyFailed(
+    message: Message,
+    { parent: _, ...death }: StoredDeath,
+    error: string,
+    settings: QueueSettings,
+  ): void {
+    const { name, totals } = this.queue(settings.failureQueue!, forDeadLetters(settings));
+    const { body, priority, subject, putAt } = message;
+    totals.put++;
+    const copy = { body, priority, subject, putAt, death: { ...death, id: message.id }, error };
+    this.add(undefined, { ...usual, ...copy, id: ++this.lastId, queue: name });
   }
 
   expire(message: Message): void {
@@ -336,7 +376,7 @@ export const fresh: Pick<
 /** The settings of a dead-letter queue. Its messages do not expire, and may be delivered any number of times. */
 function forDeadLetters(settings: QueueSettings): QueueSettings {
   const inherited = Object.entries(settings).filter(
-    ([name]) => !(name in unlimited || name === "ageingSince"),
+    ([name]) => !(name in unlimited || name in version7Settings || name === "ageingSince"),
   );
   return {
     ...(Object.fromEntries(inherited) as unknown as QueueSettings),

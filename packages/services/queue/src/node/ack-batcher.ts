@@ -12,6 +12,7 @@ import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { DeliveryLostError, isDenial } from "../errors.ts";
 import type { QueuesLog, Sessions } from "../options.ts";
+import type { InboxView } from "./views.ts";
 
 /** A delivery that has ended on this node, but not yet in the group. */
 interface Ack extends BatchSize {
@@ -45,6 +46,7 @@ export class AckBatcher {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #sessions: Pick<Sessions, "session" | "end">;
+  readonly #upgradeTo7: InboxView["upgradeTo7"];
   readonly #callers: Waiting<void>;
   readonly #waiting: Ack[] = [];
   #inFlight: Promise<void> | undefined;
@@ -54,7 +56,14 @@ export class AckBatcher {
   /** The maximum number of deliveries in the next command. Halved after a command that was too large for the log. */
   #countMax: number = limits.stepMax;
 
-  constructor(log: QueuesLog, clock: Clock, timeoutMs: number, sessions: Pick<Sessions, "session" | "end">) {
+  constructor(
+    log: QueuesLog,
+    clock: Clock,
+    timeoutMs: number,
+    sessions: Pick<Sessions, "session" | "end">,
+    upgradeTo7?: InboxView["upgradeTo7"],
+  ) {
+    this.#upgradeTo7 = upgradeTo7;
     this.#log = log;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
@@ -121,6 +130,8 @@ export class AckBatcher {
   async #propose(session: number, batch: readonly Ack[]): Promise<void> {
     const endings = batch.map(({ ending }) => ending);
     const wait = { timeoutMs: this.#timeoutMs };
+    const upgrade = endings.some(({ isPostponed }) => isPostponed) && this.#upgradeTo7?.request();
+    if (upgrade) await upgrade;
     try {
       const at = endings.some(({ how }) => how === "refused") && { at: Math.round(this.#clock.wall()) };
       const result = await this.#log.propose(

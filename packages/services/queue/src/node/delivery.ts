@@ -4,8 +4,8 @@ import { bytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Death, Message, Outcome } from "../core/message.ts";
-import { DeliveryLostError } from "../errors.ts";
-import { checkRejection, type RejectOptions } from "../options.ts";
+import { DeliveryCancelledError, DeliveryLostError } from "../errors.ts";
+import { checkDelay, checkRejection, type RejectOptions, type RequeueOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
 import { shownDeath, shownReason } from "./lost-attempts.ts";
 import { reasonOf } from "./reason.ts";
@@ -48,7 +48,7 @@ export interface Delivery<Body = unknown> {
   readonly death: Death | undefined;
   /** The error of the latest failure. */
   readonly cause?: ErrorInfo | undefined;
-  /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, or by `interrupt`. */
+  /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, by `interrupt`, or with a `DeliveryCancelledError` by `cancel`. */
   readonly signal: AbortSignal;
   /**
    * Removes the message, and resolves once a majority has confirmed this. The message's parent, if it has one, gets the
@@ -60,8 +60,8 @@ export interface Delivery<Body = unknown> {
    * failures. Throws the same errors as `acknowledge`.
    */
   reject(options?: RejectOptions & Wait): Promise<void>;
-  /** Returns an unprocessed message, which is redelivered at once. Throws the same errors as `acknowledge`. */
-  requeue(wait?: Wait): Promise<void>;
+  /** Returns a message without a failure. It is redelivered after `delayMs`. Throws the same errors as `acknowledge`. */
+  requeue(options?: RequeueOptions): Promise<void>;
   /** Aborts `signal` with a `StoppedError`, and requeues the message. Does nothing if the message is already settled. */
   interrupt(wait?: Wait): Promise<void>;
   /** @deprecated Use `reject`. */
@@ -86,6 +86,8 @@ export type Delivered = Omit<
   | "putAt"
   | "reason"
   | "shape"
+  | "attemptsMax"
+  | "keyTurn"
 >;
 
 const bodies = values<unknown>();
@@ -111,6 +113,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   /** Whether the time limit is known to be the cause. It is not if the lease had lapsed before. */
   #isLostToLimit = false;
   #isInterrupted = false;
+  #isCancelled = false;
   readonly #acks: AckBatcher;
   readonly #settling: (message: HeldMessage<Body>) => void;
   /** Created on demand: most deliveries end before their signal is used. */
@@ -139,6 +142,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#parent = message.parent;
     this.#outcomes = message.children?.outcomes ?? [];
     this.#acks = acks;
+    if (message.isCancelled) this.cancel();
     this.#settling = settling;
     try {
       this.body = bodies.decode(bytesOf(message.body)) as Body;
@@ -188,7 +192,17 @@ export class HeldMessage<Body> implements Delivery<Body> {
     return this.#settle({ how: "refused", ...given }, wait);
   };
 
-  readonly requeue = (wait?: Wait): Promise<void> => this.#settle({ how: "released" }, wait);
+  readonly requeue = async (options: RequeueOptions = {}): Promise<void> => {
+    const { delayMs = 0, ...wait } = options ?? {};
+    checkDelay(delayMs);
+    const postponed = {
+      how: "refused",
+      retryAfterMs: delayMs,
+      isPostponed: true,
+      reason: "postponed",
+    } as const;
+    return this.#settle(delayMs > 0 ? postponed : { how: "released" }, wait);
+  };
 
   readonly refuse: Delivery["reject"] = this.reject;
   readonly release: Delivery["requeue"] = this.requeue;
@@ -251,6 +265,17 @@ export class HeldMessage<Body> implements Delivery<Body> {
   lose(): void {
     this.#isLost = true;
     withoutContext(() => this.#lost?.abort(this.#error()));
+  }
+
+  /** Whether the group deletes the message, however its holder settles it. */
+  get isCancelled(): boolean {
+    return this.#isCancelled;
+  }
+
+  cancel(): void {
+    this.#isCancelled = true;
+    this.#lost ??= new AbortController();
+    withoutContext(() => this.#lost?.abort(new DeliveryCancelledError(this.queue, this.id)));
   }
 
   timeOut(): void {

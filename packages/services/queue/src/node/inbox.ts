@@ -113,7 +113,7 @@ export class Inbox {
       () => this.#appliedSession,
       (session, number, receiver) => this.#announce(session, number, receiver),
     );
-    this.acks = new AckBatcher(log, clock, timeoutMs, this.#sessions);
+    this.acks = new AckBatcher(log, clock, timeoutMs, this.#sessions, view.upgradeTo7);
   }
 
   /** Undefined while this node's copy of the state is older than the session: the node would not see its deliveries. */
@@ -240,6 +240,13 @@ export class Inbox {
     this.#release(held);
     held.timeOut();
     receiver?.overdue?.(held);
+  }
+
+  /** Must be called when a message that any node holds was cancelled. */
+  onCancelled({ id, attempt }: Pick<Delivered, "id" | "attempt">): void {
+    const held = this.#held.get(id);
+    if (held?.attempt === attempt) held.cancel();
+    this.#late = this.#late.map((late) => (late.id === id ? { ...late, isCancelled: true } : late));
   }
 
   /** Must be called when the state was replaced. */

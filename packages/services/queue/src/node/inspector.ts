@@ -15,7 +15,7 @@ import {
 } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
 import { type Death, placeOf } from "../core/message.ts";
-import { unlimited } from "../core/settings.ts";
+import { unlimited, version7Settings } from "../core/settings.ts";
 import { NoQueueError } from "../errors.ts";
 import {
   checkId,
@@ -134,6 +134,7 @@ export class Inspector {
     } = (await this.#describe(queue, read)).settings;
     return {
       ...unlimited,
+      ...version7Settings,
       lostAttemptsMax: lostAttemptsMaxDefault,
       ...settings,
       subjects: [...subjects],

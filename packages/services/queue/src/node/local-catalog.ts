@@ -2,7 +2,7 @@ import type { Wait } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { QueuesMachine } from "../core/machine.ts";
-import { unlimited } from "../core/settings.ts";
+import { unlimited, version7Settings } from "../core/settings.ts";
 import { QueueElsewhereError, valuesOf } from "../errors.ts";
 import { chooseQueueOptions, type QueueOptions, type QueuesLog } from "../options.ts";
 import type { Clusters } from "./clusters.ts";
@@ -54,11 +54,15 @@ export class LocalCatalog implements Catalog {
     return { type: "open-queue", queue, defaults: complete, ...this.#versioned(queue, chosen) };
   }
 
-  /** Settings of version 3 need all members. So the command has them only if it changes them. */
+  /** Settings of versions 3 and 7 need all members. So the command has them only if it changes them. */
   #versioned(
     name: string,
     settings: QueueOptions,
-  ): { readonly settings: QueueOptions; readonly version?: 3 } {
+  ): { readonly settings: QueueOptions; readonly version?: 3 | 7 } {
+    if (Object.keys(settings).some((option) => option in version7Settings)) {
+      if (this.#clusters.isElsewhere(name)) throw new QueueElsewhereError(name);
+      return { settings, version: 7 };
+    }
     const { isUpgraded } = this.#machine.state;
     const added = Object.entries(settings).filter(([option]) => option in unlimited);
     const isUsed = added.some(([option, value]) => value !== unlimited[option as keyof typeof unlimited]);

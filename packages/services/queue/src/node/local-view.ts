@@ -15,6 +15,7 @@ export class LocalView implements ProducerView, InboxView {
   readonly hasWallClock = true;
   readonly supports: number;
   readonly upgrade: Upgrade;
+  readonly upgradeTo7: Upgrade;
   readonly room: Room;
   readonly #log: QueuesLog;
   readonly #machine: QueuesMachine;
@@ -22,6 +23,7 @@ export class LocalView implements ProducerView, InboxView {
   constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number) {
     this.supports = machine.version;
     this.upgrade = new Upgrade(log, machine, clock, timeoutMs);
+    this.upgradeTo7 = new Upgrade(log, machine, clock, timeoutMs, 7);
     this.room = new Room(machine, clock);
     this.#log = log;
     this.#machine = machine;

@@ -1,4 +1,4 @@
-import { type Death, storedLostReason } from "../core/message.ts";
+import { type Death, type StoredDeath, storedLostReason } from "../core/message.ts";
 
 export const lostAttemptsMaxDefault = 5;
 
@@ -10,6 +10,8 @@ export function shownReason(reason: string): string {
   return reason === storedLostReason ? lostReason : reason;
 }
 
-export function shownDeath(death: Death | null): Death | undefined {
-  return death ? { ...death, reason: shownReason(death.reason) } : undefined;
+export function shownDeath(stored: StoredDeath | null): Death | undefined {
+  if (!stored) return undefined;
+  const { parent: _, ...death } = stored;
+  return { ...death, reason: shownReason(death.reason) };
 }

@@ -61,6 +61,11 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
   resume(wait?: Wait): Promise<void>;
   /** Deletes up to 1,000 messages, and returns their ids. Skips messages that are held or not in this queue. */
   delete(ids: readonly number[], wait?: Wait): Promise<readonly number[]>;
+  /**
+   * Deletes a message, even if it is held. Its consumer's signal is then aborted, and the message keeps its place in the limits
+   * until the consumer settles it. Returns false if the message is not in this queue. Every queue of this package has this method.
+   */
+  cancel?(id: number, wait?: Wait): Promise<boolean>;
   /** Moves up to 1,000 messages to another queue, where they have no failures. Skips and returns ids like `delete`. */
   move(ids: readonly number[], to: string, wait?: Wait): Promise<readonly number[]>;
   /** Makes a message due after `delayMs` from now. Returns false if the message is held or not in this queue. */
@@ -217,6 +222,13 @@ export class NamedQueue<Body> implements Queue<Body> {
 
   delete(ids: readonly number[], wait: Wait = {}): Promise<readonly number[]> {
     return this.#operate({ type: "delete-messages", queue: this.name, version: 2, ids }, wait);
+  }
+
+  async cancel(id: number, wait: Wait = {}): Promise<boolean> {
+    checkId(id);
+    checkWait("cancel", wait);
+    const command: Addition = { type: "cancel-message", version: 7, queue: this.name, id };
+    return valuesOf(await this.#parts.log.propose(command as unknown as Command, wait), this.name).length > 0;
   }
 
   async move(ids: readonly number[], to: string, wait: Wait = {}): Promise<readonly number[]> {

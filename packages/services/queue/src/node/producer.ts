@@ -7,7 +7,7 @@ import { limits } from "../core/limits.ts";
 import { idBytes } from "../core/put-ids.ts";
 import { QueueFullError, valuesOf } from "../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../options.ts";
-import { afterWait, flowPutsOf, type PutCommand, putsOf, versioned, wantsUpgrade } from "./put-commands.ts";
+import { afterWait, flowPutsOf, type PutCommand, putsOf, upgradeFor, versioned } from "./put-commands.ts";
 import type { Lack } from "./room.ts";
 import type { ProducerView } from "./views.ts";
 
@@ -41,6 +41,8 @@ export class Producer {
   readonly #admission: Admission;
   #session: Session<Command, Result> | undefined;
   #isOpening = false;
+  /** How many calls wait for an upgrade. */
+  #upgrading = 0;
   /** Reports that an attempt to open the session has ended. */
   readonly #opened: ChangeWaiter;
   /** Called just before a put is proposed. Commands that the callback proposes travel with the put. */
@@ -135,13 +137,12 @@ export class Producer {
     }
   }
 
-  /** All puts wait for the upgrade, so that they stay in order. */
   #prepare(messages: readonly Put[]): void {
-    if (this.#view.upgrade.isDone || !wantsUpgrade(messages)) return;
-    const attempt = this.#view.upgrade.request();
+    const attempt = upgradeFor(this.#view, messages);
     if (attempt === undefined) return;
+    this.#upgrading++;
     this.#admission.pause();
-    void attempt.then(() => this.#admission.resume());
+    void attempt.then(() => --this.#upgrading === 0 && this.#admission.resume());
   }
 
   #commandOf({ command: original, messages }: Call, waitedMs: number): Command {

@@ -5,6 +5,7 @@ import type { FlowPut } from "../core/flows.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition } from "../core/operations.ts";
 import { checkName, checkPut, type Flow, type PutOptions } from "../options.ts";
+import type { Upgrades } from "./upgrade.ts";
 
 /** The commands that add messages. */
 export type PutCommand = CommandOf<"put" | "publish"> | Extract<Addition, { readonly type: "put-flows" }>;
@@ -17,11 +18,21 @@ export type DatedPut = Put & { readonly dueAt?: number };
 /** `wall` is the time of the put; undefined in a client. Throws `OptionError`, and an error if a body cannot be encoded. */
 export function putsOf(all: readonly unknown[], options: PutOptions, wall: number | undefined): DatedPut[] {
   checkPut(options);
-  const { key, priority, at, ttlMs, id, keyOrder } = options;
+  const { key, priority, at, ttlMs, id, keyOrder, attemptsMax } = options;
   const dueAt = wall === undefined ? at?.getTime() : undefined;
   const delayMs = at === undefined || wall === undefined ? options.delayMs : Math.max(0, at.getTime() - wall);
   const isAside = keyOrder === "due" && key !== undefined && (delayMs || dueAt) ? true : undefined;
-  const about = { key, priority, delayMs, dueAt, ttlMs, id, isAside };
+  const about = {
+    key,
+    priority,
+    delayMs,
+    dueAt,
+    ttlMs,
+    id,
+    isAside,
+    attemptsMax,
+    replace: options.replace || undefined,
+  };
   const given = Object.fromEntries(Object.entries(about).filter(([, value]) => value !== undefined));
   return all.map((body) => ({ ...given, body: bodies.encode(body) }));
 }
@@ -44,6 +55,10 @@ export function flowPutsOf(flows: readonly Flow[], wall: number | undefined): Fl
         throw new OptionError(`putFlow takes at most ${limits.putMax} messages.`);
       if (parent !== undefined && options.id !== undefined)
         throw new OptionError("Only the root of a flow can have an id, which covers its children.");
+      if (options.replace && children.length > 0)
+        throw new OptionError(
+          "A message with children cannot replace another. Cancel the earlier flow instead.",
+        );
       for (const child of children.toReversed()) todo.push([child, puts.length]);
       puts.push({ ...putsOf([body], options, wall)[0]!, queue, ...(parent !== undefined && { parent }) });
     }
@@ -52,12 +67,29 @@ export function flowPutsOf(flows: readonly Flow[], wall: number | undefined): Fl
 }
 
 /** Ids, delays and `keyOrder` work better with version 3. */
-export function wantsUpgrade(messages: readonly Put[]): boolean {
+function wantsVersion3(messages: readonly Put[]): boolean {
   return messages.some(({ id, delayMs }) => id !== undefined || delayMs);
 }
 
-/** Uses version 3 only if the messages need it, and all members support it. */
+/** A flow can continue after a retry only with version 7. */
+function wantsVersion7(messages: readonly Put[]): boolean {
+  return messages.some((put) => "parent" in put);
+}
+
+/** Tries the upgrades that the messages want. Returns a promise if all puts should wait for that, so that they stay in order. */
+export function upgradeFor(
+  { upgrade, upgradeTo7 }: Upgrades,
+  messages: readonly Put[],
+): Promise<unknown> | undefined {
+  const to3 = !upgrade.isDone && wantsVersion3(messages) ? upgrade.request() : undefined;
+  const to7 = wantsVersion7(messages) ? upgradeTo7?.request() : undefined;
+  return to3 && to7 ? Promise.all([to3, to7]) : (to3 ?? to7);
+}
+
+/** Uses version 3 only if the messages need it, and all members support it. The options of version 7 do not work without it. */
 export function versioned(command: PutCommand, messages: readonly Put[], isUpgraded: boolean): Command {
+  if (messages.some(({ replace, attemptsMax }) => replace || attemptsMax))
+    return { ...command, version: 7 } as unknown as Command;
   const isNew = isUpgraded && messages.some(({ id, isAside }) => id !== undefined || isAside);
   return (isNew ? { ...command, version: 3 } : command) as Command;
 }

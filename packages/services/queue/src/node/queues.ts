@@ -36,6 +36,7 @@ import { Watchdog } from "./watchdog.ts";
 export interface Observer {
   onDelivered(message: Message): void;
   onOverdue(message: Message): void;
+  onCancelled(message: Message): void;
   onRestored(): void;
   onClosed(error: Error): void;
 }
@@ -119,6 +120,10 @@ export class QueuesNode extends BaseQueues {
     machine.onOverdue = (message) => {
       inbox.onOverdue(message);
       for (const observer of this.#observers) observer.onOverdue(message);
+    };
+    machine.onCancelled = (message) => {
+      inbox.onCancelled(message);
+      for (const observer of this.#observers) observer.onCancelled(message);
     };
     this.#watchdog = new Watchdog(host, machine, log, inbox, inspector);
     machine.onDied = (message, reason) => this.#watchdog.onDied(message, reason);

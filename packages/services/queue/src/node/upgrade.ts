@@ -9,27 +9,37 @@ const confirmMs = 1_000;
 /** The time between two attempts. */
 const againMs = 10_000;
 
+export interface Upgrades {
+  /** To version 3. */
+  readonly upgrade: Pick<Upgrade, "isDone" | "request">;
+  /** A client leaves this upgrade to its gateway. */
+  readonly upgradeTo7?: Pick<Upgrade, "request">;
+}
+
 /**
- * Finds out whether the group can apply commands of version 3. Calls that also work without them, such as a put with an id, must
- * not fail because a member is down or runs an earlier release. So they use version 3 only after an `upgrade` command.
+ * Finds out whether the group can apply commands of a version. Calls that also work without them, such as a put with an id, must
+ * not fail because a member is down or runs an earlier release. So they use the version only after an `upgrade` command.
  */
 export class Upgrade {
   readonly #log: QueuesLog;
   readonly #machine: QueuesMachine;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #version: 3 | 7;
   #attempt: Promise<void> | undefined;
   #failedAt: number | undefined;
 
-  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number) {
+  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number, version: 3 | 7 = 3) {
     this.#log = log;
     this.#machine = machine;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
+    this.#version = version;
   }
 
   get isDone(): boolean {
-    return this.#machine.state.isUpgraded;
+    const { isUpgraded, isVersion7 } = this.#machine.state;
+    return this.#version === 3 ? isUpgraded : isVersion7;
   }
 
   /** Tries the upgrade if necessary. Returns a promise if the caller should wait, which it does until one attempt has failed. */
@@ -49,7 +59,7 @@ export class Upgrade {
     // Without a majority, the attempt shows nothing about the members' versions.
     await this.#log.barrier({ timeoutMs: this.#timeoutMs });
     try {
-      const upgrade: Addition = { type: "upgrade", version: 3 };
+      const upgrade: Addition = { type: "upgrade", version: this.#version };
       const sessions = [...this.#machine.state.sessions.values()];
       // The log asks only members. Consumers without a vote apply the commands too.
       if (this.isDone || sessions.some(({ supports = 0 }) => supports < upgrade.version)) return;

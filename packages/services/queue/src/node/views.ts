@@ -6,7 +6,7 @@ import type { QueueOptions } from "../options.ts";
 import type { PutCommand } from "./put-commands.ts";
 import type { Flows } from "./repeated-flows.ts";
 import type { Lack, Room } from "./room.ts";
-import type { Upgrade } from "./upgrade.ts";
+import type { Upgrades } from "./upgrade.ts";
 
 /** Knows and creates queues. */
 export interface Catalog {
@@ -19,10 +19,9 @@ export interface Catalog {
   change(queue: string, settings: QueueOptions, wait: Wait): Promise<void>;
 }
 
-export interface ProducerView {
+export interface ProducerView extends Upgrades {
   /** Whether this process's wall clock may decide when a date has come. */
   readonly hasWallClock: boolean;
-  readonly upgrade: Pick<Upgrade, "isDone" | "request">;
   readonly room: Pick<Room, "wait" | "close"> & Partial<Pick<Room, "onChange">>;
   /** The room that is known to be missing before the command is proposed. */
   lackFor?(command: PutCommand): Lack | undefined;
@@ -37,6 +36,7 @@ export interface ProducerView {
 export interface InboxView {
   /** The version of this process's state machine. */
   readonly supports: number;
+  readonly upgradeTo7?: ProducerView["upgradeTo7"];
   settingsOf(queue: string): QueueSettings | undefined;
   /** Whether this process learns of the deliveries to this session. */
   hasSession(session: number): boolean;

@@ -93,8 +93,9 @@ export class Watchdog {
     const time = this.#inspector.logTime;
     const queues = [...this.#machine.state.queues.values()];
     this.#findUnserved(queues.filter((queue) => isIdle(queue, time)));
-    if (queues.some(({ ids, settings }) => ids.areOutdated(time, settings.rememberMs)))
-      void this.#propose({ type: "forget-ids", version: 4 });
+    const isOutdated = ({ memories }: Queue): boolean =>
+      Object.values(memories).some(([ids, forMs]) => ids.areOutdated(time, forMs));
+    if (queues.some(isOutdated)) void this.#propose({ type: "forget-ids", version: 4 });
     const { lost, hasManyJudges } = this.#machine.state;
     this.#upgrade(lost > 0 && !hasManyJudges ? 5 : this.#wantedVersion);
   }
@@ -111,13 +112,15 @@ export class Watchdog {
   }
 
   /** An upgrade rules out a rollback, so it waits until the group has a use for it. */
-  get #wantedVersion(): 5 | 6 | undefined {
-    const { hasManyJudges, timers, quota, followsQuota } = this.#machine.state;
+  get #wantedVersion(): 5 | 6 | 7 | undefined {
+    const { hasManyJudges, timers, quota, followsQuota, isVersion7 } = this.#machine.state;
     if (!hasManyJudges && timers.size >= limits.stepMax) return 5;
-    return quota !== undefined && !followsQuota ? 6 : undefined;
+    if (quota === undefined) return undefined;
+    if (!followsQuota) return 6;
+    return isVersion7 ? undefined : 7;
   }
 
-  #upgrade(version: 5 | 6 | undefined): void {
+  #upgrade(version: 5 | 6 | 7 | undefined): void {
     if (version !== undefined) void this.#propose({ type: "upgrade", version });
   }
 

@@ -8,6 +8,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
+import { hasKeyLimits } from "../core/key-limits.ts";
 import { hasLimits } from "../core/settings.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../options.ts";
 import type { Delivery, HeldMessage } from "./delivery.ts";
@@ -93,7 +94,9 @@ export class Worker<Body> implements Consumer {
     const isSingle = this.#isCrowded;
     // The time of a message that waits on this node would run, or the message would count against a limit.
     const settings = this.#inbox.settingsOf(this.#queue);
-    const isLimited = settings !== undefined && (Number.isFinite(settings.holdMsMax) || hasLimits(settings));
+    const isLimited =
+      settings !== undefined &&
+      (Number.isFinite(settings.holdMsMax) || hasLimits(settings) || hasKeyLimits(settings));
     const prefetch = isLimited ? this.#concurrency : this.#prefetch;
     this.#number = this.#inbox.add({
       queue: this.#queue,
@@ -172,13 +175,14 @@ export class Worker<Body> implements Consumer {
     if (message.isSettled) return;
     // While the message waited on this node, it may have been redelivered to another node.
     if (message.isLost || !this.#inbox.isAlive) return void message.requeue().catch(() => {});
+    if (message.isCancelled) return void message.requeue().catch(() => {});
     if (this.#inbox.rejectIfLostTooOften(message)) return;
     try {
       const result = await withoutContext(() => this.#handler(message));
       if (!message.isSettled) message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
-      this.#report(error, message);
+      if (!message.isCancelled) this.#report(error, message);
       if (!message.isSettled) message.reject(rejectionOf(error, message, this.#retryAfterMs)).catch(() => {});
     }
   }

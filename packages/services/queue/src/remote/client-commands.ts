@@ -5,7 +5,7 @@ import type { Addition, Operation } from "../core/operations.ts";
 import type { Session } from "../core/sessions.ts";
 import type { State } from "../core/state.ts";
 import { QueueFullError } from "../errors.ts";
-import { type DatedPut, type PutCommand, versioned, wantsUpgrade } from "../node/put-commands.ts";
+import { type DatedPut, type PutCommand, upgradeFor, versioned } from "../node/put-commands.ts";
 import type { QueuesNode } from "../node/queues.ts";
 import { chooseQueueOptions } from "../options.ts";
 import { ClientQuotas } from "./client-quotas.ts";
@@ -13,6 +13,7 @@ import type { Permissions } from "./permissions.ts";
 import { commandFields } from "./request-fields.ts";
 
 type AnyCommand = Command | Operation | Addition;
+type Cancellation = Extract<Addition, { readonly type: "cancel-message" }>;
 type SetAside = Extract<Addition, { readonly type: "set-aside" }>;
 
 /** A client's sessions have this epoch, which no node has. So no client can pass for a node. */
@@ -37,7 +38,7 @@ export class ClientCommands {
   readonly #clock: Clock;
   readonly #quotas: ClientQuotas;
   /** The attempt to upgrade. All puts wait for it, so that they stay in order. */
-  #upgrading: Promise<void> | undefined;
+  #upgrading: Promise<unknown> | undefined;
 
   constructor(node: QueuesNode, permissions: Permissions, clock: Clock) {
     this.#node = node;
@@ -78,14 +79,17 @@ export class ClientCommands {
         return { ...command, client: caller.id, epoch: clientEpoch, supports: this.#node.view.supports };
       default:
         return this.#change(
-          command as Operation | SetAside | CommandOf<"purge" | "move" | "remove-queue">,
+          command as Operation | SetAside | Cancellation | CommandOf<"purge" | "move" | "remove-queue">,
           caller,
         );
     }
   }
 
   /** The session of another client counts as one that has ended. After a restore, its number may have been this client's. */
-  #inSession(sent: Extract<Command, { readonly session: number }>, caller: Caller): Command {
+  #inSession(
+    sent: Extract<Command, { readonly session: number }>,
+    caller: Caller,
+  ): Command | Promise<Command> {
     this.#permissions.demandAny(caller, "write");
     const isOwn = sessionOf(this.#node.machine.state, sent.session, caller) !== undefined;
     const command = isOwn ? sent : { ...sent, session: noSession };
@@ -94,7 +98,9 @@ export class ClientCommands {
     if (command.type !== "settle") return command;
     caller.charge(command.endings.length / messagesPerCall);
     const hasFailure = command.endings.some(({ how }) => how === "refused");
-    return { ...command, tellsLate: true, ...(hasFailure && { at: this.#wall }) };
+    const complete = (): Command => ({ ...command, tellsLate: true, ...(hasFailure && { at: this.#wall }) });
+    const postpones = command.endings.some(({ isPostponed }) => isPostponed);
+    return (postpones ? this.#node.view.upgradeTo7.request()?.then(complete) : undefined) ?? complete();
   }
 
   #put(sent: PutCommand, caller: Caller): Command | Promise<Command> {
@@ -109,22 +115,30 @@ export class ClientCommands {
     }
     const complete = (): Command => {
       if (command.type === "publish") this.#permissions.demandAny(caller, "write");
-      for (const queue of view.queuesOf(command)) this.#permissions.demand(caller, queue, "put");
+      const replaces = messages.some(({ replace }) => replace);
+      for (const queue of view.queuesOf(command)) {
+        this.#permissions.demand(caller, queue, "put");
+        if (replaces) this.#permissions.demand(caller, queue, "change");
+      }
       if (command.type === "put-flows") view.checkBeforePut(command.flows);
       const lack = view.lackFor(command);
       if (lack) throw Object.assign(new QueueFullError(lack.queue, lack.lacks, lack.limit), lack);
       this.#quotas.demandIds(command);
       return versioned(command, messages, view.upgrade.isDone);
     };
-    if (!view.upgrade.isDone && wantsUpgrade(messages)) this.#upgrade(caller);
+    if (!view.upgradeTo7.isDone) this.#upgrade(caller, () => upgradeFor(view, messages));
     return this.#upgrading ? this.#upgrading.then(complete) : complete();
   }
 
-  #upgrade(caller: Caller): void {
-    this.#permissions.demandAny(caller, "write");
-    this.#upgrading ??= this.#node.view.upgrade.request()?.then(() => {
-      this.#upgrading = undefined;
+  #upgrade(caller: Caller, request: () => Promise<unknown> | undefined): void {
+    // The command is refused afterwards, unless the guard allows it.
+    if (caller.access.prefixes("queues", "write").length === 0) return;
+    const attempt = request();
+    if (attempt === undefined) return;
+    const upgrading: Promise<unknown> = Promise.all([this.#upgrading, attempt]).then(() => {
+      if (this.#upgrading === upgrading) this.#upgrading = undefined;
     });
+    this.#upgrading = upgrading;
   }
 
   async #openQueue(
@@ -137,6 +151,7 @@ export class ClientCommands {
     const isNew = this.#node.view.settingsOf(queue) === undefined;
     const deadLetters = isNew ? defaults.deadLetters : settings.deadLetters;
     if (deadLetters) this.#permissions.demand(caller, deadLetters, "put");
+    if (settings.failureQueue) this.#permissions.demand(caller, settings.failureQueue, "put");
     for (const pattern of settings.subjects ?? []) this.#permissions.demandSubject(caller, pattern);
     const command = catalog.commandOf(queue, settings);
     if (settings.subjects) this.#quotas.reserveSubjects(queue, settings.subjects);
@@ -146,7 +161,7 @@ export class ClientCommands {
   }
 
   #change(
-    command: Operation | SetAside | CommandOf<"purge" | "move" | "remove-queue">,
+    command: Operation | SetAside | Cancellation | CommandOf<"purge" | "move" | "remove-queue">,
     caller: Caller,
   ): AnyCommand | Promise<AnyCommand> {
     this.#permissions.demand(caller, command.queue, "change");
@@ -158,6 +173,8 @@ export class ClientCommands {
       case "purge":
       case "move":
         return { ...command, version: 1 };
+      case "cancel-message":
+        return { ...command, version: 7 };
       case "set-aside":
         return this.#setAside(command, caller);
       case "reschedule":
@@ -168,7 +185,7 @@ export class ClientCommands {
   }
 
   async #setAside({ queue, id, delayMs }: SetAside, caller: Caller): Promise<AnyCommand> {
-    this.#upgrade(caller);
+    this.#upgrade(caller, () => this.#node.view.upgrade.request());
     await this.#upgrading;
     const about = { queue, delayMs, at: this.#wall };
     return this.#node.view.upgrade.isDone

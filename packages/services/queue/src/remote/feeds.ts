@@ -13,13 +13,14 @@ interface Feed {
   after: number;
   readonly delivered: Message[];
   readonly overdue: News["overdue"][number][];
+  readonly cancelled: News["overdue"][number][];
   /** Ends the poll that waits. */
   wake: (() => void) | undefined;
 }
 
 /** An answer ends at this size, or at `limits.stepMax` messages. */
 const answerBytes = 1_048_576;
-/** The gateway drops a feed when this many overdue deliveries wait, because its client does not poll. */
+/** The gateway drops a feed when this many overdue or cancelled deliveries wait, because its client does not poll. */
 const overdueMax = 10_000;
 const barrierMs = 10_000;
 
@@ -59,6 +60,13 @@ export class Feeds implements Observer {
     feed.wake?.();
   }
 
+  onCancelled({ session, id, attempt }: Message): void {
+    const feed = this.#feeds.get(session);
+    if (feed === undefined) return;
+    if (feed.cancelled.push({ id, attempt }) > overdueMax) this.#drop(session, feed.caller);
+    feed.wake?.();
+  }
+
   onRestored(): void {
     for (const [session, { caller }] of this.#feeds) this.#drop(session, caller);
   }
@@ -88,7 +96,7 @@ export class Feeds implements Observer {
       feed = begun.feed;
       if (after > 0) return { ...this.#take(feed), held: begun.held };
     }
-    if (feed.delivered.length === 0 && feed.overdue.length === 0 && !this.#closed) {
+    if (feed.delivered.length + feed.overdue.length + feed.cancelled.length === 0 && !this.#closed) {
       const drop = (): void => this.#drop(session, caller);
       const { promise, resolve } = Promise.withResolvers<void>();
       feed.wake = resolve;
@@ -117,7 +125,10 @@ export class Feeds implements Observer {
     caller.charge(own.held.size / 100);
     const all = Array.from(own.held, (id) => state.messages.get(id)!).sort((a, b) => a.turn - b.turn);
     const delivered = all.filter(({ turn }) => turn > after);
-    const feed: Feed = { caller, after, delivered, overdue: [], wake: undefined };
+    const cancelled = all
+      .filter(({ isCancelled }) => isCancelled)
+      .map(({ id, attempt }) => ({ id, attempt }));
+    const feed: Feed = { caller, after, delivered, cancelled, overdue: [], wake: undefined };
     this.#feeds.set(session, feed);
     return { feed, held: all.filter(({ turn }) => turn <= after).map(({ id }) => id) };
   }
@@ -139,7 +150,7 @@ export class Feeds implements Observer {
   }
 
   #take(feed: Feed): News {
-    const { view } = this.#node;
+    const { view, machine } = this.#node;
     const delivered: Delivered[] = [];
     const settings = new Map<string, QueueSettings>();
     let [count, bytes] = [0, 0];
@@ -149,12 +160,19 @@ export class Feeds implements Observer {
       feed.after = message.turn;
       if (view.holderOf(message.id, message.attempt) !== message.session) continue;
       bytes += sizeOf(message) + message.error.length;
-      delivered.push(deliveredOf(message));
+      // The message may have been cancelled since its delivery.
+      delivered.push(deliveredOf(machine.state.messages.get(message.id)!));
       if (!settings.has(message.queue))
         settings.set(message.queue, sentSettings(view.settingsOf(message.queue)!));
     }
     feed.delivered.splice(0, count);
-    return { after: feed.after, delivered, settings, overdue: feed.overdue.splice(0) };
+    return {
+      after: feed.after,
+      delivered,
+      settings,
+      overdue: feed.overdue.splice(0),
+      ...(feed.cancelled.length > 0 && { cancelled: feed.cancelled.splice(0) }),
+    };
   }
 }
 
@@ -180,5 +198,5 @@ function deliveredOf(message: Message): Delivered {
     lost,
     error,
   };
-  return { ...ofMessage, session, consumer, turn, attempt, availableAt };
+  return { ...ofMessage, session, consumer, turn, attempt, availableAt, isCancelled: message.isCancelled };
 }

@@ -85,7 +85,7 @@ export class RemoteDeliveries implements InboxView {
     }
   }
 
-  #take({ delivered, settings, overdue, held }: News): void {
+  #take({ delivered, settings, overdue, held, cancelled = [] }: News): void {
     for (const [queue, its] of settings) this.#catalog.learn(queue, its);
     if (held) {
       const kept = new Set(held);
@@ -98,6 +98,7 @@ export class RemoteDeliveries implements InboxView {
       this.#held.set(message.id, message.attempt);
       this.inbox.onDelivered(message);
     }
+    for (const message of cancelled) this.inbox.onCancelled(message);
   }
 
   onUse(isUsed: boolean): void {

@@ -14,7 +14,7 @@ import {
 import type { FlowPut } from "../core/flows.ts";
 import { places, states } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
-import { checkName, checkSubject, queuesTable, queueTable } from "../options.ts";
+import { checkName, checkSubject, isAttemptsMax, queuesTable, queueTable } from "../options.ts";
 
 const never = Number.POSITIVE_INFINITY;
 
@@ -62,6 +62,8 @@ const put = {
   ttlMs: optional(between(Number.MIN_VALUE, never)),
   id: optional(queue),
   isAside: optional(oneOf(true)),
+  attemptsMax: optional(is("a whole number from 1", isAttemptsMax)),
+  replace: optional(oneOf(true)),
 };
 
 const flowPuts = listOf(record({ ...put, queue, parent: optional(whole) }), limits.putMax);
@@ -70,8 +72,10 @@ const flows: Check = (name, value) => {
   let total = 0;
   const flow: Check = (_, sent) => {
     const puts = flowPuts(name, sent) as FlowPut[];
-    const fits = ({ parent, id }: FlowPut, i: number): boolean =>
-      i === 0 ? parent === undefined : parent !== undefined && parent < i && id === undefined;
+    const fits = ({ parent, id, replace }: FlowPut, i: number): boolean =>
+      i === 0
+        ? parent === undefined && !(replace && puts.length > 1)
+        : parent !== undefined && parent < i && id === undefined;
     total += puts.length;
     if (puts.length === 0 || total > limits.putMax || !puts.every(fits))
       throw new OptionError(
@@ -99,6 +103,7 @@ const ending = record({
   how: oneOf("acknowledged", "refused", "released"),
   retryAfterMs: optional(between(0, never)),
   reason: optional(text(limits.reasonLengthMax)),
+  isPostponed: optional(oneOf(true)),
   error: storedError,
   result: optional(bytes(limits.resultBytesMax)),
 });
@@ -124,6 +129,7 @@ export const commandFields: Readonly<Record<string, Fields>> = {
   "move-messages": { queue, ids, to: queue },
   reschedule: { queue, ids, delayMs: duration },
   "set-aside": { queue, id: whole, delayMs: duration },
+  "cancel-message": { queue, id: whole },
   open: { leaseMs: between(leaseMsMin, leaseMsMax) },
   renew: { session: whole },
   close: { session: whole },

@@ -8,6 +8,8 @@ import {
   type SqliteFile,
 } from "@coterie/service-kit/disk";
 import { type ReplicaChanges, type ReplicaRecords, values } from "@coterie/state-machine";
+import { hasKeyLimits } from "../../core/key-limits.ts";
+import type { PutIds } from "../../core/put-ids.ts";
 import { headsOf, resume, type StoredRecord, take } from "../../core/snapshot.ts";
 import { State } from "../../core/state.ts";
 import { QueueCorruptError } from "../../errors.ts";
@@ -20,7 +22,20 @@ export const format = 1;
 export const fileErrors: FileErrors = { Corrupt: QueueCorruptError, Option: OptionError };
 
 /** What a snapshot would count while it is read. */
-type Counts = readonly [bytes: number, recentAt: 0 | 1, firstIdBytes: number, secondIdBytes: number];
+type Counts = readonly [bytes: number, ...ids: IdCounts, keyDeliveries?: IdCounts];
+type IdCounts = readonly [recentAt: 0 | 1, firstBytes: number, secondBytes: number];
+
+const countsOf = ({ recentAt, generations: [first, second] }: PutIds): IdCounts => [
+  recentAt,
+  first.bytes,
+  second.bytes,
+];
+
+function setCounts(state: State, ids: PutIds, counts: IdCounts): void {
+  const [first, second] = ids.generations;
+  [ids.recentAt, first.bytes, second.bytes] = counts;
+  state.idBytes += first.bytes + second.bytes;
+}
 
 /** Everything that is also in memory. Every other row can be verified from here. The field names are part of the file format. */
 interface Root {
@@ -68,9 +83,10 @@ export class StateFile implements OpenState {
     for (const record of heads) take(state, record);
     Object.assign(state, { bytes, suspects });
     for (const [i, queue] of [...state.queues.values()].entries()) {
-      const [first, second] = queue.ids.generations;
-      [queue.bytes, queue.ids.recentAt, first.bytes, second.bytes] = counts[i]!;
-      state.idBytes += first.bytes + second.bytes;
+      const [bytes, recentAt, firstBytes, secondBytes, keyDeliveries] = counts[i]!;
+      queue.bytes = bytes;
+      setCounts(state, queue.ids, [recentAt, firstBytes, secondBytes]);
+      if (keyDeliveries) setCounts(state, queue.keyLimits.deliveries, keyDeliveries);
     }
     resume(state);
     for (const { name, value } of [...this.#parts.scan()].flat())
@@ -93,10 +109,13 @@ export class StateFile implements OpenState {
     const { state } = this;
     for (const [name, value] of changes)
       this.#parts.set(recordKind + Buffer.from(name).toString("latin1"), value);
-    const counts = Array.from(state.queues.values(), ({ bytes, ids }): Counts => {
-      const [first, second] = ids.generations;
-      return [bytes, ids.recentAt, first.bytes, second.bytes];
-    });
+    const counts = Array.from(
+      state.queues.values(),
+      ({ bytes, ids, settings, keyLimits }): Counts =>
+        hasKeyLimits(settings)
+          ? [bytes, ...countsOf(ids), countsOf(keyLimits.deliveries)]
+          : [bytes, ...countsOf(ids)],
+    );
     const { bytes, suspects } = state;
     const collections = this.collections.flush();
     const root = roots.encode({ format, heads: headsOf(state), counts, bytes, suspects, collections });

@@ -1,0 +1,40 @@
+import { type Message, sizeOfOutcome } from "./message.ts";
+import { fresh, type State } from "./state.ts";
+
+/**
+ * Moves a waiting message to another queue, where it has no failures. A failed child that returns to its own queue makes its parent
+ * wait again. If the parent has failed meanwhile, it returns too, and so on up to the root of the flow.
+ */
+export function moveMessage(state: State, first: Message, firstQueue: string): void {
+  for (let [message, queue] = [first, firstQueue]; ; ) {
+    const parent = message.death?.queue === queue ? parentOf(state, message) : undefined;
+    state.add(message, { ...message, ...fresh, queue, death: null, ...(parent && { parent }) });
+    if (parent === undefined) return;
+    waitAgain(state, state.messages.get(parent)!, message.id);
+    const next = state.messages.get(parent)!;
+    const home = next.death && state.queues.get(next.death.queue);
+    if (!home || next.session !== 0) return;
+    [message, queue] = [next, home.name];
+    state.collections.makeRoom();
+  }
+}
+
+/** The number of a dead letter's parent, if the parent is still queued. */
+function parentOf(state: State, { death }: Message): number | undefined {
+  return death?.parent !== undefined && state.messages.get(death.parent)?.children ? death.parent : undefined;
+}
+
+function waitAgain(state: State, parent: Message, child: number): void {
+  // The child may have failed in this very command, so that its parent does not know yet.
+  const untold = state.ended.findIndex(({ outcome }) => outcome.id === child);
+  if (untold >= 0) return void state.ended.splice(untold, 1);
+  const { left, outcomes, bytes } = parent.children!;
+  const outcome = outcomes.find(({ id }) => id === child)!;
+  const children = {
+    left: left + 1,
+    outcomes: outcomes.filter((other) => other !== outcome),
+    bytes: bytes - sizeOfOutcome(outcome),
+  };
+  if (parent.session === 0) state.add(parent, { ...parent, children, isAside: true });
+  else state.change(parent, { ...parent, children: { ...children, isOutdated: true } });
+}

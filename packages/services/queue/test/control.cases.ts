@@ -1,0 +1,179 @@
+import { deepStrictEqual, ok } from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { seededRandom } from "@coterie/host";
+import test from "ava";
+import { placeOf } from "../src/core/message.ts";
+import { DiskMachine } from "../src/node/disk-machine.ts";
+import { chunksOf, snapshotOf } from "./disk-model.ts";
+import { Scene } from "./scene.ts";
+
+const keys = ["a", "b", "c"];
+const windowMs = 50;
+const sizes = { unwrittenMax: 4, unwrittenBytesMax: 2_000, cachedBytesMax: 1_000, stepMs: 0 };
+
+/** Draws a command of version 7, or one that meets their effects. */
+function draw(random, state) {
+  const pick = (all) => all[random.between(0, all.length - 1)];
+  const maybe = (fields) => (random.float() < 0.3 ? fields : {});
+  const messages = [...state.messages.values()];
+  const held = pick(messages.filter(({ session }) => session !== 0));
+  const session = pick([...state.sessions.keys()]);
+  const put = () => ({
+    body: Uint8Array.of(random.between(0, 255)),
+    key: pick([...keys, undefined]),
+    ...maybe({ priority: 1 }),
+    ...maybe({ delayMs: random.between(1, 40), ...maybe({ isAside: true }) }),
+    ...maybe({ attemptsMax: random.between(1, 3) }),
+  });
+  const child = (parent) => ({ ...put(), queue: "q", parent });
+  const ending = () =>
+    pick([
+      { how: "acknowledged" },
+      { how: "released" },
+      { how: "refused", retryAfterMs: pick([0, 20, Infinity, Infinity]) },
+      { how: "refused", retryAfterMs: 20, isPostponed: true },
+    ]);
+  const hasFailedChild = held?.children?.outcomes.some(({ isDone }) => !isDone);
+  const settle = () =>
+    held && {
+      type: "settle",
+      session: held.session,
+      endings: [
+        {
+          id: held.id,
+          attempt: held.attempt,
+          ...(hasFailedChild ? { how: "refused", retryAfterMs: Infinity } : ending()),
+        },
+      ],
+    };
+  const dead = messages.filter(({ queue }) => queue === "q.dead").map(({ id }) => id);
+  const commands = [
+    () => ({ type: "put", version: 7, queue: "q", messages: [put(), put()] }),
+    () => ({ type: "put", version: 7, queue: "q", messages: [{ ...put(), id: pick(keys), replace: true }] }),
+    () => ({ type: "put-flows", version: 7, at: 0, flows: [[child(), child(0), child(1), child(0)]] }),
+    () => ({
+      type: "cancel-message",
+      version: 7,
+      queue: "q",
+      id: (pick([held, pick(messages)]) ?? { id: 1 }).id,
+    }),
+    () =>
+      dead.length > 1 && { type: "move-messages", version: 2, queue: "q.dead", to: "q", ids: [dead.at(-1)] },
+    () => dead.length > 4 && { type: "move", version: 1, queue: "q.dead", to: "q" },
+    () => state.sessions.size < 2 && { type: "open", client: `c${random.uint32()}`, epoch: 1, leaseMs: 400 },
+    () =>
+      session && {
+        type: "consume",
+        session,
+        consumer: 1,
+        queue: "q",
+        prefetch: 4,
+        wants: Infinity,
+        mayWait: true,
+      },
+    ...Array(9).fill(settle),
+  ];
+  return pick(commands)() || { type: "tick" };
+}
+
+/** What must hold after every command. */
+function check({ state }, settings) {
+  const queue = state.queues.get("q");
+  const all = [...state.messages.values()];
+  const isServed = queue.takers.size > 0 && queue.places.suspect.size === 0;
+  ok(!isServed || queue.next === undefined, "a consumer waits beside a ready message");
+  for (const key of keys) {
+    const own = all.filter((message) => message.queue === "q" && message.key === key);
+    const count = (...places) => own.filter((message) => places.includes(placeOf(message))).length;
+    ok(count("held") <= settings.keyConcurrencyMax, `too many messages of ${key} are held`);
+    const hasFirst = own.some(({ isAside, isBehind }) => !isAside && !isBehind);
+    ok(count("behind") === 0 || hasFirst || count("held") === settings.keyConcurrencyMax, `${key} is stuck`);
+  }
+  for (const { id, children, isCancelled, session } of all) {
+    deepStrictEqual(
+      children?.left ?? 0,
+      all.filter(({ parent }) => parent === id).length,
+      `children of ${id}`,
+    );
+    ok(!isCancelled || session !== 0, "a cancelled message waits");
+  }
+}
+
+async function play(seed, path, reached) {
+  const random = seededRandom(seed);
+  const settings = {
+    keyConcurrencyMax: random.between(1, 3),
+    keyRateMax: [2, Infinity][seed % 2],
+    keyRateWindowMs: windowMs,
+    failureQueue: "failures",
+    ...(seed % 3 === 0 && { holdMsMax: 150 }),
+    ...(seed % 5 === 0 && { ageingMs: 30 }),
+  };
+  const scene = new Scene();
+  scene.time = 1e9;
+  scene.do({ type: "upgrade", version: 5 });
+  scene.do({ type: "open-queue", version: 7, queue: "q", settings, defaults: {} });
+  let disk = new DiskMachine(path, sizes);
+  await disk.open();
+  await disk.restore(chunksOf(snapshotOf(scene.machine)), new Map());
+  const starts = new Map(keys.map((key) => [key, []]));
+  for (let index = 10; index < 260; index++) {
+    const { machine } = scene;
+    const command = draw(random, machine.state);
+    scene.time += random.between(0, 8);
+    const at = { index, time: scene.time };
+    const [queued, dead] = ["q", "q.dead"].map((name) => machine.state.queues.get(name)?.numbers.size);
+    deepStrictEqual(disk.apply(command, at), machine.apply(command, at));
+    check(machine, settings);
+    const { delivered, cancelled, queues, held } = machine.state;
+    deepStrictEqual(disk.state.delivered, delivered);
+    for (const { key } of delivered) starts.get(key)?.push(at.time);
+    if (cancelled.length > 0) reached.add("a held message is cancelled");
+    if (command.type === "move-messages" && queues.get("q.dead").numbers.size < dead - 1)
+      reached.add("a parent returns");
+    if (held.some(({ children }) => children?.isOutdated)) reached.add("a held parent is outdated");
+    if (command.messages?.[0].replace && queues.get("q").numbers.size === queued)
+      reached.add("a message is replaced");
+    if (random.float() < 0.05) await scene.restore();
+    if (random.float() > 0.03) continue;
+    await disk.store(new Map());
+    await disk.close();
+    disk = new DiskMachine(path, sizes);
+    await disk.open();
+  }
+  for (const times of starts.values())
+    for (const [i, time] of times.entries()) {
+      const gapMs = time - (times[i - settings.keyRateMax] ?? -Infinity);
+      ok(gapMs >= windowMs, "a key has exceeded its rate");
+      if (gapMs < windowMs + 8) reached.add("a key is at its rate");
+    }
+  await disk.store(new Map());
+  deepStrictEqual(snapshotOf(disk), snapshotOf(scene.machine));
+  deepStrictEqual(
+    disk.state.usedBytes + disk.state.idBytes,
+    scene.machine.state.usedBytes + scene.machine.state.idBytes,
+  );
+  await disk.close();
+}
+
+test.serial(
+  "drawn commands keep the limits of keys and the links of flows, in memory and on disk",
+  async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), "coterie-queue-control-"));
+    t.teardown(() => rm(folder, { recursive: true, force: true }));
+    const reached = new Set();
+    for (let seed = 0; seed < 15; seed++)
+      await play(seed, join(folder, `${seed}.sqlite`), reached).catch((cause) => {
+        throw new Error(`seed ${seed}: ${cause.message}`, { cause });
+      });
+    t.deepEqual([...reached].sort(), [
+      "a held message is cancelled",
+      "a held parent is outdated",
+      "a key is at its rate",
+      "a message is replaced",
+      "a parent returns",
+    ]);
+  },
+);
