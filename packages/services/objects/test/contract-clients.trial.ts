@@ -6,6 +6,7 @@ import "./values.cases.ts";
 import "./arguments.cases.ts";
 import "./workflows.cases.ts";
 import "./endings.cases.ts";
+import "./repair.cases.ts";
 
 throughClient();
 

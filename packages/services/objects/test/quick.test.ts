@@ -5,6 +5,7 @@ import "./values.cases.ts";
 import "./values.types.ts";
 import "./workflows.cases.ts";
 import "./endings.cases.ts";
+import "./repair.cases.ts";
 import "./arguments.cases.ts";
 import "./caller.cases.ts";
 import "./copies.cases.ts";

@@ -1,4 +1,4 @@
-import { type Chosen, messagesOf } from "@coterie/host";
+import { messagesOf } from "@coterie/host";
 import { encode } from "../core/json.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import {
@@ -7,31 +7,27 @@ import {
   WorkflowParkedError,
   WorkflowUsageError,
 } from "./errors.ts";
-import { type Command, Execution, labelOf } from "./execution.ts";
-import { Jobs, resume } from "./jobs.ts";
-import { after, infoOf, shortened, storable } from "./limits.ts";
+import { type Command, Execution, labelOf, openStepOf } from "./execution.ts";
+import { executionOf, turnsOf } from "./history.ts";
+import { jobsOf, resume } from "./jobs.ts";
+import { infoOf, shortened, storable } from "./limits.ts";
+import { dropOldItems, renew } from "./renewal.ts";
 import {
   type Cause,
   type Ending,
   hasEnded,
-  isTurn,
   keyOf,
-  type Outcome,
   type Ready,
   type RunObject,
   type RunState,
+  tellParent,
 } from "./state.ts";
 import { describeStep, isWait, Steps } from "./steps.ts";
-import type { RunFunction, WorkflowOptions } from "./types.ts";
-
-export interface Workflow extends Omit<Chosen<WorkflowOptions>, "earlier"> {
-  readonly functions: ReadonlyMap<number, RunFunction<never, unknown>>;
-}
+import type { Workflow } from "./workflow.ts";
 
 // One call is one transaction, so it adds only this much to the history. Another call continues.
 const turnsPerCallMax = 32;
 const bytesPerCallMax = 65_536;
-const pageItems = 200;
 /** A blocked run tries its code again at growing intervals, up to this one. */
 const blockedRetryMsMax = 600_000;
 const hasEndedText = "The run has ended, and no longer waits for this step.";
@@ -72,8 +68,7 @@ class Advance {
   #hasMore = false;
 
   constructor(object: RunObject, workflow: Workflow) {
-    const jobs = (object.memory.get(Jobs) as Jobs | undefined) ?? new Jobs();
-    object.memory.set(Jobs, jobs);
+    const jobs = jobsOf(object);
     jobs.noteCall();
     this.#object = object;
     this.#workflow = workflow;
@@ -83,7 +78,7 @@ class Advance {
 
   async run(cancelNow: string | undefined): Promise<void> {
     const run = this.#run;
-    // A process without the workflow's code has stored this run.
+    // A process without the workflow's code has stored this run, or the run begins again.
     if (run.turns === 0 && !hasEnded(run)) Object.assign(run, { version: this.#workflow.version });
     if (cancelNow !== undefined) this.#end({ thrown: new WorkflowCancelledError(cancelNow) });
     this.#steps.attempts.countLost();
@@ -126,22 +121,13 @@ class Advance {
   }
 
   async #replay(): Promise<Execution> {
-    const { items, type, name: id, objects } = this.#object;
-    const { version, inputItem } = this.#run;
-    const { functions, stepsMax, version: newest } = this.#workflow;
-    const run = functions.get(version);
-    if (run === undefined)
-      throw new WorkflowChangedError(
-        `The run has started with version ${version}, which is not registered. ${version > newest ? "Start a node with that version." : 'Add its function to the option "earlier".'}`,
-      );
-    const { value: input } = (await items.get(inputItem)) as Outcome;
-    const { host } = objects;
-    const warn = (text: string): void => host.warn?.(`In run "${id}" of ${type}, ${text}`);
-    const execution = new Execution({ id, run, input, stepsMax, clock: host.clock, warn });
-    for (let last = inputItem; execution.turns < this.#run.turns; ) {
-      const page = await items.page({ after: last, limit: pageItems });
-      for (const { value } of page) if (isTurn(value)) await execution.replay(value);
-      last = page.at(-1)!.number;
+    const execution = await executionOf(this.#object, this.#workflow, this.#run.version);
+    for await (const { value } of turnsOf(this.#object)) {
+      const difference = await execution.replay(value);
+      if (difference !== undefined)
+        throw new WorkflowChangedError(
+          `${difference} Restore the code of this run, and register changes as a new version.`,
+        );
     }
     return execution;
   }
@@ -150,15 +136,19 @@ class Advance {
     const run = this.#run;
     const { now } = this.#steps;
     this.#dropCancelledWaits(execution);
-    for (let turns = 0, bytes = 0; !isOver(execution); turns++) {
-      this.#hasMore = turns >= turnsPerCallMax || bytes >= bytesPerCallMax;
+    let bytes = run.turns === 0 && run.continuations ? await dropOldItems(this.#object) : 0;
+    for (let turns = 0; !isOver(execution); turns++) {
+      this.#hasMore = turns >= turnsPerCallMax || (turns > 0 && bytes >= bytesPerCallMax);
       const cause = this.#hasMore ? undefined : await this.#nextCause(execution);
       if (cause === undefined) break;
+      const firstNumber = (run.nextNumber ?? 0) > execution.nextNumber ? run.nextNumber : undefined;
+      execution.nextNumber = firstNumber ?? execution.nextNumber;
       const commands = await execution.turn(cause, now);
       const turn = {
         cause,
         at: now,
         started: commands.map(labelOf),
+        firstNumber,
         hasEnded: (execution.ending && !isOver(execution)) || undefined,
       };
       this.#object.items.add(turn);
@@ -167,16 +157,15 @@ class Advance {
       run.digest = keyOf(run.digest, text);
       run.turns++;
       this.#dropCancelledWaits(execution);
-      for (const command of commands) {
-        if (!execution.open.has(command.number)) continue;
-        const { number, kind, name, waitMs } = command;
-        const childType = command.kind === "child" ? command.type : undefined;
-        run.open.push({ number, kind, name, childType, attempts: 0, until: after(now, waitMs) });
-      }
+      for (const command of commands)
+        if (execution.open.has(command.number)) run.open.push(openStepOf(command, now));
     }
     if (execution.ending !== undefined && isOver(execution)) {
       if ("value" in execution.ending) this.#warnOfForgotten(execution);
-      return this.#end(execution.ending);
+      if (execution.next === undefined || run.cancellation?.isDelivered) return this.#end(execution.ending);
+      this.#stopSteps(new WorkflowCancelledError(hasEndedText));
+      renew(this.#object, execution.next.input, execution.nextNumber);
+      return this.#continueInNextCall();
     }
     if (run.open.length === 0) {
       const message = "The workflow awaits something that is not a step. Move that call into run.step.";
@@ -186,9 +175,13 @@ class Advance {
     if (!(this.#hasMore && this.#isWindingDown(execution))) this.#steps.launch(execution.open);
     this.#parkIfExhausted();
     this.#object.memory.set(Execution, { execution, digest: run.digest });
+    if (this.#hasMore) this.#continueInNextCall();
+  }
+
+  #continueInNextCall(): void {
     const { type, name } = this.#object;
-    if (this.#hasMore)
-      this.#object.background(async (signal, objects) => void (await resume(objects, type, name, signal)));
+    this.#hasMore = true;
+    this.#object.background(async (signal, objects) => void (await resume(objects, type, name, signal)));
   }
 
   /** Closes the waits whose signal the function has aborted. */
@@ -284,12 +277,19 @@ class Advance {
         return this.#end({ thrown });
       }
     }
+    const mayBeRetried = run.status === "failed" || (run.status === "cancelled" && run.parent);
+    if (mayBeRetried && run.open.length + run.events.length > 0) {
+      const steps = run.open.map(({ number, attempts, report }) => ({ number, attempts, report }));
+      run.left = { steps, events: run.events };
+    }
     if (run.open.length > 0) this.#stopSteps(new WorkflowCancelledError(hasEndedText));
     run.endedAt = this.#steps.now;
     run.events = [];
     run.isParked = undefined;
     run.stopping = undefined;
-    if (run.parent !== undefined) run.outbox.push({ kind: "report" });
+    // The parent may have failed only after it heard of the retry.
+    if (run.isRetriedAlone && run.status === "completed") tellParent(run, "retried");
+    tellParent(run, "report");
     this.#object.memory.delete(Execution);
     this.#object.broadcast(run.status);
   }

@@ -7,12 +7,13 @@ import type { Job, JobOptions, Jobs } from "./jobs.ts";
 import { after, infoOf, shortened, stopMs, storable } from "./limits.ts";
 import {
   addressOf,
+  aliasOf,
   jobKeyOf,
-  keyOf,
   type OpenStep,
   type Ready,
   type RunObject,
   type RunState,
+  stepKeyOf,
 } from "./state.ts";
 
 type StepCommand = Command & { readonly kind: "step" };
@@ -144,9 +145,9 @@ export class Attempts {
     const attempt = ++step.attempts;
     const until = isQueued ? undefined : after(this.#now, command.options.timeoutMs);
     Object.assign(step, { isBackingOff: undefined, isQueued: isQueued || undefined, until });
-    const address = addressOf(this.#object, step.number);
+    const address = addressOf(this.#object, aliasOf(step));
     const { type, id } = address;
-    const key = keyOf(address.runKey, address.step);
+    const key = stepKeyOf(this.#run, step);
     const { isolate } = this.#runtime;
     let endIsolation: (() => void) | undefined;
     const work = async (signal: AbortSignal, objects: Objects): Promise<unknown> => {

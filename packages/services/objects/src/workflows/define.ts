@@ -1,32 +1,28 @@
-import { chooseOptions, type NoFaults, OptionError, type Storable } from "@coterie/host";
+import type { NoFaults, Storable } from "@coterie/host";
 import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
-import { advance, isReplayed, park, type Workflow } from "./advance.ts";
+import { advance, isReplayed, park } from "./advance.ts";
 import { backOff } from "./attempts.ts";
-import { after, workflowTable } from "./limits.ts";
-import {
-  cancel,
-  create,
-  type Driver,
-  sharedMethods,
-  start,
-  starts,
-  type WorkflowMethods,
-} from "./methods.ts";
+import { after } from "./limits.ts";
+import { cancel, create, type Driver, type RunControls, sharedMethods, start, starts } from "./methods.ts";
+import { repairMethods } from "./repair.ts";
 import {
   type Address,
   type HistoryItem,
   hasEnded,
-  type OpenStep,
   type Outcome,
+  type RunMethods,
   type RunObject,
   type StoredRun,
+  stepAt,
+  tellParent,
 } from "./state.ts";
-import type { RunFunction, RunStatus, WorkflowOptions } from "./types.ts";
+import type { RunStatus, WorkflowFunction, WorkflowSettings } from "./types.ts";
+import { type Workflow, workflowOf } from "./workflow.ts";
 
 export type WorkflowDefinition<Input, Result> = ObjectDefinition<
   StoredRun,
-  WorkflowMethods<Input, Result>,
+  RunControls<Input, Result>,
   HistoryItem,
   RunStatus,
   Record<never, never>
@@ -34,13 +30,13 @@ export type WorkflowDefinition<Input, Result> = ObjectDefinition<
 
 /** Defines a workflow. Register it like a type of object: each run is an object, whose name is the id of the run. */
 export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFaults>(
-  definition: WorkflowOptions & { readonly run: RunFunction<Input, Result> } & Storable<
+  definition: WorkflowSettings & { readonly run: WorkflowFunction<Input, Result> } & Storable<
       { input: Input; result: Result },
       Check,
       unknown
     >,
 ): WorkflowDefinition<Input, Result> {
-  const workflow = workflowOf(definition);
+  const workflow = workflowOf(definition as never);
   const onAlarm = (object: RunObject): unknown => object.state.run && advance(object, workflow);
   const driver: Driver = {
     version: workflow.version,
@@ -60,32 +56,17 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
     ...{ [hooksKey]: hooks },
     initial: { run: null },
     version: workflow.version,
-    methods: { ...sharedMethods(driver), ...internalMethods(workflow, driver) } as never,
+    methods: {
+      ...sharedMethods(driver),
+      ...repairMethods(workflow, driver),
+      ...internalMethods(workflow, driver),
+    } as never,
     onAlarm,
   };
 }
 
-function workflowOf(definition: WorkflowOptions & { readonly run: RunFunction<never, unknown> }): Workflow {
-  if (typeof definition?.run !== "function")
-    throw new OptionError("defineWorkflow needs a function: defineWorkflow({ async run(run, input) {} }).");
-  const { run, ...given } = definition;
-  const { earlier, ...options } = chooseOptions("defineWorkflow", given, workflowTable);
-  const functions = new Map([[options.version, run]]);
-  for (const [version, old] of Object.entries(earlier)) {
-    if (!/^[1-9]\d*$/.test(version) || Number(version) >= options.version || typeof old !== "function")
-      throw new OptionError(
-        `earlier must map versions below ${options.version} to functions; "${version}" does not.`,
-      );
-    functions.set(Number(version), old);
-  }
-  return { ...options, functions };
-}
-
 /** The methods that runs and tasks call. */
-function internalMethods(
-  workflow: Workflow,
-  driver: Driver,
-): Record<string, (object: RunObject, ...args: never[]) => unknown> {
+function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
   return {
     _resume: async (object) => void (object.state.run && (await advance(object, workflow))),
     _startChild: async (object, parent: Address, { value }: Outcome) =>
@@ -95,6 +76,15 @@ function internalMethods(
       // nothing. Earlier releases do not name the parent.
       const isNew = object.state.run === null;
       if (isNew) create(object, driver, undefined, parent);
+      const run = object.state.run!;
+      // A retry of the parent changes its address.
+      const age = parent && run.parent ? run.parent.step - parent.step : 0;
+      if (age > 0) return;
+      if (age < 0) run.parent = parent;
+      if (age < 0 && (hasEnded(run) || run.cancellation)) {
+        if (hasEnded(run)) tellParent(run, "report");
+        return advance(object, workflow);
+      }
       await cancel(object, driver, "The parent no longer waits for this run.", isNew);
     },
     async _report(object, address: Address, outcome: Outcome) {
@@ -128,8 +118,4 @@ function internalMethods(
       await advance(object, workflow);
     },
   };
-}
-
-function stepAt({ state: { run } }: RunObject, { runKey, step }: Address): OpenStep | undefined {
-  return run?.key === runKey ? run.open.find(({ number }) => number === step) : undefined;
 }

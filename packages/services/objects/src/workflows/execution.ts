@@ -1,14 +1,9 @@
 import { setMaxListeners } from "node:events";
 import { type Chosen, type Clock, chooseOptions, OptionError } from "@coterie/host";
 import { copy } from "../core/json.ts";
+import { EventTimeoutError, StepFailedError, WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import {
-  EventTimeoutError,
-  StepFailedError,
-  WorkflowCancelledError,
-  WorkflowChangedError,
-  WorkflowUsageError,
-} from "./errors.ts";
-import {
+  after,
   checkName,
   childTable,
   durationMsMax,
@@ -20,16 +15,16 @@ import {
   waitTable,
 } from "./limits.ts";
 import { microtasksDone, rejectQuietly } from "./microtasks.ts";
-import type { Cause, Ending, Turn } from "./state.ts";
+import type { Cause, Ending, OpenStep, Turn } from "./state.ts";
 import { StepPromise } from "./step-promise.ts";
 import type {
   ChildOptions,
   ErrorInfo,
-  Run,
-  RunFunction,
   StepContext,
   StepOptions,
   WaitOptions,
+  WorkflowFunction,
+  WorkflowRun,
 } from "./types.ts";
 
 type Request = {
@@ -57,7 +52,7 @@ export type Command = Request & {
 
 export interface ExecutionOptions {
   readonly id: string;
-  readonly run: RunFunction<never, unknown>;
+  readonly run: WorkflowFunction<never, unknown>;
   readonly input: unknown;
   readonly stepsMax: number;
   readonly clock: Clock;
@@ -68,6 +63,13 @@ export interface ExecutionOptions {
 export const labelOf = (command: Command): string =>
   `${command.kind} "${command.name}"${command.kind === "child" ? ` of ${command.type}` : ""}`;
 
+/** What the state has of a step that starts now. */
+export function openStepOf(command: Command, now: number): OpenStep {
+  const { number, kind, name, waitMs } = command;
+  const childType = command.kind === "child" ? command.type : undefined;
+  return { number, kind, name, childType, attempts: 0, until: after(now, waitMs) };
+}
+
 /**
  * One call of a workflow's function. It gets one cause at a time, and runs until it waits again. So the same causes in the same
  * order always lead to the same steps, and to the same winner of a race.
@@ -76,6 +78,10 @@ export class Execution {
   readonly open: Map<number, Command> = new Map();
   turns = 0;
   ending: Ending | undefined;
+  /** Set if the function has ended by `continueAsNew`. */
+  next: { readonly input: unknown } | undefined;
+  /** The number of the next step. */
+  nextNumber = 0;
   readonly #options: ExecutionOptions;
   /** The steps of the current turn. Undefined between turns. */
   #started: Command[] | undefined;
@@ -112,9 +118,10 @@ export class Execution {
     return started;
   }
 
-  /** Throws `WorkflowChangedError` if the function does not do what the history has. */
-  async replay({ cause, at, started: recorded, hasEnded }: Turn): Promise<void> {
-    const first = this.#count;
+  /** Describes the difference if the function does not do what the history has. */
+  async replay({ cause, at, started: recorded, firstNumber, hasEnded }: Turn): Promise<string | undefined> {
+    const first = firstNumber ?? this.nextNumber;
+    this.nextNumber = first;
     const started = (await this.turn(cause, at)).map(labelOf);
     let same = 0;
     while (same < recorded.length && recorded[same] === started[same]) same++;
@@ -127,17 +134,15 @@ export class Execution {
     const waiting = [...this.open.values()].find(({ number }) => number < first + same);
     const history = recorded[same] ?? (waiting ? `a wait for ${labelOf(waiting)}` : "no further step");
     const place = cause.type === "end" ? `After "${cause.step.name}"` : `At the ${cause.type}`;
-    throw new WorkflowChangedError(
-      `${place}, the history has ${history}, but the code ${code}. Restore the code of this run, and register changes as a new version.`,
-    );
+    return `${place}, the history has ${history}, but the code ${code}.`;
   }
 
   #deliver(cause: Cause): void {
     if (cause.type === "start") {
       const { run, input } = this.#options;
       (async () => run(this.#createRun(), copy(input) as never))().then(
-        (value) => (this.ending = { value }),
-        (thrown) => (this.ending = { thrown }),
+        (value) => (this.ending ??= { value }),
+        (thrown) => (this.ending ??= { thrown }),
       );
     } else if (cause.type === "cancel") {
       this.#isCancelled = true;
@@ -155,7 +160,7 @@ export class Execution {
     }
   }
 
-  #createRun(): Run {
+  #createRun(): WorkflowRun<never> {
     const execution = this;
     return {
       id: this.#options.id,
@@ -193,29 +198,41 @@ export class Execution {
         const input = storable(given, `The input of task "${name}"`);
         return this.#start({ kind: "task", name, input, ...childOf("task", options) });
       },
+      continueAsNew: (...[given]) => {
+        this.#demandTurn("continueAsNew");
+        if (this.ending === undefined) this.next = { input: storable(given, "The input of the next run") };
+        this.ending ??= { value: undefined };
+        return new Promise(() => {});
+      },
     };
+  }
+
+  #demandTurn(name: string): void {
+    if (this.#started === undefined)
+      throw new WorkflowUsageError(
+        `"${name}" was started inside a step, or after awaiting something that is not a step. Start steps only in the workflow's function, and move all other waiting into steps.`,
+      );
   }
 
   #start(request: Request): Promise<never> {
     const { stepsMax } = this.#options;
     const { name } = request;
     checkName(name, "The name of a step");
-    if (this.#started === undefined)
+    this.#demandTurn(name);
+    // A run that has reached the limit can still undo its work.
+    if (this.#count >= stepsMax + (request.cleanup === "marked" ? openStepsMax : 0))
       throw new WorkflowUsageError(
-        `"${name}" was started inside a step, or after awaiting something that is not a step. Start steps only in the workflow's function, and move all other waiting into steps.`,
-      );
-    if (this.#count >= stepsMax)
-      throw new WorkflowUsageError(
-        `"${name}" exceeds the limit of ${stepsMax} steps in a run. Raise stepsMax, or use child workflows.`,
+        `"${name}" exceeds the limit of ${stepsMax} steps in a run. Raise stepsMax, or use continueAsNew or child workflows.`,
       );
     if (this.open.size >= openStepsMax)
       throw new WorkflowUsageError(
         `"${name}" exceeds the limit of ${openStepsMax} steps at a time. Start the steps in batches.`,
       );
     const { promise, resolve, reject } = withResolvers();
-    const command = { ...request, number: this.#count++, at: this.#now, promise, resolve, reject };
+    const command = { ...request, number: this.nextNumber++, at: this.#now, promise, resolve, reject };
     this.open.set(command.number, command);
-    this.#started.push(command);
+    this.#count++;
+    this.#started!.push(command);
     if (request.signal) this.#watch(command, request.signal);
     // The function may await this promise only after other steps.
     promise.catch(() => {});

@@ -140,6 +140,11 @@ export class Jobs {
   }
 }
 
+export function jobsOf({ memory }: RunObject): Jobs {
+  if (!memory.has(Jobs)) memory.set(Jobs, new Jobs());
+  return memory.get(Jobs) as Jobs;
+}
+
 /** Resolves with whether the call has succeeded. Otherwise the run's alarm does the same later. */
 export function resume(objects: Objects, type: string, name: string, signal: AbortSignal): Promise<boolean> {
   return objects.call(type, name, "_resume", [], { signal }).then(

@@ -1,7 +1,7 @@
 import { describeError, OptionError, type OptionTable } from "@coterie/host";
 import { decode, encodePart } from "../core/json.ts";
 import { WorkflowUsageError } from "./errors.ts";
-import type { ErrorInfo, StepOptions, WorkflowOptions } from "./types.ts";
+import type { ErrorInfo, StepOptions, WorkflowSettings } from "./types.ts";
 
 // Together, these limits keep the state of a run and each entry of its history within the limits of objects.
 export const valueBytesMax = 65_536;
@@ -16,7 +16,7 @@ export const stopMs = 600_000;
 /** A hundred years. Longer durations are mistakes, and JSON cannot store Infinity. */
 export const durationMsMax = 3_155_760_000_000;
 
-export const workflowTable: OptionTable<WorkflowOptions> = {
+export const workflowTable: OptionTable<WorkflowSettings> = {
   version: { default: 1, min: 1, whole: true },
   earlier: { default: {} },
   keepMs: { default: 604_800_000, min: 1_000, max: durationMsMax },

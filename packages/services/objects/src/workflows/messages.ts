@@ -8,12 +8,14 @@ import type { Job, Jobs } from "./jobs.ts";
 import { infoOf } from "./limits.ts";
 import {
   addressOf,
+  aliasOf,
   jobKeyOf,
   keyOf,
   type Notice,
   type OpenStep,
   type RunObject,
   type RunState,
+  stepKeyOf,
 } from "./state.ts";
 import { addTask, tasksOf } from "./tasks.ts";
 
@@ -40,13 +42,15 @@ export class Messages {
     this.noteSent(step);
     if (step.isSent) return;
     step.mayBeSent = true;
-    const address = addressOf(this.#object, step.number);
+    const address = addressOf(this.#object, aliasOf(step));
     const { objects } = this.#object;
-    const child = keyOf(address.runKey, address.step);
+    const child = stepKeyOf(this.#run, step);
+    const method = step.restart ? "_restartChild" : "_startChild";
+    const args = [address, { value: command.input }, step.restart === "retry"];
     this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
       command.kind === "task"
         ? addTask(objects, address, command, signal)
-        : callChild(objects, command.type, child, "_startChild", [address, { value: command.input }], signal),
+        : callChild(objects, command.type, child, method, args, signal),
     );
   }
 
@@ -73,18 +77,32 @@ export class Messages {
   /** Cancels the child or task of a step, unless it has ended. */
   cancel(step: OpenStep): void {
     this.noteSent(step);
-    const { number, childType: type, taskId } = step;
+    const { childType: type, taskId } = step;
+    const number = aliasOf(step);
     if (step.report !== undefined || step.isCancelled) return;
     step.isCancelled = true;
-    if (type) this.#run.outbox.push({ kind: "cancel-child", step: number, type });
+    if (type)
+      this.#run.outbox.push({ kind: "cancel-child", step: number, type, id: stepKeyOf(this.#run, step) });
     if (taskId !== undefined) this.#run.outbox.push({ kind: "cancel-task", step: number, taskId });
+  }
+
+  /** A run that is retried has no outcome to report any longer. */
+  withdrawReport(): void {
+    const run = this.#run;
+    const reports = run.outbox.filter(({ kind }) => kind === "report");
+    for (const notice of reports) this.#jobs.drop(this.#object, this.#keyOf(notice));
+    run.outbox = run.outbox.filter((notice) => !reports.includes(notice));
+  }
+
+  #keyOf({ kind, step }: Notice): string {
+    return `${this.#run.key} ${kind} ${step ?? ""}`;
   }
 
   /** Sends the notices of the outbox, and removes those that have arrived or can never arrive. */
   sendNotices(): void {
     const run = this.#run;
     run.outbox = run.outbox.filter((notice) => {
-      const key = `${run.key} ${notice.kind} ${"step" in notice ? notice.step : ""}`;
+      const key = this.#keyOf(notice);
       const ending = this.#jobs.get(key)?.ending;
       const isDone = ending && ("value" in ending || (notice.kind !== "report" && isRefusal(ending.thrown)));
       if (isDone) this.#jobs.drop(this.#object, key);
@@ -94,17 +112,21 @@ export class Messages {
   }
 
   #senderOf(notice: Notice): [purpose: string, send: Send] {
-    const { objects } = this.#object;
+    const { objects, name } = this.#object;
     const { parent, result: value, error } = this.#run;
     if (notice.kind === "cancel-task")
       return [`cancel its task ${notice.taskId}`, () => tasksOf(objects).cancel(notice.taskId)];
-    if (notice.kind === "report")
+    if (notice.kind !== "cancel-child") {
+      const [method, detail] =
+        notice.kind === "report"
+          ? ["_report", { value, error: notice.error ?? error }]
+          : ["_childRetried", name];
       return [
         `report to its parent "${parent!.id}" of ${parent!.type}`,
-        (signal, calls) =>
-          calls.call(parent!.type, parent!.id, "_report", [parent, { value, error }], { signal }),
+        (signal, calls) => calls.call(parent!.type, parent!.id, method, [parent, detail], { signal }),
       ];
-    const id = keyOf(this.#run.key, notice.step);
+    }
+    const id = notice.id ?? keyOf(this.#run.key, notice.step);
     const address = addressOf(this.#object, notice.step);
     return [
       `cancel its child "${id}" of ${notice.type}`,

@@ -4,9 +4,17 @@ import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, shortened, storable } from "./limits.ts";
-import { type Address, hasEnded, isTurn, keyOf, type RunObject, type RunState } from "./state.ts";
+import {
+  type Address,
+  hasEnded,
+  isTurn,
+  keyOf,
+  type RunMethods,
+  type RunObject,
+  type RunState,
+} from "./state.ts";
 import { describeStep } from "./steps.ts";
-import type { RunInfo, RunSummary } from "./types.ts";
+import type { RetryOptions, RunInfo, RunSummary } from "./types.ts";
 
 /** The methods of a run's object. */
 export type WorkflowMethods<Input, Result> = {
@@ -26,6 +34,12 @@ export type WorkflowMethods<Input, Result> = {
     object: RunObject,
     options?: { readonly before?: number | undefined },
   ): Promise<RunInfo<Result> | null>;
+};
+
+/** All methods of a run's object. */
+export type RunControls<Input, Result> = WorkflowMethods<Input, Result> & {
+  /** Continues a failed or blocked run from its failed step, or from the step `from`. Returns false for any other run. */
+  retry(object: RunObject, options?: RetryOptions): Promise<boolean>;
 };
 
 /** What continues a run after a method has changed it. */
@@ -51,9 +65,7 @@ export function storingWorkflow(version: number): AnyDefinition {
 }
 
 /** `resultOf` and `listRuns` call `_summary`. */
-export function sharedMethods(
-  driver: Driver,
-): Record<string, (object: RunObject, ...args: never[]) => unknown> {
+export function sharedMethods(driver: Driver): RunMethods {
   return {
     ...publicMethods(driver),
     _summary: ({ name, state: { run } }, withResult: boolean) =>
@@ -102,7 +114,12 @@ function publicMethods(driver: Driver): WorkflowMethods<unknown, unknown> {
         await driver.advance(object);
         if (wasBlocked && run.status === "blocked" && alarm !== null) object.setAlarm({ at: alarm });
       }
-      const page = await object.items.page({ before, limit: inspectedStepsMax, newestFirst: true });
+      const page = await object.items.page({
+        after: run.inputItem,
+        before,
+        limit: inspectedStepsMax,
+        newestFirst: true,
+      });
       const first = page.at(-1)?.number ?? 0;
       return {
         ...summaryOf(object.name, run),
@@ -115,6 +132,8 @@ function publicMethods(driver: Driver): WorkflowMethods<unknown, unknown> {
           .slice(0, inspectedStepsMax)
           .map((step) => ({ ...describeStep(run, step), until: step.until })),
         events: run.events.map(({ name }) => name),
+        retries: run.retries,
+        continuations: run.continuations,
       };
     },
   };
@@ -137,6 +156,11 @@ export function create(object: RunObject, { version }: Driver, input: unknown, p
     events: [],
     outbox: [],
   };
+}
+
+/** Replaces the input of a run that has no history. */
+export function storeInput(object: RunObject, value: unknown): void {
+  Object.assign(object.state.run!, { inputItem: object.items.add({ value }), skipped: undefined });
 }
 
 export async function start(
@@ -165,7 +189,7 @@ export async function cancel(
   return true;
 }
 
-function existing({ type, name, state }: RunObject): RunState {
+export function existing({ type, name, state }: RunObject): RunState {
   if (state.run === null) throw notFound(type, name);
   return state.run;
 }

@@ -24,6 +24,10 @@ export interface Address {
 export interface OpenStep {
   /** Steps are numbered from 0, in the order in which the function starts them. */
   readonly number: number;
+  /** A step that a retry has opened again has a new number in messages, so that it ignores those from before. */
+  alias?: number;
+  /** After a retry, the child may exist. With `follow`, it was retried already. */
+  restart?: "retry" | "follow";
   readonly kind: StepKind;
   readonly name: string;
   readonly childType?: string | undefined;
@@ -51,8 +55,10 @@ export interface OpenStep {
   /** The outbox has had the cancellation of the child or task. */
   isCancelled?: boolean;
   /** The outcome of a child or a task, or the result of an attempt whose node no longer has the run. */
-  report?: Arrival;
+  report?: Arrival | undefined;
 }
+
+export type LeftStep = Pick<OpenStep, "number" | "attempts" | "report">;
 
 /** A step that can end now. `take` is called only for the step whose end the function gets next. */
 export interface Ready {
@@ -69,18 +75,19 @@ export interface Arrival {
 
 /** A message that the run repeats until it has arrived. */
 export type Notice =
-  | { readonly kind: "cancel-child"; readonly step: number; readonly type: string }
+  | { readonly kind: "cancel-child"; readonly step: number; readonly type: string; readonly id?: string }
   | { readonly kind: "cancel-task"; readonly step: number; readonly taskId: number }
-  | { readonly kind: "report" };
+  /** `step` only tells the notices of a run apart. `error` replaces the run's own outcome. */
+  | { readonly kind: "report" | "retried"; readonly step?: number; readonly error?: ErrorInfo | undefined };
 
 export interface RunState {
   /** Differs from the key of an earlier run with the same id. */
   readonly key: string;
   readonly version: number;
   readonly startedAt: number;
-  readonly parent?: Address | undefined;
+  parent?: Address | undefined;
   /** The number of the item with the input. The history follows it. */
-  readonly inputItem: number;
+  inputItem: number;
   status: RunStatus;
   endedAt?: number;
   blockedAt?: number | undefined;
@@ -97,7 +104,22 @@ export interface RunState {
   stopping?: readonly { readonly number: number; readonly until: number }[] | undefined;
   events: (Arrival & { readonly name: string })[];
   outbox: Notice[];
-  cancellation?: { readonly reason: string; isDelivered: boolean };
+  cancellation?: { readonly reason: string; isDelivered: boolean } | undefined;
+  /** What was open when the run ended, for a retry. */
+  left?: { readonly steps: readonly LeftStep[]; readonly events: RunState["events"] } | undefined;
+  retries?: number;
+  /** The ranges of items that retries have taken out of the history, in order. */
+  skipped?: readonly (readonly [first: number, last: number])[] | undefined;
+  /** The steps that had completed before a retry repeated them, each with the number that its key has now. */
+  redone?: Readonly<Record<number, number>> | undefined;
+  /** After a retry or a continuation, new steps have at least this number. */
+  nextNumber?: number;
+  /** The run was retried, and its parent does not wait for it again yet. */
+  isRetriedAlone?: true | undefined;
+  /** How many notices the run has had for its parent. */
+  noticesToParent?: number;
+  continuations?: number;
+  continuedAt?: number;
 }
 
 /** What makes the function continue. */
@@ -118,6 +140,8 @@ export interface Turn {
   readonly cause: Cause;
   readonly at: number;
   readonly started: readonly string[];
+  /** The number of the next step, if it does not follow the one before. */
+  readonly firstNumber?: number | undefined;
   /** The function has ended by now. Later turns are those of cleanup steps. */
   readonly hasEnded?: true | undefined;
 }
@@ -125,12 +149,30 @@ export interface Turn {
 export type HistoryItem = Turn | Outcome;
 export type StoredRun = { run: RunState | null };
 export type RunObject = ObjectContext<StoredRun, HistoryItem, RunStatus>;
+export type RunMethods = Record<string, (object: RunObject, ...args: never[]) => unknown>;
 
 export const isTurn = (item: HistoryItem): item is Turn => "cause" in item;
 export const hasEnded = ({ status }: { status: RunStatus }): boolean =>
   status !== "running" && status !== "blocked";
 
-export const jobKeyOf = (run: RunState, step: OpenStep): string => `${run.key} ${step.number}`;
+/** The number of a step in messages. */
+export const aliasOf = (step: OpenStep): number => step.alias ?? step.number;
+
+export const jobKeyOf = (run: RunState, step: OpenStep): string => `${run.key} ${aliasOf(step)}`;
+
+/** The idempotency key of a step, which is also the id of its child. */
+export const stepKeyOf = (run: RunState, { number }: OpenStep): string =>
+  keyOf(run.key, run.redone?.[number] ?? number);
+
+export function stepAt({ state: { run } }: RunObject, { runKey, step }: Address): OpenStep | undefined {
+  return run?.key === runKey ? run.open.find((open) => aliasOf(open) === step) : undefined;
+}
+
+export function tellParent(run: RunState, kind: "report" | "retried", error?: ErrorInfo): void {
+  if (run.parent === undefined) return;
+  run.noticesToParent = (run.noticesToParent ?? 0) + 1;
+  run.outbox.push({ kind, step: run.noticesToParent, error });
+}
 
 export function addressOf({ type, name: id, state }: RunObject, step: number): Address {
   return { type, id, runKey: state.run!.key, step };

@@ -3,17 +3,19 @@ import { runtimeOf } from "../core/runtime.ts";
 import { Attempts } from "./attempts.ts";
 import { EventTimeoutError, WorkflowCancelledError } from "./errors.ts";
 import type { Command } from "./execution.ts";
+import { outcomeAt } from "./history.ts";
 import type { Jobs } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { isRefusal, Messages } from "./messages.ts";
 import {
+  aliasOf,
   jobKeyOf,
-  keyOf,
   type OpenStep,
   type Outcome,
   type Ready,
   type RunObject,
   type RunState,
+  stepKeyOf,
 } from "./state.ts";
 import type { StepInfo } from "./types.ts";
 
@@ -23,8 +25,8 @@ const stoppingMax = 100;
 const patienceMs = 60_000;
 
 export function describeStep(run: RunState, step: OpenStep): StepInfo {
-  const { name, kind, attempts, lostAttempts, error, childType: type, number } = step;
-  const child = type ? { type, id: keyOf(run.key, number) } : undefined;
+  const { name, kind, attempts, lostAttempts, error, childType: type } = step;
+  const child = type ? { type, id: stepKeyOf(run, step) } : undefined;
   return { name, kind, attempts, lostAttempts, error, child };
 }
 
@@ -69,9 +71,9 @@ export class Steps {
     const event = step.kind === "event" ? this.#run.events.find((event) => event.name === name) : undefined;
     const arrival = event ?? step.report;
     if (arrival !== undefined && (arrival.at <= until || step.kind === "step")) {
-      const take = async (): Promise<Outcome> => {
+      const take = (): Promise<Outcome> => {
         this.#run.events = this.#run.events.filter((other) => other !== event);
-        return (await this.#object.items.get(arrival.item)) as Outcome;
+        return outcomeAt(this.#object, arrival);
       };
       return { step, at: arrival.at, take };
     }
@@ -160,7 +162,7 @@ export class Steps {
     const mayRun = step.isSent || this.messages.isInDoubt(step);
     if (mayRun && step.report === undefined && !step.isStopping) {
       const earlier = this.#run.stopping?.slice(1 - stoppingMax) ?? [];
-      this.#run.stopping = [...earlier, { number: step.number, until: this.now + stopMs }];
+      this.#run.stopping = [...earlier, { number: aliasOf(step), until: this.now + stopMs }];
     }
     this.#jobs.drop(this.#object, jobKeyOf(this.#run, step), reason);
   }

@@ -74,6 +74,27 @@ export interface Run {
 
 export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Result>;
 
+/** What `defineWorkflow` passes to a workflow's function. A release may add members. */
+export interface WorkflowRun<Input = never> extends Run {
+  /**
+   * Ends the function, drops the history, and calls the latest version of the function with this input. The run keeps its id and
+   * the events that it has not taken. Return the promise, which never settles.
+   */
+  continueAsNew(...input: undefined extends Input ? [input?: Input] : [input: Input]): Promise<never>;
+}
+
+export type WorkflowFunction<Input, Result> = (
+  run: WorkflowRun<NoInfer<Input>>,
+  input: Input,
+) => Promise<Result>;
+
+export interface RetryOptions {
+  /** The name of the first step to run again. If several steps have it, the latest one. Default: the step that has failed. */
+  readonly from?: string | undefined;
+  /** The version of the function that continues the run. Default: the run's own. */
+  readonly version?: number | undefined;
+}
+
 export interface WorkflowOptions {
   /** The version of `run`, a whole number. New runs take it. Default: 1. */
   readonly version?: number;
@@ -85,6 +106,13 @@ export interface WorkflowOptions {
   readonly recoveryMs?: number;
   /** The most steps of one run, including sleeps, waits, children and tasks. Default: 10,000. */
   readonly stepsMax?: number;
+}
+
+/** All options of `defineWorkflow`. */
+export interface WorkflowSettings extends Omit<WorkflowOptions, "earlier"> {
+  /** The functions of earlier versions, by version, for the runs that started with them. */
+  // biome-ignore lint/suspicious/noExplicitAny: each version has its own input.
+  readonly earlier?: Readonly<Record<number, (run: WorkflowRun<any>, input: never) => Promise<unknown>>>;
 }
 
 export type StepKind = "step" | "sleep" | "event" | "child" | "task";
@@ -139,4 +167,8 @@ export interface RunInfo<Result = unknown> extends RunSummary {
   readonly waitingFor: readonly WaitingStep[];
   /** The names of the events that the run has not taken yet. */
   readonly events: readonly string[];
+  /** How often the run was retried. Undefined if it was not. */
+  readonly retries?: number | undefined;
+  /** How often the run has continued as a new one. Undefined if it has not. */
+  readonly continuations?: number | undefined;
 }

@@ -1,0 +1,88 @@
+// The methods that retry a run, and that pass a retry on between a parent and its child.
+import { chooseOptions, type OptionTable } from "@coterie/host";
+import { runtimeOf } from "../core/runtime.ts";
+import { WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
+import { checkName, infoOf } from "./limits.ts";
+import { type Driver, existing, start, storeInput } from "./methods.ts";
+import { rewind, type Target } from "./rewind.ts";
+import {
+  type Address,
+  hasEnded,
+  type Outcome,
+  type RunMethods,
+  type RunObject,
+  tellParent,
+} from "./state.ts";
+import type { RetryOptions } from "./types.ts";
+import type { Workflow } from "./workflow.ts";
+
+const retryTable: OptionTable<RetryOptions> = {
+  from: { default: "" },
+  version: { default: 1, min: 1, whole: true },
+};
+
+export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
+  /** Returns the reason if the run cannot be retried without a decision. */
+  const tryRewind = (object: RunObject, target: Target): Promise<boolean | Error> =>
+    rewind(object, workflow, target).catch((error: unknown) => {
+      if (error instanceof WorkflowUsageError || error instanceof WorkflowChangedError) return error;
+      throw error;
+    });
+
+  const continueRetried = (object: RunObject): Promise<void> => {
+    const run = object.state.run!;
+    if (run.parent) run.isRetriedAlone = true;
+    tellParent(run, "retried");
+    return driver.advance(object);
+  };
+
+  return {
+    async retry(object, options: RetryOptions = {}) {
+      chooseOptions("retry", options, retryTable);
+      const { from, version } = options;
+      if (from !== undefined) checkName(from, "from");
+      if (version !== undefined && !workflow.functions.has(version))
+        throw new WorkflowUsageError(`${object.type} has no version ${version}.`);
+      const run = existing(object);
+      // A changed function shows only in a replay.
+      if (run.status === "running" && driver.needsReplay(object)) await driver.advance(object);
+      if (run.status !== "failed" && run.status !== "blocked") return false;
+      await rewind(object, workflow, { from, version });
+      await continueRetried(object);
+      return true;
+    },
+
+    /** The child of a step was retried. If the run has failed with that step, it waits for the child again. */
+    async _childRetried(object, { runKey }: Address, childId: string) {
+      const { run } = object.state;
+      if (run?.key !== runKey || run.status !== "failed" || run.cancellation) return;
+      const outcome = await tryRewind(object, { childId });
+      if (outcome === true) return continueRetried(object);
+      if (outcome)
+        runtimeOf(object).warn(
+          `Run "${object.name}" of ${object.type} does not continue with its retried child. Call its retry. ${outcome.message}`,
+        );
+    },
+
+    /** The parent was retried, and waits for this run at a new address. */
+    async _restartChild(object, parent: Address, { value }: Outcome, mayRetry: boolean) {
+      const { run } = object.state;
+      if (run === null) return void (await start(object, driver, value, parent));
+      if (run.parent !== undefined && run.parent.step >= parent.step) return;
+      if (run.cancellation && !hasEnded(run))
+        throw new WorkflowUsageError("The child is still being cancelled.");
+      Object.assign(run, { parent, isRetriedAlone: undefined });
+      if (hasEnded(run)) {
+        // A cancellation that has overtaken the start has stored no input.
+        if (run.turns === 0 && !run.continuations) storeInput(object, value);
+        const outcome = mayRetry && run.status !== "completed" && (await tryRewind(object, {}));
+        const refusal = (reason: Error): Error =>
+          new WorkflowUsageError(
+            `Call the retry of child "${object.name}" of ${object.type}. ${reason.message}`,
+          );
+        if (outcome !== true) tellParent(run, "report", outcome ? infoOf(refusal(outcome)) : undefined);
+      }
+      await driver.advance(object);
+    },
+  };
+}
