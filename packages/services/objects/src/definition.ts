@@ -109,8 +109,34 @@ export interface ObjectContext<State = unknown, ItemValue = unknown, Message = u
   readonly memory: Map<unknown, unknown>;
 }
 
+/** The clients that get a broadcast: those of the `users`, and those with one of the `tags`. Without both lists, all clients. */
+export interface Audience {
+  readonly users?: readonly string[];
+  readonly tags?: readonly string[];
+  /** The clients of these users never get the broadcast. */
+  readonly exceptUsers?: readonly string[];
+}
+
+/** What methods and hooks receive as their first parameter. */
+export interface MethodContext<State = unknown, ItemValue = unknown, Message = unknown>
+  extends ObjectContext<State, ItemValue, Message> {
+  /** Like `broadcast`, but gateways send the message only to some clients. `objects.subscribe` yields every broadcast. */
+  broadcastTo(audience: Audience, message: Message): void;
+}
+
+/** A client that has an object open, with the grant that the gateway's `authorize` has returned. */
+export interface ClientConnection {
+  /** The same in `onConnect` and `onDisconnect`. A client that reconnects gets a new id. */
+  readonly id: string;
+  /** Empty for an anonymous client. */
+  readonly user: string;
+  readonly rights: "write" | "read";
+  readonly tags?: readonly string[];
+  readonly data?: unknown;
+}
+
 export type Methods<State, ItemValue = unknown, Message = unknown> = Readonly<
-  Record<string, (object: ObjectContext<State, ItemValue, Message>, ...args: Any[]) => unknown>
+  Record<string, (object: MethodContext<State, ItemValue, Message>, ...args: Any[]) => unknown>
 >;
 
 export interface ObjectDefinition<
@@ -130,7 +156,11 @@ export interface ObjectDefinition<
   migrate?(state: Any, from: number): NoInfer<State>;
   readonly methods: Own & Methods<State, ItemValue, Message>;
   /** Runs at least once when the alarm is due. If it throws, it runs again after a delay. */
-  onAlarm?(object: ObjectContext<State, ItemValue, Message>): unknown;
+  onAlarm?(object: MethodContext<State, ItemValue, Message>): unknown;
+  /** Runs when a client opens the object through a gateway, before the client's `load`. Throw `RefusedError` to refuse the client. */
+  onConnect?(object: MethodContext<State, ItemValue, Message>, connection: ClientConnection): unknown;
+  /** Runs when a connection has ended that `onConnect` has accepted, also if its gateway has crashed. */
+  onDisconnect?(object: MethodContext<State, ItemValue, Message>, connection: ClientConnection): unknown;
   /** The methods that clients may call: a Standard Schema for the only argument, or `true` for no argument. */
   readonly browser?: Browser;
 }
@@ -194,6 +224,8 @@ export interface Broadcast<Message = unknown> {
   /** The numbers of an object are consecutive. They begin at 1, or higher once objects of the type have been deleted. */
   readonly sequence: number;
   readonly message: Message;
+  /** Set if the object has used `broadcastTo`. */
+  readonly audience?: Audience;
 }
 
 export interface SubscribeOptions {

@@ -26,6 +26,8 @@ export interface Changes {
   readonly firstItem: number;
   readonly items: readonly string[];
   readonly broadcasts: readonly string[];
+  /** New values of keys outside the object; null deletes a key. */
+  readonly outer?: ReadonlyMap<string, string | null> | undefined;
 }
 
 export interface Commit {
@@ -48,6 +50,8 @@ export class Draft {
   record: ObjectRecord;
   /** The new entries, which follow the stored ones. */
   readonly added: Readonly<Record<List, string[]>> = { i: [], b: [], r: [], h: [] };
+  /** New values of keys outside the object. Only commits of this object change them. */
+  readonly outer: Map<string, string | null> = new Map();
   /** What must hold for the commit, besides the revision of the record. */
   readonly conditions: Condition[] = [];
   /** Whether work that was due has ended. The index then forgets the lost attempts of that work. */
@@ -78,6 +82,10 @@ export class Draft {
     const { version, state, alarm, isAlarmNew, firstItem } = changes;
     const [swept, , last] = this.#append("i", changes.items, Number.POSITIVE_INFINITY);
     const b = this.#append("b", changes.broadcasts, broadcastsKept);
+    for (const [key, value] of changes.outer ?? []) {
+      this.outer.set(key, value);
+      this.#bytes += entryBytes(this.keys, key + (value ?? ""));
+    }
     const retry = isAlarmNew ? null : this.record.retry;
     this.record = { ...this.record, version, state, alarm, retry, i: [swept, firstItem, last], b };
   }
@@ -114,6 +122,7 @@ export class Draft {
     const steps: Step[] = [];
     const record = { ...this.record };
     for (const list of lists) record[list] = this.#write(list, steps, sweeps);
+    for (const [key, value] of this.outer) steps.push(value === null ? { delete: key } : { put: key, value });
     if (record.state !== null) record.purgeAt = null;
     else if (
       stored.state !== null ||

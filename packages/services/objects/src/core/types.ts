@@ -1,6 +1,7 @@
 import { warnOfUnknown } from "@coterie/host";
 import type { AnyDefinition, Definitions } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
+import { connectionMethods } from "./connections.ts";
 import { encode } from "./json.ts";
 import { stateBytesMax } from "./limits.ts";
 import { hooksOf, type WorkflowHooks } from "./runtime.ts";
@@ -16,7 +17,17 @@ export interface ObjectType {
   readonly workflow: WorkflowHooks | undefined;
 }
 
-const fields = ["initial", "types", "version", "migrate", "methods", "onAlarm", "browser"];
+const fields = [
+  "initial",
+  "types",
+  "version",
+  "migrate",
+  "methods",
+  "onAlarm",
+  "onConnect",
+  "onDisconnect",
+  "browser",
+];
 const isObject = (value: unknown): boolean =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
@@ -39,7 +50,7 @@ export function typeOf(type: string, definition: AnyDefinition): ObjectType {
     "be a definition: pass { name: defineObject({ initial, methods }) }",
   );
   warnOfUnknown("defineObject", definition, fields);
-  const { version = 1, initial, migrate, onAlarm, browser = {} } = definition;
+  const { version = 1, initial, migrate, onAlarm, onConnect, onDisconnect, browser = {} } = definition;
   const methods = new Map(Object.entries(definition.methods));
   demand(initial !== undefined, "have an initial state, such as {}");
   demand(Number.isSafeInteger(version) && version >= 1, "have a version that is a whole number from 1");
@@ -49,7 +60,7 @@ export function typeOf(type: string, definition: AnyDefinition): ObjectType {
   );
   for (const [name, value] of [
     ...methods,
-    ...Object.entries({ migrate, onAlarm }).filter(([, hook]) => hook !== undefined),
+    ...Object.entries({ migrate, onAlarm, onConnect, onDisconnect }).filter(([, hook]) => hook !== undefined),
   ])
     demand(typeof value === "function", `have a function as ${name}`);
   demand(!methods.has("then"), "not have a method named then, because await would call it");
@@ -64,7 +75,7 @@ export function typeOf(type: string, definition: AnyDefinition): ObjectType {
   return {
     definition,
     version,
-    methods,
+    methods: new Map([...methods, ...Object.entries(connectionMethods(definition))]),
     workflow: hooksOf(definition),
     initial: encode(initial, `The initial state of ${type}`, stateBytesMax),
   };

@@ -12,6 +12,7 @@ import {
 import { ChangeWaiter, ClockJumps } from "@coterie/service-kit";
 import type { Store } from "@coterie/store";
 import { isClient, sessionOf } from "../core/addresses.ts";
+import { hasConnectionHooks } from "../core/connections.ts";
 import { Counters } from "../core/counters.ts";
 import { type Due, ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
 import { isResponse, type Message } from "../core/messages.ts";
@@ -34,6 +35,7 @@ import { Alarms } from "./alarms.ts";
 import { Caller } from "./caller.ts";
 import { checkWait, demandLimit, whole } from "./checks.ts";
 import { Committer } from "./committer.ts";
+import { endLostConnections } from "./disconnects.ts";
 import { sweepLeftovers } from "./leftovers.ts";
 import type { Parts } from "./parts.ts";
 import { Quarantine } from "./quarantine.ts";
@@ -130,6 +132,9 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     if (!options.runs || node.stopped.aborted) return node;
     node.#release = wiring.hold();
     for (const alarms of node.#alarms.values()) void withoutContext(() => alarms.run());
+    for (const [type, { definition }] of types)
+      if (hasConnectionHooks(definition))
+        void withoutContext(() => endLostConnections(node.#parts, node.#registry, type));
     if (!isClient(wiring.address)) void withoutContext(() => node.#keepStore());
     return node;
   }

@@ -2,7 +2,7 @@ import { BusyError, type Cancel, StoppedError, TimeoutError, withoutContext } fr
 import { ChangeWaiter } from "@coterie/service-kit";
 import type { Entry, Keys } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
-import { decode } from "../core/json.ts";
+import { decodeBroadcast } from "../core/audience.ts";
 import { dataPrefix, type KeyRange, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
 import { decodeRecord, hasState, noRecord } from "../core/record.ts";
 import type { Broadcast, SubscribeOptions, Subscription } from "../definition.ts";
@@ -211,7 +211,7 @@ class Subscriber implements Subscription {
   async #next(): Promise<IteratorResult<Broadcast, undefined>> {
     while (!this.#ended.signal.aborted) {
       const first = this.#buffer.shift();
-      if (first) return { done: false, value: { sequence: first[0], message: decode(first[1]) } };
+      if (first) return { done: false, value: decodeBroadcast(...first) };
       await (this.#isBehind ? this.#read() : this.#changes.next());
     }
     if (this.#failure) throw this.#failure.reason;

@@ -1,4 +1,6 @@
 import { StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
+import { audienceLine } from "../core/audience.ts";
+import { hasConnectionHooks, type OuterKeys, outerKeysKey } from "../core/connections.ts";
 import { type Changes, type Draft, entryBytes } from "../core/draft.ts";
 import { decode, encode } from "../core/json.ts";
 import { numberOf } from "../core/keys.ts";
@@ -7,7 +9,7 @@ import type { Request } from "../core/messages.ts";
 import { timeMax } from "../core/record.ts";
 import { type Runtime, runtimeKey } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
-import type { Item, ItemPageOptions, Items, ObjectContext } from "../definition.ts";
+import type { Item, ItemPageOptions, Items, MethodContext, ObjectContext } from "../definition.ts";
 import { ObjectLimitError, ObjectOptionError, ObjectValueError } from "../errors.ts";
 import type { Caller } from "./caller.ts";
 import { demandLimit, whole } from "./checks.ts";
@@ -44,6 +46,7 @@ export class Turn {
   readonly #before: Draft["record"];
   readonly #items: string[] = [];
   readonly #broadcasts: string[] = [];
+  #outer: Map<string, string | null> | undefined;
   #state: { value: unknown } | undefined;
   #alarm: number | null;
   #isAlarmNew: boolean;
@@ -112,6 +115,7 @@ export class Turn {
     const exists =
       hasData || (!this.isDeleted && (before.state !== null || items.length + broadcasts.length > 0));
     const isSame =
+      this.#outer === undefined &&
       alarm === before.alarm &&
       !(this.#isAlarmNew && (before.retry !== null || !this.#request)) &&
       firstItem === before.i[1] &&
@@ -126,6 +130,7 @@ export class Turn {
       firstItem,
       items,
       broadcasts,
+      outer: this.#outer,
     };
   }
 
@@ -196,15 +201,35 @@ export class Turn {
     return caller.call(type, name, method, args, options, this.calls);
   }
 
-  #context(caller: unknown): ObjectContext {
+  #context(caller: unknown): MethodContext {
     const context = this.#publicContext(caller);
+    if (hasConnectionHooks(this.#type.definition))
+      Object.assign(context, { [outerKeysKey]: this.#outerKeys() });
     if (this.#type.workflow === undefined) return context;
     return Object.assign(context, {
       [runtimeKey]: this.#own.runtime((act) => void this.afterCommit.push(act)),
     });
   }
 
-  #publicContext(caller: unknown): ObjectContext {
+  #outerKeys(): OuterKeys {
+    return {
+      read: async (key) => {
+        const unstored = this.#draft.outer.get(key);
+        if (unstored !== undefined) return unstored;
+        try {
+          return (await this.#parts.store.get(key))?.value ?? null;
+        } catch (error) {
+          this.isDisturbed = true;
+          throw error;
+        }
+      },
+      write: (key, value) => {
+        this.#outer = (this.#outer ?? new Map()).set(key, value);
+      },
+    };
+  }
+
+  #publicContext(caller: unknown): MethodContext {
     const turn = this;
     const { host, types } = this.#parts;
     const call: ObjectContext["call"] = (...args) => this.#call(...args);
@@ -245,6 +270,8 @@ export class Turn {
       setAlarm: (when) => this.#setAlarm(this.#timeOf(when)),
       clearAlarm: () => this.#setAlarm(null),
       broadcast: (message) => this.#add(this.#broadcasts, message, "A broadcast"),
+      broadcastTo: (audience, message) =>
+        this.#add(this.#broadcasts, message, "A broadcast", audienceLine(audience)),
       call,
       get: <Stub>(type: string, name: string, wait?: Wait): Stub => {
         this.#parts.caller.demandObject(type, name);
@@ -290,10 +317,10 @@ export class Turn {
     this.#isAlarmNew = true;
   }
 
-  #add(list: string[], value: unknown, what: string): void {
+  #add(list: string[], value: unknown, what: string, head = ""): void {
     this.#demandRunning();
     if (value === undefined) throw new ObjectValueError(`${what} must not be undefined. Use null.`);
-    const text = encode(value, what, valueBytesMax);
+    const text = head + encode(value, what, valueBytesMax);
     const bytes = this.#bytes + entryBytes(this.#draft.keys, text);
     if (bytes > callBytesMax || this.#items.length + this.#broadcasts.length >= callEntriesMax)
       throw new ObjectLimitError(
