@@ -8,6 +8,7 @@ import { testObjects } from "../src/testing.ts";
 import "./restore.cases.ts";
 import { client, definitions, rawPage, served, until } from "./support/gateway.ts";
 import "./client-values.cases.ts";
+import "./hooks.cases.ts";
 import "./pages.cases.ts";
 
 async function started(t: ExecutionContext, options = {}) {

@@ -140,6 +140,8 @@ export type ChannelEvent =
   | ({ readonly kind: "loaded"; readonly value: unknown } & Start)
   | ({ readonly kind: "opened"; readonly user: string } & Start)
   | { readonly kind: "message"; readonly sequence: number; readonly message: unknown }
+  /** The broadcasts up to this one were for other clients. Clients take the position from any event that has one. */
+  | { readonly kind: "skipped"; readonly sequence: number }
   | { readonly kind: "gap" }
   | { readonly kind: "presence"; readonly users: readonly string[]; readonly count: number }
   | { readonly kind: "result"; readonly id: number; readonly value: unknown }

@@ -1,5 +1,6 @@
 import { GatewayError } from "../client/error.ts";
 import type { Invocation } from "../client/wire.ts";
+import { isTextList } from "../core/audience.ts";
 import { copy, encode } from "../core/json.ts";
 import { demandName } from "../core/keys.ts";
 import type { BrowserMethods } from "../definition.ts";
@@ -7,6 +8,8 @@ import { demandSafeArgument, demandStorableOutput } from "./client-values.ts";
 import type { GatewayCaller, Grant } from "./options.ts";
 
 const USER_LENGTH_MAX = 256;
+const TAGS_MAX = 10;
+const TAG_LENGTH_MAX = 100;
 const ISSUES_MAX = 5;
 
 /** A grant that has been checked. */
@@ -17,11 +20,14 @@ export interface Access {
   readonly expiresInMs: number | undefined;
 }
 
+const areTags = (tags: unknown): boolean =>
+  isTextList(tags) && tags.length <= TAGS_MAX && tags.every(({ length }) => length <= TAG_LENGTH_MAX);
+
 /** Checks the result of `authorize`. Returns undefined if the client has no rights. Throws if the result is not a grant. */
 export function accessOf(result: Grant["rights"] | Grant | undefined): Access | undefined {
   if (!result) return undefined;
   const grant: Grant = typeof result === "string" ? { rights: result } : result;
-  const { rights, methods = rights === "write" ? undefined : [], data, expiresInMs } = grant;
+  const { rights, methods = rights === "write" ? undefined : [], tags, data, expiresInMs } = grant;
   if ((rights !== "write" && rights !== "read") || !(methods === undefined || Array.isArray(methods)))
     throw new TypeError('authorize must return "write", "read", { rights, user, methods } or undefined.');
   // Programs without types pass numeric ids.
@@ -30,7 +36,11 @@ export function accessOf(result: Grant["rights"] | Grant | undefined): Access | 
   if (!((expiresInMs ?? 1) > 0)) return undefined;
   if (user.length > USER_LENGTH_MAX)
     throw new TypeError(`authorize has returned a user with more than ${USER_LENGTH_MAX} characters.`);
-  const caller = copy({ user, rights, data }, "The grant") as GatewayCaller;
+  if (tags !== undefined && !areTags(tags))
+    throw new TypeError(
+      `authorize must return at most ${TAGS_MAX} tags, each a string of at most ${TAG_LENGTH_MAX} characters.`,
+    );
+  const caller = copy({ user, rights, ...(tags && { tags }), data }, "The grant") as GatewayCaller;
   return { caller, methods: methods && [...methods], expiresInMs };
 }
 

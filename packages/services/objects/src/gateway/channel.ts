@@ -6,10 +6,13 @@ import { callAuthorize, type Later } from "@coterie/node-kit/web-server";
 import { historyId } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
 import type { Call, ChannelEvent, Invocation, Open, Problem, ToClient } from "../client/wire.ts";
+import { isInAudience } from "../core/audience.ts";
+import { hasConnectionHooks } from "../core/connections.ts";
 import { isNamed } from "../core/copies.ts";
 import type { BrowserMethods, Objects } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
 import { type Access, accessOf, checkedArguments, demandValidName, isSameAccess } from "./access.ts";
+import type { ConnectionHooks } from "./connection-hooks.ts";
 import type { GatewayOptions } from "./options.ts";
 import { type PresenceLists, presencePrefix } from "./presence-lists.ts";
 import type { PresenceWriter } from "./presence-writer.ts";
@@ -17,12 +20,15 @@ import { problemOf, UNAVAILABLE } from "./problems.ts";
 
 /** A user stays present for this long while the client brings a new token. */
 const RENEWAL_MS = 1_000;
+/** A client learns its position after the broadcasts for others at most this often. */
+const SKIPPED_MS = 1_000;
 
 /** What the connections of a gateway share. */
 export interface GatewayParts {
   readonly objects: Objects;
   readonly options: Chosen<GatewayOptions>;
   readonly later: Later;
+  readonly hooks: ConnectionHooks;
   readonly presenceWriter: PresenceWriter;
   readonly presenceLists: PresenceLists;
   readonly report: (error: unknown, object: { readonly type: string; readonly name: string }) => void;
@@ -47,7 +53,11 @@ export class Channel {
   readonly #signal = this.#closed.signal;
   readonly #browser: BrowserMethods | undefined;
   #access: Access | undefined;
+  /** No call may run before `onConnect` has accepted the client. */
+  #isConnecting = false;
   #leavePresence: (() => void) | undefined;
+  /** The last broadcast for other clients, while the client has an earlier position. */
+  #skipped: { sequence: number; readonly cancel: () => void } | undefined;
   /** Schemas may be asynchronous. Calls are validated one after another, so that they keep their order. */
   #validated: Promise<unknown> = Promise.resolve();
 
@@ -80,7 +90,7 @@ export class Channel {
           "abort",
           this.#parts.later(access.expiresInMs, () => this.#endGrant()),
         );
-      await this.#follow(access);
+      await this.#follow(access, await this.#connect(access));
       this.close(UNAVAILABLE);
     } catch (error) {
       if (this.#signal.aborted) return;
@@ -94,7 +104,8 @@ export class Channel {
     const { id, method, ageMs } = call;
     const { type, name, session } = this.#open;
     const access = this.#access;
-    if (access === undefined) return this.#send({ kind: "error", id, problem: UNAVAILABLE });
+    if (access === undefined || this.#isConnecting)
+      return this.#send({ kind: "error", id, problem: UNAVAILABLE });
     try {
       const validated = this.#validated.then(() => checkedArguments(this.#browser!, access, call));
       this.#validated = validated.catch(() => {});
@@ -130,6 +141,7 @@ export class Channel {
   close(problem?: Problem): void {
     if (problem) this.#send({ kind: "closed", problem });
     this.#closed.abort();
+    this.#skipped?.cancel();
     this.#leavePresence?.();
     this.#leavePresence = undefined;
   }
@@ -147,8 +159,18 @@ export class Channel {
     return accessOf(await callAuthorize(later, async () => options.authorize(visit)));
   }
 
+  /** Runs `onConnect`. Returns the number of the last broadcast before it, or undefined if the type has no hooks. */
+  async #connect({ caller }: Access): Promise<number | undefined> {
+    const { objects, hooks } = this.#parts;
+    if (!hasConnectionHooks(objects.definitions[this.#open.type]!)) return undefined;
+    this.#isConnecting = true;
+    const sequence = await hooks.connect(this.#open, caller, this.#signal, () => this.close(UNAVAILABLE));
+    this.#isConnecting = false;
+    return sequence;
+  }
+
   /** Reads broadcasts only as fast as the client does, so those of a slow client stay in the store. */
-  async #follow(access: Access): Promise<void> {
+  async #follow(access: Access, connectedAt: number | undefined): Promise<void> {
     const { type, name, load } = this.#open;
     let { after } = this.#open;
     const history = await this.#history();
@@ -157,6 +179,7 @@ export class Channel {
       this.#send({ kind: "gap" });
       after = undefined;
     }
+    if (!load) after ??= connectedAt;
     for (let isAfterGap = false; ; isAfterGap = true) {
       if (after === undefined && load) after = await this.#load(access, load, history);
       try {
@@ -170,8 +193,9 @@ export class Channel {
         }));
         this.#signal.throwIfAborted();
         this.#leavePresence ??= this.#joinPresence(access.caller.user);
-        for await (const { sequence, message } of broadcasts) {
-          await this.#sendInTurn(() => ({ kind: "message", sequence, message }));
+        for await (const { sequence, message, audience } of broadcasts) {
+          if (audience && !isInAudience(audience, access.caller)) this.#skip(sequence);
+          else await this.#sendInTurn(() => ({ kind: "message", sequence, message }));
           isAfterGap = false;
         }
         return;
@@ -183,6 +207,21 @@ export class Channel {
         after = undefined;
       }
     }
+  }
+
+  /** Without its position, a client that resumes would get a gap for broadcasts that were not meant for it. */
+  #skip(sequence: number): void {
+    if (this.#signal.aborted) return;
+    this.#skipped ??= {
+      sequence,
+      cancel: this.#parts.later(SKIPPED_MS, () => {
+        const { sequence: latest } = this.#skipped!;
+        this.#skipped = undefined;
+        if (this.#client.isFull) this.#skip(latest);
+        else this.#send({ kind: "skipped", sequence: latest });
+      }),
+    };
+    this.#skipped.sequence = sequence;
   }
 
   /** Undefined if the store is too full to record its history id. Clients must still be able to read and delete data. */
@@ -235,6 +274,10 @@ export class Channel {
   }
 
   #send(event: ChannelEvent): void {
+    if (event.kind === "message" || event.kind === "gap") {
+      this.#skipped?.cancel();
+      this.#skipped = undefined;
+    }
     if (!this.#signal.aborted) this.#client.send({ ...event, channel: this.#open.channel });
   }
 

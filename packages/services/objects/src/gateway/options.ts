@@ -17,6 +17,8 @@ export interface Grant {
   readonly rights: "write" | "read";
   /** The name in `object.caller.user` and in the presence list, up to 256 characters. Default: none. */
   readonly user?: string;
+  /** Groups that `broadcastTo` can address, such as a role. At most 10, of up to 100 characters. Default: none. */
+  readonly tags?: readonly string[];
   /** The methods of `browser` that the client may call or load. Default: all with `write`, none with `read`. */
   readonly methods?: readonly string[];
   /** A JSON value that methods see as `object.caller.data`. */
@@ -29,6 +31,7 @@ export interface Grant {
 export interface GatewayCaller {
   readonly user: string;
   readonly rights: Grant["rights"];
+  readonly tags?: readonly string[];
   readonly data?: unknown;
 }
 
@@ -63,7 +66,7 @@ export interface GatewayOptions {
   readonly outboxBytesMax?: number;
   /** The maximum number of users in the presence list sent to a client. Default: 1,000. */
   readonly presenceMax?: number;
-  /** How long a crashed gateway's users remain in the presence lists. Default: 5,000. */
+  /** How long a crashed gateway's users remain in the presence lists, and its connections stay open. Default: 5,000. */
   readonly presenceTtlMs?: number;
 }
 

@@ -6,6 +6,7 @@ import { CHECKED_PROTOCOL, PROTOCOL } from "../client/wire.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import type { GatewayParts } from "./channel.ts";
 import { Connection } from "./connection.ts";
+import { ConnectionHooks } from "./connection-hooks.ts";
 import { type GatewayOptions, gatewayTable } from "./options.ts";
 import { PresenceLists } from "./presence-lists.ts";
 import { PresenceWriter } from "./presence-writer.ts";
@@ -49,6 +50,9 @@ export function serveObjects<Types extends Definitions>(
     objects: objects as unknown as Objects,
     options: chosen,
     later,
+    hooks: new ConnectionHooks(objects as unknown as Objects, chosen.presenceTtlMs, (error, object) =>
+      parts.report(error, object),
+    ),
     presenceWriter: new PresenceWriter(store, later, chosen.presenceTtlMs),
     presenceLists: new PresenceLists(store, later, chosen.presenceMax),
     report(error, { type, name }) {
@@ -77,7 +81,7 @@ export function serveObjects<Types extends Definitions>(
   const stop = async (): Promise<void> => {
     host.failed.removeEventListener("abort", stop);
     acceptor.close();
-    const revoked = parts.presenceWriter.close();
+    const revoked = Promise.all([parts.presenceWriter.close(), parts.hooks.close()]);
     for (const connection of connections) connection.restart();
     await revoked;
   };
