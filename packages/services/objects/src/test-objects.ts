@@ -148,6 +148,18 @@ export async function startTestObjects<Types extends Definitions>(
   return objects;
 }
 
+/** For the test kit of `@coterie/cluster`: whether a method runs, and the time of the next alarm. */
+export function inspectObjects(objects: Objects): {
+  isBusy(): boolean;
+  nextDue(): Promise<number | undefined>;
+} {
+  const node = objects as ObjectsNode<Definitions>;
+  return {
+    isBusy: () => node.activations.isBusy,
+    nextDue: async () => (await firstDue(node.store, node.prefix, node.definitions))?.at,
+  };
+}
+
 /** The earliest alarm that these definitions can run. */
 async function firstDue(store: Store, prefix: string, definitions: Definitions): Promise<Due | undefined> {
   let first: Due | undefined;

@@ -2,6 +2,8 @@ import type { Definitions } from "./definition.ts";
 import { nodeWiring } from "./node/create-objects.ts";
 import { startTestObjects, type TestObjects, type TestOptions } from "./test-objects.ts";
 
+export { inspectObjects } from "./test-objects.ts";
+export { type StepWatcher, stepWatchers, type WatchedStep } from "./workflows/step-watchers.ts";
 export type { TestObjects, TestOptions };
 
 /** Starts objects on a store in memory. It opens no socket and no file. */

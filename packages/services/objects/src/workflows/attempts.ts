@@ -15,6 +15,7 @@ import {
   type RunState,
   stepKeyOf,
 } from "./state.ts";
+import { runWatched } from "./step-watchers.ts";
 
 type StepCommand = Command & { readonly kind: "step" };
 
@@ -158,7 +159,11 @@ export class Attempts {
         if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();
       }
       const context = { key, attempt, signal, objects: attempt > 1 ? withAge(objects, command.at) : objects };
-      return resultOf(command.name, await command.work(context));
+      const { name } = command;
+      return resultOf(
+        name,
+        await runWatched(objects.host, { type, id, name, attempt }, () => command.work(context)),
+      );
     };
     const onOver: JobOptions["onOver"] = async (left, objects) => {
       endIsolation?.();
