@@ -9,19 +9,21 @@ test("three processes repair one damaged file after another, and lose nothing", 
   const log = /^raft-groups.*\.journal$/;
   for (const round of [
     { file: log, damage: "an older copy", moment: "after a kill" },
-    { file: log, damage: "a flipped bit", moment: "while it runs" },
+    { file: log, damage: "a flipped bit", moment: "while it runs", verifies: true },
     { file: /^state.store\.sqlite$/, damage: "a cut end", moment: "after a stop" },
     { file: /^state.store\.sqlite-wal$/, damage: "a missing file", moment: "while it runs" },
+    { file: /^state.queues\.sqlite$/, damage: "a cut end", moment: "after a stop" },
     { file: /^crdt-sync.journal.*\.journal$/, damage: "a missing file", moment: "just before a kill" },
   ] as const)
     await trial.round(round, (text) => t.log(text));
   await trial.end();
   const said = lines.join("\n");
-  t.is(trial.counts.size, 4);
+  t.is(trial.counts.size, 5);
   for (const repair of [
     /has fetched a good copy/,
     /has replaced the damaged part/,
     /store\.sqlite/,
+    /queues\.sqlite/,
     /crdt-sync/,
   ])
     t.regex(said, repair);

@@ -18,6 +18,8 @@ export interface Round {
   readonly file?: RegExp;
   readonly damage?: string;
   readonly moment?: (typeof moments)[number];
+  /** Whether a running node checks its files at once. */
+  readonly verifies?: boolean;
 }
 
 /** Three processes that use all services, and whose files are damaged one at a time. No operator or supervisor helps them. */
@@ -85,7 +87,7 @@ export class DamageTrial implements AsyncDisposable {
       if (moment === "while it runs") {
         await this.#check(node);
         // Otherwise the damage stays until the background check finds it, possibly during later rounds.
-        if (random.float() < 0.7) await node.call("verify");
+        if (given.verifies ?? random.float() < 0.7) await node.call("verify");
       } else {
         await node.stop("SIGKILL");
         await this.#start(node);
