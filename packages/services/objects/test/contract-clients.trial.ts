@@ -7,6 +7,7 @@ import "./arguments.cases.ts";
 import "./workflows.cases.ts";
 import "./endings.cases.ts";
 import "./repair.cases.ts";
+import "./search.cases.ts";
 
 throughClient();
 

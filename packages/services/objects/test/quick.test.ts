@@ -6,6 +6,7 @@ import "./values.types.ts";
 import "./workflows.cases.ts";
 import "./endings.cases.ts";
 import "./repair.cases.ts";
+import "./search.cases.ts";
 import "./arguments.cases.ts";
 import "./caller.cases.ts";
 import "./copies.cases.ts";

@@ -18,6 +18,8 @@ export interface Member {
   readonly seen: number;
   /** Earlier releases cannot call the objects of a client. */
   readonly reachesClients?: true;
+  /** Earlier releases do not write the index of runs. */
+  readonly indexesRuns?: boolean | undefined;
 }
 
 export const holdOf = (type: string, name: string): string => fingerprint(`${type}/${name}`);
@@ -27,7 +29,7 @@ export const holdOf = (type: string, name: string): string => fingerprint(`${typ
  * session in another field, so that they ignore it.
  */
 export function encodeMember(member: Member): string {
-  const { id, session, versions, workflows, isLeaving, held, seen, reachesClients } = member;
+  const { id, session, versions, workflows, isLeaving, held, seen, reachesClients, indexesRuns } = member;
   const types = isLeaving ? { versions: [], leaving: [...versions] } : { versions: [...versions] };
   const own = isClient(id) ? { client: session } : { session };
   return JSON.stringify({
@@ -37,13 +39,14 @@ export function encodeMember(member: Member): string {
     held: [...held],
     seen,
     reachesClients,
+    indexesRuns,
   });
 }
 
 /** Returns undefined for a value that no node has written. */
 export function decodeMember(id: string, text: string): Member | undefined {
   try {
-    const { client, session = client, reachesClients, ...rest } = JSON.parse(text);
+    const { client, session = client, reachesClients, indexesRuns, ...rest } = JSON.parse(text);
     const { versions, leaving, workflows, held, seen = Number.POSITIVE_INFINITY } = rest;
     if (typeof session !== "string") return undefined;
     return {
@@ -55,6 +58,7 @@ export function decodeMember(id: string, text: string): Member | undefined {
       held: new Set(held),
       seen,
       ...(reachesClients && { reachesClients: true }),
+      ...(indexesRuns && { indexesRuns: true }),
     };
   } catch {
     return undefined;

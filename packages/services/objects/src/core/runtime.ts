@@ -1,6 +1,7 @@
 // What workflows and the node know of each other, beyond the public types.
 import { StoppedError } from "@coterie/host";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
+import type { OuterKeys } from "./connections.ts";
 import { shareClass } from "./copies.ts";
 import type { Counters } from "./counters.ts";
 
@@ -14,6 +15,7 @@ export interface Runtime {
   /** Set while the run waits for its work to end before it moves to another node. With `soon`, new work still has time to end. */
   readonly moving: "soon" | "now" | undefined;
   readonly lostAttemptsMax: number;
+  readonly keys: OuterKeys;
   /** Calls `act` once the call is durable. */
   afterCommit(act: () => void): void;
   /** Counts and warns once the call is durable. */
@@ -30,6 +32,9 @@ export interface WorkflowHooks {
   /** Runs instead of `onAlarm` once too many attempts of the alarm were lost. */
   onAlarmLost(object: ObjectContext, lostAttempts: number): unknown;
 }
+
+/** `start` with options has its own name in messages. Earlier releases then refuse the call, instead of dropping the options. */
+export const startWithOptions = "startWithOptions";
 
 export const runtimeKey: unique symbol = Symbol.for("coterie.objects.runtime");
 export const hooksKey: unique symbol = Symbol.for("coterie.objects.workflow");

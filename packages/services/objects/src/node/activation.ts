@@ -102,7 +102,7 @@ export class Activation {
       type: this.#type,
       isRun: () => parts.registry.placement.isWorkflow(keys.type),
       memory: () => (this.#memory ??= new Map()),
-      runtime: (afterCommit) => this.#runtime(afterCommit),
+      runtime: (afterCommit, keys) => this.#runtime(afterCommit, keys),
     };
   }
 
@@ -409,7 +409,7 @@ export class Activation {
     if (works.length > 0 && this.isOwned) for (const work of works) void this.#works.start(work);
   }
 
-  #runtime(afterCommit: Runtime["afterCommit"]): Runtime {
+  #runtime(afterCommit: Runtime["afterCommit"], keys: Runtime["keys"]): Runtime {
     const { handover, quarantine, options, counters, warn } = this.#parts;
     const activation = this;
     return {
@@ -417,6 +417,7 @@ export class Activation {
         return handover.movingOf(activation);
       },
       lostAttemptsMax: options.lostAttemptsMax,
+      keys,
       afterCommit,
       report: (counter, warning) =>
         afterCommit(() => {

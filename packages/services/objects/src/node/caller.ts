@@ -5,6 +5,7 @@ import { messageBytesMax, waitingLengthMax } from "../core/limits.ts";
 import type { Probe, Request, Response } from "../core/messages.ts";
 import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
+import { startWithOptions } from "../core/runtime.ts";
 import type { CallOptions } from "../definition.ts";
 import { CallCycleError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { timeoutMsMax } from "../options.ts";
@@ -124,15 +125,16 @@ export class Caller {
   async call(
     type: string,
     name: string,
-    method: string,
+    called: string,
     args: readonly unknown[] = [],
     options: CallOptions = {},
     origin?: Origin,
   ): Promise<unknown> {
     const { host, types, wiring, stopped, counters, options: settings } = this.#parts;
-    const version = this.#versionFor(type, name, method);
-    checkCall(method, args, options);
+    const version = this.#versionFor(type, name, called);
+    checkCall(called, args, options);
     const isWorkflow = types.get(type)?.workflow !== undefined;
+    const method = isWorkflow && called === "start" && args[1] !== undefined ? startWithOptions : called;
     wiring.demand(isWorkflow && isReading(method) ? "read" : "write", type);
     const values = [
       encode(options.caller, "The caller"),

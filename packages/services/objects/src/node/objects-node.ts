@@ -36,6 +36,7 @@ import { Caller } from "./caller.ts";
 import { checkWait, demandLimit, whole } from "./checks.ts";
 import { Committer } from "./committer.ts";
 import { endLostConnections } from "./disconnects.ts";
+import { keepIndex } from "./index-repair.ts";
 import { sweepLeftovers } from "./leftovers.ts";
 import type { Parts } from "./parts.ts";
 import { Quarantine } from "./quarantine.ts";
@@ -135,6 +136,8 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     for (const [type, { definition }] of types)
       if (hasConnectionHooks(definition))
         void withoutContext(() => endLostConnections(node.#parts, node.#registry, type));
+    for (const [type, { workflow }] of types)
+      if (workflow) void withoutContext(() => keepIndex(node.#parts, node.#registry, type));
     if (!isClient(wiring.address)) void withoutContext(() => node.#keepStore());
     return node;
   }

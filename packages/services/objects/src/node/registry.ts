@@ -64,6 +64,7 @@ export class Registry {
       versions: new Map([...types].map(([type, { version }]) => [type, version])),
       workflows: new Set([...types].flatMap(([type, { workflow }]) => (workflow ? [type] : []))),
       ...(wiring.reachesClients && { reachesClients: true }),
+      indexesRuns: true,
       isLeaving: false,
       held: new Set(),
       seen: 0,

@@ -14,9 +14,13 @@ type Steps = readonly Step[];
 const reserveBytes = 16_384;
 const shareBytes = 2_048;
 
-/** Restores the reserve, if the store has room for it. Never throws. */
+/** Restores the reserve, if the store has room for it. A full reserve keeps its revision, for the index of runs. Never throws. */
 export async function fillReserve({ store, options }: Parts, wait: Wait): Promise<void> {
-  await store.put(reserveKey(options.prefix), " ".repeat(reserveBytes), wait).catch(() => {});
+  const [key, value] = [reserveKey(options.prefix), " ".repeat(reserveBytes)];
+  // A condition on the value of a missing key never holds.
+  await store
+    .txn({ if: [[key, "value", "=", value]], do: [], else: [{ put: key, value }] }, wait)
+    .catch(() => {});
 }
 
 /** Executes a transaction, and uses the reserve if the store is full. Throws the store's errors. */

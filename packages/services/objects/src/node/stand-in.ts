@@ -1,6 +1,7 @@
 // A process that runs no objects can still start a workflow, or send it an event, while no worker is up. It then runs the call
 // itself, with methods that only store it and set the run's alarm. The commit is the usual one, so a retry is applied once.
 import type { Member } from "../core/placement.ts";
+import { startWithOptions } from "../core/runtime.ts";
 import { isTypeName, type ObjectType, typeOf } from "../core/types.ts";
 import { storingWorkflow } from "../workflows/methods.ts";
 import type { Ownership } from "./registry.ts";
@@ -12,7 +13,9 @@ export const isReading = (method: string): boolean => method === "inspect" || me
 
 /** `values` are the caller and the arguments. The options of `cancel` need the workflow's code. */
 export const canStandIn = (method: string, values: readonly string[]): boolean =>
-  isReading(method) || method === "start" || method === "send" || (method === "cancel" && !values[2]);
+  isReading(method) ||
+  ["start", startWithOptions, "send"].includes(method) ||
+  (method === "cancel" && !values[2]);
 
 export const standInMember = (session: string): Pick<Member, "id" | "session"> => ({
   id: standInAddress,

@@ -25,7 +25,7 @@ export interface TurnParts {
   /** Whether the object is a run, which keeps the version that has started it. */
   readonly isRun: () => boolean;
   readonly memory: () => Map<unknown, unknown>;
-  readonly runtime: (afterCommit: Runtime["afterCommit"]) => Runtime;
+  readonly runtime: (afterCommit: Runtime["afterCommit"], keys: OuterKeys) => Runtime;
 }
 
 /** One run of a method or of the alarm's handler. It collects the changes, and leaves the draft as it is. */
@@ -207,7 +207,7 @@ export class Turn {
       Object.assign(context, { [outerKeysKey]: this.#outerKeys() });
     if (this.#type.workflow === undefined) return context;
     return Object.assign(context, {
-      [runtimeKey]: this.#own.runtime((act) => void this.afterCommit.push(act)),
+      [runtimeKey]: this.#own.runtime((act) => void this.afterCommit.push(act), this.#outerKeys()),
     });
   }
 

@@ -83,7 +83,7 @@ class ClientWiring implements Wiring, Roster {
   }
 
   register(
-    { session, versions, workflows, isLeaving, held, seen }: Member,
+    { session, versions, workflows, isLeaving, held, seen, indexesRuns }: Member,
     lease: number,
     wait: Wait,
   ): Promise<number> {
@@ -92,7 +92,7 @@ class ClientWiring implements Wiring, Roster {
       version,
       isWorkflow: workflows.has(type),
     }));
-    const argument = { session, types, isLeaving, held: [...held], seen, lease };
+    const argument = { session, types, isLeaving, held: [...held], seen, indexesRuns, lease };
     return this.#ask("register", argument, { ...wait, isChange: true, isUrgent: true });
   }
 

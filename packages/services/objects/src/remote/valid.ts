@@ -107,7 +107,7 @@ export function validMessage(sent: unknown, address: string, revision: number): 
   return message.kind === "done" ? { ...message, revision: Math.min(message.revision, revision) } : message;
 }
 
-interface Registration extends Pick<Member, "session" | "isLeaving" | "seen"> {
+interface Registration extends Pick<Member, "session" | "isLeaving" | "seen" | "indexesRuns"> {
   readonly types: readonly {
     readonly type: string;
     readonly version: number;
@@ -124,6 +124,7 @@ const registrationFields: Fields = {
   isLeaving: flag,
   held: listOf(text(32), 50_000),
   seen: whole,
+  indexesRuns: optional(flag),
   lease: whole,
 };
 

@@ -6,6 +6,7 @@ import { backOff } from "./attempts.ts";
 import { after } from "./limits.ts";
 import { cancel, create, type Driver, type RunControls, sharedMethods, start, starts } from "./methods.ts";
 import { repairMethods } from "./repair.ts";
+import { allWithIndex, withIndex } from "./run-index.ts";
 import {
   type Address,
   type HistoryItem,
@@ -13,6 +14,7 @@ import {
   type Outcome,
   type RunMethods,
   type RunObject,
+  type Start,
   type StoredRun,
   stepAt,
   tellParent,
@@ -45,12 +47,12 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
   };
   const hooks: WorkflowHooks = {
     starts,
-    onAlarmLost(object: RunObject, lostAttempts) {
+    onAlarmLost: withIndex((object, lostAttempts: number) => {
       const { run } = object.state;
       if (run && !hasEnded(run))
         park(object, `Its node has failed during ${lostAttempts} attempts to run the workflow's function.`);
       return onAlarm(object);
-    },
+    }) as WorkflowHooks["onAlarmLost"],
   };
   return {
     ...{ [hooksKey]: hooks },
@@ -58,10 +60,9 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
     version: workflow.version,
     methods: {
       ...sharedMethods(driver),
-      ...repairMethods(workflow, driver),
-      ...internalMethods(workflow, driver),
+      ...allWithIndex({ ...repairMethods(workflow, driver), ...internalMethods(workflow, driver) }),
     } as never,
-    onAlarm,
+    onAlarm: withIndex(onAlarm),
   };
 }
 
@@ -69,13 +70,13 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
 function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
   return {
     _resume: async (object) => void (object.state.run && (await advance(object, workflow))),
-    _startChild: async (object, parent: Address, { value }: Outcome) =>
-      void (await start(object, driver, value, parent)),
+    _startChild: async (object, parent: Address, given: Start) =>
+      void (await start(object, driver, given, parent)),
     async _cancelChild(object, parent?: Address) {
       // A cancellation can overtake the start. The child then exists as cancelled, tells its parent so, and the start does
       // nothing. Earlier releases do not name the parent.
       const isNew = object.state.run === null;
-      if (isNew) create(object, driver, undefined, parent);
+      if (isNew) create(object, driver, {}, parent);
       const run = object.state.run!;
       // A retry of the parent changes its address.
       const age = parent && run.parent ? run.parent.step - parent.step : 0;

@@ -1,7 +1,7 @@
-import { describeError, OptionError, type OptionTable } from "@coterie/host";
+import { type Chosen, describeError, OptionError, type OptionRule, type OptionTable } from "@coterie/host";
 import { decode, encodePart } from "../core/json.ts";
 import { WorkflowUsageError } from "./errors.ts";
-import type { ErrorInfo, StepOptions, WorkflowSettings } from "./types.ts";
+import type { ErrorInfo, StartOptions, StepOptions, WorkflowSettings } from "./types.ts";
 
 // Together, these limits keep the state of a run and each entry of its history within the limits of objects.
 export const valueBytesMax = 65_536;
@@ -23,6 +23,35 @@ export const workflowTable: OptionTable<WorkflowSettings> = {
   recoveryMs: { default: 2_000, min: 10, max: durationMsMax },
   stepsMax: { default: 10_000, min: 1, max: 100_000, whole: true },
 };
+
+const isLabel = (value: unknown, lengthMax: number): boolean =>
+  typeof value === "string" &&
+  value !== "" &&
+  value.length <= lengthMax &&
+  value.isWellFormed() &&
+  !value.includes("\0");
+
+export const tagsRule: OptionRule<readonly string[]> = {
+  default: [],
+  is: [
+    (tags) => Array.isArray(tags) && tags.length <= 10 && Array.from(tags).every((tag) => isLabel(tag, 100)),
+    "be a list of at most 10 strings of 1 to 100 characters",
+  ],
+};
+
+export const startTable: OptionTable<StartOptions> = {
+  tags: tagsRule,
+  key: {
+    default: "",
+    is: [(key) => key === "" || isLabel(key, 256), "be a string of at most 256 characters"],
+  },
+};
+
+/** The options of a start as they are stored. */
+export const labelsOf = ({ tags, key }: Chosen<StartOptions>): StartOptions => ({
+  tags: tags.length > 0 ? [...new Set(tags)] : undefined,
+  key: key || undefined,
+});
 
 export const stepTable: OptionTable<StepOptions> = {
   retries: { default: 3, min: 0, max: Number.POSITIVE_INFINITY, whole: true },

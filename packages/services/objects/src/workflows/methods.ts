@@ -1,9 +1,10 @@
 // The methods of a run that also work without the workflow's code.
 import { chooseOptions, OptionError } from "@coterie/host";
-import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
+import { hooksKey, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
-import { checkName, eventsMax, shortened, storable } from "./limits.ts";
+import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
+import { allWithIndex } from "./run-index.ts";
 import {
   type Address,
   hasEnded,
@@ -12,9 +13,10 @@ import {
   type RunMethods,
   type RunObject,
   type RunState,
+  type Start,
 } from "./state.ts";
 import { describeStep } from "./steps.ts";
-import type { RetryOptions, RunInfo, RunSummary } from "./types.ts";
+import type { RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
 
 /** The methods of a run's object. */
 export type WorkflowMethods<Input, Result> = {
@@ -37,7 +39,14 @@ export type WorkflowMethods<Input, Result> = {
 };
 
 /** All methods of a run's object. */
-export type RunControls<Input, Result> = WorkflowMethods<Input, Result> & {
+export type RunControls<Input, Result> = Omit<WorkflowMethods<Input, Result>, "start"> & {
+  /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
+  start(
+    object: RunObject,
+    ...args: undefined extends Input
+      ? [input?: Input, options?: StartOptions]
+      : [input: Input, options?: StartOptions]
+  ): Promise<boolean>;
   /** Continues a failed or blocked run from its failed step, or from the step `from`. Returns false for any other run. */
   retry(object: RunObject, options?: RetryOptions): Promise<boolean>;
 };
@@ -66,16 +75,18 @@ export function storingWorkflow(version: number): AnyDefinition {
 
 /** `resultOf` and `listRuns` call `_summary`. */
 export function sharedMethods(driver: Driver): RunMethods {
+  const methods = publicMethods(driver);
   return {
-    ...publicMethods(driver),
+    ...allWithIndex({ ...methods, [startWithOptions]: methods.start }),
     _summary: ({ name, state: { run } }, withResult: boolean) =>
       run && { ...summaryOf(name, run), result: withResult ? run.result : undefined },
   };
 }
 
-function publicMethods(driver: Driver): WorkflowMethods<unknown, unknown> {
+function publicMethods(driver: Driver): Omit<RunControls<unknown, unknown>, "retry"> {
   return {
-    start: (object, input) => start(object, driver, input),
+    start: (object, value, options = {}) =>
+      start(object, driver, { value, ...labelsOf(chooseOptions("start", options, startTable)) }),
     async send(object, name, value) {
       checkName(name, "The name of an event");
       const run = existing(object);
@@ -139,7 +150,12 @@ function publicMethods(driver: Driver): WorkflowMethods<unknown, unknown> {
   };
 }
 
-export function create(object: RunObject, { version }: Driver, input: unknown, parent?: Address): void {
+export function create(
+  object: RunObject,
+  { version }: Driver,
+  { value: input, tags, key: limitKey }: Start,
+  parent?: Address,
+): void {
   const { type, name, now: startedAt, objects } = object;
   const key = keyOf(objects.prefix, type, name, startedAt);
   const inputItem = object.items.add({ value: storable(input, "The input of the run") });
@@ -148,6 +164,8 @@ export function create(object: RunObject, { version }: Driver, input: unknown, p
     version,
     startedAt,
     parent,
+    tags,
+    limitKey,
     inputItem,
     status: "running",
     turns: 0,
@@ -166,11 +184,11 @@ export function storeInput(object: RunObject, value: unknown): void {
 export async function start(
   object: RunObject,
   driver: Driver,
-  input: unknown,
+  given: Start,
   parent?: Address,
 ): Promise<boolean> {
   if (object.state.run !== null) return false;
-  create(object, driver, input, parent);
+  create(object, driver, given, parent);
   await driver.advance(object);
   return true;
 }
@@ -200,6 +218,16 @@ export function notFound(type: string, id: string): WorkflowNotFoundError {
   );
 }
 
-function summaryOf(id: string, { status, version, startedAt, endedAt, error }: RunState): RunSummary {
-  return { id, status, version, startedAt, endedAt, error };
+export function summaryOf(id: string, run: RunState): RunSummary {
+  const { status, version, startedAt, endedAt, error, tags, limitKey: key } = run;
+  return {
+    id,
+    status,
+    version,
+    startedAt,
+    ...(endedAt !== undefined && { endedAt }),
+    ...(error && { error }),
+    ...(tags && { tags }),
+    ...(key && { key }),
+  };
 }

@@ -5,14 +5,7 @@ import { WorkflowChangedError, WorkflowUsageError } from "./errors.ts";
 import { checkName, infoOf } from "./limits.ts";
 import { type Driver, existing, start, storeInput } from "./methods.ts";
 import { rewind, type Target } from "./rewind.ts";
-import {
-  type Address,
-  hasEnded,
-  type Outcome,
-  type RunMethods,
-  type RunObject,
-  tellParent,
-} from "./state.ts";
+import { type Address, hasEnded, type RunMethods, type RunObject, type Start, tellParent } from "./state.ts";
 import type { RetryOptions } from "./types.ts";
 import type { Workflow } from "./workflow.ts";
 
@@ -65,16 +58,16 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
     },
 
     /** The parent was retried, and waits for this run at a new address. */
-    async _restartChild(object, parent: Address, { value }: Outcome, mayRetry: boolean) {
+    async _restartChild(object, parent: Address, given: Start, mayRetry: boolean) {
       const { run } = object.state;
-      if (run === null) return void (await start(object, driver, value, parent));
+      if (run === null) return void (await start(object, driver, given, parent));
       if (run.parent !== undefined && run.parent.step >= parent.step) return;
       if (run.cancellation && !hasEnded(run))
         throw new WorkflowUsageError("The child is still being cancelled.");
       Object.assign(run, { parent, isRetriedAlone: undefined });
       if (hasEnded(run)) {
         // A cancellation that has overtaken the start has stored no input.
-        if (run.turns === 0 && !run.continuations) storeInput(object, value);
+        if (run.turns === 0 && !run.continuations) storeInput(object, given.value);
         const outcome = mayRetry && run.status !== "completed" && (await tryRewind(object, {}));
         const refusal = (reason: Error): Error =>
           new WorkflowUsageError(

@@ -2,8 +2,10 @@ import { OptionError, TimeoutError, type Wait, withTimeLimit } from "@coterie/ho
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";
+import { checkWait, demandLimit } from "../node/checks.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "./errors.ts";
 import { notFound } from "./methods.ts";
+import { type SearchRunsOptions, statusesOf } from "./search.ts";
 import { hasEnded } from "./state.ts";
 import type { RunInfo, RunSummary } from "./types.ts";
 
@@ -80,25 +82,34 @@ async function endOf<Types extends Definitions>(
   }
 }
 
-/** Lists the runs of a workflow in the order of their ids. The list is shorter than `limit` only at the end. */
+export interface ListRunsOptions extends ListOptions, Pick<SearchRunsOptions, "status"> {}
+
+/**
+ * Lists the runs of a workflow in the order of their ids. The list is shorter than `limit` only at the end. It asks every run for
+ * its status, so `searchRuns` is faster.
+ */
 export async function listRuns<Types extends Definitions>(
   objects: Objects<Types>,
   type: keyof Types & string,
-  options: ListOptions = {},
+  options: ListRunsOptions = {},
 ): Promise<RunSummary[]> {
+  checkWait("listRuns", options, ["after", "limit", "status"]);
   const { signal, timeoutMs, limit = 100 } = options;
+  const statuses = statusesOf(options.status);
+  demandLimit(limit);
   const runs: RunSummary[] = [];
   for (let { after } = options; ; ) {
-    const wanted = runs.length === 0 ? limit : limit - runs.length;
+    const wanted = options.status === undefined ? limit - runs.length : Math.max(limit, batchSize);
     const ids = await objects.list(type, { after, limit: wanted, signal, timeoutMs });
     for (let i = 0; i < ids.length; i += batchSize) {
       const calls = ids
         .slice(i, i + batchSize)
         .map((id) => objects.call(type, id, "_summary", [false], { signal, timeoutMs }));
       // A run may have been deleted in the meantime.
-      for (const run of await Promise.all(calls)) if (run !== null) runs.push(run as RunSummary);
+      for (const run of (await Promise.all(calls)) as (RunSummary | null)[])
+        if (run !== null && statuses.includes(run.status)) runs.push(run);
     }
-    if (ids.length < wanted || runs.length === limit) return runs;
+    if (ids.length < wanted || runs.length >= limit) return runs.slice(0, limit);
     after = ids.at(-1);
   }
 }

@@ -1,7 +1,7 @@
 // What a run stores. The state has only what is still open; each ended step is an item, which is written once.
 import { createHash } from "node:crypto";
 import type { ObjectContext } from "../definition.ts";
-import type { EndedStep, ErrorInfo, RunStatus, StepKind } from "./types.ts";
+import type { EndedStep, ErrorInfo, RunStatus, StartOptions, StepKind } from "./types.ts";
 
 /** How a function has ended. */
 export type Ending = { readonly value: unknown } | { readonly thrown: unknown };
@@ -10,6 +10,11 @@ export type Ending = { readonly value: unknown } | { readonly thrown: unknown };
 export interface Outcome {
   readonly value?: unknown;
   readonly error?: ErrorInfo | undefined;
+}
+
+/** The input of a new run, with the options of its start. */
+export interface Start extends StartOptions {
+  readonly value?: unknown;
 }
 
 /** A step of a run, for a child or a task that reports its outcome. */
@@ -86,6 +91,9 @@ export interface RunState {
   readonly version: number;
   readonly startedAt: number;
   parent?: Address | undefined;
+  readonly tags?: readonly string[] | undefined;
+  /** The option `key` of the start. */
+  readonly limitKey?: string | undefined;
   /** The number of the item with the input. The history follows it. */
   inputItem: number;
   status: RunStatus;

@@ -88,6 +88,13 @@ export type WorkflowFunction<Input, Result> = (
   input: Input,
 ) => Promise<Result>;
 
+export interface StartOptions {
+  /** For `searchRuns`: at most 10 tags of 100 characters. */
+  readonly tags?: readonly string[] | undefined;
+  /** Runs with the same key, such as those of one tenant, share the limits of a key. */
+  readonly key?: string | undefined;
+}
+
 export interface RetryOptions {
   /** The name of the first step to run again. If several steps have it, the latest one. Default: the step that has failed. */
   readonly from?: string | undefined;
@@ -155,6 +162,9 @@ export interface RunSummary {
   readonly endedAt?: number | undefined;
   /** Why the run is blocked, has failed or was cancelled. */
   readonly error?: ErrorInfo | undefined;
+  /** The options of the start. Undefined if they were not given. */
+  readonly tags?: readonly string[] | undefined;
+  readonly key?: string | undefined;
 }
 
 export interface RunInfo<Result = unknown> extends RunSummary {
