@@ -19,7 +19,7 @@ import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { collectReports, type Group, serveGroups, statusOfAll } from "@coterie/service-kit/node";
 import type { Store } from "@coterie/store";
-import type { Tasks } from "@coterie/tasks";
+import type { TasksHandle } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";
 import type { Rpc } from "@coterie/transport";
 import { NodeBackups } from "../backup/node-backups.ts";
@@ -32,6 +32,7 @@ import type {
   ClusterServices,
   ClusterStatus,
   GroupStatus,
+  HandleServices,
   NodeReport,
   ReadyOptions,
   ServiceName,
@@ -109,7 +110,7 @@ export class ClusterNode implements ClusterHandle {
   /** The services with which this node has caught up once. */
   readonly #caughtUp: Map<ServiceName, AsyncDisposable> = new Map();
   #record: ClusterRecord = { services: {}, leaving: {} };
-  #tasks: Tasks | undefined;
+  #tasks: TasksHandle | undefined;
   #documents: DocumentServer | undefined;
   #hasAllDocuments = false;
   #closed: Promise<void> | undefined;
@@ -340,7 +341,7 @@ export class ClusterNode implements ClusterHandle {
     return this.#service("documents", wait);
   }
 
-  async tasks(wait: Wait = {}): Promise<Tasks> {
+  async tasks(wait: Wait = {}): Promise<TasksHandle> {
     const queues = await this.queues(wait);
     this.#demandOpen();
     if (this.#closed && !this.#tasks) throw closedError();
@@ -360,7 +361,7 @@ export class ClusterNode implements ClusterHandle {
   services<Name extends keyof ClusterServices>(
     names: readonly Name[],
     wait: Wait = {},
-  ): Promise<Pick<ClusterServices, Name>> {
+  ): Promise<Pick<HandleServices, Name>> {
     return openServices(this, names, wait);
   }
 
