@@ -15,6 +15,20 @@ export class NoQueueError extends Error {
 }
 
 /**
+ * The message is not queued, and the history does not have it.
+ * - May have happened: no
+ * - What to do: Check the id. To read messages after their end, raise the queue's `keepMs` or `keepMax`.
+ */
+export class NoMessageError extends Error {
+  readonly code = "QUEUE_NO_MESSAGE";
+  override readonly name = "NoMessageError";
+  readonly mayCommit = false;
+  constructor(id: number) {
+    super(`There is no message ${id}. It was never put, or it has ended and is no longer kept.`);
+  }
+}
+
+/**
  * The message was not added because the queue, its dead-letter queue or the replicated group that stores all queues is full.
  * - May have happened: no
  * - What to do: Add consumers, retry or purge dead letters, or raise the queue's `bytesMax` or the cluster's quota, as the

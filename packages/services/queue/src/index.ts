@@ -1,5 +1,6 @@
 export type { ErrorInfo } from "@coterie/host";
 export type { Found } from "./core/commands.ts";
+export type { AttemptOutcome, LifeState } from "./core/history/life.ts";
 export type { MessageState } from "./core/inspection.ts";
 export type { Death } from "./core/message.ts";
 export {
@@ -7,6 +8,7 @@ export {
   DeliveryLostError,
   FlowConflictError,
   GroupLimitError,
+  NoMessageError,
   NoQueueError,
   QueueCorruptError,
   QueueElsewhereError,
@@ -15,6 +17,15 @@ export {
 } from "./errors.ts";
 export type { Queues } from "./node/base-queues.ts";
 export type { ChildOutcome, Delivery } from "./node/delivery.ts";
+export type {
+  Attempt,
+  History,
+  LivesPage,
+  MessageLife,
+  ReportOptions,
+  SearchOptions,
+  StreamOptions,
+} from "./node/history/types.ts";
 export type { Counts, MessageInfo, MessagesPage, QueueInfo, QueuesPage } from "./node/inspector.ts";
 export type { Queue, WaitingMessage } from "./node/named-queue.ts";
 export { createQueues } from "./node/queues.ts";

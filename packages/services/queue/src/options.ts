@@ -11,6 +11,7 @@ import {
 import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
 import type * as kit from "@coterie/service-kit";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
+import { historyLimits } from "./core/history/life.ts";
 import type { MessageState } from "./core/inspection.ts";
 import { limits } from "./core/limits.ts";
 import { type QueueSettings, unlimited, version7Settings } from "./core/settings.ts";
@@ -157,6 +158,10 @@ export interface QueueOptions {
   readonly keyRateWindowMs?: number;
   /** The queue that gets a copy of each message that has failed permanently. Default: none. */
   readonly failureQueue?: string | null;
+  /** How long the history keeps a message after its end. If you set only `keepMax`, it keeps it for seven days. Default: 0. */
+  readonly keepMs?: number;
+  /** The maximum number of ended messages that the history keeps for this queue. Default: 100,000. */
+  readonly keepMax?: number;
 }
 
 const isName = (value: unknown): boolean =>
@@ -192,6 +197,8 @@ export const queueTable: OptionTable<QueueOptions> = {
       `be ${name} without @, or null`,
     ],
   },
+  keepMs: { default: 0, min: 0, max: Number.POSITIVE_INFINITY },
+  keepMax: { default: historyLimits.keepMax, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
 };
 
 /** The given options, and the complete options of a new queue. Throws `OptionError`. */
@@ -233,6 +240,12 @@ export interface PutOptions extends Wait {
   readonly replace?: boolean | undefined;
   /** The number of failures after which this message is dead-lettered. Default: the queue's `attemptsMax`. */
   readonly attemptsMax?: number | undefined;
+  /** Up to 10 texts of 100 characters, by which `history.search` finds the message. Default: none. */
+  readonly tags?: readonly string[] | undefined;
+  /** Sets the queue's `keepMs` to seven days, unless the queue has that option. Default: false. */
+  readonly keep?: boolean | undefined;
+  /** How long the history keeps this message after its end. Default: the queue's `keepMs`. */
+  readonly keepMs?: number | undefined;
   /**
    * What to do if the queue is full: `wait` up to `timeoutMs` for space, or `refuse` the message immediately. Default:
    * `wait`.
@@ -261,6 +274,9 @@ const putNames = [
   "id",
   "replace",
   "attemptsMax",
+  "tags",
+  "keep",
+  "keepMs",
   "whenFull",
   "signal",
   "timeoutMs",
@@ -295,6 +311,11 @@ export function checkPut(options: PutOptions): void {
     throw new OptionError("replace needs an id, which names the message to replace.");
   if (!isAttemptsMax(attemptsMax))
     throw new OptionError(`attemptsMax must be a whole number from 1, not ${shown(attemptsMax)}.`);
+  const { tags, keep = false, keepMs = 0 } = options;
+  if (tags !== undefined) checkTags(tags);
+  if (typeof keep !== "boolean") throw new OptionError(`keep must be true or false, not ${shown(keep)}.`);
+  if (!(typeof keepMs === "number" && keepMs >= 0))
+    throw new OptionError(`keepMs must be a number from 0 on, not ${shown(keepMs)}.`);
   if (options.at !== undefined) {
     if (!(isDate(options.at) && Number.isFinite(options.at.getTime())))
       throw new OptionError(`at must be a valid Date, not ${String(options.at)}.`);
@@ -304,6 +325,15 @@ export function checkPut(options: PutOptions): void {
     throw new OptionError(`ttlMs must be a number above 0, not ${shown(ttlMs)}.`);
   if (!["wait", "refuse"].includes(whenFull))
     throw new OptionError(`whenFull must be "wait" or "refuse", not ${String(whenFull)}.`);
+}
+
+export function checkTags(tags: unknown): void {
+  const { tagsMax, tagLengthMax } = historyLimits;
+  const isTag = (tag: string): boolean => isName(tag) && tag.length <= tagLengthMax;
+  if (!(Array.isArray(tags) && tags.length <= tagsMax && [...tags].every(isTag)))
+    throw new OptionError(
+      `tags must be a list of at most ${tagsMax} strings of 1 to ${tagLengthMax} characters.`,
+    );
 }
 
 export function isAttemptsMax(value: number): boolean {

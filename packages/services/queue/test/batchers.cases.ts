@@ -77,10 +77,7 @@ test("each ending reaches the group once, and its caller learns what the group h
       ok(endings.length <= 1_000 && bytes < 600_000);
       situations.reach("a batch has as many endings as a command takes", endings.length === 1_000);
       situations.reach("a batch is full of bytes", bytes >= 524_288);
-      equal(
-        at !== undefined,
-        endings.some(({ how }) => how === "refused"),
-      );
+      equal(typeof at, "number");
       for (const ending of endings) {
         ok(!taken.has(ending.id));
         equal(given.get(ending.id).session, session);

@@ -1,5 +1,6 @@
 import { OptionError } from "@coterie/host";
 import { Access } from "@coterie/service-kit/gateway";
+import { encodePooled } from "@coterie/state-machine";
 import test from "ava";
 import fc from "fast-check";
 import { Machine } from "../src/core/machine.ts";
@@ -11,6 +12,7 @@ import { commandFields, queryFields } from "../src/remote/request-fields.ts";
 import { laggingNodes } from "./lagging-nodes.ts";
 
 const put = { body: Uint8Array.of(0), priority: 1, key: "k", delayMs: 1, ttlMs: 50, isAside: true };
+const chunk = encodePooled("chunk");
 const child = { body: put.body, queue: "q", parent: 0, dueAt: 5 };
 const ending = {
   id: 1,
@@ -26,13 +28,24 @@ const valid = {
   queue: "q",
   to: "r",
   settings: { attemptsMax: 2, deadLetters: "r", subjects: ["s.#"], holdMsMax: 5, rateMax: 9, ageingMs: 5 },
-  messages: [{ body: put.body }, { ...put, id: "i" }],
+  messages: [{ body: put.body }, { ...put, id: "i", keep: true, keepMs: 9 }],
   message: { ...put, subject: "s.t" },
   flows: [[{ ...put, queue: "r", id: "f" }, child, { ...child, parent: 1 }]],
   endings: [ending],
   after: { place: "ready", id: 1, priority: 0, key: "" },
   ...{ isPaused: false, ids: [1, 2], id: 1, delayMs: 3, leaseMs: 100, consumer: 1, prefetch: 2, wants: 1 },
   ...{ mayWait: true, limit: 2, search: "", wanted: ["ready"], key: "k" },
+  ...{
+    attempt: 1,
+    from: 0,
+    progress: chunk,
+    chunks: [chunk],
+    tags: ["t"],
+    states: ["done"],
+    since: 1,
+    until: 9,
+    below: 9,
+  },
   // Only nodes may decide these.
   ...{ version: 9, supports: 1, at: 7, client: "a", epoch: 9, defaults: {} },
 };
@@ -91,6 +104,7 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
       type,
       session,
       endings,
+      ...(type === "report" && { id: held.id, attempt: held.attempt }),
       ...(type === "list-queues" && { after: "" }),
     });
     for (const [path, value] of changes)
@@ -106,7 +120,7 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     accepted.add(type);
     if (type in queryFields) return void queries.answerOf(request);
     const { version = 0, supports = machine.version, at = clock.wall(), client = caller.id } = request;
-    const versionMax = type === "cancel-message" ? 7 : 3;
+    const versionMax = type === "cancel-message" || type === "report" ? 7 : 3;
     if (version > versionMax || supports !== machine.version || at !== clock.wall() || client !== caller.id)
       throw new Error(`The gateway has passed on a field of ${type}.`);
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });

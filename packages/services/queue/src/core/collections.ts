@@ -1,3 +1,4 @@
+import { byPosting, type Posting } from "./history/postings.ts";
 import { limits } from "./limits.ts";
 import { byKey, type Keyed, type Message, type Order } from "./message.ts";
 import { type Tree, tree } from "./tree.ts";
@@ -42,6 +43,10 @@ export interface Collections {
   names(name: string): Sorted<string, number>;
   /** The results of `shapeOf`, by the numbers of messages. */
   shapes(name: string): Sorted<number, string>;
+  /** The bytes of the history. Called once. */
+  blobs(): Sorted<number, Buffer>;
+  /** The index of the history. Called once. */
+  postings(): Sorted<Posting, number>;
   view(): View;
   /** Lets the disk take over what is in memory. Commands call this while they go through many messages. */
   makeRoom(): void;
@@ -83,6 +88,8 @@ export const inMemory: Collections = {
   keyed: () => tree(byKey),
   names: () => tree(byText),
   shapes: () => tree(byNumber),
+  blobs: () => tree(byNumber),
+  postings: () => tree(byPosting),
   view: () => ({
     entriesOf: (collection) => cloneOf(collection).entries(),
     lookupOf(collection) {

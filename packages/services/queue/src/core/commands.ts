@@ -18,6 +18,12 @@ export interface Put {
   readonly attemptsMax?: number;
   /** In version 7: takes the place of the waiting message with the same `id`, and is added if there is none. */
   readonly replace?: true;
+  /** In version 7: the texts by which a search finds the message. */
+  readonly tags?: readonly string[];
+  /** Makes the queue keep ended messages, unless it has a `keepMs`. Ignored before the upgrade to version 7. */
+  readonly keep?: true;
+  /** Replaces the queue's `keepMs`. Ignored before the upgrade to version 7. */
+  readonly keepMs?: number;
 }
 
 /** A message that is forwarded to another cluster. */
@@ -55,7 +61,7 @@ export interface Ending {
   readonly isPostponed?: true;
   /** For a rejected message: the record of the error. Earlier releases ignore it. */
   readonly error?: string;
-  /** For the parent of an acknowledged message. Only commands of version 3 add messages that have a parent. */
+  /** For the history, and for the parent of an acknowledged message. Only commands of version 3 add messages that have a parent. */
   readonly result?: Uint8Array;
 }
 
@@ -81,6 +87,7 @@ export type Command =
       readonly epoch: number;
       readonly leaseMs: number;
       readonly supports?: number;
+      readonly at?: number;
     }
   | { readonly type: "renew" | "close"; readonly session: number; readonly supports?: number }
   | ({ readonly type: "consume"; readonly session: number; readonly consumer: number } & Wanted)

@@ -55,13 +55,8 @@ function end(state: State, message: Message, ending: Ending): void {
 }
 
 /** Rejects a message as a failure. `retryAfterMs`: null uses the queue's back-off, Infinity makes the message a dead letter. */
-function refuse(
-  state: State,
-  message: Message,
-  reason: string,
-  retryAfterMs: number | null,
-  error = "",
-): void {
+function refuse(state: State, held: Message, reason: string, retryAfterMs: number | null, error = ""): void {
+  const message = state.history.endAttempt(held, "failed", reason, error);
   const { totals, settings } = state.queues.get(message.queue)!;
   totals.refused++;
   const failures = message.failures + 1;

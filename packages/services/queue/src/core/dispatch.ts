@@ -34,6 +34,7 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
     attempt: message.attempt + 1,
     availableAt: holdMsMax === Number.POSITIVE_INFINITY ? 0 : state.time + holdMsMax,
     isAside: message.isAside || (message.key !== "" && sharesKeys(queue.settings)),
+    life: state.history.onDelivery(message, queue),
   };
   state.change(message, delivered);
   state.delivered.push(delivered);

@@ -35,7 +35,7 @@ export function closeSession(state: State, session: Session, isLost: boolean): v
   const isCrowd = session.held.size > limits.suspectsMax;
   for (const id of session.held) {
     const message = state.messages.get(id)!;
-    if (isLost) suspect(state, message, isToBlame, isCrowd);
+    if (isLost) suspect(state, state.history.endAttempt(message, "lost"), isToBlame, isCrowd);
     else state.requeue(message);
   }
   session.held.clear();

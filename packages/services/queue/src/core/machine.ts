@@ -5,6 +5,7 @@ import type { Answer, Command, CommandOf, Peeked, Query, Result } from "./comman
 import { consume, endTimers, settle } from "./deliveries.ts";
 import { applyKeyLimits, dispatch, removeConsumer } from "./dispatch.ts";
 import { endForwarded, receive } from "./forwarding.ts";
+import { askHistory, type HistoryQuery, isHistoryQuery } from "./history/queries.ts";
 import { countsOf, type Inspection, inspect, isInspection } from "./inspection.ts";
 import { closeSession, endSessions, openSession, renew } from "./leases.ts";
 import { limits } from "./limits.ts";
@@ -71,10 +72,12 @@ export class QueuesMachine {
     state.cancelled = [];
     state.passedOver = 0;
     if (state.changedOutgoing.size > 0) state.changedOutgoing.clear();
+    state.history.onCommand();
     endSessions(state);
     yield* endTimers(state);
     const result = yield* performAny(state, command, index);
     yield* dispatch(state);
+    if (state.isVersion7) yield* state.history.archive.trim();
     for (const message of state.overdue) this.onOverdue(message);
     for (const { message, reason } of state.died) this.onDied(message, reason);
     this.#report(state.delivered);
@@ -83,7 +86,8 @@ export class QueuesMachine {
     return result;
   }
 
-  query(query: Query | Inspection): Answer {
+  query(query: Query | Inspection | HistoryQuery): Answer {
+    if (isHistoryQuery(query)) return askHistory(this.state, query) as unknown as Answer;
     return isInspection(query) ? (inspect(this.state, query) as Answer) : ask(this.state, query);
   }
 

@@ -1,4 +1,5 @@
 import type { Body } from "./body.ts";
+import type { Life } from "./history/life.ts";
 import { limits } from "./limits.ts";
 
 /** Why a message became a dead letter, and in which queue. */
@@ -97,6 +98,8 @@ export interface Message {
   readonly isCancelled: boolean;
   /** In a queue with limits for keys: the number of deliveries that the group had made when the message was next for its key. */
   readonly keyTurn: number;
+  /** What the history knows of the message. No delivery depends on it. */
+  readonly life: Life | null;
   // Earlier releases do not record the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
@@ -153,6 +156,7 @@ export const usual: Omit<Message, "id" | "queue" | "body"> = {
   attemptsMax: 0,
   isCancelled: false,
   keyTurn: 0,
+  life: null,
 };
 
 export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];
@@ -220,7 +224,7 @@ type Placed = Omit<Message, "isBehind">;
 
 const plain: Pick<Message, "priority" | "key" | "availableAt"> = { priority: 0, key: "", availableAt: 0 };
 
-/** Flows, ids and limits do not reach into other clusters. */
+/** Flows, ids, limits and the history do not reach into other clusters. */
 export const unrelated = {
   putId: "",
   isAside: false,
@@ -231,6 +235,7 @@ export const unrelated = {
   attemptsMax: 0,
   isCancelled: false,
   keyTurn: 0,
+  life: null,
 } as const;
 
 /** Prepares a message for another cluster. Fields that apply only there, such as the priority, move to `onward`. */

@@ -1,6 +1,7 @@
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
 import { type FlowPut, putFlows } from "./flows.ts";
+import type { Report } from "./history/recorder.ts";
 import { cancelledReason, type Message } from "./message.ts";
 import { moveMessage } from "./moves.ts";
 import type { Queue } from "./queue.ts";
@@ -48,6 +49,7 @@ type Version3 = { readonly version: 3 } & (
 
 export type Addition =
   | Version3
+  | Report
   /** Deletes a message. A held message stays until its delivery ends, and its consumer is told. */
   | { readonly type: "cancel-message"; readonly version: 7; readonly queue: string; readonly id: number }
   /** Discards the outdated ids of queues that get no more puts. */
@@ -69,6 +71,7 @@ const additions = new Set<string>([
   "shorten-delays",
   "set-aside",
   "cancel-message",
+  "report",
   "forget-ids",
   "skip-downtime",
   "limit",
@@ -91,6 +94,8 @@ export function* performAddition(state: State, command: Addition): Steps<Result>
       return { values: [] };
     case "cancel-message":
       return cancel(state, command.queue, command.id);
+    case "report":
+      return state.history.report(command);
     case "skip-downtime":
       state.timers.skip(state.time, command.at, command.lostMs);
       return { values: [] };

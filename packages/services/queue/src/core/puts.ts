@@ -45,9 +45,9 @@ export function refusalOf(
   let areReplies = true;
   for (const [queue, messages] of puts) {
     let bytes = 0;
-    for (const { id, body, replace, attemptsMax } of messages) {
+    for (const { id, body, replace, attemptsMax, tags } of messages) {
       // Other clusters would not learn of these options.
-      if ((replace || attemptsMax) && queue.settings.forwards !== undefined)
+      if ((replace || attemptsMax || tags) && queue.settings.forwards !== undefined)
         return { refused: "elsewhere", queue: queue.name };
       if (!replace && queue.numberOf(id) !== undefined) continue;
       bytes += body.length + limits.messageBytes;
@@ -98,7 +98,7 @@ export function add(state: State, queue: Queue, put: Put, putAt = 0, fields?: Pa
     death: null,
     subject,
     onward: null,
-    putAt,
+    ...state.history.onPut(queue, put, putAt, replaced),
     ...fields,
   });
   return number;

@@ -1,3 +1,5 @@
+import { historyLimits } from "./history/life.ts";
+
 /** The settings of a queue. Durations are in milliseconds of log time. Snapshots contain these field names. */
 export interface QueueSettings {
   readonly attemptsMax: number;
@@ -28,6 +30,8 @@ export interface QueueSettings {
   readonly keyRateMax?: number | undefined;
   readonly keyRateWindowMs?: number | undefined;
   readonly failureQueue?: string | null | undefined;
+  readonly keepMs?: number | undefined;
+  readonly keepMax?: number | undefined;
 }
 
 /** The settings of version 7, with the values that apply if a queue does not have them. */
@@ -36,6 +40,8 @@ export const version7Settings = {
   keyRateMax: Number.POSITIVE_INFINITY as number,
   keyRateWindowMs: 1_000,
   failureQueue: null,
+  keepMs: 0,
+  keepMax: historyLimits.keepMax as number,
 } as const;
 
 /** The settings of version 3, with the values that apply if a queue does not have them. */

@@ -1,6 +1,8 @@
 import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
 import { addConsumer } from "./dispatch.ts";
+import type { ArchiveHead } from "./history/archive.ts";
+import type { HistoryClock } from "./history/recorder.ts";
 import { hasKeyLimits } from "./key-limits.ts";
 import { type Message, optionalFields, sizeOf, usual } from "./message.ts";
 import type { Totals } from "./queue.ts";
@@ -11,7 +13,7 @@ import { State } from "./state.ts";
 import { noShift, type Shift } from "./timers.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a head, the queues, the sessions with their
-// consumers, the ids of recent puts, and the messages. Indexes are rebuilt from these records.
+// consumers, the ids of recent puts, the messages, and the blobs of the history. Indexes are rebuilt from these records.
 
 interface Head {
   readonly format: 1;
@@ -27,6 +29,7 @@ interface Head {
   readonly shapesAfter?: number;
   readonly quota?: number;
   readonly shift?: Shift;
+  readonly history?: ArchiveHead & { readonly clock: HistoryClock };
 }
 
 interface StoredQueue {
@@ -68,6 +71,7 @@ export type StoredRecord =
   | StoredQueue
   | { readonly session: StoredSession }
   | StoredIds
+  | { readonly blobs: readonly (readonly [number, Uint8Array])[] }
   | { readonly messages: readonly StoredMessage[] };
 
 /** The approximate maximum size of a record. A single large message may exceed it. */
@@ -76,7 +80,7 @@ const idBytes = 50;
 
 const { framed, read } = snapshotRecords(values<StoredRecord>(), "little-endian");
 
-/** The records of everything but the ids and the messages. */
+/** The records of everything but the ids, the messages and the blobs. */
 export function headsOf(state: State): StoredRecord[] {
   const { time, lastId, turn, nextExpiry, isUpgraded, hasManyJudges, lost, shapesAfter, quota } = state;
   const upgrades = {
@@ -84,7 +88,10 @@ export function headsOf(state: State): StoredRecord[] {
     ...(hasManyJudges && { hasManyJudges, shift: state.timers.shift }),
     ...(quota !== undefined && { quota }),
     ...(state.followsQuota && { followsQuota: state.followsQuota }),
-    ...(state.isVersion7 && { isVersion7: state.isVersion7 }),
+    ...(state.isVersion7 && {
+      isVersion7: state.isVersion7,
+      history: { ...state.history.archive.head, clock: { ...state.history.clock } },
+    }),
   };
   const heads: StoredRecord[] = [
     { format: 1, time, lastId, turn, nextExpiry, lost, shapesAfter, ...upgrades },
@@ -121,12 +128,15 @@ export function writeSnapshot(state: State): Iterable<Uint8Array> {
         if (numbers.size > 0) ids.push(storedIds(owner, view.entriesOf(numbers), view.lookupOf(shapes)));
       }
   const messages = view.entriesOf(state.messages);
+  const blobs = view.entriesOf(state.history.archive.blobs.all);
   return (function* () {
     try {
       yield Buffer.concat(frames);
       for (const records of ids) for (const record of records) yield framed(record);
       for (const batch of batches(messages, recordBytes, ([, one]) => sizeOf(one) + one.error.length))
         yield framed({ messages: batch.map(([, one]) => storedMessage(one)) });
+      for (const batch of batches(blobs, recordBytes, ([, blob]) => blob.length + idBytes))
+        yield framed({ blobs: batch.map(([number, blob]) => [number, new Uint8Array(blob)]) });
     } finally {
       view.close();
     }
@@ -196,6 +206,8 @@ export function take(state: State, record: StoredRecord): void {
     const [ids] = state.queues.get(record.idsOf)!.memories[record.kind ?? "ids"];
     for (const [id, message, shape] of record.ids) ids.set(ids[record.generation], id, message, shape);
   } else if ("session" in record) takeSession(state, record.session);
+  else if ("blobs" in record)
+    for (const [number, blob] of record.blobs) state.history.archive.restore(number, Buffer.from(blob));
   else if ("messages" in record)
     for (const { body, ...stored } of record.messages)
       state.change(undefined, { ...usual, ...stored, body: bodyOf(body) });
@@ -219,6 +231,8 @@ function takeHead(state: State, head: Head): void {
   state.followsQuota = head.followsQuota ?? false;
   state.isVersion7 = head.isVersion7 ?? false;
   state.quota = head.quota;
+  if (head.history) state.history.archive.head = head.history;
+  Object.assign(state.history.clock, head.history?.clock);
   state.timers.shift = head.shift ?? noShift;
 }
 

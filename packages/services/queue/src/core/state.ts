@@ -1,6 +1,7 @@
 import { Topics } from "@coterie/state-machine";
 import type { Body } from "./body.ts";
 import { type Collections, inMemory, type Sorted } from "./collections.ts";
+import { Recorder } from "./history/recorder.ts";
 import { chooseJudges } from "./judges.ts";
 import { hasKeyLimits } from "./key-limits.ts";
 import { LimitedQueues } from "./limited-queues.ts";
@@ -23,6 +24,8 @@ import { isForReplies } from "./quota.ts";
 import type { Session } from "./sessions.ts";
 import { hasLimits, type QueueSettings, unlimited, version7Settings } from "./settings.ts";
 import { Timers } from "./timers.ts";
+
+const expiredReason = "expired";
 
 /** The replicated state. Queues, sessions, consumers and messages are records. Everything else is an index of these records. */
 export class State {
@@ -71,6 +74,7 @@ export class State {
   readonly collections: Collections;
   readonly messages: Sorted<number, Message>;
   readonly timers: Timers;
+  readonly history: Recorder;
   /** No lease ends before this log time. */
   nextExpiry: number = Number.POSITIVE_INFINITY;
   /** Queues that may have messages to deliver. Empty between commands. */
@@ -90,11 +94,13 @@ export class State {
     this.collections = collections;
     this.messages = collections.messages();
     this.timers = new Timers(collections);
+    this.history = new Recorder(this);
   }
 
-  /** The log time at which the next lease, delay, expiry or time limit ends, or a rate allows the next delivery. */
+  /** The log time at which the next lease, delay, expiry or time limit ends, a rate allows the next delivery, or the history must shrink. */
   get nextDue(): number {
-    return Math.min(this.nextExpiry, this.timers.next?.at ?? this.nextExpiry, this.limited.nextOpening);
+    const { nextExpiry, timers, limited, history } = this;
+    return Math.min(nextExpiry, timers.next?.at ?? nextExpiry, limited.nextOpening, history.archive.nextDue);
   }
 
   /** The group's limit for `usedBytes`. */
@@ -160,6 +166,7 @@ export class State {
       if (before !== undefined) this.queues.get(before.queue)!.unlist(before);
       if (after !== undefined) this.queues.get(after.queue)!.list(after);
     }
+    this.history.onChange(before, after);
     if (after !== undefined) this.#enter(after);
     else if (before !== undefined) this.messages.delete(before.id);
     if (before !== undefined && before.key !== "") this.#advance(this.queues.get(before.queue)!, before.key);
@@ -225,7 +232,8 @@ export class State {
   }
 
   /** Takes a message back from its consumer. */
-  requeue(message: Message, changes?: Partial<Message>): void {
+  requeue(held: Message, changes?: Partial<Message>): void {
+    const message = this.history.endAttempt(held, "requeued");
     if (message.isCancelled) return this.delete(message, cancelledReason);
     const after = { ...message, ...unheld, ...changes };
     if (!message.children?.isOutdated) return this.change(message, after);
@@ -236,6 +244,8 @@ export class State {
   /** Deletes a message. */
   delete(message: Message, reason = "deleted"): void {
     this.#tellParent(message, { isDone: false, result: "" as Body, reason });
+    const state = reason === expiredReason ? "expired" : "cancelled";
+    this.history.onEnd(this.history.endAttempt(message, "cancelled"), state, reason);
     this.change(message, undefined);
   }
 
@@ -244,6 +254,7 @@ export class State {
     if (message.isCancelled) return this.delete(message, cancelledReason);
     this.queues.get(message.queue)!.totals.acknowledged++;
     this.#tellParent(message, { isDone: true, result, reason });
+    this.history.onEnd(message, "done", reason, result);
     this.change(message, undefined);
   }
 
@@ -253,8 +264,13 @@ export class State {
 
   /** The receiving cluster relies on increasing numbers, so a message that comes from another queue gets a new number. */
   #addOutgoing(before: Message | undefined, message: Omit<Message, "isBehind">): void {
-    this.#tellParent(message, { isDone: false, result: "" as Body, reason: "moved to another cluster" });
-    if (before !== undefined) this.change(before, undefined);
+    const reason = "moved to another cluster";
+    this.#tellParent(message, { isDone: false, result: "" as Body, reason });
+    if (before !== undefined) {
+      const { death, error, life } = message;
+      this.history.onEnd(death ? { ...before, death, error, life } : before, "cancelled", reason);
+      this.change(before, undefined);
+    }
     const id = before === undefined ? message.id : ++this.lastId;
     this.change(undefined, { ...asOutgoing(message), id, isBehind: false });
   }
@@ -281,12 +297,14 @@ export class State {
     if (hasLimits(queue.settings) && !hasLimits(settings)) this.touched.add(queue);
     queue.settings = settings;
     this.#enterQueue(queue);
+    this.history.archive.onSettings(queue.name);
   }
 
   removeQueue(queue: Queue): void {
     this.#forgetSubjects(queue);
     this.queues.delete(queue.name);
     queue.clear();
+    this.history.archive.onSettings(queue.name);
     this.outgoing.delete(queue);
     this.forReplies.delete(queue);
     this.limited.delete(queue);
@@ -321,9 +339,13 @@ export class State {
       ...(error && { error }),
     });
     if (settings.failureQueue) this.#copyFailed(message, death, error, settings);
-    if (settings.deadLetters === null) return this.change(message, undefined);
+    const life = this.history.onDeath(message);
+    if (settings.deadLetters === null) {
+      this.history.onEnd({ ...message, death, error, life }, "failed", death.reason);
+      return this.change(message, undefined);
+    }
     this.queue(settings.deadLetters, forDeadLetters(settings));
-    this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death, error, parent: 0 });
+    this.add(message, { ...message, ...fresh, queue: settings.deadLetters, death, error, life, parent: 0 });
   }
 
   #copyFailed(
@@ -341,7 +363,7 @@ export class State {
 
   expire(message: Message): void {
     this.queues.get(message.queue)!.totals.expired++;
-    this.delete(message, "expired");
+    this.delete(message, expiredReason);
   }
 }
 

@@ -12,6 +12,7 @@ import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import { DeliveryLostError, isDenial } from "../errors.ts";
 import type { QueuesLog, Sessions } from "../options.ts";
+import type { ReportRoute } from "./history/reports.ts";
 import type { InboxView } from "./views.ts";
 
 /** A delivery that has ended on this node, but not yet in the group. */
@@ -94,6 +95,10 @@ export class AckBatcher {
     return settled;
   }
 
+  get reportRoute(): ReportRoute {
+    return { log: this.#log, clock: this.#clock, timeoutMs: this.#timeoutMs, upgradeTo7: this.#upgradeTo7 };
+  }
+
   /** Whether no more endings will be sent. */
   get isIdle(): boolean {
     return this.#closed !== undefined || (this.#waiting.length === 0 && this.#inFlight === undefined);
@@ -133,11 +138,8 @@ export class AckBatcher {
     const upgrade = endings.some(({ isPostponed }) => isPostponed) && this.#upgradeTo7?.request();
     if (upgrade) await upgrade;
     try {
-      const at = endings.some(({ how }) => how === "refused") && { at: Math.round(this.#clock.wall()) };
-      const result = await this.#log.propose(
-        { type: "settle", session, endings, tellsLate: true, ...at },
-        wait,
-      );
+      const at = Math.round(this.#clock.wall());
+      const result = await this.#log.propose({ type: "settle", session, endings, tellsLate: true, at }, wait);
       if (result.refused === undefined) {
         for (const i of result.values) this.#lose({ ...batch[i]!, wasSent: false });
         for (const { number } of batch) this.#callers.answer(number, undefined);

@@ -14,6 +14,7 @@ import {
   type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
+import type { History } from "./history/types.ts";
 import type { MessageInfo, QueuesPage } from "./inspector.ts";
 import { shownDeath } from "./lost-attempts.ts";
 import { NamedQueue, type Queue, type QueueParts } from "./named-queue.ts";
@@ -23,6 +24,8 @@ import type { Catalog } from "./views.ts";
 export interface Queues extends AsyncDisposable {
   /** The replicated log, for its status and metrics. */
   readonly log: QueuesLog;
+  /** The lives of messages, also after their end. The result of `createQueues` always has this property. */
+  readonly history?: History;
   /**
    * Opens the queue with this name, and creates it if it does not exist. The given options apply in both cases. Throws
    * `OptionError`, `GroupLimitError`, and the log's errors.
@@ -72,6 +75,7 @@ export interface Queues extends AsyncDisposable {
 /** The methods that are the same on a node and in a client. */
 export abstract class BaseQueues implements Queues {
   abstract readonly log: QueuesLog;
+  abstract readonly history: History;
   protected abstract readonly parts: QueueParts;
   protected abstract readonly catalog: Catalog;
   readonly #opening: Map<string, { readonly done: Promise<unknown>; readonly isPlain: boolean }> = new Map();

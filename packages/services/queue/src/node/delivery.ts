@@ -7,6 +7,8 @@ import type { Death, Message, Outcome } from "../core/message.ts";
 import { DeliveryCancelledError, DeliveryLostError } from "../errors.ts";
 import { checkDelay, checkRejection, type RejectOptions, type RequeueOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
+import { Reports } from "./history/reports.ts";
+import type { ReportOptions } from "./history/types.ts";
 import { shownDeath, shownReason } from "./lost-attempts.ts";
 import { reasonOf } from "./reason.ts";
 import { causeOf, encodeError } from "./stored-error.ts";
@@ -51,7 +53,7 @@ export interface Delivery<Body = unknown> {
   /** Aborted with a `DeliveryLostError` when the message may have been redelivered to others, by `interrupt`, or with a `DeliveryCancelledError` by `cancel`. */
   readonly signal: AbortSignal;
   /**
-   * Removes the message, and resolves once a majority has confirmed this. The message's parent, if it has one, gets the
+   * Removes the message, and resolves once a majority has confirmed this. The history and the message's parent get the
    * `result`. Throws `DeliveryLostError` or `TimeoutError`.
    */
   acknowledge(options?: Wait & { readonly result?: unknown }): Promise<void>;
@@ -64,6 +66,12 @@ export interface Delivery<Body = unknown> {
   requeue(options?: RequeueOptions): Promise<void>;
   /** Aborts `signal` with a `StoppedError`, and requeues the message. Does nothing if the message is already settled. */
   interrupt(wait?: Wait): Promise<void>;
+  /**
+   * Stores the progress, and adds chunks to the message's stream. Reports take effect in the order of the calls, and before the
+   * message is settled. Resolves with false if this attempt has ended, or a member runs an earlier release. Throws `OptionError`,
+   * and the log's errors. Every delivery of this package has this method.
+   */
+  report?(options: ReportOptions, wait?: Wait): Promise<boolean>;
   /** @deprecated Use `reject`. */
   refuse(options?: RejectOptions & Wait): Promise<void>;
   /** @deprecated Use `requeue`. */
@@ -88,7 +96,11 @@ export type Delivered = Omit<
   | "shape"
   | "attemptsMax"
   | "keyTurn"
->;
+  | "life"
+> & {
+  /** Only its presence matters. */
+  readonly life?: object | null;
+};
 
 const bodies = values<unknown>();
 
@@ -107,6 +119,9 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly #lostAttempts: number;
   readonly #storedError: string;
   readonly #parent: number;
+  /** Whether the group has a use for a result. */
+  #wantsResult: boolean;
+  #reports: Reports | undefined;
   readonly #outcomes: readonly Outcome[];
   #children: readonly ChildOutcome[] | undefined;
   #isOverdue = false;
@@ -140,6 +155,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#lostAttempts = message.lost;
     this.#storedError = message.error;
     this.#parent = message.parent;
+    this.#wantsResult = message.parent !== 0 || Boolean(message.life);
     this.#outcomes = message.children?.outcomes ?? [];
     this.#acks = acks;
     if (message.isCancelled) this.cancel();
@@ -178,7 +194,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   // Handlers destructure messages: `({ body, reject }) => ...`.
   readonly acknowledge = (options?: Wait & { readonly result?: unknown }): Promise<void> =>
-    this.#settle({ how: "acknowledged", ...(this.#parent !== 0 && encoded(options?.result)) }, options);
+    this.#settle({ how: "acknowledged", ...(this.#wantsResult && encoded(options?.result)) }, options);
 
   readonly reject = async (options: RejectOptions & Wait = {}): Promise<void> => {
     checkRejection(options);
@@ -202,6 +218,14 @@ export class HeldMessage<Body> implements Delivery<Body> {
       reason: "postponed",
     } as const;
     return this.#settle(delayMs > 0 ? postponed : { how: "released" }, wait);
+  };
+
+  readonly report = async (options: ReportOptions, wait: Wait = {}): Promise<boolean> => {
+    if (this.isSettled) return false;
+    const delivery = { session: this.#session, id: this.id, attempt: this.attempt };
+    this.#reports ??= new Reports(this.#acks.reportRoute, delivery, () => this.#isOverdue);
+    this.#wantsResult = true;
+    return this.#reports.add(options, wait);
   };
 
   readonly refuse: Delivery["reject"] = this.reject;
@@ -246,7 +270,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#ending ??= { id: this.id, attempt: this.attempt, ...ending };
     if (this.#isOverdue || (this.#isInterrupted && ending.how === "acknowledged"))
       return Promise.reject(this.#error());
-    this.#settled ??= this.#acks.settle(this.#session, this.queue, this.#ending, wait).then(
+    this.#settled ??= this.#send(this.#ending, wait).then(
       () => {
         // The group skips the ending of a delivery that it has ended before.
         if (this.#isOverdue) throw this.#error();
@@ -254,6 +278,11 @@ export class HeldMessage<Body> implements Delivery<Body> {
       (error) => this.#fail(error),
     );
     return this.#settled;
+  }
+
+  #send(ending: Ending, wait: Wait | undefined): Promise<void> {
+    const send = (): Promise<void> => this.#acks.settle(this.#session, this.queue, ending, wait);
+    return this.#reports?.isBusy ? this.#reports.sent.then(send) : send();
   }
 
   #fail(error: Error): never {

@@ -72,7 +72,7 @@ export class Inbox {
       clock,
       leaseMs,
       commands: {
-        open: () => ({ type: "open", client, epoch, leaseMs, supports }),
+        open: () => ({ type: "open", client, epoch, leaseMs, supports, at: Math.round(clock.wall()) }),
         opened: (result) => (result.refused === undefined ? result.values[0]! : errorOf(result, "")),
         // If this node's state is outdated, the node does not see its deliveries. So it lets its lease expire.
         renew: (session) =>

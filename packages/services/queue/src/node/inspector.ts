@@ -3,6 +3,7 @@ import type { ReadOptions } from "@coterie/log-engine";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { BasicCounts, Query } from "../core/commands.ts";
+import { retentionOf } from "../core/history/life.ts";
 import {
   type Cursor,
   type Description,
@@ -137,6 +138,7 @@ export class Inspector {
       ...version7Settings,
       lostAttemptsMax: lostAttemptsMaxDefault,
       ...settings,
+      ...retentionOf(settings),
       subjects: [...subjects],
     } as Required<QueueOptions>;
   }

@@ -32,6 +32,9 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
     isAside,
     attemptsMax,
     replace: options.replace || undefined,
+    tags: options.tags?.length ? [...new Set(options.tags)] : undefined,
+    keep: options.keep || undefined,
+    keepMs: options.keepMs,
   };
   const given = Object.fromEntries(Object.entries(about).filter(([, value]) => value !== undefined));
   return all.map((body) => ({ ...given, body: bodies.encode(body) }));
@@ -71,9 +74,9 @@ function wantsVersion3(messages: readonly Put[]): boolean {
   return messages.some(({ id, delayMs }) => id !== undefined || delayMs);
 }
 
-/** A flow can continue after a retry only with version 7. */
+/** Only version 7 keeps a history, and lets a flow continue after a retry. */
 function wantsVersion7(messages: readonly Put[]): boolean {
-  return messages.some((put) => "parent" in put);
+  return messages.some((put) => "parent" in put || put.keep || put.keepMs);
 }
 
 /** Tries the upgrades that the messages want. Returns a promise if all puts should wait for that, so that they stay in order. */
@@ -88,7 +91,7 @@ export function upgradeFor(
 
 /** Uses version 3 only if the messages need it, and all members support it. The options of version 7 do not work without it. */
 export function versioned(command: PutCommand, messages: readonly Put[], isUpgraded: boolean): Command {
-  if (messages.some(({ replace, attemptsMax }) => replace || attemptsMax))
+  if (messages.some(({ replace, attemptsMax, tags }) => replace || attemptsMax || tags))
     return { ...command, version: 7 } as unknown as Command;
   const isNew = isUpgraded && messages.some(({ id, isAside }) => id !== undefined || isAside);
   return (isNew ? { ...command, version: 3 } : command) as Command;

@@ -23,6 +23,8 @@ import { Clusters } from "./clusters.ts";
 import { DiskMachine } from "./disk-machine.ts";
 import { Downtime } from "./downtime.ts";
 import { Forwarder } from "./forwarder.ts";
+import { HistoryReader } from "./history/history.ts";
+import { Watchers } from "./history/watchers.ts";
 import { Inbox } from "./inbox.ts";
 import { Inspector } from "./inspector.ts";
 import { LocalCatalog } from "./local-catalog.ts";
@@ -70,9 +72,11 @@ function logTimeOf({ state }: QueuesMachine): LogTime {
   return { time: state.time, nextDue: ifAvailable(() => state.nextDue) ?? Number.POSITIVE_INFINITY };
 }
 
-/** The public fields, apart from `log`, are for the gateway. */
+/** The public fields, apart from `log` and `history`, are for the gateway. */
 export class QueuesNode extends BaseQueues {
   readonly log: QueuesLog;
+  readonly history: HistoryReader;
+  readonly watchers: Watchers;
   readonly machine: QueuesMachine;
   readonly view: LocalView;
   readonly catalog: LocalCatalog;
@@ -112,6 +116,9 @@ export class QueuesNode extends BaseQueues {
     this.#logClock = new LogClock(host, log, { type: "tick" }, () => logTimeOf(machine));
     this.#clusters = new Clusters(host, log, options, (queue) => room.demandForDeadLetters(queue));
     this.catalog = new LocalCatalog(log, machine, this.#clusters);
+    const watchers = new Watchers(machine, clock);
+    this.watchers = watchers;
+    this.history = new HistoryReader(this.parts, this.catalog, watchers.wait.bind(watchers));
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => {
       inbox.onDelivered(message);
@@ -129,6 +136,7 @@ export class QueuesNode extends BaseQueues {
     machine.onDied = (message, reason) => this.#watchdog.onDied(message, reason);
     machine.onRestored = () => {
       inbox.onRestored();
+      watchers.onRestored();
       for (const observer of this.#observers) observer.onRestored();
     };
     this.#downtime = new Downtime(host, machine, log, upgrade);
@@ -137,6 +145,7 @@ export class QueuesNode extends BaseQueues {
       this.#downtime.onChange();
       this.#watchdog.onChange();
       room.onChange();
+      watchers.onChange();
       inspector.onChange(machine.state.time);
       this.#logClock.onChange();
       this.#forwarder.onChange();
@@ -190,6 +199,7 @@ export class QueuesNode extends BaseQueues {
       idBytes,
       usedBytes,
       bytesMax,
+      historyBytes: this.machine.state.history.archive.blobs.bytes,
       fullestRatio: fullestRatio(this.machine.state),
       sessions: sessions.size,
       heldHere: here,
@@ -209,6 +219,7 @@ export class QueuesNode extends BaseQueues {
   protected async dispose(): Promise<void> {
     const error = this.closedError;
     for (const observer of this.#observers) observer.onClosed(error());
+    this.watchers.close(error);
     this.#downtime.close();
     this.#watchdog.close();
     this.#logClock.close();

@@ -13,7 +13,7 @@ export interface Upgrades {
   /** To version 3. */
   readonly upgrade: Pick<Upgrade, "isDone" | "request">;
   /** A client leaves this upgrade to its gateway. */
-  readonly upgradeTo7?: Pick<Upgrade, "request">;
+  readonly upgradeTo7?: Pick<Upgrade, "isDone" | "request">;
 }
 
 /**

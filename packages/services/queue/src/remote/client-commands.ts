@@ -1,10 +1,12 @@
 import type { Clock } from "@coterie/host";
 import { type Call, type Caller, fieldsByType } from "@coterie/service-kit/gateway";
 import type { Command, CommandOf, Put } from "../core/commands.ts";
+import type { Report } from "../core/history/recorder.ts";
 import type { Addition, Operation } from "../core/operations.ts";
 import type { Session } from "../core/sessions.ts";
 import type { State } from "../core/state.ts";
 import { QueueFullError } from "../errors.ts";
+import { checkChunks } from "../node/history/reports.ts";
 import { type DatedPut, type PutCommand, upgradeFor, versioned } from "../node/put-commands.ts";
 import type { QueuesNode } from "../node/queues.ts";
 import { chooseQueueOptions } from "../options.ts";
@@ -24,6 +26,7 @@ const noSession = 0;
 const sessionCost = 500;
 /** This many messages in a command cost as much as a call. */
 const messagesPerCall = 4;
+const chunksPerCall = 100;
 
 /** The session, if it exists and belongs to this client. */
 export function sessionOf(state: State, id: number, caller: Caller): Session | undefined {
@@ -65,6 +68,7 @@ export class ClientCommands {
 
   #complete(command: AnyCommand, call: Call): AnyCommand | Promise<AnyCommand> {
     const { caller } = call;
+    if (command.type === "report") return this.#report(command, caller);
     if ("session" in command) return this.#inSession(command, caller);
     switch (command.type) {
       case "put":
@@ -76,7 +80,13 @@ export class ClientCommands {
       case "open":
         caller.charge(sessionCost);
         this.#permissions.demandAny(caller, "write");
-        return { ...command, client: caller.id, epoch: clientEpoch, supports: this.#node.view.supports };
+        return {
+          ...command,
+          client: caller.id,
+          epoch: clientEpoch,
+          supports: this.#node.view.supports,
+          at: this.#wall,
+        };
       default:
         return this.#change(
           command as Operation | SetAside | Cancellation | CommandOf<"purge" | "move" | "remove-queue">,
@@ -97,10 +107,20 @@ export class ClientCommands {
     if (command.type === "renew") return { ...command, supports: this.#node.view.supports };
     if (command.type !== "settle") return command;
     caller.charge(command.endings.length / messagesPerCall);
-    const hasFailure = command.endings.some(({ how }) => how === "refused");
-    const complete = (): Command => ({ ...command, tellsLate: true, ...(hasFailure && { at: this.#wall }) });
+    const complete = (): Command => ({ ...command, tellsLate: true, at: this.#wall });
     const postpones = command.endings.some(({ isPostponed }) => isPostponed);
     return (postpones ? this.#node.view.upgradeTo7.request()?.then(complete) : undefined) ?? complete();
+  }
+
+  /** A report that cannot take effect becomes a command that does nothing. */
+  async #report(report: Report, caller: Caller): Promise<AnyCommand> {
+    const { machine, view } = this.#node;
+    this.#permissions.demandAny(caller, "write");
+    checkChunks(report.chunks);
+    caller.charge(report.chunks.length / chunksPerCall);
+    if (sessionOf(machine.state, report.session, caller) === undefined) return { type: "tick" };
+    await view.upgradeTo7.request();
+    return view.upgradeTo7.isDone ? { ...report, version: 7 } : { type: "tick" };
   }
 
   #put(sent: PutCommand, caller: Caller): Command | Promise<Command> {
@@ -112,6 +132,7 @@ export class ClientCommands {
     for (const put of messages) {
       this.#rename(put, "queue");
       setDelay(put, at);
+      if (put.tags) Object.assign(put, { tags: put.tags.length > 0 ? [...new Set(put.tags)] : undefined });
     }
     const complete = (): Command => {
       if (command.type === "publish") this.#permissions.demandAny(caller, "write");

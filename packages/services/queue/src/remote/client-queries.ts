@@ -2,6 +2,13 @@ import { OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { type Caller, denied, fieldsByType } from "@coterie/service-kit/gateway";
 import type { Answer, Found, Query } from "../core/commands.ts";
+import {
+  askHistory,
+  type HistoryAnswers,
+  type HistoryQuery,
+  isHistoryQuery,
+} from "../core/history/queries.ts";
+import { search } from "../core/history/search.ts";
 import { type Inspected, type Inspection, listQueues } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
 import type { Message } from "../core/message.ts";
@@ -10,12 +17,14 @@ import type { Permissions } from "./permissions.ts";
 import { queryFields } from "./request-fields.ts";
 
 export interface ClientQuery {
-  readonly query: Query | Inspection;
+  readonly query: Query | Inspection | HistoryQuery;
   readonly caller: Caller;
 }
 
 /** Reading this many names or messages costs as much as a call. */
 const scansPerCall = 100;
+/** A search counts as this many calls. */
+const searchCost = 10;
 /** Unlike a page, the result of `peek` does not end early. */
 const peekBytesMax = 16_777_216;
 /** A query that costs nothing. Reading it gives the consistency that the caller wants. */
@@ -35,7 +44,8 @@ export class ClientQueries {
   queryOf(sent: unknown, caller: Caller): ClientQuery {
     const query = fieldsByType<ClientQuery["query"]>("query", sent, queryFields);
     const { queues } = this.#node.machine.state;
-    if (!("queue" in query)) {
+    if (query.type === "search") caller.charge(searchCost);
+    if (!("queue" in query) || query.queue === undefined) {
       this.#permissions.demandAny(caller, "read");
       if (!("id" in query)) caller.charge(queues.size / scansPerCall);
       return { query, caller };
@@ -56,6 +66,7 @@ export class ClientQueries {
   answerOf({ query, caller }: ClientQuery): Answer {
     const { machine } = this.#node;
     const isShown = (queue: string): boolean => this.#permissions.allows(caller, queue, "read");
+    if (isHistoryQuery(query)) return this.#historyOf(query, isShown) as unknown as Answer;
     if (query.type === "list-queues") return listQueues(machine.state, query, isShown) as unknown as Answer;
     if (query.type === "peek")
       demandSmall(machine.state.queues.get(query.queue)?.eachWaiting(query.limit) ?? []);
@@ -68,6 +79,14 @@ export class ClientQueries {
       if (!isShown(queue) && !(death && isShown(death.queue))) throw denied("queues", "read", "");
     }
     return answer;
+  }
+
+  #historyOf(query: HistoryQuery, isShown: (queue: string) => boolean): HistoryAnswers[keyof HistoryAnswers] {
+    const { state } = this.#node.machine;
+    if (query.type === "search") return search(state, query, isShown);
+    const found = askHistory(state, query) as HistoryAnswers[typeof query.type];
+    if (found && !isShown(found.queue)) throw denied("queues", "read", "");
+    return found;
   }
 }
 

@@ -198,5 +198,6 @@ function deliveredOf(message: Message): Delivered {
     lost,
     error,
   };
-  return { ...ofMessage, session, consumer, turn, attempt, availableAt, isCancelled: message.isCancelled };
+  const { isCancelled, life } = message;
+  return { ...ofMessage, session, consumer, turn, attempt, availableAt, isCancelled, life: life && {} };
 }

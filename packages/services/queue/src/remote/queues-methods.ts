@@ -23,7 +23,7 @@ import { Feeds, sentSettings } from "./feeds.ts";
 import { Permissions, type QueuesGuard } from "./permissions.ts";
 import { proposeFor } from "./proposing.ts";
 import type { Cursor, LookedUp, TimedAnswer } from "./protocol.ts";
-import { cursorFields, lackFields, lookUpFields } from "./request-fields.ts";
+import { cursorFields, lackFields, lookUpFields, newsFields } from "./request-fields.ts";
 
 export interface QueuesMethodsOptions {
   /** Decides on queues with reserved names. Default: the token's scopes decide on all queues. */
@@ -108,6 +108,21 @@ export function queuesMethods(
         permissions.demandAny(caller, "read");
         while (log.status().appliedIndex <= after && !signal.aborted) await changes.next([signal]);
         return logReply(log, log.status().appliedIndex);
+      },
+    },
+    news: {
+      isPoll: true,
+      async run(sent, call) {
+        const { id, length, seen } = fieldsOf<Record<"id" | "length" | "seen", number>>(
+          "The call",
+          sent,
+          newsFields,
+        );
+        await catchUp(log, seen, call);
+        // Throws unless the client may read the message.
+        queries.answerOf(queries.queryOf({ type: "events", id, from: Number.MAX_SAFE_INTEGER }, call.caller));
+        await node.watchers.wait(id, length, { signal: call.signal, timeoutMs: call.timeoutMs });
+        return logReply(log, null);
       },
     },
     unserved: {

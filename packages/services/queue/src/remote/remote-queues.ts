@@ -1,9 +1,10 @@
-import { type Cancel, chooseOptions, type Host, StoppedError, Waiting } from "@coterie/host";
+import { type Cancel, chooseOptions, type Host, StoppedError, type Wait, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { type Link, RemoteLog } from "@coterie/service-kit/remote";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../errors.ts";
 import { BaseQueues, type Queues } from "../node/base-queues.ts";
+import { HistoryReader } from "../node/history/history.ts";
 import { Inbox } from "../node/inbox.ts";
 import { Inspector } from "../node/inspector.ts";
 import type { QueueParts } from "../node/named-queue.ts";
@@ -30,6 +31,7 @@ const isRepeatable = ({ type }: Command): boolean => type === "renew" || type ==
 
 class QueuesClient extends BaseQueues {
   readonly log: QueuesLog;
+  readonly history: HistoryReader;
   protected readonly parts: QueueParts;
   protected readonly catalog: RemoteCatalog;
   readonly #remote: GatewayLog;
@@ -37,6 +39,7 @@ class QueuesClient extends BaseQueues {
   readonly #news: RemoteNews;
   readonly #measured: Cancel | undefined;
   readonly #onStopped = (): void => void this[Symbol.asyncDispose]();
+  readonly #closing = new AbortController();
   #isClosed = false;
 
   constructor(host: Host, link: Link, options: RemoteQueuesOptions) {
@@ -74,6 +77,7 @@ class QueuesClient extends BaseQueues {
     producer.onPropose = () => inbox.acks.flush();
     const inspector = new Inspector(log, clock, 0);
     this.parts = { log, gets: new Waiting(clock), inbox, producer, inspector, upgrade, timeoutMs };
+    this.history = new HistoryReader(this.parts, this.catalog, this.#awaitNews.bind(this));
     this.#measured = host.measure?.("queue", () => ({ heldHere: inbox.holds }));
     link.stopped.addEventListener("abort", this.#onStopped);
   }
@@ -105,6 +109,19 @@ class QueuesClient extends BaseQueues {
     return answer;
   }
 
+  async #awaitNews(id: number, length: number, { signal: given, timeoutMs }: Wait): Promise<void> {
+    const signal = given ? AbortSignal.any([given, this.#closing.signal]) : this.#closing.signal;
+    try {
+      await this.#open.call(
+        "news",
+        { id, length, seen: this.#remote.seen },
+        { isPoll: true, signal, timeoutMs },
+      );
+    } catch (error) {
+      if (signal.aborted || (error as Error).name !== "TimeoutError") throw error;
+    }
+  }
+
   onChange(listener: () => void): () => void {
     return this.#news.onChange(listener);
   }
@@ -131,6 +148,7 @@ class QueuesClient extends BaseQueues {
     const release = link.hold();
     link.stopped.removeEventListener("abort", this.#onStopped);
     this.#news.close();
+    this.#closing.abort(error());
     producer.close(error);
     await inbox.close(error);
     this.#isClosed = true;

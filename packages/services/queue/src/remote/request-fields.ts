@@ -1,7 +1,9 @@
 // The fields that clients may send. A gateway drops all others, and adds the times, versions and defaults by itself.
+
 import { OptionError } from "@coterie/host";
 import {
   type Check,
+  decoded,
   type Fields,
   fieldsOf,
   flag,
@@ -12,9 +14,10 @@ import {
   whole,
 } from "@coterie/service-kit/gateway";
 import type { FlowPut } from "../core/flows.ts";
+import { historyLimits, lifeStates } from "../core/history/life.ts";
 import { places, states } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
-import { checkName, checkSubject, isAttemptsMax, queuesTable, queueTable } from "../options.ts";
+import { checkName, checkSubject, checkTags, isAttemptsMax, queuesTable, queueTable } from "../options.ts";
 
 const never = Number.POSITIVE_INFINITY;
 
@@ -52,6 +55,15 @@ const wholeNumber: Check = is("a whole number", Number.isSafeInteger);
 const duration = between(0, Number.MAX_VALUE);
 const anyText = text(never);
 const queue = checked(checkName);
+const tags = checked(checkTags);
+
+/** Readers decode these values. */
+const encoded =
+  (max: number): Check =>
+  (name, value) => {
+    decoded(name, bytes(max)(name, value));
+    return value;
+  };
 
 const put = {
   body: bytes(limits.bytesMax),
@@ -64,6 +76,9 @@ const put = {
   isAside: optional(oneOf(true)),
   attemptsMax: optional(is("a whole number from 1", isAttemptsMax)),
   replace: optional(oneOf(true)),
+  tags: optional(tags),
+  keep: optional(oneOf(true)),
+  keepMs: optional(between(0, never)),
 };
 
 const flowPuts = listOf(record({ ...put, queue, parent: optional(whole) }), limits.putMax);
@@ -142,6 +157,14 @@ export const commandFields: Readonly<Record<string, Fields>> = {
     mayWait: flag,
   },
   cancel: { session: whole, consumer: whole },
+  report: {
+    session: whole,
+    id: whole,
+    attempt: whole,
+    progress: optional(encoded(historyLimits.progressBytesMax)),
+    from: whole,
+    chunks: listOf(encoded(historyLimits.reportBytesMax), historyLimits.reportChunksMax),
+  },
   settle: { session: whole, endings: listOf(ending, limits.stepMax) },
 };
 
@@ -154,6 +177,17 @@ export const queryFields: Readonly<Record<string, Fields>> = {
   find: { id: whole },
   inspect: { id: whole },
   peek: { queue, limit },
+  life: { id: whole },
+  events: { id: whole, from: whole },
+  search: {
+    queue: optional(queue),
+    states: optional(listOf(oneOf(...lifeStates), lifeStates.length)),
+    tags,
+    since: optional(wholeNumber),
+    until: optional(wholeNumber),
+    below: optional(whole),
+    limit,
+  },
   "list-queues": { after: anyText, limit, search: anyText },
   "list-messages": {
     queue,
@@ -165,6 +199,7 @@ export const queryFields: Readonly<Record<string, Fields>> = {
 };
 
 export const lookUpFields: Fields = { queue, settings, seen: whole };
+export const newsFields: Fields = { id: whole, length: between(0, never), seen: whole };
 export const cursorFields: Fields = { session: whole, after: whole };
 export const lackFields: Fields = {
   lacks: oneOf("queue", "group", "dead-letters"),

@@ -7,7 +7,9 @@ import {
   type Steps,
   type View,
 } from "../../core/collections.ts";
+import { byPosting, type Posting } from "../../core/history/postings.ts";
 import { byKey, type Keyed, type Message, type Order } from "../../core/message.ts";
+import { DiskBlobs, readBlob } from "./disk-blobs.ts";
 import { DiskMessages } from "./disk-messages.ts";
 import { DiskSorted, type Layout, type Shelf } from "./disk-sorted.ts";
 import { readRecord } from "./message-rows.ts";
@@ -85,11 +87,24 @@ const shapesLayout: Layout<number, string> = {
   valueOf: (_, number) => `${Math.floor(number / 2 ** 32)}.${(number % 2 ** 32).toString(36)}`,
 };
 
+const postingsLayout: Layout<Posting, number> = {
+  compare: byPosting,
+  fieldsOf: ({ term, rank, block }) => [term, rank, block],
+  write: (_, bits) => bits,
+  keyOf: (sortKey, from) => ({
+    term: textAt(sortKey, from),
+    rank: lastNumberOf(sortKey.slice(0, -8)),
+    block: lastNumberOf(sortKey),
+  }),
+  valueOf: (_, bits) => bits,
+};
+
 /** The collections of a state in an SQLite file. A message that leaves before the next commit or `tidy` never reaches the file. */
 export class DiskCollections implements Collections {
   readonly #shelf: Shelf;
   readonly #sizes: CacheSizes;
   readonly #messages: DiskMessages;
+  readonly #blobs: DiskBlobs;
   /** The messages whose entries in indexes stay in memory, because a number alone would not lead to their records. */
   #staleIds: Set<number> = new Set();
   /** Such entries from the file, until their index is made. */
@@ -100,6 +115,7 @@ export class DiskCollections implements Collections {
     this.#shelf = { ranges: new Ranges(file, root?.ranges), unwritten: new Set(), count: 0 };
     this.#sizes = sizes;
     this.#messages = new DiskMessages(this.#shelf, sizes.cachedBytesMax);
+    this.#blobs = new DiskBlobs(this.#shelf);
     this.#stale = new Map(root?.stale);
   }
 
@@ -147,6 +163,14 @@ export class DiskCollections implements Collections {
     return new DiskSorted(this.#shelf, name, shapesLayout);
   }
 
+  blobs(): Sorted<number, Buffer> {
+    return this.#blobs;
+  }
+
+  postings(): Sorted<Posting, number> {
+    return new DiskSorted(this.#shelf, "postings", postingsLayout);
+  }
+
   keepStale(id: number): void {
     this.#staleIds.add(id);
   }
@@ -180,7 +204,9 @@ export class DiskCollections implements Collections {
 
   get #hasMoreBytes(): boolean {
     const { unwrittenBytes, inMemory } = this.#messages;
-    return unwrittenBytes > this.#sizes.unwrittenBytesMax && inMemory.size > largeMessagesMax;
+    const { unwrittenBytesMax } = this.#sizes;
+    if (this.#blobs.unwrittenBytes > unwrittenBytesMax) return true;
+    return unwrittenBytes > unwrittenBytesMax && inMemory.size > largeMessagesMax;
   }
 
   /** Whether `tidy` should be called. */
@@ -197,12 +223,10 @@ export class DiskCollections implements Collections {
 
   /** Moves all entries to the disk, in short steps. Queries may come between the steps, but commands must not. */
   *tidy(): Steps {
-    const messages = this.#messages;
     let done = 0;
     for (const collection of this.#shelf.unwritten)
       for (let hasMore = true; hasMore; ) {
-        const fitting = collection === messages ? messages.countWithin(stepBytes) : stepEntries;
-        const countMax = Math.min(fitting, stepEntries);
+        const countMax = Math.min(collection.countWithin?.(stepBytes) ?? stepEntries, stepEntries);
         const count = collection.write(countMax);
         hasMore = count === countMax;
         // Discarded entries leave at least as fast as new ones come.
@@ -221,7 +245,7 @@ export class DiskCollections implements Collections {
 
   /** About how much the open transaction has changed. */
   get changedBytes(): number {
-    return 128 * this.#shelf.ranges.changes + this.#messages.writtenBytes / 2;
+    return 128 * this.#shelf.ranges.changes + (this.#messages.writtenBytes + this.#blobs.writtenBytes) / 2;
   }
 
   /** Writes everything. The result is valid until the next change. */
@@ -231,20 +255,24 @@ export class DiskCollections implements Collections {
     const stale = new Map(left.map(({ name, inMemory }) => [name, inMemory.keysArray()]));
     this.#staleIds = new Set([...stale.values()].flat().map(({ id }) => id));
     this.#messages.writtenBytes = 0;
+    this.#blobs.writtenBytes = 0;
     return { ranges: this.#shelf.ranges.flush(), stale };
   }
 
-  /** Reads the index and all messages from the disk, while commands are applied. Yields the number of bytes of each step. */
+  /** Reads the index, all messages and the history from the disk, while commands are applied. Yields the number of bytes of each step. */
   *verify(): Iterable<number> {
     const { ranges } = this.#shelf;
     let bytes = 0;
     for (let from: Bytes | null = ""; from !== null; ) {
       const { keys, numbers, next } = ranges.index.page(from, true);
       const prefix = ranges.get(this.#messages.name)?.prefix;
+      const blobsPrefix = ranges.get(this.#blobs.name)?.prefix;
       for (const [i, key] of keys.entries()) {
         bytes += 20 + key.length;
         if (prefix && key.startsWith(prefix))
           bytes += readRecord(ranges.file, lastNumberOf(key), numbers[i]!).length;
+        if (blobsPrefix && key.startsWith(blobsPrefix))
+          bytes += readBlob(ranges.file, lastNumberOf(key), numbers[i]!).length;
       }
       from = next;
       if (bytes < 65_536 && from !== null) continue;

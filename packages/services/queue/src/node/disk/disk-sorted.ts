@@ -25,7 +25,7 @@ export interface Layout<Key, Value> {
 export interface Shelf {
   readonly ranges: Ranges;
   /** The collections that may have entries in memory. */
-  readonly unwritten: Set<{ write(countMax: number): number }>;
+  readonly unwritten: Set<{ write(countMax: number): number; countWithin?(bytes: number): number }>;
   /** The number of these entries. */
   count: number;
 }

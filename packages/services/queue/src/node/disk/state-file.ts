@@ -13,6 +13,7 @@ import type { PutIds } from "../../core/put-ids.ts";
 import { headsOf, resume, type StoredRecord, take } from "../../core/snapshot.ts";
 import { State } from "../../core/state.ts";
 import { QueueCorruptError } from "../../errors.ts";
+import { blobRowsSchema } from "./disk-blobs.ts";
 import { type CacheSizes, type CollectionsRoot, DiskCollections } from "./disk-collections.ts";
 import { messageRowsSchema } from "./message-rows.ts";
 
@@ -72,6 +73,7 @@ export class StateFile implements OpenState {
       throw new NewerDataError(
         `${file.path} has format ${root.format}, and this release reads formats up to ${format}`,
       );
+    file.exec(blobRowsSchema);
     this.collections = new DiskCollections(file, root?.collections, sizes);
     this.state = new State(this.collections);
     if (root) this.#load(root);

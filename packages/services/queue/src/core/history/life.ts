@@ -1,0 +1,96 @@
+// What the history knows of a message. Snapshots and files contain these field names, and the order of `endStates`.
+import type { Message } from "../message.ts";
+import type { QueueSettings } from "../settings.ts";
+
+export const endStates = ["done", "failed", "cancelled", "expired"] as const;
+export type EndState = (typeof endStates)[number];
+
+/** `waiting` includes messages that wait for their key or their children. A dead letter is `failed`. */
+export type LifeState = "waiting" | "delayed" | "held" | EndState;
+export const lifeStates: readonly LifeState[] = ["waiting", "delayed", "held", ...endStates];
+
+/** `lost`: the process has crashed or lost its lease. `requeued`: it has returned or postponed the message, without a failure. */
+export type AttemptOutcome = "running" | "done" | "failed" | "lost" | "requeued" | "cancelled";
+
+/** One delivery. The times are wall-clock times; 0: unknown. */
+export interface StoredAttempt {
+  readonly attempt: number;
+  readonly worker: string;
+  readonly startedAt: number;
+  readonly endedAt: number;
+  readonly outcome: AttemptOutcome;
+  readonly reason?: string;
+  /** The record of the error. */
+  readonly error?: string;
+}
+
+/** A part of a stream. */
+export type Page = readonly [blob: number, firstEvent: number, bytes: number];
+
+export interface Stream {
+  /** Oldest first. */
+  readonly pages: readonly Page[];
+  /** The number of events so far, including those that were dropped. */
+  readonly length: number;
+  /** How many chunks the latest attempt has written. */
+  readonly written: number;
+}
+
+/** The history of a message that is still queued. The larger parts are blobs, which the history may drop to stay within its size. */
+export interface Life {
+  readonly tags?: readonly string[];
+  /** Replaces the queue's `keepMs`. */
+  readonly keepMs?: number;
+  /** The wall-clock time of the latest delivery. */
+  readonly startedAt?: number;
+  /** The blob with the attempts that have ended. */
+  readonly attempts?: number;
+  /** The blob with the latest progress. */
+  readonly progress?: number;
+  readonly stream?: Stream;
+  /** For a dead letter: the wall-clock time of its failure. */
+  readonly failedAt?: number;
+}
+
+/** The limits of the history. All members must have the same. */
+export const historyLimits = {
+  /** The defaults of a queue that keeps ended messages. */
+  keepMs: 604_800_000,
+  keepMax: 100_000,
+  /** The size of the history, as a fraction of the group's limit. It comes in addition to that limit. */
+  share: 0.25,
+  tagsMax: 10,
+  tagLengthMax: 100,
+  /** The attempts of one message. Earlier ones are dropped. */
+  attemptsMax: 20,
+  progressBytesMax: 65_536,
+  /** The chunks of one report. */
+  reportBytesMax: 1_048_576,
+  reportChunksMax: 10_000,
+  /** The stream of one message. Earlier chunks are dropped. */
+  streamBytesMax: 2_097_152,
+  /** A message with a stream is kept for at least this time, so that readers get its last chunks. */
+  streamKeepMs: 60_000,
+} as const;
+
+/** How long a queue keeps ended messages, and how many. Either setting turns the history on. */
+export function retentionOf({
+  keepMs,
+  keepMax,
+}: Pick<QueueSettings, "keepMs" | "keepMax">): Record<"keepMs" | "keepMax", number> {
+  return { keepMs: keepMsOf({ keepMs, keepMax }), keepMax: keepMax ?? historyLimits.keepMax };
+}
+
+export function keepMsOf({ keepMs, keepMax }: Pick<QueueSettings, "keepMs" | "keepMax">): number {
+  return keepMs ?? (keepMax === undefined ? 0 : historyLimits.keepMs);
+}
+
+/** Whether the message has failed and waits for a retry by hand. The copies in a `failureQueue` have lives of their own. */
+export function isDeadLetter({ death }: Pick<Message, "death">): boolean {
+  return death !== null && death.id === undefined;
+}
+
+/** The queue to which the message's life belongs. */
+export function homeOf(message: Pick<Message, "death" | "queue">): string {
+  return isDeadLetter(message) ? message.death!.queue : message.queue;
+}

@@ -1,0 +1,231 @@
+import { encodePooled, values } from "@coterie/state-machine";
+import type { Body } from "../body.ts";
+import type { Put, Result } from "../commands.ts";
+import { limits } from "../limits.ts";
+import type { Message } from "../message.ts";
+import type { Queue } from "../queue.ts";
+import type { State } from "../state.ts";
+import { Archive } from "./archive.ts";
+import { kinds } from "./blobs.ts";
+import type { Extras } from "./blocks.ts";
+import {
+  type AttemptOutcome,
+  type EndState,
+  historyLimits,
+  homeOf,
+  isDeadLetter,
+  keepMsOf,
+  type Life,
+  type StoredAttempt,
+} from "./life.ts";
+import { terms } from "./postings.ts";
+import { addChunks, deleteStream, emptyStream, restart } from "./streams.ts";
+
+/** What the holder of a message tells about its work. Repeating the command has no effect. */
+export interface Report {
+  readonly type: "report";
+  readonly version: 7;
+  readonly session: number;
+  readonly id: number;
+  readonly attempt: number;
+  readonly progress?: Uint8Array | undefined;
+  /** How many chunks the attempt has reported before. */
+  readonly from: number;
+  readonly chunks: readonly Uint8Array[];
+}
+
+/** The wall-clock time of the history. Snapshots contain these field names. */
+export interface HistoryClock {
+  /** The time of the latest command; 0: unknown. */
+  wall: number;
+  /** The wall-clock time minus the log time, at the latest command that had both. */
+  leadMs: number;
+}
+
+/** A time that is earlier by more than this shows that a clock was corrected. Smaller steps back are ignored. */
+const correctionMs = 60_000;
+const attemptLists = values<readonly StoredAttempt[]>();
+
+/**
+ * Records the lives of messages, from the `upgrade` to version 7 on. No result of a command and no delivery depends on the history,
+ * and its size does not count towards any quota.
+ */
+export class Recorder {
+  readonly archive: Archive;
+  /** Later messages have later times, so that a search can find a time among the ids. */
+  readonly clock: HistoryClock = { wall: 0, leadMs: 0 };
+  /** The messages that have left a queue during the current command, or whose streams have grown. */
+  readonly changed: number[] = [];
+  readonly #state: State;
+
+  constructor(state: State) {
+    this.#state = state;
+    this.archive = new Archive(state);
+  }
+
+  /** Must be called at the start of each command. */
+  onCommand(): void {
+    const { time, wall, isVersion7 } = this.#state;
+    const { clock } = this;
+    if (this.changed.length > 0) this.changed.length = 0;
+    if (!isVersion7 || (wall === 0 && clock.wall === 0)) return;
+    if (wall !== 0) clock.leadMs = wall - time;
+    const now = time + clock.leadMs;
+    if (now > clock.wall || now < clock.wall - correctionMs) clock.wall = now;
+  }
+
+  /** The fields of a new message. Also applies the put's wish that the queue keeps its messages. */
+  onPut(
+    queue: Queue,
+    put: Put,
+    putAt: number,
+    replaced: Message | undefined,
+  ): Pick<Message, "life" | "putAt"> {
+    if (!this.#state.isVersion7) return { life: null, putAt };
+    if (put.keep && queue.settings.keepMs === undefined)
+      queue.settings = { ...queue.settings, keepMs: historyLimits.keepMs };
+    return {
+      life: withOptions(replaced?.life ?? null, put),
+      putAt: replaced?.putAt ?? (putAt && this.clock.wall),
+    };
+  }
+
+  /** Must be called whenever the record of a message is replaced. */
+  onChange(before: Message | undefined, after: Message | undefined): void {
+    if (before !== undefined && before.queue !== after?.queue) this.changed.push(before.id);
+    if (before?.life?.tags === after?.life?.tags) return;
+    const { postings } = this.archive;
+    for (const tag of before?.life?.tags ?? []) postings.delete(terms.tag(tag), before!.id, 0);
+    for (const tag of after?.life?.tags ?? []) postings.add(terms.tag(tag), after!.id, 0);
+  }
+
+  /** The life of a message that is being delivered. The consumer sends its result only if there is one. */
+  onDelivery(message: Message, { settings }: Queue): Life | null {
+    const { life } = message;
+    if (!this.#state.isVersion7 || isDeadLetter(message)) return life;
+    const startedAt = this.clock.wall;
+    if (life === null) return keepMsOf(settings) > 0 ? { startedAt } : null;
+    if (life.stream === undefined) return { ...life, startedAt };
+    this.changed.push(message.id);
+    return { ...life, startedAt, stream: restart(this.archive.blobs, life.stream, message.attempt + 1) };
+  }
+
+  /** Returns the held message with a record of its attempt, which has ended without an acknowledgement. */
+  endAttempt(message: Message, outcome: AttemptOutcome, reason = "", error = ""): Message {
+    const { life } = message;
+    if (life?.startedAt === undefined || isDeadLetter(message)) return message;
+    const { blobs } = this.archive;
+    const { startedAt, ...rest } = life;
+    const attempt: StoredAttempt = {
+      attempt: message.attempt,
+      worker: this.workerOf(message),
+      startedAt,
+      endedAt: this.clock.wall,
+      outcome: message.isCancelled ? "cancelled" : outcome,
+      ...(reason !== "" && { reason: reason.slice(0, limits.reasonLengthMax) }),
+      ...(error !== "" && { error }),
+    };
+    const all = [...attemptsIn(blobs.delete(life.attempts)), attempt].slice(-historyLimits.attemptsMax);
+    return { ...message, life: { ...rest, attempts: blobs.add(kinds.attempts, encodePooled(all)) } };
+  }
+
+  workerOf({ session }: Message): string {
+    return this.#state.sessions.get(session)?.client.slice(0, limits.nameLengthMax) ?? "";
+  }
+
+  /** The life of a message that becomes a dead letter. */
+  onDeath({ life, queue }: Message): Life | null {
+    const { isVersion7, queues } = this.#state;
+    const isKept = life !== null || (isVersion7 && keepMsOf(queues.get(queue)!.settings) > 0);
+    return isKept ? { ...life, failedAt: this.clock.wall } : null;
+  }
+
+  /** Returns `[1]` if the session still holds the message. */
+  report({ session, id, attempt, progress, from, chunks }: Report): Result {
+    const message = this.#state.messages.get(id);
+    const isHeld = message !== undefined && session !== 0 && message.session === session;
+    if (!isHeld || message.attempt !== attempt || isDeadLetter(message)) return { values: [] };
+    const { blobs } = this.archive;
+    let life: Life = { startedAt: this.clock.wall, ...message.life };
+    if (progress !== undefined) {
+      blobs.delete(life.progress);
+      life = { ...life, progress: blobs.add(kinds.progress, progress) };
+    }
+    if (chunks.length > 0)
+      life = { ...life, stream: addChunks(blobs, life.stream ?? emptyStream, from, chunks) };
+    this.#state.change(message, { ...message, life });
+    this.changed.push(id);
+    return { values: [1] };
+  }
+
+  /** Must be called before a message is deleted. A dead letter stays `failed`, however it leaves. */
+  onEnd(message: Message, how: EndState, reason: string, result = "" as Body): void {
+    const { isVersion7, queues, time } = this.#state;
+    const { life } = message;
+    const isDead = isDeadLetter(message);
+    const state = isDead ? "failed" : how;
+    // A consumer that did not know of the history has not sent its result.
+    if (!isVersion7 || (state === "done" && life === null)) return;
+    // The message has failed in another cluster, or before its queue kept a history.
+    if (isDead && life === null) return;
+    const queue = queues.get(homeOf(message));
+    const queueMs = queue ? keepMsOf(queue.settings) : 0;
+    const leastMs = life?.stream ? historyLimits.streamKeepMs : 0;
+    const keepMs = (life?.keepMs ?? queueMs) < leastMs ? leastMs : life?.keepMs;
+    const extras = this.#takeExtras(message, state, isDead ? message.death!.reason : reason);
+    if (queue === undefined || (keepMs ?? queueMs) === 0)
+      return deleteStream(this.archive.blobs, life?.stream);
+    const isDone = state === "done";
+    this.archive.add(queue.name, queue.settings, {
+      id: message.id,
+      state,
+      attempt: isDead ? message.death!.attempts : message.attempt,
+      time,
+      keepMs: keepMs ?? -1,
+      putAt: message.putAt,
+      startedAt: isDone ? (life!.startedAt ?? 0) : 0,
+      endedAt: (isDead && life?.failedAt) || this.clock.wall,
+      body: message.body,
+      result: isDone ? result : ("" as Body),
+      worker: isDone ? this.workerOf(message) : "",
+      key: message.key,
+      extras,
+    });
+  }
+
+  /** Also deletes the message's attempts and progress from the blobs. */
+  #takeExtras(
+    { life, priority, parent, error }: Message,
+    state: EndState,
+    reason: string,
+  ): Extras | undefined {
+    const { tags, attempts, progress, stream } = life ?? {};
+    const hasError = error !== "" && state !== "done";
+    if (!(tags || attempts || progress || stream || priority || parent || reason || hasError))
+      return undefined;
+    const { blobs } = this.archive;
+    const list = attemptsIn(blobs.delete(attempts));
+    const latest = blobs.delete(progress);
+    return {
+      ...(tags && { tags }),
+      ...(priority !== 0 && { priority }),
+      ...(parent !== 0 && { parent }),
+      ...(reason !== "" && { reason }),
+      ...(hasError && { error }),
+      ...(list.length > 0 && { attempts: list }),
+      ...(latest && { progress: new Uint8Array(latest) }),
+      ...(stream && { stream }),
+    };
+  }
+}
+
+/** Gives a life the tags and the `keepMs` of a put. */
+function withOptions(life: Life | null, { tags, keepMs }: Put): Life | null {
+  if (life === null && tags === undefined && keepMs === undefined) return null;
+  const { tags: _, keepMs: __, ...rest } = life ?? {};
+  return { ...rest, ...(tags && { tags }), ...(keepMs !== undefined && { keepMs }) };
+}
+
+export function attemptsIn(content: Uint8Array | undefined): readonly StoredAttempt[] {
+  return content ? attemptLists.decode(content) : [];
+}
