@@ -27,7 +27,7 @@ test("clients: with many workers, a join is one write, and each worker reads onl
   const before = revision();
   await open("w0", { box });
   await world.runFor(2_500);
-  t.is(revision() - before, 2, "the registration and the reserve");
+  t.is(revision() - before, 1, "the registration");
 
   const read = new Set();
   for (const id of ids) {

@@ -8,6 +8,9 @@ import "./workflows.cases.ts";
 import "./endings.cases.ts";
 import "./repair.cases.ts";
 import "./search.cases.ts";
+import "./definitions.cases.ts";
+import "./limits.cases.ts";
+import "./streams.cases.ts";
 
 throughClient();
 

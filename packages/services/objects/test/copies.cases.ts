@@ -17,7 +17,11 @@ test("copies: definitions, errors and functions of another copy work", async (t)
       contents: 'export * from "./workflows/index.ts"; export * from "./errors.ts";',
       resolveDir: fileURLToPath(new URL("../src", import.meta.url)),
     },
-    alias: { "@coterie/host": "@coterie/node-kit" },
+    alias: {
+      "@coterie/host": "@coterie/node-kit",
+      "@coterie/service-kit": import.meta.resolve("@coterie/service-kit"),
+    },
+    external: ["file:*"],
     ...{ bundle: true, write: false, format: "esm", platform: "node", conditions: ["@coterie/source"] },
   });
   const copy = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);

@@ -1,12 +1,52 @@
 import { addAbortListener } from "node:events";
-import { Deadline, type Wait } from "@coterie/host";
+import { type Clock, Deadline, endsWithin, type Wait } from "@coterie/host";
 import type { Objects } from "@coterie/objects";
-import { namedWorkflows, resultOf } from "@coterie/objects/remote";
-import type { RunInfo } from "@coterie/objects/workflows";
+import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/remote";
+import type { RunInfo, RunStreamEvent } from "@coterie/objects/workflows";
 import type { Access } from "@coterie/service-kit/gateway";
 import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/service-kit/http-api";
 import type { Cluster } from "../cluster.ts";
 import { idempotencyKey, jsonBody, numberOf, plain } from "./http-values.ts";
+
+/** How long a request for a stream waits for its first event, and for each further one. */
+const [firstEventMs, nextEventMs] = [25_000, 20];
+const eventsLengthMax = 256 * 1024;
+
+/**
+ * The next events as server-sent events. The answer then ends, and the reader asks again with its cursor. So a client can pass the
+ * answer on, and each request has its token checked.
+ */
+async function nextEvents(clock: Clock, events: AsyncIterable<RunStreamEvent>): Promise<string> {
+  const reader = events[Symbol.asyncIterator]();
+  let text = "retry: 50\n\n";
+  try {
+    for (let timeoutMs = firstEventMs; text.length < eventsLengthMax; timeoutMs = nextEventMs) {
+      const next = reader.next();
+      if (
+        !(await endsWithin(
+          clock,
+          next.catch(() => {}),
+          { timeoutMs },
+        ))
+      )
+        break;
+      const { done, value } = await next;
+      if (done) return `${text}data: {"type":"end"}\n\n`;
+      text += `id: ${value.cursor}\ndata: ${JSON.stringify(plain(value))}\n\n`;
+    }
+    return text;
+  } finally {
+    await reader.return?.();
+  }
+}
+
+/** The errors of a run's methods arrive without their class. */
+function asProblem(error: Error & { readonly code?: string }): never {
+  if (error?.code === "WORKFLOW_CHANGED") throw new Problem(409, error.code, error.message);
+  if (error?.name === "OptionError" || error?.name === "InvalidInputError")
+    throw new Problem(400, error.code!, error.message);
+  throw error;
+}
 
 /** Starts and reads workflows. This node needs no definitions, and no worker needs to be up. */
 export class HttpWorkflows {
@@ -45,15 +85,19 @@ export class HttpWorkflows {
     id?: string,
   ): Promise<unknown> {
     const { name: type, moreNames, wait } = request;
-    return (await this.#open(wait)).call(type, moreNames![0]!, method, values, {
-      ...wait,
-      ...(id !== undefined && { id }),
-    });
+    return (await this.#open(wait))
+      .call(type, moreNames![0]!, method, values, {
+        ...wait,
+        ...(id !== undefined && { id }),
+      })
+      .catch(asProblem);
   }
 
   async start(access: Access, request: ApiRequest): Promise<ApiAnswer> {
     access.demand("objects", "write", request.name);
-    const isNew = await this.#call(request, "start", [await jsonBody(request)]);
+    const { key, tags } = request.query;
+    const options = key === undefined && tags === undefined ? [] : [{ key, tags: tags?.split(",") }];
+    const isNew = await this.#call(request, "start", [await jsonBody(request), ...options]);
     return json({ id: request.moreNames![0], isNew }, {}, isNew ? 201 : 200);
   }
 
@@ -61,6 +105,21 @@ export class HttpWorkflows {
     access.demand("objects", "write", request.name);
     const values = [request.moreNames![1], await jsonBody(request)];
     return json({ isAccepted: await this.#call(request, "send", values, idempotencyKey(request)) });
+  }
+
+  async retry(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    access.demand("objects", "write", request.name);
+    const options = (await jsonBody(request)) ?? {};
+    return json({ isRetried: await this.#call(request, "retry", [options], idempotencyKey(request)) });
+  }
+
+  async stream(access: Access, request: ApiRequest): Promise<ApiAnswer> {
+    const { name: type, moreNames, query, header, wait, disconnected: signal } = request;
+    access.demand("objects", "read", type);
+    const after = header("last-event-id") ?? query.after;
+    const events = streamOf(await this.#open(wait), type, moreNames![0]!, { after, signal });
+    const body = await nextEvents(this.#cluster.host.clock, events);
+    return { status: 200, headers: { "content-type": "text/event-stream" }, body };
   }
 
   async get(access: Access, request: ApiRequest): Promise<ApiAnswer> {

@@ -64,6 +64,7 @@ export const reserveKey = (prefix: string): string => `${prefix}reserve`;
 export const removedKey = (prefix: string, type: string): string => `${prefix}removed/${type}`;
 export const sweptKey = (prefix: string): string => `${prefix}swept`;
 export const runsPrefix = (prefix: string): string => `${prefix}runs/`;
+export const limitsPrefix = (prefix: string): string => `${prefix}limits/`;
 export const dataPrefix = (prefix: string): string => `${prefix}data/`;
 export const typePrefix = (prefix: string, type: string): string => `${dataPrefix(prefix)}${type}/`;
 export const indexPrefix = (prefix: string): string => `${prefix}due/`;

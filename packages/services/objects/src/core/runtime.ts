@@ -1,5 +1,6 @@
 // What workflows and the node know of each other, beyond the public types.
 import { StoppedError } from "@coterie/host";
+import type { StandardSchema } from "@coterie/service-kit";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
 import { shareClass } from "./copies.ts";
@@ -29,12 +30,17 @@ export interface Runtime {
 export interface WorkflowHooks {
   /** The methods that create a run. They need a node with at least the caller's version. */
   readonly starts: readonly string[];
+  /** The schema of the input. */
+  readonly input?: StandardSchema | null;
   /** Runs instead of `onAlarm` once too many attempts of the alarm were lost. */
   onAlarmLost(object: ObjectContext, lostAttempts: number): unknown;
 }
 
 /** `start` with options has its own name in messages. Earlier releases then refuse the call, instead of dropping the options. */
 export const startWithOptions = "startWithOptions";
+
+/** The object of a workflow that hands out the slots of its limits. */
+export const limiterName = "\x01limits";
 
 export const runtimeKey: unique symbol = Symbol.for("coterie.objects.runtime");
 export const hooksKey: unique symbol = Symbol.for("coterie.objects.workflow");

@@ -17,6 +17,7 @@ import { Counters } from "../core/counters.ts";
 import { type Due, ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
 import { isResponse, type Message } from "../core/messages.ts";
 import { hasState } from "../core/record.ts";
+import { limiterName } from "../core/runtime.ts";
 import { type ObjectType, typesOf } from "../core/types.ts";
 import type {
   CallOptions,
@@ -118,7 +119,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       ObjectOptionError,
     );
     const types = setup.isForAnyWorkflow
-      ? new AnyWorkflow((type) => ({ ...standInType(type, 1), version: 1 }))
+      ? new AnyWorkflow((type) => ({ ...standInType(type), version: 1 }))
       : typesOf(definitions);
     const wait = { signal, timeoutMs: options.timeoutMs };
     const wiring = await setup.wire(host, store, options.prefix, wait);
@@ -190,7 +191,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       ...shared,
       ...(!options.runs && {
         registry: standInOwnership,
-        types: new AnyWorkflow((type) => standInType(type, types.get(type)?.version ?? 1)),
+        types: new AnyWorkflow((type) => standInType(type, types.get(type))),
       }),
       caller,
       removals: this.#removals,
@@ -298,12 +299,15 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     const prefix = typePrefix(this.prefix, type);
     const endOf = (name: string): string => new ObjectKeys(this.prefix, type, name).end;
     const nameOf = (key: string): string => recordKeyOf(key).slice(prefix.length, -1);
+    const hidden =
+      this.#parts.types.get(type)!.workflow && new ObjectKeys(this.prefix, type, limiterName).record;
     const names: string[] = [];
     let from = after === undefined ? prefix : endOf(after);
     while (names.length < limit) {
       const { entries, rest } = await this.store.range({ prefix, from }, { limit: 100, signal, timeoutMs });
       for (const entry of entries)
-        if (entry.key.endsWith("\0") && hasState(entry.value)) names.push(nameOf(entry.key));
+        if (entry.key.endsWith("\0") && hasState(entry.value) && entry.key !== hidden)
+          names.push(nameOf(entry.key));
       if (rest === null) break;
       // The remaining entries of the last object are skipped, however many it has.
       from = endOf(nameOf(entries.at(-1)!.key));

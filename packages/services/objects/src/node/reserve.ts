@@ -16,11 +16,10 @@ const shareBytes = 2_048;
 
 /** Restores the reserve, if the store has room for it. A full reserve keeps its revision, for the index of runs. Never throws. */
 export async function fillReserve({ store, options }: Parts, wait: Wait): Promise<void> {
-  const [key, value] = [reserveKey(options.prefix), " ".repeat(reserveBytes)];
-  // A condition on the value of a missing key never holds.
-  await store
-    .txn({ if: [[key, "value", "=", value]], do: [], else: [{ put: key, value }] }, wait)
-    .catch(() => {});
+  const key = reserveKey(options.prefix);
+  const stored = await store.get(key, wait).catch(() => null);
+  if (stored?.value.length !== reserveBytes)
+    await store.put(key, " ".repeat(reserveBytes), wait).catch(() => {});
 }
 
 /** Executes a transaction, and uses the reserve if the store is full. Throws the store's errors. */

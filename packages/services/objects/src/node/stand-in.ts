@@ -52,7 +52,7 @@ export class AnyWorkflow extends Map<string, ObjectType> {
 }
 
 /** Version 0 in a record lets any worker take the run, and store its own version. */
-export const standInType = (type: string, runVersion: number): ObjectType => ({
-  ...typeOf(type, storingWorkflow(runVersion)),
+export const standInType = (type: string, known?: ObjectType): ObjectType => ({
+  ...typeOf(type, storingWorkflow(known?.version ?? 1, known?.workflow?.input ?? null)),
   version: 0,
 });

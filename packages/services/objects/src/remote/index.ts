@@ -2,6 +2,7 @@
 export { namedWorkflows } from "../node/create-objects.ts";
 export { reachClients } from "../node/relay.ts";
 export { resultOf } from "../workflows/runs.ts";
+export { streamOf } from "../workflows/streams.ts";
 export { objectsMethods } from "./objects-methods.ts";
 export { remoteObjects } from "./remote-objects.ts";
 export { objectKeysOf } from "./scopes.ts";

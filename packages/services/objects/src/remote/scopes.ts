@@ -1,5 +1,5 @@
 import type { Caller, Right } from "@coterie/service-kit/gateway";
-import { dataPrefix, indexPrefix, removedKey, reserveKey, runsPrefix } from "../core/keys.ts";
+import { dataPrefix, indexPrefix, limitsPrefix, removedKey, reserveKey, runsPrefix } from "../core/keys.ts";
 import { defaultPrefix as prefix } from "../options.ts";
 
 /** The prefixes of the store's keys that a client's scopes for objects include. Only gateways write the list of workers. */
@@ -10,6 +10,7 @@ export function objectKeysOf({ access }: Caller, right: Right): readonly string[
       dataPrefix(prefix) + type,
       indexPrefix(prefix) + type,
       runsPrefix(prefix) + type,
+      limitsPrefix(prefix) + type,
       removedKey(prefix, type),
       `${prefix}presence/["${type}`,
       `${prefix}history`,

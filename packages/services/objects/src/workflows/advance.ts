@@ -1,4 +1,5 @@
 import { messagesOf } from "@coterie/host";
+import { validateInput } from "@coterie/service-kit";
 import { encode } from "../core/json.ts";
 import { runtimeOf } from "../core/runtime.ts";
 import {
@@ -8,7 +9,8 @@ import {
   WorkflowUsageError,
 } from "./errors.ts";
 import { type Command, Execution, labelOf, openStepOf } from "./execution.ts";
-import { executionOf, turnsOf } from "./history.ts";
+import { continueFailureHook } from "./failure-hook.ts";
+import { executionOf, outcomeAt, turnsOf } from "./history.ts";
 import { jobsOf, resume } from "./jobs.ts";
 import { infoOf, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
@@ -23,7 +25,7 @@ import {
   tellParent,
 } from "./state.ts";
 import { describeStep, isWait, Steps } from "./steps.ts";
-import type { Workflow } from "./workflow.ts";
+import { isLimited, type Workflow } from "./workflow.ts";
 
 // One call is one transaction, so it adds only this much to the history. Another call continues.
 const turnsPerCallMax = 32;
@@ -81,16 +83,49 @@ class Advance {
     // A process without the workflow's code has stored this run, or the run begins again.
     if (run.turns === 0 && !hasEnded(run)) Object.assign(run, { version: this.#workflow.version });
     if (cancelNow !== undefined) this.#end({ thrown: new WorkflowCancelledError(cancelNow) });
+    const { input: schema } = this.#workflow;
+    if (schema && run.turns === 0 && !run.continuations && !run.isInputChecked && !hasEnded(run))
+      await this.#checkInput(schema);
     this.#steps.attempts.countLost();
     if (!this.#isCancelling) this.#parkIfExhausted();
     const execution = hasEnded(run) || run.isParked ? undefined : await this.#load();
     if (execution !== undefined) await this.#continue(execution);
+    this.#settleSlot();
     this.#steps.messages.sendNotices();
-    if (!hasEnded(run)) return this.#setAlarm();
+    const hookAt = run.hook && (await continueFailureHook(this.#object, this.#workflow));
+    if (!hasEnded(run)) return this.#setAlarm(hookAt);
     const deleteAt = run.endedAt! + this.#workflow.keepMs;
     if (run.outbox.length > 0) this.#object.setAlarm({ afterMs: this.#workflow.recoveryMs });
+    else if (hookAt !== undefined) this.#object.setAlarm({ at: hookAt });
     else if (deleteAt > this.#steps.now) this.#object.setAlarm({ at: deleteAt });
     else this.#object.delete();
+  }
+
+  /** The input has come from a parent, or from a process without the schema. */
+  async #checkInput(schema: NonNullable<Workflow["input"]>): Promise<void> {
+    const { type, items } = this.#object;
+    const given = await outcomeAt(this.#object, { item: this.#run.inputItem });
+    let value: unknown;
+    try {
+      value = storable(
+        await validateInput(schema, given.value, `The input of ${type}`),
+        "The input of the run",
+      );
+    } catch (thrown) {
+      return this.#end({ thrown });
+    }
+    Object.assign(this.#run, { inputItem: items.add({ value }), skipped: undefined, isInputChecked: true });
+  }
+
+  /** A run has a slot only while it works. So a parent that waits for its child cannot keep that child from running. */
+  #settleSlot(): void {
+    const [run, steps] = [this.#run, this.#steps];
+    const isHeld = run.slot?.status === "held";
+    // A call that has reached its limit has not seen the next steps yet.
+    const goesOn = run.slot !== undefined && this.#hasMore && run.turns > 0;
+    const isNeeded = steps.hasDueWork || goesOn || (isHeld && steps.isWorking);
+    if (isNeeded && !hasEnded(run) && isLimited(this.#workflow, run.limitKey)) steps.messages.wantSlot();
+    else steps.messages.releaseSlot();
   }
 
   get #isCancelling(): boolean {
@@ -172,7 +207,11 @@ class Advance {
       return this.#end({ thrown: new WorkflowUsageError(message) });
     }
     // A call that has reached its limit has not seen whether the run must wind down, so it starts no work then.
-    if (!(this.#hasMore && this.#isWindingDown(execution))) this.#steps.launch(execution.open);
+    if (!(this.#hasMore && this.#isWindingDown(execution)))
+      this.#steps.launch(
+        execution.open,
+        run.slot?.status === "held" || !isLimited(this.#workflow, run.limitKey),
+      );
     this.#parkIfExhausted();
     this.#object.memory.set(Execution, { execution, digest: run.digest });
     if (this.#hasMore) this.#continueInNextCall();
@@ -225,8 +264,9 @@ class Advance {
     const info = { ...describeStep(run, step), error: error ?? step.error, endedAt: this.#steps.now };
     const endsCleanup =
       (isWindingDown && execution.open.get(step.number)!.cleanup === "assumed") || undefined;
+    const hasWritten = step.batches ? true : undefined;
     this.#steps.remove(step);
-    return { type: "end", number: step.number, value, step: { ...info, status }, endsCleanup };
+    return { type: "end", number: step.number, value, step: { ...info, status }, endsCleanup, hasWritten };
   }
 
   /** Stops all work but cleanup steps. Returns the cancellation once no work runs, so that the function undoes nothing too early. */
@@ -279,10 +319,22 @@ class Advance {
     }
     const mayBeRetried = run.status === "failed" || (run.status === "cancelled" && run.parent);
     if (mayBeRetried && run.open.length + run.events.length > 0) {
-      const steps = run.open.map(({ number, attempts, report }) => ({ number, attempts, report }));
+      const steps = run.open.map(({ number, attempts, report, batches }) => ({
+        number,
+        attempts,
+        report,
+        batches,
+      }));
       run.left = { steps, events: run.events };
     }
     if (run.open.length > 0) this.#stopSteps(new WorkflowCancelledError(hasEndedText));
+    if (run.status === "failed" && this.#workflow.onFailure)
+      run.hook = {
+        key: keyOf(run.key, "onFailure", run.retries ?? 0),
+        error: run.error!,
+        attempts: 0,
+        until: 0,
+      };
     run.endedAt = this.#steps.now;
     run.events = [];
     run.isParked = undefined;
@@ -294,12 +346,13 @@ class Advance {
     this.#object.broadcast(run.status);
   }
 
-  #setAlarm(): void {
-    const { open, outbox, blockedAt, isParked } = this.#run;
+  #setAlarm(hookAt: number | undefined): void {
+    const { open, outbox, blockedAt, isParked, slot } = this.#run;
     const { now, isBusy, isReadyToMove } = this.#steps;
     const { recoveryMs } = this.#workflow;
     const { alarm } = this.#object;
     const times: number[] = isReadyToMove ? [now] : [];
+    if (hookAt !== undefined) times.push(hookAt);
     if (blockedAt === undefined)
       times.push(
         ...open.flatMap(({ until = now, warnAt = now }) => [until, warnAt]).filter((at) => at > now),
@@ -307,7 +360,12 @@ class Advance {
     else if (!isParked)
       times.push(now + Math.max(recoveryMs, Math.min((now - blockedAt) / 4, blockedRetryMsMax)));
     // An alarm that comes soon enough stays, so that quick steps do not move it each time.
-    if (this.#hasMore || outbox.length > 0 || (isBusy && blockedAt === undefined))
+    if (
+      this.#hasMore ||
+      outbox.length > 0 ||
+      slot?.status === "wanted" ||
+      (isBusy && blockedAt === undefined)
+    )
       times.push(now + recoveryMs, ...(alarm !== null && alarm > now ? [alarm] : []));
     if (times.length === 0) this.#object.clearAlarm();
     else this.#object.setAlarm({ at: Math.min(...times) });

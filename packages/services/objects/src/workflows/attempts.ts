@@ -1,6 +1,6 @@
 import { messagesOf, TimeoutError } from "@coterie/host";
 import { InterruptedError, type Runtime, runtimeOf } from "../core/runtime.ts";
-import type { CallOptions, Objects } from "../definition.ts";
+import type { Objects } from "../definition.ts";
 import { NonRetryableError, WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
 import type { Job, JobOptions, Jobs } from "./jobs.ts";
@@ -10,11 +10,13 @@ import {
   aliasOf,
   jobKeyOf,
   type OpenStep,
+  type Output,
   type Ready,
   type RunObject,
   type RunState,
   stepKeyOf,
 } from "./state.ts";
+import { Postponement, runAttempt } from "./step-context.ts";
 import { runWatched } from "./step-watchers.ts";
 
 type StepCommand = Command & { readonly kind: "step" };
@@ -42,6 +44,8 @@ export function backOff(step: OpenStep, until: number): void {
 export class Attempts {
   /** Whether a step could start, but waits for the run to move to another node. */
   areDeferred = false;
+  /** The attempts that have started in this call, and replace chunks of an earlier one. */
+  readonly restarts: Output[] = [];
   readonly #object: RunObject;
   readonly #runtime: Runtime;
   readonly #run: RunState;
@@ -111,6 +115,10 @@ export class Attempts {
     }
     if (job.ending === undefined || "value" in job.ending) return undefined;
     const { thrown, at } = job.ending;
+    if (thrown instanceof Postponement) {
+      this.#jobs.drop(this.#object, jobKeyOf(this.#run, step));
+      return void backOff(step, thrown.until);
+    }
     const failures = step.failures ?? 0;
     const isFinal = thrown instanceof NonRetryableError || thrown instanceof WorkflowUsageError;
     if (!step.isQueued && (isFinal || failures >= options.retries)) {
@@ -132,10 +140,14 @@ export class Attempts {
     return undefined;
   }
 
+  isDue(step: OpenStep): boolean {
+    if (step.isBackingOff ? step.until! > this.#now : step.attempts > 0) return false;
+    return !this.isExhausted(step) && !this.#hasResult(step);
+  }
+
   /** Starts the next attempt, if it is due. */
   launch(step: OpenStep, command: StepCommand): void {
-    if (step.isBackingOff ? step.until! > this.#now : step.attempts > 0) return;
-    if (this.isExhausted(step) || this.#hasResult(step)) return;
+    if (!this.isDue(step)) return;
     const { moving } = this.#runtime;
     if (moving === "now" || (moving === "soon" && !this.#jobs.areRunning)) {
       this.areDeferred = true;
@@ -145,7 +157,13 @@ export class Attempts {
     const isQueued = lostAttempts >= suspectFrom;
     const attempt = ++step.attempts;
     const until = isQueued ? undefined : after(this.#now, command.options.timeoutMs);
-    Object.assign(step, { isBackingOff: undefined, isQueued: isQueued || undefined, until });
+    if (step.batches) this.restarts.push({ step: step.name, stepNumber: step.number, attempt });
+    Object.assign(step, {
+      isBackingOff: undefined,
+      isQueued: isQueued || undefined,
+      until,
+      batches: undefined,
+    });
     const address = addressOf(this.#object, aliasOf(step));
     const { type, id } = address;
     const key = stepKeyOf(this.#run, step);
@@ -158,12 +176,11 @@ export class Attempts {
         const args = [address, attempt, command.options.timeoutMs];
         if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();
       }
-      const context = { key, attempt, signal, objects: attempt > 1 ? withAge(objects, command.at) : objects };
-      const { name } = command;
-      return resultOf(
-        name,
-        await runWatched(objects.host, { type, id, name, attempt }, () => command.work(context)),
+      const { name, at: firstAt } = command;
+      const value = await runAttempt({ key, attempt, signal, objects, address, firstAt }, (context) =>
+        runWatched(objects.host, { type, id, name, attempt }, () => command.work(context)),
       );
+      return resultOf(name, value);
     };
     const onOver: JobOptions["onOver"] = async (left, objects) => {
       endIsolation?.();
@@ -180,20 +197,4 @@ function resultOf(name: string, value: unknown): unknown {
   } catch (error) {
     throw new WorkflowUsageError(`The work was done, and is not repeated. ${(error as Error).message}`);
   }
-}
-
-/** Tells each object that a call with an id may repeat one from `firstAt`. An object that has forgotten such ids then refuses it. */
-function withAge(objects: Objects, firstAt: number): Objects {
-  const aged = (options: CallOptions | undefined): CallOptions | undefined =>
-    options?.id === undefined
-      ? options
-      : { ageMs: Math.max(0, objects.host.clock.wall() - firstAt), ...options };
-  const call: Objects["call"] = (type, name, method, args, options) =>
-    objects.call(type, name, method, args, aged(options));
-  return new Proxy(objects, {
-    get(target, name) {
-      const member = name === "call" ? call : Reflect.get(target, name);
-      return typeof member === "function" ? member.bind(target) : member;
-    },
-  });
 }

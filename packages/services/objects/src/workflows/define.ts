@@ -3,12 +3,14 @@ import { hooksKey, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, park } from "./advance.ts";
 import { backOff } from "./attempts.ts";
+import { isLimiter, limiterMethods, onLimiterAlarm } from "./limiter.ts";
 import { after } from "./limits.ts";
 import { cancel, create, type Driver, type RunControls, sharedMethods, start, starts } from "./methods.ts";
 import { repairMethods } from "./repair.ts";
 import { allWithIndex, withIndex } from "./run-index.ts";
 import {
   type Address,
+  addToStream,
   type HistoryItem,
   hasEnded,
   type Outcome,
@@ -18,8 +20,9 @@ import {
   type StoredRun,
   stepAt,
   tellParent,
+  ticketOf,
 } from "./state.ts";
-import type { RunStatus, WorkflowFunction, WorkflowSettings } from "./types.ts";
+import type { RunStatus, WorkflowFunction, WorkflowLike, WorkflowSettings } from "./types.ts";
 import { type Workflow, workflowOf } from "./workflow.ts";
 
 export type WorkflowDefinition<Input, Result> = ObjectDefinition<
@@ -28,25 +31,29 @@ export type WorkflowDefinition<Input, Result> = ObjectDefinition<
   HistoryItem,
   RunStatus,
   Record<never, never>
->;
+> &
+  WorkflowLike<Input, Result>;
 
 /** Defines a workflow. Register it like a type of object: each run is an object, whose name is the id of the run. */
-export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFaults>(
-  definition: WorkflowSettings & { readonly run: WorkflowFunction<Input, Result> } & Storable<
+export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFaults, Given = Input>(
+  definition: WorkflowSettings<Input, Given> & { readonly run: WorkflowFunction<Input, Result> } & Storable<
       { input: Input; result: Result },
       Check,
       unknown
     >,
-): WorkflowDefinition<Input, Result> {
+): WorkflowDefinition<NoInfer<Given>, Result> {
   const workflow = workflowOf(definition as never);
-  const onAlarm = (object: RunObject): unknown => object.state.run && advance(object, workflow);
+  const onAlarm = (object: RunObject): unknown =>
+    isLimiter(object) ? onLimiterAlarm(object, workflow) : object.state.run && advance(object, workflow);
   const driver: Driver = {
     version: workflow.version,
+    input: workflow.input,
     advance: (object, cancelNow) => advance(object, workflow, cancelNow),
     needsReplay: (object) => !isReplayed(object),
   };
   const hooks: WorkflowHooks = {
     starts,
+    input: workflow.input,
     onAlarmLost: withIndex((object, lostAttempts: number) => {
       const { run } = object.state;
       if (run && !hasEnded(run))
@@ -60,6 +67,7 @@ export function defineWorkflow<Input = undefined, Result = unknown, Check = NoFa
     version: workflow.version,
     methods: {
       ...sharedMethods(driver),
+      ...limiterMethods,
       ...allWithIndex({ ...repairMethods(workflow, driver), ...internalMethods(workflow, driver) }),
     } as never,
     onAlarm: withIndex(onAlarm),
@@ -100,6 +108,22 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
       // The result may be that of the attempt which has parked the run.
       if (step.kind === "step") object.state.run!.isParked = undefined;
       await advance(object, workflow);
+    },
+    /** Returns whether the run uses this slot. The limiter frees it otherwise. */
+    async _grant(object, ticket: string) {
+      const { run } = object.state;
+      if (!run?.slot || hasEnded(run) || ticketOf(run, run.slot.number) !== ticket) return false;
+      if (run.slot.status === "held") return true;
+      run.slot.status = "held";
+      await advance(object, workflow);
+      return true;
+    },
+    /** Ignores a batch that is repeated, or whose attempt was replaced. */
+    _write(object, address: Address, attempt: number, batch: number, chunks: readonly unknown[]) {
+      const step = stepAt(object, address);
+      if (step?.attempts !== attempt || batch !== (step.batches ?? 0) + 1) return;
+      step.batches = batch;
+      addToStream(object, [{ step: step.name, stepNumber: step.number, chunks }]);
     },
     /** An attempt has waited for its turn, and now counts if it is lost. Returns whether it may run. */
     async _begin(object, address: Address, attempt: number, timeoutMs: number) {

@@ -8,6 +8,7 @@ import {
   childTable,
   durationMsMax,
   infoOf,
+  labelsOf,
   openStepsMax,
   shortened,
   stepTable,
@@ -18,13 +19,16 @@ import { microtasksDone, rejectQuietly } from "./microtasks.ts";
 import type { Cause, Ending, OpenStep, Turn } from "./state.ts";
 import { StepPromise } from "./step-promise.ts";
 import type {
-  ChildOptions,
+  ChildStartOptions,
   ErrorInfo,
-  StepContext,
+  StartOptions,
   StepOptions,
+  TaskLike,
   WaitOptions,
   WorkflowFunction,
+  WorkflowLike,
   WorkflowRun,
+  WorkflowStep,
 } from "./types.ts";
 
 type Request = {
@@ -34,10 +38,15 @@ type Request = {
   /** Whether the step has the option `cleanup`, or counts as cleanup because it directly follows a failure or a cancellation. */
   readonly cleanup?: "marked" | "assumed" | undefined;
 } & (
-  | { readonly kind: "step"; readonly work: (step: StepContext) => unknown; options: Chosen<StepOptions> }
+  | { readonly kind: "step"; readonly work: (step: WorkflowStep) => unknown; options: Chosen<StepOptions> }
   | { readonly kind: "sleep" | "event" }
-  | { readonly kind: "child"; readonly type: string; readonly input: unknown }
-  | { readonly kind: "task"; readonly input: unknown }
+  | { readonly kind: "child"; readonly type: string; readonly input: unknown; readonly labels: StartOptions }
+  | {
+      readonly kind: "task";
+      readonly input: unknown;
+      readonly labels: StartOptions;
+      readonly definition: TaskLike | undefined;
+    }
 );
 
 /** A step that the function has started. Its work and its input are not stored: a replay provides them again. */
@@ -55,6 +64,8 @@ export interface ExecutionOptions {
   readonly run: WorkflowFunction<never, unknown>;
   readonly input: unknown;
   readonly stepsMax: number;
+  /** The definitions of this process, by type. */
+  readonly definitions: Readonly<Record<string, unknown>>;
   readonly clock: Clock;
   readonly warn: (text: string) => void;
 }
@@ -188,15 +199,23 @@ export class Execution {
       },
       waitForEvent: (name, options = {}) =>
         this.#start({ kind: "event", name, ...waitOf("waitForEvent", options) }),
-      child: (name, type, given, options = {}) => {
+      child: (
+        name: string,
+        workflow: string | WorkflowLike,
+        given?: unknown,
+        options: ChildStartOptions = {},
+      ) => {
+        const type = typeof workflow === "object" ? this.#typeOf(name, workflow) : workflow;
         checkName(type, "The type of a child");
         checkName(name + type, "The name of a child, together with its type,");
         const input = storable(given, `The input of child "${name}"`);
         return this.#start({ kind: "child", name, type, input, ...childOf("child", options) });
       },
-      task: (name, given, options = {}) => {
+      task: (task: string | TaskLike, given?: unknown, options: ChildStartOptions = {}) => {
+        const definition = typeof (task as TaskLike)?.with === "function" ? (task as TaskLike) : undefined;
+        const name = definition?.name ?? (task as string);
         const input = storable(given, `The input of task "${name}"`);
-        return this.#start({ kind: "task", name, input, ...childOf("task", options) });
+        return this.#start({ kind: "task", name, input, definition, ...childOf("task", options) });
       },
       continueAsNew: (...[given]) => {
         this.#demandTurn("continueAsNew");
@@ -205,6 +224,15 @@ export class Execution {
         return new Promise(() => {});
       },
     };
+  }
+
+  #typeOf(name: string, workflow: WorkflowLike): string {
+    const { definitions } = this.#options;
+    const types = Object.keys(definitions).filter((type) => definitions[type] === workflow);
+    if (types.length === 1) return types[0]!;
+    throw new OptionError(
+      `The workflow of child "${name}" must be registered in this process under one name. Otherwise, pass the name of its type.`,
+    );
   }
 
   #demandTurn(name: string): void {
@@ -264,9 +292,17 @@ function waitOf(call: string, options: WaitOptions): { waitMs: number; signal: A
 }
 
 /** Throws `OptionError`. */
-function childOf(call: string, options: ChildOptions): ReturnType<typeof waitOf> & Pick<Request, "cleanup"> {
-  const { timeoutMs, signal, cleanup } = chooseOptions(call, options, childTable);
-  return { waitMs: timeoutMs, signal: signal ?? undefined, cleanup: cleanup ? "marked" : undefined };
+function childOf(
+  call: string,
+  options: ChildStartOptions,
+): ReturnType<typeof waitOf> & Pick<Request, "cleanup"> & { labels: StartOptions } {
+  const { timeoutMs, signal, cleanup, ...labels } = chooseOptions(call, options, childTable);
+  return {
+    waitMs: timeoutMs,
+    signal: signal ?? undefined,
+    cleanup: cleanup ? "marked" : undefined,
+    labels: labelsOf(labels),
+  };
 }
 
 function withResolvers(): Pick<Command, "promise" | "resolve" | "reject"> {

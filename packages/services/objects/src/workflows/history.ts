@@ -41,7 +41,7 @@ export async function executionOf(
       `The run has started with version ${version}, which is not registered. ${version > newest ? "Start a node with that version." : 'Add its function to the option "earlier".'}`,
     );
   const { value: input } = await outcomeAt(object, { item: state.run!.inputItem });
-  const { host } = objects;
+  const { host, definitions } = objects;
   const warn = (text: string): void => host.warn?.(`In run "${id}" of ${type}, ${text}`);
-  return new Execution({ id, run, input, stepsMax, clock: host.clock, warn });
+  return new Execution({ id, run, input, stepsMax, definitions, clock: host.clock, warn });
 }

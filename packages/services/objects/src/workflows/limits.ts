@@ -1,4 +1,5 @@
 import { type Chosen, describeError, OptionError, type OptionRule, type OptionTable } from "@coterie/host";
+import { isStandardSchema } from "@coterie/service-kit";
 import { decode, encodePart } from "../core/json.ts";
 import { WorkflowUsageError } from "./errors.ts";
 import type { ErrorInfo, StartOptions, StepOptions, WorkflowSettings } from "./types.ts";
@@ -16,7 +17,27 @@ export const stopMs = 600_000;
 /** A hundred years. Longer durations are mistakes, and JSON cannot store Infinity. */
 export const durationMsMax = 3_155_760_000_000;
 
-export const workflowTable: OptionTable<WorkflowSettings> = {
+/** An option needs a default, so a missing schema or hook is null. */
+export interface WorkflowChoices extends Omit<WorkflowSettings, "input" | "onFailure"> {
+  readonly input?: Exclude<WorkflowSettings["input"], undefined> | null;
+  readonly onFailure?: Exclude<WorkflowSettings["onFailure"], undefined> | null;
+}
+
+const noLimit: OptionRule<number> = { default: Number.POSITIVE_INFINITY, min: 1, whole: true };
+const rateWindow: OptionRule<number> = { default: 1_000, min: 1, max: durationMsMax, whole: true };
+
+export const workflowTable: OptionTable<WorkflowChoices> = {
+  input: {
+    default: null,
+    is: [(schema) => schema === null || isStandardSchema(schema), "be a Standard Schema"],
+  },
+  onFailure: { default: null, is: [(hook) => hook === null || typeof hook === "function", "be a function"] },
+  concurrencyMax: noLimit,
+  rateMax: noLimit,
+  rateWindowMs: rateWindow,
+  keyConcurrencyMax: noLimit,
+  keyRateMax: noLimit,
+  keyRateWindowMs: rateWindow,
   version: { default: 1, min: 1, whole: true },
   earlier: { default: {} },
   keepMs: { default: 604_800_000, min: 1_000, max: durationMsMax },
@@ -49,8 +70,8 @@ export const startTable: OptionTable<StartOptions> = {
 
 /** The options of a start as they are stored. */
 export const labelsOf = ({ tags, key }: Chosen<StartOptions>): StartOptions => ({
-  tags: tags.length > 0 ? [...new Set(tags)] : undefined,
-  key: key || undefined,
+  ...(tags.length > 0 && { tags: [...new Set(tags)] }),
+  ...(key && { key }),
 });
 
 export const stepTable: OptionTable<StepOptions> = {
@@ -72,7 +93,8 @@ export const waitTable: OptionTable<Wait> = {
   timeoutMs: { default: Number.POSITIVE_INFINITY, min: 0, max: Number.POSITIVE_INFINITY },
 };
 
-export const childTable: OptionTable<Wait & { cleanup?: boolean }> = {
+export const childTable: OptionTable<Wait & StartOptions & { cleanup?: boolean }> = {
+  ...startTable,
   ...waitTable,
   cleanup: { default: false },
 };

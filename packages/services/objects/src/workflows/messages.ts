@@ -1,6 +1,6 @@
 import { messagesOf } from "@coterie/host";
 import { removedKey, typePrefix } from "../core/keys.ts";
-import { runtimeOf } from "../core/runtime.ts";
+import { limiterName, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import { noteError } from "./attempts.ts";
 import type { Command } from "./execution.ts";
@@ -16,6 +16,7 @@ import {
   type RunObject,
   type RunState,
   stepKeyOf,
+  ticketOf,
 } from "./state.ts";
 import { addTask, tasksOf } from "./tasks.ts";
 
@@ -46,7 +47,7 @@ export class Messages {
     const { objects } = this.#object;
     const child = stepKeyOf(this.#run, step);
     const method = step.restart ? "_restartChild" : "_startChild";
-    const args = [address, { value: command.input }, step.restart === "retry"];
+    const args = [address, { value: command.input, ...command.labels }, step.restart === "retry"];
     this.#repeat(jobKeyOf(this.#run, step), `start the ${step.kind} "${step.name}"`, (signal) =>
       command.kind === "task"
         ? addTask(objects, address, command, signal)
@@ -86,6 +87,37 @@ export class Messages {
     if (taskId !== undefined) this.#run.outbox.push({ kind: "cancel-task", step: number, taskId });
   }
 
+  /** Asks for a slot of the workflow's limits, unless the run has one or is in the queue. */
+  wantSlot(): void {
+    const run = this.#run;
+    if (run.slot === undefined) {
+      run.slots = (run.slots ?? 0) + 1;
+      run.slot = { number: run.slots, at: run.continuedAt ?? run.startedAt, status: "wanted" };
+    }
+    const { slot } = run;
+    const key = ticketOf(run, slot.number);
+    if (slot.status === "wanted" && "value" in (this.#jobs.get(key)?.ending ?? {})) slot.status = "queued";
+    if (slot.status === "wanted")
+      this.#repeat(key, "ask for a slot", this.#toLimiter("_acquire", slot.number, slot.at));
+    else this.#jobs.drop(this.#object, key);
+  }
+
+  /** Gives back the slot, or leaves the queue. The run is not deleted before that has arrived. */
+  releaseSlot(): void {
+    const run = this.#run;
+    if (run.slot === undefined) return;
+    this.#jobs.drop(this.#object, ticketOf(run, run.slot.number));
+    run.outbox.push({ kind: "release", step: run.slot.number, at: run.slot.at });
+    run.slot = undefined;
+  }
+
+  #toLimiter(method: string, slot: number, at: number): Send {
+    const { type, name: id } = this.#object;
+    const { limitKey } = this.#run;
+    const ticket = { ticket: ticketOf(this.#run, slot), id, key: limitKey ? keyOf(limitKey) : "", at };
+    return (signal, objects) => objects.call(type, limiterName, method, [ticket], { signal });
+  }
+
   /** A run that is retried has no outcome to report any longer. */
   withdrawReport(): void {
     const run = this.#run;
@@ -104,7 +136,10 @@ export class Messages {
     run.outbox = run.outbox.filter((notice) => {
       const key = this.#keyOf(notice);
       const ending = this.#jobs.get(key)?.ending;
-      const isDone = ending && ("value" in ending || (notice.kind !== "report" && isRefusal(ending.thrown)));
+      const isDone =
+        ending &&
+        ("value" in ending ||
+          (notice.kind !== "report" && notice.kind !== "release" && isRefusal(ending.thrown)));
       if (isDone) this.#jobs.drop(this.#object, key);
       else this.#repeat(key, ...this.#senderOf(notice));
       return !isDone;
@@ -116,6 +151,8 @@ export class Messages {
     const { parent, result: value, error } = this.#run;
     if (notice.kind === "cancel-task")
       return [`cancel its task ${notice.taskId}`, () => tasksOf(objects).cancel(notice.taskId)];
+    if (notice.kind === "release")
+      return ["give back its slot", this.#toLimiter("_release", notice.step, notice.at)];
     if (notice.kind !== "cancel-child") {
       const [method, detail] =
         notice.kind === "report"
@@ -180,5 +217,7 @@ async function callChild(
 /** Whether a message has failed for a reason that a retry does not change. */
 export function isRefusal(error: unknown): boolean {
   const { code, name } = infoOf(error);
-  return code === "OBJECTS_UNKNOWN_METHOD" || name.endsWith("OptionError");
+  return (
+    code === "OBJECTS_UNKNOWN_METHOD" || code === "COTERIE_INVALID_INPUT" || name.endsWith("OptionError")
+  );
 }

@@ -1,6 +1,7 @@
 // The methods of a run that also work without the workflow's code.
 import { chooseOptions, OptionError } from "@coterie/host";
-import { hooksKey, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
+import { type StandardSchema, validateInput } from "@coterie/service-kit";
+import { hooksKey, limiterName, startWithOptions, type WorkflowHooks } from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
@@ -16,7 +17,7 @@ import {
   type Start,
 } from "./state.ts";
 import { describeStep } from "./steps.ts";
-import type { RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
+import type { InputArguments, RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
 
 /** The methods of a run's object. */
 export type WorkflowMethods<Input, Result> = {
@@ -41,12 +42,7 @@ export type WorkflowMethods<Input, Result> = {
 /** All methods of a run's object. */
 export type RunControls<Input, Result> = Omit<WorkflowMethods<Input, Result>, "start"> & {
   /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
-  start(
-    object: RunObject,
-    ...args: undefined extends Input
-      ? [input?: Input, options?: StartOptions]
-      : [input: Input, options?: StartOptions]
-  ): Promise<boolean>;
+  start(object: RunObject, ...args: InputArguments<Input, StartOptions>): Promise<boolean>;
   /** Continues a failed or blocked run from its failed step, or from the step `from`. Returns false for any other run. */
   retry(object: RunObject, options?: RetryOptions): Promise<boolean>;
 };
@@ -54,6 +50,7 @@ export type RunControls<Input, Result> = Omit<WorkflowMethods<Input, Result>, "s
 /** What continues a run after a method has changed it. */
 export interface Driver {
   readonly version: number;
+  readonly input: StandardSchema | null;
   advance(object: RunObject, cancelNow?: string): Promise<void>;
   needsReplay(object: RunObject): boolean;
 }
@@ -63,10 +60,11 @@ export const starts: readonly string[] = ["start", "_startChild"];
 const inspectedStepsMax = 50;
 
 /** A workflow without code. It stores each change, and sets the alarm, so that a worker continues the run. */
-export function storingWorkflow(version: number): AnyDefinition {
+export function storingWorkflow(version: number, input: Driver["input"]): AnyDefinition {
   const hooks: WorkflowHooks = { starts, onAlarmLost() {} };
   const methods = sharedMethods({
     version,
+    input,
     advance: async (object) => object.setAlarm({ afterMs: 0 }),
     needsReplay: () => false,
   });
@@ -85,8 +83,13 @@ export function sharedMethods(driver: Driver): RunMethods {
 
 function publicMethods(driver: Driver): Omit<RunControls<unknown, unknown>, "retry"> {
   return {
-    start: (object, value, options = {}) =>
-      start(object, driver, { value, ...labelsOf(chooseOptions("start", options, startTable)) }),
+    async start(object, given, options = {}) {
+      const labels = labelsOf(chooseOptions("start", options, startTable));
+      if (object.name === limiterName) throw new OptionError("This id is reserved. Choose another one.");
+      const { input } = driver;
+      const value = input ? await validateInput(input, given, `The input of ${object.type}`) : given;
+      return start(object, driver, { value, ...labels, isChecked: input !== null });
+    },
     async send(object, name, value) {
       checkName(name, "The name of an event");
       const run = existing(object);
@@ -143,6 +146,7 @@ function publicMethods(driver: Driver): Omit<RunControls<unknown, unknown>, "ret
           .slice(0, inspectedStepsMax)
           .map((step) => ({ ...describeStep(run, step), until: step.until })),
         events: run.events.map(({ name }) => name),
+        isQueued: (run.slot && run.slot.status !== "held") || undefined,
         retries: run.retries,
         continuations: run.continuations,
       };
@@ -153,7 +157,7 @@ function publicMethods(driver: Driver): Omit<RunControls<unknown, unknown>, "ret
 export function create(
   object: RunObject,
   { version }: Driver,
-  { value: input, tags, key: limitKey }: Start,
+  { value: input, tags, key: limitKey, isChecked }: Start,
   parent?: Address,
 ): void {
   const { type, name, now: startedAt, objects } = object;
@@ -166,6 +170,8 @@ export function create(
     parent,
     tags,
     limitKey,
+    isInputChecked: isChecked || undefined,
+    streamAfter: object.sequence || undefined,
     inputItem,
     status: "running",
     turns: 0,
@@ -178,7 +184,11 @@ export function create(
 
 /** Replaces the input of a run that has no history. */
 export function storeInput(object: RunObject, value: unknown): void {
-  Object.assign(object.state.run!, { inputItem: object.items.add({ value }), skipped: undefined });
+  Object.assign(object.state.run!, {
+    inputItem: object.items.add({ value }),
+    skipped: undefined,
+    isInputChecked: undefined,
+  });
 }
 
 export async function start(

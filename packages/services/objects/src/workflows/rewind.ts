@@ -5,7 +5,15 @@ import { type Command, Execution, openStepOf } from "./execution.ts";
 import { executionOf, turnsOf } from "./history.ts";
 import { jobsOf } from "./jobs.ts";
 import { openStepsMax, shortened } from "./limits.ts";
-import { type Cause, keyOf, type OpenStep, type RunObject, type RunState } from "./state.ts";
+import {
+  addToStream,
+  type Cause,
+  keyOf,
+  type OpenStep,
+  type Output,
+  type RunObject,
+  type RunState,
+} from "./state.ts";
 import { Steps } from "./steps.ts";
 import type { EndedStep, ErrorInfo } from "./types.ts";
 import type { Workflow } from "./workflow.ts";
@@ -27,7 +35,7 @@ interface PastStep {
   readonly name: string;
   readonly isWork: boolean;
   readonly started: number;
-  end?: EndedStep & { readonly ended: number; readonly item: number };
+  end?: EndedStep & { readonly ended: number; readonly item: number; readonly hasWritten: boolean };
 }
 
 /** The history without its values, which may not fit into memory. */
@@ -88,7 +96,13 @@ async function readPast(object: RunObject): Promise<Past> {
     const { cause, started: labels, firstNumber } = value;
     const index = turns.push({ item, type: cause.type }) - 1;
     if (cause.type === "end")
-      steps.get(cause.number)!.end = { ...cause.step, error: briefly(cause.step.error), ended: index, item };
+      steps.get(cause.number)!.end = {
+        ...cause.step,
+        error: briefly(cause.step.error),
+        ended: index,
+        item,
+        hasWritten: !!cause.hasWritten,
+      };
     if (value.hasEnded || (cause.type === "cancel" && run.status === "cancelled")) last ??= index;
     number = firstNumber ?? number;
     for (const label of labels) {
@@ -201,10 +215,15 @@ function apply(object: RunObject, { recoveryMs }: Workflow, plan: Plan): void {
       steps.stop(step, new WorkflowCancelledError("A retry has dropped this step."));
   steps.messages.withdrawReport();
   run.nextNumber = past.nextNumber;
+  const unfinished = run.left?.steps ?? run.open;
   run.open = [...execution.open.values()].map(
     (command) => stillOpen.get(command.number) ?? reopen(run, command, plan, object.now),
   );
   for (const step of run.open) step.lostAttempts = undefined;
+  addToStream(
+    object,
+    restartsOf(run, plan, new Set(unfinished.flatMap((step) => (step.batches ? step.number : [])))),
+  );
   const first = past.turns[cut]?.item;
   if (first !== undefined)
     run.skipped = [...(run.skipped ?? []).filter(([from]) => from < first), [first, object.items.last]];
@@ -217,6 +236,18 @@ function apply(object: RunObject, { recoveryMs }: Workflow, plan: Plan): void {
   object.memory.delete(Execution);
 }
 
+/** Tells readers which chunks no longer count. A step that goes on does that with its next attempt. */
+function restartsOf({ open }: RunState, { past, cut }: Plan, writing: ReadonlySet<number>): Output[] {
+  const restarts = [...past.steps.values()].flatMap(({ number, name, end }) => {
+    const step = open.find((step) => step.number === number);
+    const hasWritten = end ? end.hasWritten && end.ended >= cut : writing.has(number);
+    return hasWritten && !step?.batches
+      ? { step: name, stepNumber: number, attempt: (step?.attempts ?? 0) + 1 }
+      : [];
+  });
+  return restarts.slice(-openStepsMax);
+}
+
 function reopen(run: RunState, command: Command, { past, redone, childId }: Plan, now: number): OpenStep {
   const { number, kind } = command;
   const { end } = past.steps.get(number)!;
@@ -226,7 +257,8 @@ function reopen(run: RunState, command: Command, { past, redone, childId }: Plan
   if (kind === "event") return step;
   const report = end?.status === "completed" ? { item: end.item, at: end.item } : left?.report;
   const attempts = kind === "step" ? ((end ?? left)?.attempts ?? 1) : 0;
-  if (report && !isRedone) return { ...step, attempts, report, isSent: true };
+  if (report && !isRedone)
+    return { ...step, attempts, report, isSent: true, batches: end?.hasWritten ? 1 : left?.batches };
   step.alias = run.nextNumber!++;
   if (isRedone) run.redone = { ...run.redone, [number]: step.alias };
   else if (kind === "child") step.restart = end?.child && end.child.id === childId ? "follow" : "retry";

@@ -1,7 +1,6 @@
 import { OptionError, TimeoutError, type Wait, withTimeLimit } from "@coterie/host";
 import { isNamed } from "../core/copies.ts";
 import type { Definitions, ListOptions, Objects, Stub } from "../definition.ts";
-import { BroadcastsLostError } from "../errors.ts";
 import { checkWait, demandLimit } from "../node/checks.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "./errors.ts";
 import { notFound } from "./methods.ts";
@@ -60,25 +59,26 @@ async function endOf<Types extends Definitions>(
   id: string,
   signal: AbortSignal,
 ): Promise<RunSummary & { result?: unknown }> {
-  // The subscription starts before the first read, so the end cannot fall between them.
-  const ends = objects.subscribe(type, id, { signal });
-  try {
-    await ends.ready;
-    for (;;) {
-      const run = (await objects.call(type, id, "_summary", [true], { signal }).catch((error: unknown) => {
-        // The wait outlasts a failover, even if a single call does not.
-        if (signal.aborted || !isNamed(error, "TimeoutError")) throw error;
-      })) as RunSummary | null | undefined;
-      if (run === undefined) continue;
-      if (run === null) throw notFound(type, id);
+  let startedAt: number | undefined;
+  for (;;) {
+    // The subscription starts before the read, so the end cannot fall between them.
+    const messages = objects.subscribe(type, id, { signal });
+    try {
+      await messages.ready;
+      const run = (await objects.call(type, id, "_summary", [true], { signal })) as RunSummary | null;
+      startedAt ??= run?.startedAt;
+      if (run === null || run.startedAt !== startedAt) throw notFound(type, id);
       if (hasEnded(run)) return run;
-      // A run that was deleted in the meantime has taken its broadcast with it.
-      await ends.next().catch((error: unknown) => {
-        throw error instanceof BroadcastsLostError ? notFound(type, id) : error;
-      });
+      // The other broadcasts are the run's stream.
+      for await (const { message } of messages) if (typeof message === "string") break;
+      const ended = (await objects.call(type, id, "_summary", [true], { signal })) as RunSummary | null;
+      if (ended?.startedAt === startedAt && hasEnded(ended)) return ended;
+    } catch (error) {
+      // The wait outlasts a failover, even if a single call does not.
+      if (signal.aborted || !isNamed(error, "TimeoutError", "BroadcastsLostError")) throw error;
+    } finally {
+      await messages[Symbol.asyncDispose]();
     }
-  } finally {
-    await ends[Symbol.asyncDispose]();
   }
 }
 

@@ -15,6 +15,8 @@ export interface Outcome {
 /** The input of a new run, with the options of its start. */
 export interface Start extends StartOptions {
   readonly value?: unknown;
+  /** The value is the output of the workflow's schema. */
+  readonly isChecked?: boolean;
 }
 
 /** A step of a run, for a child or a task that reports its outcome. */
@@ -61,9 +63,11 @@ export interface OpenStep {
   isCancelled?: boolean;
   /** The outcome of a child or a task, or the result of an attempt whose node no longer has the run. */
   report?: Arrival | undefined;
+  /** How many batches of chunks the latest attempt has written. */
+  batches?: number | undefined;
 }
 
-export type LeftStep = Pick<OpenStep, "number" | "attempts" | "report">;
+export type LeftStep = Pick<OpenStep, "number" | "attempts" | "report" | "batches">;
 
 /** A step that can end now. `take` is called only for the step whose end the function gets next. */
 export interface Ready {
@@ -82,6 +86,7 @@ export interface Arrival {
 export type Notice =
   | { readonly kind: "cancel-child"; readonly step: number; readonly type: string; readonly id?: string }
   | { readonly kind: "cancel-task"; readonly step: number; readonly taskId: number }
+  | { readonly kind: "release"; readonly step: number; readonly at: number }
   /** `step` only tells the notices of a run apart. `error` replaces the run's own outcome. */
   | { readonly kind: "report" | "retried"; readonly step?: number; readonly error?: ErrorInfo | undefined };
 
@@ -128,6 +133,18 @@ export interface RunState {
   noticesToParent?: number;
   continuations?: number;
   continuedAt?: number;
+  /** The schema has checked the input. A process without the workflow's code cannot do that. */
+  isInputChecked?: boolean | undefined;
+  /** The call of `onFailure` that has not succeeded yet. Without `until`, an attempt is running. */
+  hook?:
+    | { readonly key: string; readonly error: ErrorInfo; attempts: number; until?: number | undefined }
+    | undefined;
+  /** The slot of the workflow's limits that the run needs or has. */
+  slot?: { readonly number: number; readonly at: number; status: "wanted" | "queued" | "held" } | undefined;
+  /** How many slots the run has asked for. */
+  slots?: number;
+  /** The broadcasts up to this one are those of an earlier run with the same id. */
+  readonly streamAfter?: number | undefined;
 }
 
 /** What makes the function continue. */
@@ -141,6 +158,8 @@ export type Cause =
       readonly step: EndedStep;
       /** The run winds down, and this step was only assumed to be cleanup. The steps after it are not, so that a retry loop ends. */
       readonly endsCleanup?: true | undefined;
+      /** The step has written to the run's stream. */
+      readonly hasWritten?: true | undefined;
     };
 
 /** An entry of the history: a cause, and the steps that the function started in response. */
@@ -153,6 +172,12 @@ export interface Turn {
   /** The function has ended by now. Later turns are those of cleanup steps. */
   readonly hasEnded?: true | undefined;
 }
+
+/** A part of the run's stream: the chunks of a step, or the start of an attempt that replaces them. A broadcast is a list of them. */
+export type Output = { readonly step: string; readonly stepNumber: number } & (
+  | { readonly chunks: readonly unknown[] }
+  | { readonly attempt: number }
+);
 
 export type HistoryItem = Turn | Outcome;
 export type StoredRun = { run: RunState | null };
@@ -171,6 +196,13 @@ export const jobKeyOf = (run: RunState, step: OpenStep): string => `${run.key} $
 /** The idempotency key of a step, which is also the id of its child. */
 export const stepKeyOf = (run: RunState, { number }: OpenStep): string =>
   keyOf(run.key, run.redone?.[number] ?? number);
+
+export function addToStream(object: RunObject, outputs: readonly Output[]): void {
+  // The declared type of a run's broadcasts has only its status.
+  if (outputs.length > 0) object.broadcast(outputs as never);
+}
+
+export const ticketOf = (run: RunState, slot: number): string => `${run.key}.${slot}`;
 
 export function stepAt({ state: { run } }: RunObject, { runKey, step }: Address): OpenStep | undefined {
   return run?.key === runKey ? run.open.find((open) => aliasOf(open) === step) : undefined;

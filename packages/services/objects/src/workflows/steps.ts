@@ -8,6 +8,7 @@ import type { Jobs } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { isRefusal, Messages } from "./messages.ts";
 import {
+  addToStream,
   aliasOf,
   jobKeyOf,
   type OpenStep,
@@ -37,10 +38,12 @@ export class Steps {
   readonly attempts: Attempts;
   readonly messages: Messages;
   readonly now: number;
+  /** Whether work is due that needs a slot of the workflow's limits. */
+  hasDueWork = false;
   readonly #object: RunObject;
   readonly #run: RunState;
   readonly #jobs: Jobs;
-  /** The cleanup steps that wait for open steps, whose end will wake the run. */
+  /** The steps that wait for other steps or for a slot. Both wake the run. */
   readonly #waiting: Set<OpenStep> = new Set();
 
   constructor(object: RunObject, jobs: Jobs, recoveryMs: number) {
@@ -57,6 +60,18 @@ export class Steps {
     return this.#run.open.some((step) => {
       if (isWait(step) || this.#waiting.has(step)) return false;
       return step.kind === "step" ? !step.isBackingOff || step.until! <= this.now : !step.isSent;
+    });
+  }
+
+  /** Whether a step or a task is running. Sleeps, events and children are not work of this run. */
+  get isWorking(): boolean {
+    return this.#run.open.some((step) => {
+      if (step.kind === "step") {
+        const job = this.attempts.jobOf(step);
+        return job !== undefined && job.ending === undefined && !step.isBackingOff;
+      }
+      const isSent = step.isSent === true || step.mayBeSent === true;
+      return step.kind === "task" && isSent && step.report === undefined && this.#run.status === "running";
     });
   }
 
@@ -95,16 +110,23 @@ export class Steps {
     return { step, at: until, take };
   }
 
-  /** Starts the work of each step that is due. */
-  launch(commands: ReadonlyMap<number, Command>): void {
+  /** Starts the work of each step that is due. Without `mayWork`, it starts only children. */
+  launch(commands: ReadonlyMap<number, Command>, mayWork: boolean): void {
     const stopping = this.#run.stopping?.filter(({ until }) => until > this.now);
     this.#run.stopping = stopping?.length ? stopping : undefined;
     for (const step of this.#run.open) {
       const command = commands.get(step.number)!;
       if (step.isStopping || (command.cleanup === "marked" && this.#holdsBack(step, commands))) continue;
-      if (command.kind === "step") this.attempts.launch(step, command);
+      const isDue =
+        step.kind === "step"
+          ? this.attempts.isDue(step)
+          : step.kind === "task" && !step.isSent && !step.mayBeSent;
+      this.hasDueWork ||= isDue;
+      if (isDue && !mayWork) this.#waiting.add(step);
+      else if (command.kind === "step") this.attempts.launch(step, command);
       else if (command.kind === "child" || command.kind === "task") this.messages.start(step, command);
     }
+    addToStream(this.#object, this.attempts.restarts);
   }
 
   /** A step with the option `cleanup` waits for the work that it may undo. Another branch may have started that work later. */

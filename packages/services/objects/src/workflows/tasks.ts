@@ -1,6 +1,7 @@
 import { type ErrorInfo, OptionError } from "@coterie/host";
 import type { Objects } from "../definition.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
+import type { Command } from "./execution.ts";
 import { infoOf, storable } from "./limits.ts";
 import { type Address, keyOf, type Outcome } from "./state.ts";
 
@@ -83,7 +84,7 @@ export function tasksOf(objects: Connected): WorkflowTasks {
 export async function addTask(
   objects: Connected,
   to: Address,
-  { name, input }: { name: string; input: unknown },
+  { name, input, labels, definition }: Command & { kind: "task" },
   signal: AbortSignal,
 ): Promise<number> {
   const { children } = await tasksOf(objects).addFlow({
@@ -91,7 +92,7 @@ export async function addTask(
     id: keyOf(to.runKey, to.step),
     input: to,
     onChildFailure: "continue",
-    children: [{ name, input }],
+    children: [{ name, input, ...(definition?.with(input as never, labels as never) ?? labels) }],
   });
   const { id } = children[0]!;
   // The run has stopped waiting before it knew the number.

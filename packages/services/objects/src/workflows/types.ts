@@ -1,4 +1,5 @@
 import type { ErrorInfo as CauseInfo, NoFaults, Storable } from "@coterie/host";
+import type { StandardSchema } from "@coterie/service-kit";
 import type { Objects } from "../definition.ts";
 
 /** What the work of a step gets. */
@@ -11,6 +12,14 @@ export interface StepContext {
   readonly signal: AbortSignal;
   /** Calls objects and other runs. Pass `{ id: key }`, so that a repeated attempt does not repeat the call. */
   readonly objects: Objects;
+}
+
+/** What `run.step` passes to its work. A release may add members. */
+export interface WorkflowStep extends StepContext {
+  /** Adds a chunk to the run's stream, for `streamOf`. Await the promise to wait while chunks are written faster than stored. */
+  write(chunk: unknown): Promise<void>;
+  /** Ends this attempt by throwing. The step runs again after these milliseconds, or at this time. That uses up no retry. */
+  postpone(due: number | Date): never;
 }
 
 export interface StepOptions {
@@ -74,8 +83,57 @@ export interface Run {
 
 export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Result>;
 
+/** The options of a child or a task, with those of its start. */
+export interface ChildStartOptions extends ChildOptions, StartOptions {}
+
+/** The part of a result of `defineTask` that workflows use. */
+export interface TaskLike<Input = unknown, Output = unknown> {
+  readonly name: string;
+  readonly types?: { readonly input: Input; readonly output: Output };
+  with(input: never, options?: never): object;
+}
+
+/** The part of a result of `defineWorkflow` that exists only for the compiler. */
+export interface WorkflowLike<Input = unknown, Result = unknown> {
+  readonly signature?: { readonly input: Input; readonly result: Result };
+}
+
+/** The arguments for an input, which may be left out if it can be undefined. */
+export type InputArguments<Input, Options> = undefined extends Input
+  ? [input?: Input, options?: Options]
+  : [input: Input, options?: Options];
+
 /** What `defineWorkflow` passes to a workflow's function. A release may add members. */
 export interface WorkflowRun<Input = never> extends Run {
+  /** Runs `work` at least once, and records one result. Throws `StepFailedError` after the last retry. */
+  step<Result, Check = NoFaults>(
+    name: string,
+    work: ((step: WorkflowStep) => Result | Promise<Result>) & Storable<Awaited<Result>, Check, unknown>,
+    options?: StepOptions,
+  ): Promise<Result>;
+  /** Runs a workflow whose definition this process has registered, and resolves with its result. Throws `StepFailedError`. */
+  child<ChildInput, Result>(
+    name: string,
+    workflow: WorkflowLike<ChildInput, Result>,
+    ...args: NoInfer<InputArguments<ChildInput, ChildStartOptions>>
+  ): Promise<Result>;
+  /** Runs the workflow that is registered as `type`, and resolves with its result. Throws `StepFailedError`. */
+  child<Result = unknown, ChildInput = unknown, Check = NoFaults>(
+    name: string,
+    type: string,
+    input?: Storable<ChildInput, Check>,
+    options?: ChildStartOptions,
+  ): Promise<Result>;
+  /** Adds a task of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
+  task<TaskInput, Output>(
+    task: TaskLike<TaskInput, Output>,
+    ...args: NoInfer<InputArguments<TaskInput, ChildStartOptions>>
+  ): Promise<Output>;
+  task<Result = unknown, TaskInput = unknown, Check = NoFaults>(
+    name: string,
+    input?: Storable<TaskInput, Check>,
+    options?: ChildStartOptions,
+  ): Promise<Result>;
   /**
    * Ends the function, drops the history, and calls the latest version of the function with this input. The run keeps its id and
    * the events that it has not taken. Return the promise, which never settles.
@@ -115,8 +173,32 @@ export interface WorkflowOptions {
   readonly stepsMax?: number;
 }
 
-/** All options of `defineWorkflow`. */
-export interface WorkflowSettings extends Omit<WorkflowOptions, "earlier"> {
+/** What `onFailure` gets. `key` is the same in all attempts for one failure. */
+export interface RunFailure<Input = unknown> extends StepContext {
+  /** The id of the run. */
+  readonly id: string;
+  readonly input: Input;
+  readonly error: ErrorInfo;
+}
+
+/** All options of `defineWorkflow`. Callers pass `Given`, and the function gets `Input`. */
+export interface WorkflowSettings<Input = unknown, Given = Input> extends Omit<WorkflowOptions, "earlier"> {
+  /** Checks the input of each start. The function gets the schema's output. */
+  readonly input?: StandardSchema<Given, Input> | undefined;
+  /** Is called at least once after a run has failed, and again if it throws. */
+  readonly onFailure?: ((failure: RunFailure<NoInfer<Input>>) => unknown) | undefined;
+  /** How many runs may execute steps or tasks at a time, in the whole cluster. Default: no limit. */
+  readonly concurrencyMax?: number | undefined;
+  /** How often runs may begin or resume their work within `rateWindowMs`. Default: no limit. */
+  readonly rateMax?: number | undefined;
+  /** Default: 1,000. */
+  readonly rateWindowMs?: number | undefined;
+  /** Like `concurrencyMax`, for the runs with one key. Default: no limit. */
+  readonly keyConcurrencyMax?: number | undefined;
+  /** Like `rateMax`, for the runs with one key. Default: no limit. */
+  readonly keyRateMax?: number | undefined;
+  /** Default: 1,000. */
+  readonly keyRateWindowMs?: number | undefined;
   /** The functions of earlier versions, by version, for the runs that started with them. */
   // biome-ignore lint/suspicious/noExplicitAny: each version has its own input.
   readonly earlier?: Readonly<Record<number, (run: WorkflowRun<any>, input: never) => Promise<unknown>>>;
@@ -177,6 +259,8 @@ export interface RunInfo<Result = unknown> extends RunSummary {
   readonly waitingFor: readonly WaitingStep[];
   /** The names of the events that the run has not taken yet. */
   readonly events: readonly string[];
+  /** True while the run waits because of the workflow's limits. Otherwise undefined. */
+  readonly isQueued?: true | undefined;
   /** How often the run was retried. Undefined if it was not. */
   readonly retries?: number | undefined;
   /** How often the run has continued as a new one. Undefined if it has not. */

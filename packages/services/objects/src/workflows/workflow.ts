@@ -1,9 +1,9 @@
 import { type Chosen, chooseOptions, OptionError } from "@coterie/host";
-import { workflowTable } from "./limits.ts";
+import { type WorkflowChoices, workflowTable } from "./limits.ts";
 import type { WorkflowFunction, WorkflowSettings } from "./types.ts";
 
 /** A definition that was checked. */
-export interface Workflow extends Omit<Chosen<WorkflowSettings>, "earlier"> {
+export interface Workflow extends Omit<Chosen<WorkflowChoices>, "earlier"> {
   readonly functions: ReadonlyMap<number, WorkflowFunction<never, unknown>>;
 }
 
@@ -14,7 +14,11 @@ export function workflowOf(
   if (typeof definition?.run !== "function")
     throw new OptionError("defineWorkflow needs a function: defineWorkflow({ async run(run, input) {} }).");
   const { run, ...given } = definition;
-  const { earlier, ...options } = chooseOptions("defineWorkflow", given, workflowTable);
+  const { earlier, ...options } = chooseOptions<WorkflowChoices>(
+    "defineWorkflow",
+    given as WorkflowChoices,
+    workflowTable,
+  );
   const functions = new Map([[options.version, run]]);
   for (const [version, old] of Object.entries(earlier)) {
     if (!/^[1-9]\d*$/.test(version) || Number(version) >= options.version || typeof old !== "function")
@@ -24,4 +28,10 @@ export function workflowOf(
     functions.set(Number(version), old);
   }
   return { ...options, functions };
+}
+
+/** Whether a run with this key needs a slot for its work. */
+export function isLimited(workflow: Workflow, key: string | undefined): boolean {
+  const { concurrencyMax, rateMax, keyConcurrencyMax, keyRateMax } = workflow;
+  return Number.isFinite(Math.min(concurrencyMax, rateMax, ...(key ? [keyConcurrencyMax, keyRateMax] : [])));
 }
