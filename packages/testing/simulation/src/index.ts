@@ -25,6 +25,7 @@ export { faultAtEveryStep, type StepCounts } from "./steps/every-step.ts";
 export { outsideStep, outsideSteps } from "./steps/outside.ts";
 export type { CallOutcome, Scene, StepFault, SteppedOperation, Trial } from "./steps/trial.ts";
 export type { Invariant, Operation, Suite, Workload } from "./suite.ts";
+export type { Globals } from "./time/ambient.ts";
 export { type Delay, pick, shuffle } from "./time/chance.ts";
 export { watchTimers } from "./watch-timers.ts";
 export { type RegisterCall, type RegistersAccess, registers } from "./workloads/registers.ts";

@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { chooseOptions, type Host, type NodeId } from "@coterie/host";
+import { type Clock, chooseOptions, type Host, type NodeId, withHost } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
 import {
   createRaftGroups,
@@ -84,13 +84,15 @@ export interface StartOptions extends VotingOptions, ReportingOptions, ServicesO
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What `openCluster` adds to the options. */
+/** What `openCluster` and `testCluster` add to the options. */
 export interface NodeStartOptions extends StartOptions {
   readonly continuousBackup?: BackupSettings | undefined;
   /** Takes the place of `restore`. */
   readonly continuousRestore?: Restore | undefined;
   /** Called with the time of the restored data. */
   readonly onRestored?: ((time: number) => void) | undefined;
+  /** The clock by which the replicated logs measure delays and leases. Default: the host's clock. */
+  readonly logClock?: Clock | undefined;
 }
 
 /**
@@ -105,7 +107,7 @@ export async function startCluster(
   options: StartOptions,
   closed: () => Promise<void> = async () => {},
 ): Promise<ClusterHandle> {
-  const { continuousBackup: backup, continuousRestore } = options as NodeStartOptions;
+  const { continuousBackup: backup, continuousRestore, logClock } = options as NodeStartOptions;
   const { voters, steadyMs, replaceAfterMs } = options;
   const given = { voters, steadyMs, replaceAfterMs } as VotingOptions;
   const voting = chooseOptions("startCluster", given, votingTable, ClusterOptionError);
@@ -156,7 +158,8 @@ export async function startCluster(
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
     options.watchProblems?.((text) => log.write(text, true));
-    const raft = await damagedLogs.openAll(() => createRaftGroups(host, timing), signal);
+    const logHost = logClock ? withHost(host, { clock: logClock }) : host;
+    const raft = await damagedLogs.openAll(() => createRaftGroups(logHost, timing), signal);
     opened = raft;
     if (restore && origin.isDecided)
       log.write(`${host.id} does not restore the backup, because its folder is not empty.`);

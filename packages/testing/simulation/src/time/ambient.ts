@@ -4,7 +4,20 @@
  * A world runs its events in batches, each within one turn of the real event loop. So only code of the world sees the
  * replacements, and the timers of a test runner keep working.
  */
+import { setImmediate } from "node:timers";
+import { runInThisContext } from "node:vm";
 import { AmbientUseError } from "../errors.ts";
+
+/** Jest gives each test file a copy of `process`, which gets no events and may have a fake `nextTick`. */
+export const realProcess = runInThisContext("process") as NodeJS.Process;
+
+/** What code in a world finds in place of the global time and randomness. */
+export interface Globals {
+  /** Called before each batch of events. */
+  replace(): void;
+  /** Called after each batch. */
+  restore(): void;
+}
 
 /** The original functions, which the simulator uses to yield to the event loop and to measure real time. */
 export const real: {
@@ -12,8 +25,8 @@ export const real: {
   readonly nextTick: typeof process.nextTick;
   readonly now: () => number;
 } = {
-  setImmediate: globalThis.setImmediate,
-  nextTick: process.nextTick.bind(process),
+  setImmediate,
+  nextTick: realProcess.nextTick.bind(realProcess),
   now: performance.now.bind(performance),
 };
 
@@ -90,3 +103,5 @@ export function allowAmbient(): void {
     if (original) Object.defineProperty(target, key, original);
     else Reflect.deleteProperty(target, key);
 }
+
+export const forbiddenGlobals: Globals = { replace: forbidAmbient, restore: allowAmbient };

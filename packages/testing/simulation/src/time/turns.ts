@@ -1,4 +1,4 @@
-import { allowAmbient, forbidAmbient, real } from "./ambient.ts";
+import { forbiddenGlobals, type Globals, real, realProcess } from "./ambient.ts";
 
 /** How many turns run before the real event loop gets a turn. The number is fixed, so that all runs are the same. */
 const turnsPerBreath = 4096;
@@ -11,10 +11,10 @@ const orphanage = {
   adopt: (_reason: unknown): void => {},
   relay: (reason: unknown): void => orphanage.adopt(reason),
   enter(): void {
-    if (this.runs++ === 0) process.on("unhandledRejection", this.relay);
+    if (this.runs++ === 0) realProcess.on("unhandledRejection", this.relay);
   },
   leave(): void {
-    if (--this.runs === 0) process.off("unhandledRejection", this.relay);
+    if (--this.runs === 0) realProcess.off("unhandledRejection", this.relay);
   },
 };
 
@@ -25,16 +25,20 @@ const orphanage = {
  * else. So one microtask that requests the next tick drains the queue, at a tenth of the cost of a `setImmediate`. (A
  * `process.nextTick` of the code under test may run one turn late, in the same way in every run.)
  *
- * During a batch, ambient time and randomness throw. Unhandled rejections are passed to `orphan`.
+ * During a batch, `globals` replace ambient time and randomness. Unhandled rejections are passed to `orphan`.
  */
-export function inTurns(turn: () => boolean, orphan: (reason: unknown) => void): Promise<void> {
+export function inTurns(
+  turn: () => boolean,
+  orphan: (reason: unknown) => void,
+  globals: Globals = forbiddenGlobals,
+): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let left = 0;
 
   const breathe = (): void => {
     left = turnsPerBreath;
     orphanage.adopt = orphan;
-    forbidAmbient();
+    globals.replace();
     next();
   };
   const next = (): void => {
@@ -52,7 +56,7 @@ export function inTurns(turn: () => boolean, orphan: (reason: unknown) => void):
   };
   const tick = (): void => real.nextTick(next);
   const rest = (then: () => void): void => {
-    allowAmbient();
+    globals.restore();
     real.setImmediate(then);
   };
   // Node reports unhandled rejections after the last tick of a batch, so the batch ends one `setImmediate` later.

@@ -1,10 +1,12 @@
 import { WorldOptionsError } from "../errors.ts";
+import type { Globals } from "../time/ambient.ts";
 import type { Timeline } from "../time/timeline.ts";
 import { inTurns } from "../time/turns.ts";
 import type { Event, Machine } from "./machine.ts";
 
 export interface LoopParts {
   readonly timeline: Timeline;
+  readonly globals?: Globals | undefined;
   /** Called after a machine's event and all its microtasks. */
   readonly settled: (machine: Machine) => void;
   /** Called if an event of a machine threw, or left a rejection unhandled. */
@@ -28,11 +30,12 @@ export class Loop {
     if (this.#running)
       throw new WorldOptionsError("The world is already running. Wait until run() has resolved.");
     this.#running = true;
-    const { timeline, threw } = this.#parts;
+    const { timeline, threw, globals } = this.#parts;
     try {
       await inTurns(
         () => this.#turn(untilMs, stop),
         (reason) => threw(undefined, reason),
+        globals,
       );
     } finally {
       this.#running = false;

@@ -3,6 +3,7 @@ import { calmDisk, type DiskCopy, type DiskModel, Platter } from "../disk/platte
 import { UnknownNodeError, WorldOptionsError } from "../errors.ts";
 import { calmNetwork, type Disturbance, Network, type NetworkModel, type Pair } from "../network/network.ts";
 import { describeMessage, Trace } from "../report/trace.ts";
+import type { Globals } from "../time/ambient.ts";
 import { hashText } from "../time/digest.ts";
 import { orderGapMs, Timeline } from "../time/timeline.ts";
 import { type HostParts, SimulatedHost } from "./host.ts";
@@ -31,6 +32,8 @@ export interface WorldOptions<Node> {
   readonly observe?: (node: Node, id: NodeId) => void;
   /** Called with each event and the digest after it, to compare two runs. */
   readonly onEvent?: (event: Event, digest: number) => void;
+  /** Replaces the global time and randomness while events run. Default: functions that throw `AmbientUseError`. */
+  readonly globals?: Globals;
 }
 
 /** A node that stopped unexpectedly: it called `fail`, threw, or left a rejection unhandled. */
@@ -89,6 +92,7 @@ export class World<Node> {
     this.#loop = new Loop({
       timeline: this.#timeline,
       taken: options.onEvent,
+      globals: options.globals,
       threw: (machine, error) => this.#fail(machine, machine ? "threw" : "rejected", error),
       settled: (machine) => {
         if (machine.running !== undefined) options.observe?.(machine.running as Node, machine.id);

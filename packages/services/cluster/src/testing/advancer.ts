@@ -1,0 +1,168 @@
+import type { Objects } from "@coterie/objects";
+import { inspectObjects } from "@coterie/objects/testing";
+import { ClusterOptionError } from "../errors.ts";
+import { microtasksDone, real } from "./real.ts";
+import type { TestClock } from "./test-clock.ts";
+import type { Work } from "./watch-work.ts";
+
+/** After this much real time, the event loop gets a turn. */
+const turnMsMax = 20;
+/** A timer that waits for the clock's next millisecond sets itself again. */
+const yieldsMax = 20;
+/** More work than this at one time of the clock is taken for an endless loop. */
+const worksAtOnceMax = 100_000;
+
+export interface AdvancerParts {
+  readonly clock: TestClock;
+  readonly workWaitMs: number;
+  readonly onTime: ((now: number) => void) | undefined;
+  readonly warn: ((text: string) => void) | undefined;
+}
+
+interface Running {
+  readonly title: string;
+  /** How much real time the clock has waited for the work. */
+  waitedMs: number;
+}
+
+const realNow = (): number => real.uptime() * 1_000;
+
+/** Moves the clock of a test cluster. The clock stands still while the application's code runs, which may do real I/O. */
+export class Advancer {
+  readonly #parts: AdvancerParts;
+  readonly #running: Set<Running> = new Set();
+  #method: Running | undefined;
+  #objects: ReturnType<typeof inspectObjects> | undefined;
+  /** The next alarm of an object, and the changes that it includes. Objects find their alarms by polling. */
+  #alarm = { at: Number.POSITIVE_INFINITY, changes: -1 };
+  #started = 0;
+  #latest = "";
+  #onEnd = (): void => {};
+  #isAdvancing = false;
+  #turnedAt = 0;
+
+  constructor(parts: AdvancerParts) {
+    this.#parts = parts;
+  }
+
+  follow(objects: Objects): void {
+    this.#objects = inspectObjects(objects);
+  }
+
+  async watch({ kind, title }: Work, run: () => unknown): Promise<unknown> {
+    // A test often holds a lock while it moves the clock.
+    if (kind === "lock") return run();
+    const running = { title, waitedMs: 0 };
+    this.#started++;
+    this.#latest = title;
+    this.#parts.clock.noteChange();
+    this.#running.add(running);
+    try {
+      return await run();
+    } finally {
+      this.#running.delete(running);
+      this.#onEnd();
+    }
+  }
+
+  async advance(ms: number): Promise<void> {
+    if (this.#isAdvancing)
+      throw new ClusterOptionError("advance was called before its previous call has ended. Await each call.");
+    this.#isAdvancing = true;
+    try {
+      await this.#moveTo(this.#parts.clock.time + ms, () => false);
+    } finally {
+      this.#isAdvancing = false;
+    }
+  }
+
+  /** Moves the clock until the promise has settled. */
+  async advanceUntil(promise: Promise<void>): Promise<void> {
+    let isOver = false;
+    const over = (): void => {
+      isOver = true;
+      this.#onEnd();
+    };
+    promise.then(over, over);
+    this.#objects = undefined;
+    await this.#moveTo(this.#parts.clock.time + 86_400_000, () => isOver);
+    return promise;
+  }
+
+  async #moveTo(end: number, isOver: () => boolean): Promise<void> {
+    const { clock, onTime } = this.#parts;
+    for (let started = -1; ; ) {
+      await this.#settle(clock.time >= end, isOver);
+      if (clock.time >= end || isOver()) return;
+      // A poll may notice what the work has done.
+      if (started !== this.#started) clock.resumePolls();
+      started = this.#started;
+      if (this.#alarm.changes !== clock.changes) await this.#readAlarm();
+      const alarmAt = this.#alarm.at > clock.time ? this.#alarm.at : end;
+      clock.time = Math.max(clock.time, Math.min(end, alarmAt, clock.nextDue));
+      onTime?.(clock.forHost.wall());
+      if (clock.time >= Math.min(end, this.#alarm.at)) clock.resumePolls();
+    }
+  }
+
+  async #readAlarm(): Promise<void> {
+    const { clock } = this.#parts;
+    const { changes } = clock;
+    // The objects may have been closed.
+    const wall = (await this.#objects?.nextDue().catch(() => undefined)) ?? Number.POSITIVE_INFINITY;
+    this.#alarm = { at: Math.floor(clock.time) + wall - clock.forHost.wall(), changes };
+  }
+
+  /** Runs everything that is due now. */
+  async #settle(isLast: boolean, isOver: () => boolean): Promise<void> {
+    const { clock } = this.#parts;
+    const first = this.#started;
+    await microtasksDone();
+    for (let yields = 0, started = first; !isOver(); ) {
+      if (this.#started - first > worksAtOnceMax)
+        throw new ClusterOptionError(
+          `The clock cannot advance, because new work is always due at once. The latest is ${this.#latest}. Add it with a delay.`,
+        );
+      if (realNow() - this.#turnedAt > turnMsMax) {
+        await new Promise((resolve) => real.setImmediate(resolve));
+        this.#turnedAt = realNow();
+        await microtasksDone();
+      }
+      if (started !== this.#started) [yields, started] = [0, this.#started];
+      if (await clock.fireDue()) continue;
+      const awaited = this.#awaited();
+      if (awaited.length > 0) await this.#waitFor(awaited);
+      else if (!((isLast || started !== first) && yields++ < yieldsMax && (await clock.fireYield()))) return;
+    }
+  }
+
+  /** The work that holds the clock. */
+  #awaited(): Running[] {
+    if (this.#objects?.isBusy()) this.#method ??= { title: "a method of an object", waitedMs: 0 };
+    else this.#method = undefined;
+    const all = this.#method ? [...this.#running, this.#method] : [...this.#running];
+    return all.filter(({ waitedMs }) => waitedMs < this.#parts.workWaitMs);
+  }
+
+  async #waitFor(awaited: readonly Running[]): Promise<void> {
+    const { workWaitMs, warn } = this.#parts;
+    const began = realNow();
+    await new Promise<void>((resolve) => {
+      const timer = real.setTimeout(resolve, 2);
+      this.#onEnd = () => {
+        real.clearTimeout(timer);
+        resolve();
+      };
+    });
+    // While other tests block the event loop, the work cannot proceed, so that time does not count.
+    const waitedMs = Math.min(realNow() - began, turnMsMax);
+    await microtasksDone();
+    for (const work of awaited) {
+      work.waitedMs += waitedMs;
+      if (work.waitedMs >= workWaitMs)
+        warn?.(
+          `The test clock moves on, because ${work.title} has not ended within ${workWaitMs} ms of real time. It may be waiting for a fake timer. Set workWaitMs: higher for slow work, lower for work that hangs.`,
+        );
+    }
+  }
+}

@@ -1,0 +1,138 @@
+import { createMembership } from "@coterie/gossip";
+import { StoppedError, systemClock, type Wait, warnOfUnknown } from "@coterie/host";
+import type { Store } from "@coterie/store";
+import type { ClusterHandle } from "../cluster.ts";
+import { ClusterOptionError } from "../errors.ts";
+import type { ServicesOptions } from "../node/services.ts";
+import { type NodeStartOptions, startCluster } from "../node/start-cluster.ts";
+import { Advancer } from "./advancer.ts";
+import { loneHost } from "./lone-host.ts";
+import { demandRealTimers } from "./real.ts";
+import { TestClock } from "./test-clock.ts";
+import { adapt, watchWork } from "./watch-work.ts";
+
+/** The options of the services that a test may set. The state is always in memory. */
+export type TestServicesOptions = Pick<ServicesOptions, "coordination" | "queues" | "documents">;
+
+/** Options of `testCluster`. */
+export interface TestClusterOptions extends TestServicesOptions {
+  /** The time at the start, as a date or in milliseconds since 1970. Default: the current time. */
+  readonly now?: Date | number | undefined;
+  /** How much real time `advance` gives a running handler, step or method before the clock moves on. Default: 2,000. */
+  readonly workWaitMs?: number | undefined;
+  /** Called whenever the clock has moved. Use it to set your test runner's fake `Date`. */
+  readonly onTime?: ((now: number) => void) | undefined;
+  /** Gets the node's warnings, for instance about failed jobs. Default: they are printed. */
+  readonly onWarning?: ((text: string) => void) | undefined;
+}
+
+/** A cluster of one node in memory, whose clock only the test moves. */
+export interface TestCluster extends ClusterHandle {
+  /** The cluster's time, in milliseconds since 1970. */
+  readonly now: number;
+  /**
+   * Moves the clock, and runs each job, retry, schedule and step at its own time. Resolves when they have ended. `advance(0)`
+   * waits for the work that is due now. Throws `ClusterOptionError` and `StoppedError`.
+   */
+  advance(ms: number): Promise<void>;
+}
+
+const optionNames: Readonly<Record<keyof TestClusterOptions, true>> = {
+  now: true,
+  workWaitMs: true,
+  onTime: true,
+  onWarning: true,
+  coordination: true,
+  queues: true,
+  documents: true,
+};
+
+// The node never fails, so all leases get the longest time that their service allows. They then need few renewals.
+const leaseMs = 3_600_000;
+const storeLeaseMs = 30 * 86_400_000;
+
+/** Starts an empty cluster for a test. It opens no socket and no file, and reads no environment variable. Throws `OptionError`. */
+export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  demandRealTimers("testCluster");
+  warnOfUnknown("testCluster", options, optionNames);
+  const { now = systemClock().wall(), workWaitMs = 2_000, onTime, coordination, queues, documents } = options;
+  const { onWarning = (text: string): void => process.emitWarning(text, "CoterieWarning") } = options;
+  const start = typeof now === "object" ? Number(now ?? Number.NaN) : now;
+  if (!Number.isSafeInteger(start) || start < 0)
+    throw new ClusterOptionError(`now must be a Date or milliseconds since 1970, not ${String(now)}.`);
+  demandDuration("workWaitMs must be", workWaitMs);
+  for (const [name, value] of Object.entries({ onTime, onWarning }))
+    if (value !== undefined && typeof value !== "function")
+      throw new ClusterOptionError(`${name} must be a function, not ${String(value)}.`);
+
+  const clock = new TestClock(start);
+  const host = loneHost(clock.forHost, onWarning, () => clock.noteChange());
+  const advancer = new Advancer({
+    clock,
+    workWaitMs,
+    onTime,
+    warn: options.workWaitMs === undefined ? onWarning : undefined,
+  });
+  const membership = createMembership(host, { seeds: [] });
+  const own: NodeStartOptions = {
+    founders: [host.id],
+    inMemory: true,
+    log: () => {},
+    logClock: clock.forLogs,
+    coordination: { ...coordination, leaseMs },
+    queues: { ...queues, leaseMs },
+    ...(documents && { documents }),
+  };
+  const cluster = await startCluster(host, membership, own, async () => membership[Symbol.asyncDispose]());
+  onTime?.(start);
+  watchWork(cluster, (work, run) => advancer.watch(work, run));
+  adapt(cluster, "store", lengthenLeases);
+  // The default follows from the lease.
+  if (coordination?.timeoutMs === undefined) {
+    const lockTimeoutMs = Math.max(10_000, 2 * (coordination?.leaseMs ?? 10_000));
+    adapt(cluster, "coordination", (service) => {
+      const withLock = service.withLock.bind(service);
+      service.withLock = (name, work, given) =>
+        withLock(name, work, { ...given, timeoutMs: given?.timeoutMs ?? lockTimeoutMs });
+    });
+  }
+
+  const [objects, close] = [cluster.objects.bind(cluster), cluster.close.bind(cluster)];
+  let isClosed = false;
+  const members: Pick<TestCluster, "advance" | "objects" | "close"> = {
+    async advance(ms) {
+      demandDuration("advance takes", ms);
+      if (isClosed) throw new StoppedError("The test cluster was closed.");
+      await advancer.advance(ms);
+      host.failed.throwIfAborted();
+    },
+    async objects(definitions, given) {
+      const opened = await objects(definitions, given);
+      advancer.follow(opened);
+      return opened;
+    },
+    async close(wait?: Wait) {
+      // The time limits of closing must pass, too.
+      await advancer.advanceUntil(close(wait));
+      isClosed = true;
+      clock.clear();
+    },
+  };
+  return Object.defineProperty(Object.assign(cluster, members), "now", {
+    get: host.clock.wall,
+  }) as TestCluster;
+}
+
+function demandDuration(what: string, ms: number): void {
+  if (!(Number.isFinite(ms) && ms >= 0))
+    throw new ClusterOptionError(`${what} a number of milliseconds from 0, not ${String(ms)}.`);
+}
+
+function lengthenLeases(store: Store): void {
+  const lease = store.lease.bind(store);
+  store.lease = async (given) => {
+    // The store checks the options.
+    await (await lease(given))[Symbol.asyncDispose]();
+    return lease({ ...given, ttlMs: storeLeaseMs });
+  };
+}

@@ -1,0 +1,2 @@
+import "./simulate-cluster.cases.ts";
+import "./test-cluster.cases.ts";
