@@ -4,6 +4,7 @@ import { hasState, parkedAt } from "../src/core/record.ts";
 import { cells, endRun } from "./calls.ts";
 import { followed, type Member } from "./member.ts";
 import type { Observer } from "./observer.ts";
+import { auditJob, auditLoop } from "./repairs.ts";
 
 const wait = { timeoutMs: 5_000 };
 const audits = new WeakMap<Observer, { isDone: boolean }>();
@@ -57,6 +58,15 @@ async function audit(member: Member, members: readonly Member[]): Promise<void> 
   for (const name of new Set(observer.reminders.values()))
     await eventually(`${name} stored its alarms' changes`, () => auditReminders(member, name));
   for (const name of observer.runs.keys()) await eventually(`${name} ended`, () => auditRun(member, name));
+  for (const name of observer.jobs.keys())
+    await eventually(`${name} was repaired`, () => auditJob(member.objects, observer, name, wait));
+  await eventually("the loop ended", () => auditLoop(member.objects, observer, wait));
+  await eventually("all slots were free, and the brief runs left the index", async () => {
+    for (const part of ["limits/", "runs/brief/completed/", "runs/brief/running/"])
+      if ((await member.store.range({ prefix: member.objects.prefix + part }, wait)).entries.length > 0)
+        return false;
+    return true;
+  });
   await eventually("the brief runs left the store", async () => {
     const { entries } = await member.store.range({ prefix: `${member.objects.prefix}data/brief/` }, wait);
     // A record stays for an hour if a retry has reached it.

@@ -3,7 +3,8 @@ import { pick } from "@coterie/simulation";
 import { MethodError } from "../src/index.ts";
 import type { Order } from "./definitions.ts";
 import { followed, type Member } from "./member.ts";
-import type { Run } from "./observer.ts";
+import type { Job, Run } from "./observer.ts";
+import { feedLoop, performJob } from "./repairs.ts";
 
 /** A call to a cell. Its value is unique in the world. */
 export interface CellCall {
@@ -22,6 +23,8 @@ export type Call =
   | { readonly op: "remind"; readonly name: string; readonly args: readonly [number, number, number] }
   | { readonly op: "workflow"; readonly name: string; readonly order: Order; readonly ending: Run["ending"] }
   | { readonly op: "brief"; readonly name: string }
+  | { readonly op: "job"; readonly job: Job }
+  | { readonly op: "feed"; readonly value: number }
   /** Two accounts transfer to each other. */
   | { readonly op: "cross"; readonly name: string; readonly gapMs: number }
   | { readonly op: "leave"; readonly forMs: number }
@@ -43,6 +46,16 @@ export function draw(random: Random, { index }: { readonly index: number }): Cal
   const value = 10 * (index + 1);
   if (form < 0.03) return { op: "cross", name: `${index}`, gapMs: seldom(random, 20) };
   if (form < 0.08) return { op: "brief", name: `brief ${index}` };
+  if (form < 0.13) return { op: "feed", value };
+  if (form < 0.2) {
+    const ending = pick(random, ["retry", "retry", "retry child", "retry child", "force"] as const);
+    const [key, takesMs, hasChild] = [
+      pick(random, ["a", "b", "c"]),
+      random.between(0, 150),
+      random.float() < 0.5,
+    ];
+    return { op: "job", job: { name: `job ${index}`, key, takesMs, hasChild, ending } };
+  }
   if (form < 0.66) return drawCellCall(random, name, value);
   if (form < 0.78) return { op: "burst", calls: [1, 2, 3].map((i) => drawCellCall(random, name, value + i)) };
   if (form < 0.82) return { op: "repeat", call: { ...drawCellCall(random, name, value), op: "set" } };
@@ -137,6 +150,10 @@ export async function perform(member: Member, call: Call, wait: Wait): Promise<u
       return observer.count(call.name) > 1
         ? undefined
         : member.objects.get("brief", call.name, wait).start(new Date(0));
+    case "job":
+      return performJob(member.objects, member, call.job, wait);
+    case "feed":
+      return feedLoop(member.objects, observer, call.value, wait);
     case "cross":
       return cross(member, `${call.name}.${observer.count(`cross ${call.name}`)}`, call.gapMs);
     case "leave":

@@ -2,6 +2,7 @@
 import { defineObject, type ObjectContext } from "../src/index.ts";
 import { defineWorkflow, WorkflowCancelledError } from "../src/workflows/index.ts";
 import type { Observer } from "./observer.ts";
+import { defineRepairs } from "./repairs.ts";
 
 export interface Surroundings {
   readonly observer: Observer;
@@ -200,6 +201,7 @@ export function defineAll(surroundings: Surroundings, version: 1 | 2) {
     account: defineAccount(surroundings),
     reminders: defineReminders(surroundings),
     ...defineWorkflows(surroundings),
+    ...defineRepairs(surroundings),
   };
 }
 

@@ -11,6 +11,16 @@ export interface Run {
   refund?: "begun" | "done";
 }
 
+export interface Job {
+  readonly name: string;
+  readonly key: string;
+  readonly takesMs: number;
+  /** The child has the same type and key, so it needs its parent's slot. */
+  readonly hasChild: boolean;
+  /** What the operator does once the job has failed. A forced cancellation comes at any time. */
+  readonly ending: "retry" | "retry child" | "force";
+}
+
 /** Stands outside the nodes of one world, and remembers through their crashes what they have done and seen. */
 export class Observer {
   /** The first violation. */
@@ -22,6 +32,12 @@ export class Observer {
   /** The reminders for which `onAlarm` has returned, whether that was committed or not. */
   readonly rung = new Set<number>();
   readonly runs = new Map<string, Run>();
+  readonly jobs = new Map<string, { readonly job: Job; isConfirmed: boolean }>();
+  /** The jobs whose last step no longer throws, and the runs for which `onFailure` was called. */
+  readonly fixed = new Set<string>();
+  readonly reported = new Set<string>();
+  /** The values that the endless run has confirmed. */
+  readonly fed = new Set<number>();
   /** Whether the world has no faults, only nodes that leave, join and upgrade. No work may then be repeated. */
   isCalm = false;
   readonly #facts = new Map<string, unknown>();
